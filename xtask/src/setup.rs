@@ -171,6 +171,15 @@ const SERVERS: &[Tool] = &[
         version: &["-V"],
     },
     Tool {
+        name: "promtool",
+        package: "promtool",
+        libraries: &[],
+        // Earlier releases have it only together with the server.
+        releases: &["trixie"],
+        program: Program::Binary("usr/bin/promtool"),
+        version: &["--version"],
+    },
+    Tool {
         name: "zookeeper",
         package: "libzookeeper-java",
         libraries: &["libdropwizard-metrics", "libnetty-java", "libslf4j", "libsnappy-java"],
@@ -202,8 +211,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
 pub(crate) fn fetch(workspace: &Workspace, names: &[&str]) -> Result<(), Failure> {
     let mut result = Ok(());
     for name in names {
-        let tool = SERVERS.iter().find(|tool| tool.name == *name);
-        let tool = tool.ok_or_else(|| Failure::new(format!("unknown tool `{name}`")))?;
+        let tool = Tool::named(name)?;
         let can_run = has_java() || !matches!(tool.program, Program::Java(_));
         if can_run && tool.find(workspace).is_none() {
             result = result.and(get(workspace, tool).inspect_err(|failure| println!("{name}: {failure}")));
@@ -259,14 +267,29 @@ pub(crate) fn protoc(workspace: &Workspace) -> Result<PathBuf, Failure> {
         program: Program::Binary("usr/bin/protoc"),
         version: &["--version"],
     };
-    if let Some(found) = tool.find(workspace) {
-        return Ok(found);
-    }
-    get(workspace, &tool).map_err(Failure::because("unpack protoc (or install it by hand)"))?;
-    Ok(tool.launcher(workspace))
+    tool.find_or_unpack(workspace)
+}
+
+/// Finds or unpacks `promtool`, which checks the alert rules.
+pub(crate) fn promtool(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    Tool::named("promtool")?.find_or_unpack(workspace)
 }
 
 impl Tool {
+    fn named(name: &str) -> Result<&'static Self, Failure> {
+        let tool = SERVERS.iter().find(|tool| tool.name == name);
+        tool.ok_or_else(|| Failure::new(format!("unknown tool `{name}`")))
+    }
+
+    fn find_or_unpack(&self, workspace: &Workspace) -> Result<PathBuf, Failure> {
+        if let Some(found) = self.find(workspace) {
+            return Ok(found);
+        }
+        get(workspace, self)
+            .map_err(Failure::because(format!("unpack {} (or install it by hand)", self.name)))?;
+        Ok(self.launcher(workspace))
+    }
+
     fn find(&self, workspace: &Workspace) -> Option<PathBuf> {
         let named = std::env::var_os("HA_TEST_TOOLS").map(|folder| Path::new(&folder).join(self.name));
         let mut places = named.into_iter().chain([self.launcher(workspace), PathBuf::from(self.name)]);

@@ -1,6 +1,7 @@
 //! What operators see of one node's life: metrics, spans, and the events that an observer receives.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
+mod alerts;
 mod doubting;
 mod recorder;
 mod traced;
@@ -72,6 +73,9 @@ async fn one_life_of_a_node_is_counted_traced_and_told() {
     assert_traced(&traced);
     assert_doubts_and_lag_are_measured(&recorded).await;
     assert_names_forge_no_line(&traced).await;
+    Box::pin(alerts::assert_gauges_follow_the_store(&recorded)).await;
+    alerts::assert_rules_name_recorded_metrics(&recorded);
+    assert_listed(&recorded);
 }
 
 /// The users of a service may choose the names of its locks, so a name must not forge a log line.
@@ -172,6 +176,9 @@ fn assert_counted(recorded: &Recorded) {
         assert!(recorded.gauge(metric).abs() < f64::EPSILON, "{metric} after the shutdown");
     }
     assert!(recorded.gauge("ha_term{election=timers}") > 0.0);
+}
+
+fn assert_listed(recorded: &Recorded) {
     let known: Vec<&str> = ha_core::metrics::ALL.iter().map(|metric| metric.name).collect();
     for name in recorded.names() {
         assert!(known.contains(&name.as_str()), "{name} is recorded, but not listed");

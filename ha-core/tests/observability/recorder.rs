@@ -21,6 +21,11 @@ impl Recorded {
         f64::from_bits(self.value(metric))
     }
 
+    /// All that was recorded, as `name{label=value,…}`.
+    pub(crate) fn series(&self) -> Vec<String> {
+        self.0.lock().unwrap().keys().cloned().collect()
+    }
+
     /// The names that were recorded, without labels.
     pub(crate) fn names(&self) -> Vec<String> {
         let all = self.0.lock().unwrap();
@@ -32,6 +37,10 @@ impl Recorded {
 
     fn slot(&self, key: &Key) -> Arc<AtomicU64> {
         let labels: Vec<(&str, &str)> = key.labels().map(|label| (label.key(), label.value())).collect();
+        // The command of an observer has a session of its own.
+        if labels[1].1.starts_with("operator-") {
+            return Arc::default();
+        }
         assert_eq!(labels[..2], [("namespace", "platform"), ("node", "box-1")], "{key}");
         let own: Vec<String> = labels[2..].iter().map(|(key, value)| format!("{key}={value}")).collect();
         let shown = format!("{}{{{}}}", key.name(), own.join(","));
