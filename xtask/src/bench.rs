@@ -5,11 +5,11 @@
 
 use std::fmt;
 use std::io::{BufRead, BufReader};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
-use crate::command;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
+use crate::{command, javascript};
 
 /// What the benchmarks need. `metrics` is left out, as it is by default: it would be measured too.
 const FEATURES: &str = "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/redis,ha-toolkit/zk";
@@ -18,6 +18,11 @@ const WITHOUT_BENCHMARKS: [&str; 3] = ["ha-examples", "hactl", "xtask"];
 
 /// The parts of the benchmark `engine`, which can be named without it.
 const ENGINE_PARTS: [&str; 4] = ["memory", "planner", "simulation", "work_set"];
+
+/// The packages that have a benchmark `*_peers`, which compares with other libraries.
+const WITH_PEERS: [&str; 1] = ["ha-backend-redis"];
+/// The peers in JavaScript. They are pinned, so that a ratio changes only with our code.
+pub(crate) const NPM_PEERS: [&str; 2] = ["bullmq@6.9.0", "ioredis@6.2.0"];
 
 /// Runs the benchmarks that `arguments` name, or all. Further words go to the benchmark.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
@@ -29,20 +34,34 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
         Some((part, _)) if ENGINE_PARTS.contains(part) => (&"engine", &words[..]),
         named => named.unwrap_or((&"*", &[])),
     };
-    let figures = measure(workspace, name, parts)?;
+    let mut cargo = if *name == "peers" { of_peers(workspace)? } else { named(workspace, name) };
+    let figures = measure(cargo.arg("--").args(parts))?;
     println!("\n{}", table(&figures));
     if options.is_empty() { Ok(()) } else { compare(&figures) }
 }
 
-/// Runs the benchmarks, shows what they print as it comes, and picks the figures out of it.
-fn measure(workspace: &Workspace, name: &str, parts: &[&str]) -> Result<Vec<Figure>, Failure> {
+/// The command for the benchmarks whose names match `name`.
+fn named(workspace: &Workspace, name: &str) -> Command {
     // Benchmark targets only: `cargo bench` alone would start the unit tests as well. With the same
     // features for all of them, each library is compiled once.
     let mut cargo = workspace.cargo(["bench", "--locked", "--workspace", "--features", FEATURES]);
     cargo.args(WITHOUT_BENCHMARKS.iter().flat_map(|package| ["--exclude", package]));
-    cargo.args(["--bench", name, "--"]).args(parts);
-    println!("$ {}", command::line(&cargo));
-    let attempt = command::line(&cargo);
+    cargo.args(["--bench", name]);
+    cargo
+}
+
+/// Installs the peers, and returns the command that builds only the backends that have some.
+fn of_peers(workspace: &Workspace) -> Result<Command, Failure> {
+    let mut cargo = workspace.cargo(["bench", "--locked", "--bench", "*_peers"]);
+    cargo.args(WITH_PEERS.iter().flat_map(|package| ["--package", package]));
+    cargo.env("HA_BENCH_NPM", javascript::install(workspace, "peers", &NPM_PEERS)?);
+    Ok(cargo)
+}
+
+/// Runs benchmarks, shows what they print as it comes, and picks the figures out of it.
+fn measure(cargo: &mut Command) -> Result<Vec<Figure>, Failure> {
+    let attempt = command::line(cargo);
+    println!("$ {attempt}");
     let mut child = cargo.stdout(Stdio::piped()).spawn().map_err(Failure::because(&attempt))?;
     let mut lines = Vec::new();
     if let Some(output) = child.stdout.take() {
@@ -52,7 +71,7 @@ fn measure(workspace: &Workspace, name: &str, parts: &[&str]) -> Result<Vec<Figu
             lines.push(line);
         }
     }
-    command::check(&cargo, child.wait().map_err(Failure::because(&attempt))?)?;
+    command::check(cargo, child.wait().map_err(Failure::because(&attempt))?)?;
     lines.iter().filter_map(|line| Figure::parse(line)).collect()
 }
 

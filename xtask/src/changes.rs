@@ -11,7 +11,7 @@ use crate::packages::{Kind, Package, Program, dependents};
 use crate::stage::Tier;
 use crate::suite::{ONLY_IN_SOAKS, SUITES};
 use crate::workspace::Workspace;
-use crate::{command, docs};
+use crate::{alerts, command, docs};
 
 /// The checks that some changed files can break.
 #[derive(Debug, Default)]
@@ -147,6 +147,8 @@ fn lints_of(file: &Path) -> Vec<&'static str> {
         ("clippy", is_rust || is_manifest(file) || file.ends_with("clippy.toml")),
         ("tree", is_manifest(file)),
         ("python", has_extension(file, "py")),
+        ("javascript", has_extension(file, "mjs")),
+        ("alerts", file.starts_with(alerts::FOLDER)),
         ("api", file == Path::new(docs::LISTING) || file.starts_with("xtask/api")),
     ];
     lints.into_iter().filter_map(|(name, is_needed)| is_needed.then_some(name)).collect()

@@ -4,7 +4,10 @@ use crate::failure::Failure;
 use crate::stage::{self, Stage, Tier, Verdict};
 use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{dependencies, docs, examples, kerberos, lints, python, quick, released, setup, sim, soak, tidy};
+use crate::{
+    alerts, dependencies, docs, examples, javascript, kerberos, lints, python, quick, released, setup, sim,
+    soak, tidy,
+};
 
 const STAGES: &[Stage] = &[
     Stage::new("test", |workspace, _| quick::stage(workspace)),
@@ -17,9 +20,11 @@ const STAGES: &[Stage] = &[
     Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
     Stage::new("api", |workspace, _| docs::check_api(workspace)).beside_others(),
     Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),
+    Stage::new("javascript", |workspace, _| javascript::run(workspace)).beside_others().only_in_full(),
     Stage::new("fuzz", soak::fuzz_stage).beside_others(),
     Stage::new("sim", sim::stage).beside_others(),
     Stage::new("setup", |workspace, _| setup::run(workspace)),
+    Stage::new("alerts", |workspace, _| alerts::run(workspace)),
     Stage::new("examples", |workspace, tier| suite::EXAMPLES.run(workspace, tier)),
     Stage::new("hactl", |workspace, tier| suite::HACTL.run(workspace, tier)),
     Stage::new("local", |workspace, tier| suite::LOCAL.run(workspace, tier)),

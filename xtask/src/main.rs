@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
+mod alerts;
 mod apt;
 mod bench;
 mod changes;
@@ -20,6 +21,7 @@ mod examples;
 mod executables;
 mod failure;
 mod fix;
+mod javascript;
 mod kerberos;
 mod licences;
 mod lints;
@@ -60,6 +62,8 @@ cargo xtask <command>
   fix                 applies what clippy and rustfmt can mend by themselves
   bench [--check] [name [part ..]]
                       measures all, or one such as `fleet` or `redis`; with --check, a missed target is a failure
+  bench [--check] peers
+                      measures beside other libraries on the same server; needs node and npm for BullMQ
   package             packs the crates, and runs the platform and the program of the README from the packages alone
   soak burst          asks for 50,000 locks in one instant, on each backend
   soak crowd          looks at 10,000 locks with 50 waiters each, in bounded memory

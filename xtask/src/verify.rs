@@ -4,7 +4,7 @@ use crate::changes::Changes;
 use crate::failure::Failure;
 use crate::stage::{self, Stage, Tier, Verdict};
 use crate::workspace::Workspace;
-use crate::{command, dependencies, docs, lints, python, quick, tidy};
+use crate::{alerts, command, dependencies, docs, javascript, lints, python, quick, tidy};
 
 /// Cheapest first, so that a mistake shows early.
 const LINTS: &[Stage] = &[
@@ -12,6 +12,8 @@ const LINTS: &[Stage] = &[
     Stage::new("fmt", |workspace, _| lints::fmt(workspace)),
     Stage::new("tree", |workspace, _| dependencies::run(workspace)),
     Stage::new("python", |workspace, _| python::run(workspace)),
+    Stage::new("javascript", |workspace, _| javascript::run(workspace)),
+    Stage::new("alerts", |workspace, _| alerts::run(workspace)),
     Stage::new("clippy", |workspace, _| lints::clippy(workspace)),
     Stage::new("doc", |workspace, _| docs::build(workspace)),
     Stage::new("api", |workspace, _| docs::check_api(workspace)),

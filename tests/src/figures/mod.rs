@@ -16,6 +16,8 @@
 //! | `failover` | the process of a leader is killed, and its successor leads |
 //! | `expiry` | a session is never renewed, and an idle client notices its end |
 //! | `rescue` | a worker with ten thousand claims is killed, and another one claims the items |
+//!
+//! [`peers`] compares with other libraries instead.
 
 #![expect(clippy::print_stdout, reason = "figures are printed")]
 
@@ -24,6 +26,7 @@ mod failover;
 mod hand_over;
 mod items;
 mod locks;
+pub mod peers;
 mod processes;
 mod rescue;
 

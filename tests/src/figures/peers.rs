@@ -1,0 +1,125 @@
+//! Compares the toolkit with other libraries that do the same work on the same server.
+//!
+//! Single rounds differ by up to a factor of two. So the contenders take turns for nine rounds, and
+//! a ratio compares their medians. A peer in another language runs as a [`Script`].
+
+use std::io::{BufRead, BufReader, Write};
+use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+
+use super::{Failure, median};
+
+const ROUNDS: usize = 9;
+
+/// Runs the round with this number, and returns its figure.
+type Round<'a> = Box<dyn FnMut(usize) -> Result<f64, Failure> + 'a>;
+
+/// One library, or one way to use it.
+pub struct Contender<'a> {
+    name: &'static str,
+    round: Round<'a>,
+    target: Option<&'static str>,
+    figures: Vec<f64>,
+}
+
+impl<'a> Contender<'a> {
+    /// A contender whose `round` gets the number of the round, and returns the measured figure.
+    pub fn new(name: &'static str, round: impl FnMut(usize) -> Result<f64, Failure> + 'a) -> Self {
+        Self { name, round: Box::new(round), target: None, figures: Vec::new() }
+    }
+
+    /// Sets the target of its ratio to the peer, such as `>= 3`.
+    #[must_use]
+    pub fn target(self, target: &'static str) -> Self {
+        Self { target: Some(target), ..self }
+    }
+}
+
+impl std::fmt::Debug for Contender<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Contender").field("name", &self.name).finish_non_exhaustive()
+    }
+}
+
+/// Measures `peer` and `ours` at one `work`. Prints their medians in `unit`, and the ratios.
+///
+/// Round 0 warms up caches and compilers, and does not count. Each round begins with another
+/// contender.
+///
+/// # Errors
+/// The first failure of a round.
+pub fn compare<'a>(
+    work: &str,
+    unit: &str,
+    peer: Contender<'a>,
+    ours: impl IntoIterator<Item = Contender<'a>>,
+) -> Result<(), Failure> {
+    let mut all: Vec<_> = [peer].into_iter().chain(ours).collect();
+    let count = all.len();
+    for round in 0..=ROUNDS {
+        for turn in 0..count {
+            let contender = &mut all[(round + turn) % count];
+            let figure = (contender.round)(round)
+                .map_err(|failure| format!("{work}, round {round} of {}: {failure}", contender.name))?;
+            println!("{work}, round {round} of {}: {figure:.0} {unit}", contender.name);
+            contender.figures.extend((round > 0).then_some(figure));
+        }
+    }
+    for Contender { name, figures, .. } in &all {
+        println!("{work}, {name}: median {:.0} {unit} of {figures:.0?}", median(figures.clone()));
+    }
+    let peer = all.remove(0);
+    let baseline = median(peer.figures);
+    for Contender { name, target, figures, .. } in all {
+        let (name, ratio) = (format!("{work}_{name}_to_{}", peer.name), median(figures) / baseline);
+        match target {
+            Some(target) => println!("figure {name} {ratio:.2} ratio target {target}"),
+            None => println!("{name}: {ratio:.2} ratio"),
+        }
+    }
+    Ok(())
+}
+
+/// A process that runs one round for each line of its input, and prints the figure as a line.
+///
+/// It lives through all rounds, as a service would. It is killed when this value is dropped.
+#[derive(Debug)]
+pub struct Script {
+    process: Child,
+    input: ChildStdin,
+    output: BufReader<ChildStdout>,
+}
+
+impl Script {
+    /// Starts `command`. Its standard error goes where ours goes.
+    ///
+    /// # Errors
+    /// If the program cannot be started.
+    pub fn start(command: &mut Command) -> Result<Self, Failure> {
+        let started = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let mut process =
+            started.map_err(|error| format!("start {}: {error}", command.get_program().display()))?;
+        let (input, output) =
+            process.stdin.take().zip(process.stdout.take()).ok_or("the script has no pipes")?;
+        Ok(Self { process, input, output: BufReader::new(output) })
+    }
+
+    /// Runs the round with this number, and returns its figure.
+    ///
+    /// # Errors
+    /// If the process has ended, or prints something else than a number.
+    pub fn round(&mut self, number: usize) -> Result<f64, Failure> {
+        writeln!(self.input, "{number}")?;
+        let mut line = String::new();
+        if self.output.read_line(&mut line)? == 0 {
+            return Err("the script has ended".into());
+        }
+        line.trim().parse().map_err(|error| format!("the script printed {line:?}: {error}").into())
+    }
+}
+
+impl Drop for Script {
+    fn drop(&mut self) {
+        // It may have ended by itself.
+        drop((self.process.kill(), self.process.wait()));
+    }
+}
