@@ -145,6 +145,8 @@ pub const ALL: &[Metric] = &[
     gauge("ha_job_running", &["job_name"], "1 while a run goes on"),
     gauge("ha_job_paused", &["job_name"], "1 while an operator has paused the job"),
     gauge("ha_job_unreadable", &["job_name"], "1 while the record of the job is corrupt"),
+    counter("ha_attempts_total", &["work_set", "outcome"], "handlers of a runner that have ended"),
+    histogram("ha_attempt_seconds", &["work_set"], "how long it took from a claim to the end of its handler"),
 ];
 
 /// Gives the installed recorder the description of each metric. Call it once, before connecting.
@@ -213,6 +215,8 @@ mod tests {
             "ha_job_running{job_name}",
             "ha_job_paused{job_name}",
             "ha_job_unreadable{job_name}",
+            "ha_attempts_total{work_set,outcome}",
+            "ha_attempt_seconds{work_set}",
         ];
         assert_eq!(shown, pinned);
         for metric in ALL {

@@ -73,8 +73,8 @@ pub use ha_core::{
     Token,
 };
 pub use ha_core::{
-    backend, election, group, inspect, job, lock, memory, partition, probe, rate, runtime, setting, spi, steer,
-    store, work_set,
+    backend, election, group, inspect, job, lock, memory, partition, probe, rate, runtime, setting, spi,
+    steer, store, work_set,
 };
 
 #[cfg(feature = "metrics")]

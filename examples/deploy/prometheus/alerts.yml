@@ -33,7 +33,7 @@ groups:
 
       - alert: HaWorkSetAttemptsFail
         expr: |
-          sum by (namespace, work_set) (rate(ha_attempts_total{outcome=~"failed|panicked|timed_out"}[10m]))
+          sum by (namespace, work_set) (rate(ha_attempts_total{outcome=~"failed|overdue"}[10m]))
           / sum by (namespace, work_set) (rate(ha_attempts_total[10m])) > 0.25
         for: 15m
         labels: { severity: warning }

@@ -85,7 +85,7 @@ tests:
         values: '0+10x20'
       - series: 'ha_attempts_total{namespace="shop", work_set="mails", outcome="failed"}'
         values: '0+2x20'
-      - series: 'ha_attempts_total{namespace="shop", work_set="mails", outcome="timed_out"}'
+      - series: 'ha_attempts_total{namespace="shop", work_set="mails", outcome="overdue"}'
         values: '0+2x20'
       - series: 'ha_attempts_total{namespace="shop", work_set="busy", outcome="completed"}'
         values: '0+1000x20'

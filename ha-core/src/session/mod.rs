@@ -47,6 +47,7 @@ pub(crate) use connection::{Connection, Options};
 pub(crate) use events::ObservedBy;
 pub(crate) use keepalive::Validity;
 pub(crate) use lifetime::Lifetime;
+pub(crate) use meters::AttemptMeters;
 #[cfg(test)]
 pub(crate) use shared::Identity;
 pub(crate) use shared::{Control, Listener, Shared, Signal, closed};

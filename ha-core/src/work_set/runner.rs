@@ -29,7 +29,7 @@ use crate::defects::{Bug, planted};
 use crate::election::guarded;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::BoxFuture;
-use crate::session::LossReason;
+use crate::session::{AttemptMeters, LossReason};
 use crate::visible::Visible;
 
 /// The operation in errors.
@@ -91,13 +91,14 @@ impl<T: DeserializeOwned> WorkSet<T> {
                 .on(format_args!("{:?}", self.name()))
                 .because("with a concurrency of zero no item would ever run; use at least 1"));
         }
+        let meters = &self.engine.shared().meters().attempts(self.name());
         let mut runner = Runner::new(self.clone(), concurrency);
         let mut running = FuturesUnordered::new();
         poll_fn(|cx| {
             while let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx) {
                 let span = attempt.span().clone();
                 let begun = catch_unwind(AssertUnwindSafe(|| handler.call(attempt)));
-                running.push(finish(begun, ticket, span.clone()).instrument(span));
+                running.push(finish(begun, ticket, span.clone(), meters).instrument(span));
             }
             let mut ended = Vec::new();
             while let Poll::Ready(Some(one)) = running.poll_next_unpin(cx) {
@@ -261,6 +262,7 @@ async fn finish<R: Serialize>(
     begun: std::thread::Result<impl Future<Output = Result<R, Failure>> + Send>,
     ticket: Ticket,
     span: Span,
+    meters: &AttemptMeters,
 ) -> (Ticket, Verdict) {
     let work = async {
         let mut handler = pin!(begun.map_err(panicked)?);
@@ -279,7 +281,9 @@ async fn finish<R: Serialize>(
         Some(Err(failure)) => failure.into_verdict(ticket.engine.shared().runtime().wall_clock()),
         None => Verdict::Release,
     };
-    span.record("outcome", report(&verdict, ticket.grant.loss()));
+    let outcome = report(&verdict, ticket.grant.loss());
+    span.record("outcome", outcome);
+    meters.ended(outcome, &ticket.grant);
     (ticket, verdict)
 }
 

@@ -24,7 +24,7 @@ pub(crate) async fn connect(backend: &Arc<MemoryBackend>) -> Coordinator {
     Coordinator::builder(backend.clone()).namespace("platform").node("box-1").connect().await.unwrap()
 }
 
-async fn until(node: &Coordinator, what: &str, holds: impl Fn() -> bool) {
+pub(crate) async fn until(node: &Coordinator, what: &str, holds: impl Fn() -> bool) {
     let runtime = node.runtime();
     let deadline = runtime.now() + Duration::from_secs(60);
     while !holds() {

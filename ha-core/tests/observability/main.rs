@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod alerts;
+mod attempts;
 mod doubting;
 mod recorder;
 mod traced;
@@ -74,6 +75,7 @@ async fn one_life_of_a_node_is_counted_traced_and_told() {
     assert_doubts_and_lag_are_measured(&recorded).await;
     assert_names_forge_no_line(&traced).await;
     Box::pin(alerts::assert_gauges_follow_the_store(&recorded)).await;
+    Box::pin(attempts::assert_attempts_are_counted_by_outcome(&recorded)).await;
     alerts::assert_rules_name_recorded_metrics(&recorded);
     assert_listed(&recorded);
 }

@@ -32,6 +32,10 @@ impl Meters {
 
     pub(crate) fn members(&self, _group: &str, _count: usize) {}
 
+    pub(crate) fn attempts(&self, _work_set: &str) -> AttemptMeters {
+        AttemptMeters
+    }
+
     pub(crate) fn waited(&self, _kind: &'static str, _time: Duration) {}
 
     pub(crate) fn took_over(&self, _kind: &'static str, _grant: &Grant, _vacant: Duration) {}
@@ -39,4 +43,12 @@ impl Meters {
     pub(crate) fn renewed(&self, _took: Duration, _remaining: Duration) {}
 
     pub(crate) fn renewal_failed(&self) {}
+}
+
+/// The meters of a runner in a build without metrics.
+#[derive(Debug)]
+pub(crate) struct AttemptMeters;
+
+impl AttemptMeters {
+    pub(crate) fn ended(&self, _outcome: &str, _claim: &Grant) {}
 }

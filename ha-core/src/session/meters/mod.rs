@@ -4,11 +4,15 @@
 #[cfg(not(feature = "metrics"))]
 mod absent;
 #[cfg(feature = "metrics")]
+mod attempts;
+#[cfg(feature = "metrics")]
 mod recording;
 #[cfg(feature = "metrics")]
 mod session;
 
 #[cfg(not(feature = "metrics"))]
-pub(crate) use absent::Meters;
+pub(crate) use absent::{AttemptMeters, Meters};
+#[cfg(feature = "metrics")]
+pub(crate) use attempts::AttemptMeters;
 #[cfg(feature = "metrics")]
 pub(crate) use recording::Meters;

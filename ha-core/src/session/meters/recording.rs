@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use metrics::{Label, SharedString, counter, gauge, histogram};
 
+use super::attempts::AttemptMeters;
 use super::session::Measured;
 use crate::names::Name;
 use crate::runtime::Runtime;
@@ -93,6 +94,10 @@ impl Meters {
     pub(crate) fn members(&self, group: &str, count: usize) {
         let count = u32::try_from(count).unwrap_or(u32::MAX);
         gauge!("ha_members", self.with("group", group.to_owned())).set(f64::from(count));
+    }
+
+    pub(crate) fn attempts(&self, work_set: &str) -> AttemptMeters {
+        AttemptMeters::new(self.with("work_set", work_set.to_owned()))
     }
 
     /// Sets a gauge of work-sets and jobs.
