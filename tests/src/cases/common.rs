@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::Coordinator;
+use ha_core::rate::Rate;
 
 use crate::case::Need;
 use crate::faults::{CommitFault, Fault, FaultKind};
@@ -66,4 +67,13 @@ pub(super) fn assert_taken_over_in_time(cx: &Context, dead: &Coordinator, passed
     let ttl = cx.ttl().max(dead.granted_ttl().unwrap_or_default());
     let latest = ttl + dead.capabilities().expiry_slack + cx.margin();
     assert!(passed <= latest, "the takeover took {passed:?}, but the limit is {latest:?}");
+}
+
+/// Checks that no use was too early for `rate`. The `times` count from before the first use.
+pub(super) fn assert_rate_kept(times: &[Duration], rate: Rate) {
+    let mut times = times.to_vec();
+    times.sort();
+    for (earlier, time) in (0..).zip(&times) {
+        assert!(*time >= rate.span() * (earlier / rate.count()), "the uses exceed {rate}: {times:?}");
+    }
 }

@@ -17,6 +17,7 @@
 //! | `partition` | assigning and moving partitions |
 //! | `store` | the entries of the service itself |
 //! | `work_set` | work-sets and slots |
+//! | `rate` | rate limits |
 //! | `operator` | probes, reports and commands |
 //! | `job` | scheduled jobs |
 //!
@@ -30,6 +31,7 @@ mod job;
 mod lock;
 mod operator;
 mod partition;
+mod rate;
 mod session;
 mod store;
 mod work_set;
@@ -91,6 +93,12 @@ const REGISTRY: &[&[Case]] = &[
     work_set::order::CASES,
     work_set::model::CASES,
     work_set::options::CASES,
+    work_set::runner::CASES,
+    work_set::changes::CASES,
+    work_set::headers::CASES,
+    work_set::limits::CASES,
+    work_set::ending::CASES,
+    rate::CASES,
     operator::inspect::CASES,
     operator::backlog::CASES,
     operator::steer::CASES,

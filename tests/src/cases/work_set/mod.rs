@@ -17,22 +17,35 @@
 //! | [`order`] | `work_set_order::` | backlogs, starvation and poison items |
 //! | [`model`] | `work_set_model::` | random steps, compared with a plain queue |
 //! | [`options`] | `work_set_options::` | handles with different options, and exact payloads |
+//! | [`runner`] | `work_set_runner::` | how handlers begin and end |
+//! | [`changes`] | `work_set_changes::` | replacing, postponing, cancelling and awaiting an item |
+//! | [`headers`] | `work_set_headers::` | the headers of an item |
+//! | [`limits`] | `work_set_limits::` | limits on running items and on their rate |
+//! | [`ending`] | `work_set_ending::` | the retention of dead letters, and deleting a work-set |
+//!
+//! [`handlers`] has runners whose handlers a case ends by hand.
 
+pub(super) mod changes;
 pub(super) mod claims;
+pub(super) mod ending;
 pub(super) mod faults;
+mod handlers;
+pub(super) mod headers;
 pub(super) mod input;
+pub(super) mod limits;
 pub(super) mod model;
 pub(super) mod options;
 pub(super) mod order;
 pub(super) mod rollback;
+pub(super) mod runner;
 pub(super) mod settling;
 pub(super) mod slots;
 pub(super) mod takes;
 pub(super) mod waiting;
 
-use ha_core::Coordinator;
 use ha_core::spi::{Collection, Entry};
-use ha_core::work_set::{Added, Claim, Item, WorkSet};
+use ha_core::work_set::{Added, Claim, Item, Seen, Status, WorkSet};
+use ha_core::{Coordinator, Error};
 
 use crate::fixtures::Context;
 use crate::verbs::Verbs;
@@ -59,6 +72,42 @@ async fn take(work: &WorkSet<u32>) -> Claim<u32> {
 /// The ids of these claims.
 fn ids(claims: &[Claim<u32>]) -> Vec<String> {
     claims.iter().map(|claim| claim.id().to_owned()).collect()
+}
+
+/// Reads an item, which must exist.
+async fn seen(work: &WorkSet<u32>, id: &str) -> Seen<u32> {
+    work.get(id).await.unwrap().unwrap()
+}
+
+/// Waits until an item has ended, and returns how.
+async fn ended(cx: &Context, work: &WorkSet<u32>, id: &str) -> Status {
+    cx.within("the item ends", 20, work.wait_for(id)).await.unwrap().unwrap()
+}
+
+/// The result of an item, which must be done.
+fn result_of(status: &Status) -> u32 {
+    let Status::Done(result) = status else { panic!("the item is not done, but {status:?}") };
+    result.decode().unwrap()
+}
+
+/// The numbers of ready, claimed, done and dead items.
+async fn counts(work: &WorkSet<u32>) -> [u64; 4] {
+    let stats = work.stats().await.unwrap();
+    [stats.ready, stats.claimed, stats.done, stats.dead]
+}
+
+/// Waits until every item has ended, and returns the [`counts`].
+async fn drained(cx: &Context, work: &WorkSet<u32>) -> [u64; 4] {
+    cx.within("every item ends", 20, work.wait_drained()).await.unwrap();
+    counts(work).await
+}
+
+/// Polls `runner` until `steps` has ended, and then drops it.
+async fn beside(runner: impl Future<Output = Result<(), Error>>, steps: impl Future<Output = ()>) {
+    tokio::select! {
+        end = runner => panic!("the runner has ended with {end:?}"),
+        () = steps => {}
+    }
 }
 
 /// The entries of one collection of the work-set.

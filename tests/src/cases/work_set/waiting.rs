@@ -1,15 +1,18 @@
 //! An idle worker sends no requests, and wakes up when there is an item for it.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::pin::Pin;
 use std::time::Duration;
 
-use ha_core::LossReason;
+use futures_core::Stream;
 use ha_core::work_set::Item;
+use ha_core::{ErrorKind, LossReason};
 use tokio::task::JoinSet;
 
 use super::{add, ids, work};
 use crate::cases::common::counted_node;
 use crate::fixtures::Context;
+use crate::verbs::refused;
 
 crate::case::cases! {
     "work_set_waiting";
@@ -20,6 +23,7 @@ crate::case::cases! {
     one_item_leaves_most_of_a_large_fleet_asleep { guarantee: "G200" }
     workers_that_wait_ask_for_nothing { guarantee: "G200" }
     a_stream_holds_no_more_than_it_may { guarantee: "G200" }
+    claims_are_a_stream_that_keeps_its_limit_and_ends_after_an_error { guarantee: "G262" }
     the_deadline_of_a_claim_begins_when_a_stream_hands_it_out { guarantee: "G197" }
     waiting_for_the_end_ends_when_all_is_done { guarantee: "G201" }
 }
@@ -158,6 +162,34 @@ async fn a_stream_holds_no_more_than_it_may(cx: Context) {
         assert!(claim.into_claim().fail("once").await.unwrap().is_applied());
     }
     assert_eq!(seen.len(), 12, "each item must come once");
+}
+
+async fn next_of<S: Stream + Unpin>(stream: &mut S) -> Option<S::Item> {
+    std::future::poll_fn(|cx| Pin::new(&mut *stream).poll_next(cx)).await
+}
+
+async fn claims_are_a_stream_that_keeps_its_limit_and_ends_after_an_error(cx: Context) {
+    let node = cx.node("node").await;
+    let (work, pause) = (work(&node), Duration::from_millis(50));
+    let mut stream = work.stream(2);
+    cx.not_within("a stream without items", pause, next_of(&mut stream)).await;
+    add(&work, 5).await;
+    let mut next = async || cx.within("the stream yields", 10, next_of(&mut stream)).await.unwrap().unwrap();
+    let (first, second) = (next().await, next().await);
+    // A completed claim counts until it is dropped.
+    assert!(first.complete(&()).await.unwrap().is_applied());
+    cx.not_within("a stream that holds two claims", pause, next()).await;
+    assert_eq!(work.stats().await.unwrap().ready, 3, "the stream must not claim ahead");
+    drop(first);
+    let third = next().await;
+    // A lost claim does not count.
+    assert!(work.cancel(second.id()).await.unwrap().is_applied());
+    let fourth = next().await;
+    assert_eq!(work.stats().await.unwrap().ready, 1);
+    drop((second, third, fourth));
+    node.shutdown(cx.ttl() * 20).await.unwrap();
+    refused(next_of(&mut stream).await.unwrap(), ErrorKind::Closed);
+    assert!(next_of(&mut stream).await.is_none());
 }
 
 async fn the_deadline_of_a_claim_begins_when_a_stream_hands_it_out(cx: Context) {
