@@ -29,7 +29,7 @@ use crate::defects::{Bug, planted};
 use crate::election::guarded;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::BoxFuture;
-use crate::session::{AttemptMeters, LossReason};
+use crate::session::{AttemptMeters, Grant, LossReason};
 use crate::visible::Visible;
 
 /// The operation in errors.
@@ -274,7 +274,7 @@ async fn finish<R: Serialize>(
     let ended = if planted(Bug::HandlerOutlivesClaim) {
         Some(work.await)
     } else {
-        guarded(&ticket.grant, work).await
+        guarded(&ticket.grant, while_valid(&ticket.grant, work)).await
     };
     let verdict = match ended {
         Some(Ok(result)) => Verdict::Complete(result),
@@ -285,6 +285,13 @@ async fn finish<R: Serialize>(
     span.record("outcome", outcome);
     meters.ended(outcome, &ticket.grant);
     (ticket, verdict)
+}
+
+/// Polls `work` only while `grant` is valid. After a freeze, the runner can be polled before the
+/// task that reports the loss, and another worker may have the item by then.
+async fn while_valid<T>(grant: &Grant, work: impl Future<Output = T>) -> T {
+    let mut work = pin!(work);
+    poll_fn(|cx| if grant.is_valid() { work.as_mut().poll(cx) } else { Poll::Pending }).await
 }
 
 /// Logs any outcome of an attempt but a completion, and returns its name.
