@@ -103,6 +103,8 @@ impl Machine for State {
             Input::Watched { event, .. } => self.on_watched(event, now),
             Input::Rollback { .. } => {
                 self.ledger.forget();
+                // The view of the watch may have a ledger that the store has lost.
+                self.watch(false, out);
                 self.must_read = true;
                 out.push(Output::Reconciled);
             }
