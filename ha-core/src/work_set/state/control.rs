@@ -31,6 +31,11 @@ impl Control {
         self.settings
     }
 
+    /// The state of the entry that the settings are from.
+    pub(super) fn stamp(&self) -> Option<&Stamp> {
+        self.stamp.as_ref()
+    }
+
     /// Whether the watch has delivered its snapshot.
     pub(super) fn is_known(&self) -> bool {
         self.view.is_known()

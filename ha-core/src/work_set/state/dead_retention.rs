@@ -2,7 +2,8 @@
 //!
 //! Each worker reads the oldest dead letters and their items, deletes those that have expired, and
 //! sets a timer for the next one. The deletion requires both entries to be unchanged, so it never
-//! hits an item that was redriven meanwhile.
+//! hits an item that was redriven meanwhile. It requires that of the settings too, because the
+//! watch may not yet show that the retention was lifted.
 
 use std::time::Duration;
 
@@ -117,6 +118,9 @@ impl DeadRetention {
         }
         if draft.is_empty() {
             return self.rest(next, core, context.now);
+        }
+        if let Some(settings) = core.control.stamp() {
+            draft.require_unchanged(settings.clone());
         }
         let (txn, own) = draft.finish();
         core.send(Purpose::DeadRetention(Step::Delete(own)), txn, out);

@@ -243,6 +243,10 @@ impl<'a> Draft<'a> {
         self.steps += 1;
     }
 
+    pub(super) fn require_unchanged(&mut self, stamp: Stamp) {
+        self.edit(|txn| txn.unchanged(stamp));
+    }
+
     pub(super) fn require_absent(&mut self, key: Key) {
         self.edit(|txn| txn.absent(key));
     }
