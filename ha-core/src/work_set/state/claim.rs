@@ -36,7 +36,6 @@ use crate::view::View;
 use crate::work_set::lists::{Bundle, has_suspects, time_of};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Keys, Record};
-use crate::work_set::settings::Settings;
 
 /// A search reads lists of about this many items at most. Each search reads them anew, while other
 /// workers take them.
@@ -85,8 +84,9 @@ pub(super) struct Claimer {
     search: Search,
     sorter: Sorter,
     pub(super) throttle: Throttle,
-    /// The settings at the time when the last request was built.
-    planned_with: Settings,
+    /// The state of the settings when the last request was built. Equal values would prove nothing:
+    /// while a limit is lifted for a moment, claims do not write the ledger.
+    planned_with: Option<Stamp>,
     /// Whether a runner has ended since the last caller came.
     is_retired: bool,
     is_watching_ready: bool,
@@ -128,7 +128,7 @@ impl Claimer {
             search: Search::default(),
             sorter: Sorter::default(),
             throttle: Throttle::new(keys.ledger.clone()),
-            planned_with: Settings::default(),
+            planned_with: None,
             is_retired: false,
             is_watching_ready: false,
             ready: View::default(),
@@ -275,7 +275,7 @@ impl Claimer {
     }
 
     fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
-        self.planned_with = core.control.settings();
+        self.planned_with = core.control.stamp().cloned();
         let demand = self.demand(core);
         let allowed =
             Demand { items: demand.items.min(self.throttle.allowance(core, context.now)), ..demand };
@@ -371,8 +371,7 @@ impl Claimer {
         if planted(Bug::NewLimitMissed) {
             return false;
         }
-        let settings = core.control.settings();
-        settings.has_limit() && settings != self.planned_with
+        core.control.settings().has_limit() && core.control.stamp() != self.planned_with.as_ref()
     }
 
     fn on_searched(
@@ -384,7 +383,9 @@ impl Claimer {
         out: &mut Outputs,
     ) {
         let [ready, later, of_throttle @ ..] = committed.reads.as_slice() else { return };
-        if let [ledger, tallies] = of_throttle {
+        if let [ledger, tallies] = of_throttle
+            && core.control.stamp() == self.planned_with.as_ref()
+        {
             self.throttle.on_read(ledger, tallies, core, context.now);
         }
         if self.sorter.must_sort_first(later, millis(context.wall)) {
