@@ -179,6 +179,13 @@ impl Ledger {
     }
 }
 
+impl Charge {
+    /// Whether the write adds a batch.
+    pub(crate) fn has_uses(&self) -> bool {
+        self.id.is_some()
+    }
+}
+
 impl Batch {
     /// When its uses stop counting for a rate with this span.
     fn end(&self, span: i64) -> i64 {

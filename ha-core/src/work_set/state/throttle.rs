@@ -165,8 +165,9 @@ impl Throttle {
     pub(super) fn on_charged(&mut self, toll: Toll, committed: &Committed, now: Instant) -> bool {
         let stamp = committed.stamps.get(toll.at).cloned().flatten();
         self.claimed = self.claimed.map(|claimed| claimed.saturating_add(toll.items));
+        let has_uses = toll.charge.has_uses();
         let is_in_time = self.ledger.on_charged(toll.charge, stamp, now);
-        if is_in_time {
+        if is_in_time && has_uses {
             self.ledger.on_begun(now);
         }
         is_in_time
