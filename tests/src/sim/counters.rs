@@ -135,6 +135,18 @@ counters! {
     BacklogCompared = "backlogs compared with their items",
     /// A worker chose the items of its claim.
     ChosenByWorker = "claims chosen by the worker",
+    /// An item was cancelled under a valid handler.
+    CancelledWhileRunning = "items cancelled while they ran",
+    /// A handler returned during the shutdown of its process.
+    FinishedInShutdown = "handlers that finished during a shutdown",
+    /// As many handlers ran as the limit allows.
+    LimitReached = "limits on running items reached",
+    /// A span had as many uses as the rate allows.
+    RateReached = "rates reached",
+    /// A worker deleted a dead letter.
+    DeadLetterExpired = "dead letters deleted after their retention",
+    /// A work-set was deleted.
+    SetDeleted = "work-sets deleted",
     /// A slot was taken.
     SlotTaken = "slots taken",
     /// A call returned an error.
@@ -217,6 +229,25 @@ impl Counter {
         Self::SlotTaken,
         Self::ShutDown,
         Self::Deleted,
+        Self::Replaced,
+        Self::Forgotten,
+        Self::Shortened,
+        Self::Misled,
+        Self::Reopened,
+    ];
+
+    /// The events of the workload of workers.
+    pub(super) const OF_WORKERS: &'static [Self] = &[
+        Self::Completed,
+        Self::DeadLetter,
+        Self::LostWhileHeld,
+        Self::CancelledWhileRunning,
+        Self::FinishedInShutdown,
+        Self::LimitReached,
+        Self::RateReached,
+        Self::DeadLetterExpired,
+        Self::SetDeleted,
+        Self::ShutDown,
         Self::Replaced,
         Self::Forgotten,
         Self::Shortened,

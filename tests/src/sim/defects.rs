@@ -127,6 +127,13 @@ impl Defect {
             | Bug::DueItemsLast
             | Bug::ForgottenSlotsKept
             | Bug::DroppedSlotKept => subject == Subject::Work,
+            Bug::HandlerOutlivesClaim
+            | Bug::CancellationUntold
+            | Bug::RunningItemReplaced
+            | Bug::LimitedClaimsRace
+            | Bug::NewLimitMissed
+            | Bug::DeletedBesideItems
+            | Bug::LateUseHandedOut => subject == Subject::Workers,
             Bug::OrdersNotAwaited
             | Bug::DrainUnconfirmed
             | Bug::WithdrawnWishObeyed
@@ -171,7 +178,15 @@ impl Defect {
             Bug::DrainUnconfirmed => Some((Subject::Steering, 897)),
             Bug::JobDeletionUnguarded => Some((Subject::Steering, 44)),
             Bug::NamedMeansOpen | Bug::DueItemsLast => Some((Subject::Work, 45)),
-            Bug::TakenFromTheLiving | Bug::DeadWorkersKept => Some((Subject::Work, 40)),
+            Bug::TakenFromTheLiving => Some((Subject::Work, 49)),
+            Bug::DeadWorkersKept => Some((Subject::Work, 40)),
+            Bug::ForgottenClaimsKept => Some((Subject::Work, 13)),
+            Bug::HandlerOutlivesClaim | Bug::RunningItemReplaced | Bug::LimitedClaimsRace => {
+                Some((Subject::Workers, 0))
+            }
+            Bug::NewLimitMissed | Bug::LateUseHandedOut => Some((Subject::Workers, 1)),
+            Bug::CancellationUntold => Some((Subject::Workers, 3)),
+            Bug::DeletedBesideItems => Some((Subject::Workers, 8)),
             Bug::DeletedAckUnseen => Some((Subject::Partitions, 50)),
             Bug::DeletedUnguarded => Some((Subject::Partitions, 1_079)),
             Bug::OldHistoryBelieved => Some((Subject::Mutex, 84)),

@@ -10,7 +10,7 @@ use super::counters::{Counter, Counters};
 use super::defects::{Defect, Planted};
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
-use super::workloads::{election, group, mutex, partitions, shared, slots, steering, store, work};
+use super::workloads::{election, group, mutex, partitions, shared, slots, steering, store, work, workers};
 use super::world::cluster::{Cluster, NAMESPACE};
 use crate::history::{History, Key};
 use crate::random::Random;
@@ -31,6 +31,8 @@ pub enum Subject {
     Partitions,
     /// The nodes add items to a work-set, claim them and work on them. They also contend for slots.
     Work,
+    /// The nodes run handlers within limits, change items, and share a rate limit.
+    Workers,
     /// The nodes use the contract of the backend directly, without a recipe.
     Store,
     /// The nodes use several recipes and a job, while an operator issues commands.
@@ -46,6 +48,7 @@ impl Subject {
         Self::Group,
         Self::Partitions,
         Self::Work,
+        Self::Workers,
         Self::Store,
         Self::Steering,
     ];
@@ -61,6 +64,7 @@ impl Subject {
             Self::Group => &[Counter::OF_SESSIONS, &[Counter::Joined, Counter::Rejoined, Counter::Resynced]],
             Self::Partitions => &[Counter::OF_PARTITIONS],
             Self::Work => &[Counter::OF_RECIPES, Counter::OF_WORK],
+            Self::Workers => &[Counter::OF_WORKERS],
             Self::Store => &[],
             Self::Steering => &[Counter::OF_STEERING],
         };
@@ -83,7 +87,7 @@ impl Subject {
             // If the store loses the entry of a worker, others make its items ready during the
             // hold. No second claim follows, but W3 forbids it.
             Self::Work => fault != FaultKind::Lose,
-            Self::Steering => ![FaultKind::Lose, FaultKind::Delete].contains(&fault),
+            Self::Workers | Self::Steering => ![FaultKind::Lose, FaultKind::Delete].contains(&fault),
             _ => true,
         }
     }
@@ -107,6 +111,7 @@ impl Subject {
             Self::Work => {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
+            Self::Workers => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
         };
@@ -123,6 +128,7 @@ impl Subject {
             Self::Group => "group",
             Self::Partitions => "partitions",
             Self::Work => "work",
+            Self::Workers => "workers",
             Self::Store => "store",
             Self::Steering => "steering",
         }
@@ -186,6 +192,11 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         // No seed that the tests keep for another finding is among these.
         plan.deletes_partitions = seed.is_multiple_of(13);
     }
+    if subject == Subject::Workers {
+        // A rate allows for clocks that are fast by a thousandth. This keeps the lowest three bits,
+        // from which other options are derived.
+        plan.clock_rate %= 1_000;
+    }
     plan.cuts_leader_data = subject == Subject::Election && !plan.uses_old_primary && seed.is_multiple_of(2);
     let program = match subject {
         Subject::Mutex => mutex::program(),
@@ -194,6 +205,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         Subject::Group => group::program(),
         Subject::Partitions => partitions::program(),
         Subject::Work => work::program(),
+        Subject::Workers => workers::program(),
         Subject::Store => store::program(),
         Subject::Steering => steering::program(),
     };

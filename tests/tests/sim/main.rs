@@ -97,6 +97,11 @@ fn seeds_of_work_sets_that_found_something_pass() {
 }
 
 #[test]
+fn seeds_of_workers_that_found_something_pass() {
+    seeds_pass(Subject::Workers, &[0, 2, 72]);
+}
+
+#[test]
 fn seeds_of_the_store_that_found_something_pass() {
     seeds_pass(Subject::Store, &[1_827, 500_169_233]);
 }

@@ -74,6 +74,12 @@ impl Recorder {
         }
     }
 
+    /// Whether an administrator has ended the session in which `process` got this token.
+    pub(crate) fn is_ousted(&self, process: &Process, token: u64) -> bool {
+        let (state, id) = (self.state(), (process.name.clone(), process.incarnation));
+        state.expired.contains_key(&id) || state.restored.get(&id).is_some_and(|newest| token <= *newest)
+    }
+
     /// An administrator deleted the entry of the grant with this token. As with an ended session,
     /// the holder need not notice in time.
     pub(crate) fn excuse_token(&self, token: u64) {

@@ -280,7 +280,7 @@ fn item_in(value: &[u8]) -> Option<(Stage, String)> {
 }
 
 /// Decodes a list of claims. Returns the source list and the id of each item.
-fn claims_in(value: &[u8]) -> Vec<(String, String)> {
+pub(crate) fn claims_in(value: &[u8]) -> Vec<(String, String)> {
     let (mut numbers, mut items) = (Numbers(value), Vec::new());
     numbers.next();
     while let Some(list) = numbers.text() {
@@ -301,11 +301,11 @@ fn tally_in(value: &[u8]) -> Option<[i64; 4]> {
 }
 
 /// Reads varints: seven bits a byte, lowest first, with the top bit set in all bytes but the last.
-struct Numbers<'v>(&'v [u8]);
+pub(crate) struct Numbers<'v>(pub(crate) &'v [u8]);
 
 impl Numbers<'_> {
     /// Reads a string that is prefixed with its length.
-    fn text(&mut self) -> Option<String> {
+    pub(crate) fn text(&mut self) -> Option<String> {
         let length = usize::try_from(self.next()?).ok()?;
         let (text, rest) = self.0.split_at_checked(length)?;
         self.0 = rest;

@@ -5,7 +5,7 @@
 //! Every random choice comes from the world, so adding or reordering a draw changes the run of
 //! every seed.
 //!
-//! `--recipe` selects a workload by the name of its file. `slots` and `backlog` run as parts of
+//! `--recipe` selects a workload by the name of its module. `slots` and `backlog` run as parts of
 //! `work`, and `cancel` drops futures for all of them.
 
 mod backlog;
@@ -19,3 +19,4 @@ pub(super) mod slots;
 pub(super) mod steering;
 pub(super) mod store;
 pub(super) mod work;
+pub(super) mod workers;

@@ -222,12 +222,16 @@ impl Cluster {
     /// Runs both phases, and then long enough for every remaining waiter to be served and to
     /// release.
     pub(crate) fn run(self: &Arc<Self>) {
-        let start = self.world.now();
         self.start();
         self.start_nemesis();
+        self.world.run_until(self.end());
+    }
+
+    /// When the run ends.
+    pub(crate) fn end(&self) -> u64 {
         // This covers a crash at the last moment, a hold, and one turn of each caller.
         let settle = self.plan.ttl * 4 + Duration::from_secs(10);
-        self.world.run_until(start + nanos(self.plan.safety + self.plan.liveness + settle));
+        self.recorder.start() + nanos(self.plan.safety + self.plan.liveness + settle)
     }
 
     /// Draws the pause of a holder between two actions. It is short once the faults have ended, so

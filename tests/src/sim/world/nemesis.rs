@@ -91,6 +91,7 @@ impl Cluster {
                 faults.forget(NAMESPACE, commits, self.plan.ttl);
                 self.recorder.rolled_back(faults.generation(NAMESPACE), revision);
                 self.record_items_again();
+                self.server.show_rollback();
                 let hold = self.plan.ttl;
                 self.later(hold, move |cluster| cluster.recorder.healed(fault));
             }

@@ -43,6 +43,9 @@ pub(crate) struct Server {
 pub(crate) trait CommitObserver: fmt::Debug + Send + Sync {
     /// `session` has committed `operations` at `revision`. No client knows that yet.
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision);
+
+    /// The store has rolled back its latest commits.
+    fn rolled_back(&self) {}
 }
 
 impl Server {
@@ -59,6 +62,13 @@ impl Server {
     /// Shows each commit to `observer` from now on. Only the first observer is kept.
     pub(crate) fn watch_commits(&self, observer: impl CommitObserver + 'static) {
         self.observer.get_or_init(|| Box::new(observer));
+    }
+
+    /// Tells the observer of commits about a rollback.
+    pub(crate) fn show_rollback(&self) {
+        if let Some(observer) = self.observer.get() {
+            observer.rolled_back();
+        }
     }
 
     /// The in-memory backend, for injecting faults and reading entries directly.

@@ -1,0 +1,128 @@
+//! Reads the state of a work-set from the store, without the code under test.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ha_core::spi::{Collection, Entry};
+use ha_core::work_set::{Settings, Status};
+
+use crate::sim::recorder::items::{Numbers, claims_in};
+use crate::sim::world::cluster::{Cluster, NAMESPACE, nanos};
+use crate::sim::world::node::EPOCH;
+
+/// The collections of a work-set.
+const PARTS: [&str; 11] =
+    ["item", "ready", "later", "claim", "worker", "idle", "done", "dead", "tally", "control", "rate"];
+
+/// A work-set of the workload. No two have an id in common.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Set {
+    pub(super) name: &'static str,
+    pub(super) ids: &'static [&'static str],
+}
+
+/// An item as the store has it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Stored {
+    pub(super) state: State,
+    /// The payload, or the result of a done item. No two calls store the same payload.
+    pub(super) payload: u64,
+    pub(super) failures: u64,
+    pub(super) abandons: u64,
+    list: String,
+}
+
+/// Times are those of the writer's wall clock, in nanoseconds since the world began.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum State {
+    #[default]
+    Gone,
+    Waiting {
+        due: u64,
+    },
+    Claimed {
+        token: u64,
+    },
+    /// The item is open, but its list is gone. No worker can find it.
+    Unlisted,
+    Done,
+    Cancelled,
+    Dead {
+        at: u64,
+    },
+}
+
+impl Stored {
+    pub(super) fn is_open(&self) -> bool {
+        matches!(self.state, State::Waiting { .. } | State::Claimed { .. } | State::Unlisted)
+    }
+
+    /// Whether a caller that has found `status` has found this.
+    pub(super) fn is(&self, status: Option<&Status>) -> bool {
+        match (self.state, status) {
+            (State::Done, Some(Status::Done(result))) => result.decode::<u64>().ok() == Some(self.payload),
+            (State::Gone, None)
+            | (State::Waiting { .. }, Some(Status::Ready))
+            | (State::Claimed { .. }, Some(Status::Claimed))
+            | (State::Cancelled, Some(Status::Cancelled))
+            | (State::Dead { .. }, Some(Status::Dead(_))) => true,
+            _ => false,
+        }
+    }
+
+    /// The fields are: format, state, priority, three counters, a time, a token, the list, the
+    /// reason, and the payload.
+    fn decode(value: &[u8]) -> Option<Self> {
+        let mut numbers = Numbers(value);
+        let (tag, failures, abandons) = (numbers.nth(1)?, numbers.nth(2)?, numbers.next()?);
+        let (time, token) = ((numbers.next()? * 1_000_000).saturating_sub(nanos(EPOCH)), numbers.next()?);
+        let (list, _reason) = (numbers.text()?, numbers.text()?);
+        let payload = serde_json::from_slice::<Option<u64>>(numbers.0).ok()?.unwrap_or(0);
+        let state = match (tag, token) {
+            (0, _) => State::Waiting { due: time },
+            (1, 0) => State::Cancelled,
+            (1, _) => State::Done,
+            _ => State::Dead { at: time },
+        };
+        Some(Self { state, payload, failures, abandons, list })
+    }
+}
+
+impl Set {
+    /// The items that exist, by id.
+    pub(super) fn items(self, cluster: &Cluster) -> BTreeMap<String, Stored> {
+        let name = |entry: &Entry| entry.key().name().to_string();
+        let lists: BTreeSet<String> =
+            self.entries(cluster, "ready").iter().chain(&self.entries(cluster, "later")).map(name).collect();
+        let mut tokens = BTreeMap::new();
+        for entry in self.entries(cluster, "claim") {
+            tokens.extend(claims_in(entry.value()).into_iter().map(|it| (it, entry.created().as_u64())));
+        }
+        let read = |entry: &Entry| {
+            let (id, mut item) = (name(entry), Stored::decode(entry.value())?);
+            match tokens.get(&(item.list.clone(), id.clone())) {
+                _ if !item.is_open() => {}
+                Some(token) => item.state = State::Claimed { token: *token },
+                None if lists.contains(&item.list) => {}
+                None => item.state = State::Unlisted,
+            }
+            Some((id, item))
+        };
+        self.entries(cluster, "item").iter().filter_map(read).collect()
+    }
+
+    pub(super) fn settings(self, cluster: &Cluster) -> Settings {
+        let control = self.entries(cluster, "control");
+        let entry = control.iter().find(|entry| entry.key().name().as_str() == "settings");
+        entry.and_then(|entry| serde_json::from_slice(entry.value()).ok()).unwrap_or_default()
+    }
+
+    /// The keys of all entries.
+    pub(super) fn keys(self, cluster: &Cluster) -> Vec<String> {
+        PARTS.iter().flat_map(|part| self.entries(cluster, part)).map(|it| it.key().to_string()).collect()
+    }
+
+    fn entries(self, cluster: &Cluster, part: &str) -> Vec<Entry> {
+        let collection = Collection::parse(&["work", self.name, part]);
+        collection.map_or_else(|_| Vec::new(), |it| cluster.server.memory().entries(NAMESPACE, &it))
+    }
+}
