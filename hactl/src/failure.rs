@@ -97,6 +97,7 @@ impl From<ha::Error> for Failure {
             ErrorKind::InvalidInput | ErrorKind::TooLarge | ErrorKind::TypeMismatch => Cause::Usage,
             ErrorKind::Denied | ErrorKind::DuplicateNode => Cause::Denied,
             ErrorKind::Unsupported | ErrorKind::Incompatible => Cause::Denied,
+            ErrorKind::InUse => Cause::No,
             ErrorKind::Corrupt => Cause::Own,
             _ => Cause::Unreachable,
         };

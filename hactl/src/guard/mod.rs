@@ -53,7 +53,7 @@ const KEEPER: &str = "ha-keeper";
 const SHIM: &str = "ha-shim";
 
 /// What `hactl` tells a command. A nested one does not pass on what its own parent has told it.
-const TOLD: [&str; 12] = [
+const TOLD: [&str; 13] = [
     "HA_TOKEN",
     "HA_KIND",
     "HA_NAME",
@@ -62,11 +62,15 @@ const TOLD: [&str; 12] = [
     "HA_SLOT",
     "HA_ITEM",
     "HA_ATTEMPT",
+    "HA_HEADERS",
     "HA_DUE",
     "HA_EVENT",
     "HA_REASON",
     "HA_REMAINING_MS",
 ];
+
+/// How the variable of each header of an item begins. These are not passed on either.
+pub(crate) const HEADER_PREFIX: &str = "HA_HEADER_";
 
 /// How long a keeper may take to report a kill before the guard takes over.
 const KEEPER_PATIENCE: Duration = Duration::from_millis(100);
@@ -141,7 +145,7 @@ struct Shared {
 #[derive(Debug)]
 pub(crate) struct Start<'a> {
     pub(crate) line: &'a CommandLine,
-    pub(crate) environment: Vec<(&'static str, OsString)>,
+    pub(crate) environment: Vec<(String, OsString)>,
     /// Standard input, output and error.
     pub(crate) streams: [OwnedFd; 3],
     /// Whether it may take the terminal.
@@ -192,7 +196,9 @@ impl Guard {
             let mut guard = myself(GUARD);
             guard.stdin(OwnedFd::from(theirs)).stdout(Stdio::null());
             settings.pass_on(&mut guard, pass_password);
-            for variable in TOLD {
+            let inherited = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+            let headers = inherited.filter(|name| name.starts_with(HEADER_PREFIX));
+            for variable in headers.chain(TOLD.map(String::from)) {
                 guard.env_remove(variable);
             }
             let pid = Pid::from_child(&guard.spawn()?);
@@ -235,11 +241,7 @@ impl Guard {
             let launch = Launch {
                 program: line.program.clone(),
                 arguments: line.arguments.clone(),
-                environment: start
-                    .environment
-                    .into_iter()
-                    .map(|(name, value)| (name.into(), value))
-                    .collect(),
+                environment: start.environment,
                 // In a PID namespace the group can be 0, which rustix has no value for.
                 terminal_of: start.interactive.then(|| nix::unistd::getpgrp().as_raw()),
             };

@@ -1,13 +1,14 @@
 //! `hactl work-set run`: one guarded command for each item.
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::num::NonZeroU16;
 use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use ha::work_set::{Claim, Retry, WorkSet};
+use ha::work_set::{Claim, Headers, Retry, WorkSet};
 use rustix::process::Signal;
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
@@ -39,6 +40,12 @@ pub(crate) struct Options {
     /// With this exit code the item is a dead letter at once; may be repeated
     #[arg(long, value_name = "CODE")]
     bury_code: Vec<u8>,
+    /// With this exit code the item comes again later, and has not failed; may be repeated
+    #[arg(long, value_name = "CODE", value_parser = clap::value_parser!(u8).range(1..))]
+    postpone_code: Vec<u8>,
+    /// How much later, unless the last line of output is a time, such as 90s or 2030-01-01T08:00Z
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1m", requires = "postpone_code")]
+    postpone_for: Duration,
     /// After so many failures an item is a dead letter
     #[arg(long, value_name = "COUNT", default_value = "18")]
     max_failures: NonZeroU16,
@@ -72,6 +79,8 @@ enum Verdict {
     Done(JsonText),
     Failed(String),
     Buried(String),
+    Postponed(Duration, String),
+    Cancelled,
     /// It was not the fault of the item.
     Interrupted,
 }
@@ -79,6 +88,11 @@ enum Verdict {
 pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let line = CommandLine::of(&options.command).ok_or_else(|| Failure::usage("name a command behind --"))?;
     line.check()?;
+    if let Some(code) = options.postpone_code.iter().find(|code| options.bury_code.contains(code)) {
+        return Err(Failure::usage(format_args!(
+            "{code} is a --bury-code and a --postpone-code; choose one"
+        )));
+    }
     let task = format!("{:.40}/{}", options.set, std::process::id());
     let startup =
         Startup { task, pass_password: options.pass_password, is_patient: false, ends_on_hang_up: true };
@@ -125,6 +139,9 @@ impl Worker<'_> {
         let mut tenure = Tenure::new("item", vec![claim.grant()], self.timing);
         tenure.tell("HA_ITEM", claim.id());
         tenure.tell("HA_ATTEMPT", claim.attempt());
+        for (variable, value) in variables(&claim.headers()) {
+            tenure.tell(&variable, value);
+        }
         let ((output, their_output), (errors, their_errors)) = (open_pipe()?, open_pipe()?);
         let payload = format!("{}\n", json_text::one_line(claim.item()));
         let streams = [guard::input(payload.as_bytes())?, their_output, their_errors];
@@ -150,6 +167,9 @@ impl Worker<'_> {
             tail(errors, REASON_BYTES, async |text| pass_on(text, &has_ended).await)
         );
         let ended = ended?;
+        if tenure.is_cancelled() {
+            return Ok(Verdict::Cancelled);
+        }
         if is_overdue.get() {
             return Ok(Verdict::Failed(format!(
                 "timeout after {:?}",
@@ -172,9 +192,43 @@ impl Worker<'_> {
         let reason = said.map_or_else(|| ended.to_string(), |line| format!("{line:.200} ({ended})"));
         match ended.status {
             Some(Status::Exited(code)) if self.options.bury_code.contains(&code) => Verdict::Buried(reason),
+            Some(Status::Exited(code)) if self.options.postpone_code.contains(&code) => {
+                let wished = delay(output, self.daemon.node.runtime().wall_clock());
+                Verdict::Postponed(wished.unwrap_or(self.options.postpone_for), reason)
+            }
             _ => Verdict::Failed(reason),
         }
     }
+}
+
+/// The variables that bring `headers` to a command.
+///
+/// `HA_HEADERS` has all of them as JSON. A header also gets a variable of its own, if a shell can
+/// name that, no other header maps to it, and it can hold the value.
+fn variables(headers: &Headers) -> Vec<(String, String)> {
+    let mut values: BTreeMap<String, Vec<&String>> = BTreeMap::new();
+    for (name, value) in headers {
+        let name = name.to_ascii_uppercase().replace(['-', '.'], "_");
+        if !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_') {
+            values.entry(format!("{}{name}", guard::HEADER_PREFIX)).or_default().push(value);
+        }
+    }
+    let own = values.into_iter().filter_map(|(variable, values)| match values[..] {
+        [value] if !value.contains('\0') => Some((variable, value.clone())),
+        _ => None,
+    });
+    own.chain([("HA_HEADERS".to_owned(), serde_json::json!(headers).to_string())]).collect()
+}
+
+/// The delay that the last line of `output` asks for, as a span or as a point in time. `wall` is
+/// the time since 1970.
+fn delay(output: &[u8], wall: Duration) -> Option<Duration> {
+    let text = String::from_utf8_lossy(output);
+    let line = text.lines().map(str::trim).rfind(|line| !line.is_empty())?;
+    duration(line).ok().or_else(|| {
+        let time = line.parse::<jiff::Timestamp>().ok()?;
+        Some(Duration::try_from(time.as_duration()).unwrap_or_default().saturating_sub(wall))
+    })
 }
 
 /// The output of the command for item `id`, if it is JSON that fits.
@@ -224,10 +278,18 @@ async fn settle(claim: Claim<JsonText>, verdict: Verdict) -> std::result::Result
             tracing::warn!("item {id:?} is a dead letter: {reason:?}");
             claim.bury(reason).await
         }
+        Verdict::Postponed(delay, reason) => {
+            tracing::info!("item {id:?} comes again in {delay:.0?}: {reason:?}");
+            claim.retry_after(delay, reason).await
+        }
+        Verdict::Cancelled => {
+            tracing::info!("item {id:?} was cancelled, and its command has ended");
+            return Ok(());
+        }
         Verdict::Interrupted => claim.release().await,
     };
     if !settled?.is_applied() {
-        tracing::warn!("the claim of item {id:?} was lost, so another worker decides about it");
+        tracing::warn!("this attempt does not count: item {id:?} was cancelled, or its claim was lost");
     }
     Ok(())
 }
@@ -256,4 +318,30 @@ async fn tail(mut pipe: pipe::Receiver, most: usize, visit: impl AsyncFn(&[u8]))
         kept.drain(..kept.len().saturating_sub(most));
     }
     kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_header_that_cannot_be_a_variable_is_only_in_the_json() {
+        let plain = [("x-request.Id", "a\nb"), ("PATH", "")];
+        let odd = [("a-b", "1"), ("A_B", "2"), ("zero", "a\0"), ("a=b", "3"), ("größe", "4"), ("", "5")];
+        let headers: Headers =
+            plain.into_iter().chain(odd).map(|(name, it)| (name.into(), it.into())).collect();
+        let mut told = variables(&headers);
+        assert_eq!(serde_json::from_str::<Headers>(&told.pop().unwrap().1).unwrap(), headers);
+        let own = [("HA_HEADER_PATH", ""), ("HA_HEADER_X_REQUEST_ID", "a\nb")];
+        assert_eq!(told, own.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    }
+
+    #[test]
+    fn the_last_line_of_the_output_names_a_delay() {
+        let seconds = |output: &str| delay(output.as_bytes(), Duration::from_secs(60)).map(|it| it.as_secs());
+        assert_eq!(seconds("5s\n1m30s\r\n\n"), Some(90));
+        assert_eq!(seconds("1970-01-01T01:03+01:00\n"), Some(120));
+        assert_eq!(seconds("1969-01-01T00:00Z"), Some(0));
+        assert_eq!([seconds(""), seconds("5s\nbusy"), seconds("30")], [None; 3]);
+    }
 }

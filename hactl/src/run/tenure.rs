@@ -10,7 +10,7 @@ use std::ffi::OsString;
 use std::fmt;
 use std::time::Duration;
 
-use ha::{Coordinator, Fence, Grant, LossReason};
+use ha::{Coordinator, Fence, Grant, LossReason, Standing};
 use rustix::process::Signal;
 
 use super::options::Stopping;
@@ -72,7 +72,7 @@ pub(crate) struct Tenure {
     pub(crate) grants: Vec<Grant>,
     pub(crate) timing: Timing,
     /// What commands are told.
-    pub(crate) environment: Vec<(&'static str, OsString)>,
+    pub(crate) environment: Vec<(String, OsString)>,
 }
 
 impl Tenure {
@@ -88,9 +88,9 @@ impl Tenure {
         tenure
     }
 
-    pub(crate) fn tell(&mut self, variable: &'static str, value: impl ToString) {
+    pub(crate) fn tell(&mut self, variable: &str, value: impl ToString) {
         // A variable cannot hold a zero byte, but a name in the store can.
-        self.environment.push((variable, value.to_string().replace('\0', "\\0").into()));
+        self.environment.push((variable.to_owned(), value.to_string().replace('\0', "\\0").into()));
     }
 
     pub(crate) fn fence(&self) -> Option<Fence> {
@@ -104,6 +104,11 @@ impl Tenure {
 
     pub(crate) async fn lost(&self) -> LossReason {
         first(self.grants.iter().map(Grant::lost)).await
+    }
+
+    /// Whether the grant is that of an item which was cancelled.
+    pub(crate) fn is_cancelled(&self) -> bool {
+        self.grants.iter().any(|grant| grant.standing() == Standing::Lost(LossReason::Cancelled))
     }
 
     /// Waits until the stop signal is due.
@@ -186,6 +191,16 @@ impl Tenure {
                 }
                 Some(signal) = async { signals.as_mut()?.recv().await.ok() } => child.signal(signal),
                 () = tokio::time::sleep(self.timing.tick()), if !self.grants.is_empty() => {}
+            }
+        }
+        // No other worker takes a cancelled item over, so its command may clean up. The last
+        // deadlines still hold.
+        if self.is_cancelled() {
+            child.stop(self.timing.signal, self.timing.grace);
+            tokio::select! {
+                biased;
+                () = control.killed() => {}
+                ended = child.wait() => return ended,
             }
         }
         child.kill();

@@ -19,6 +19,7 @@ mod render;
 mod site;
 mod templates;
 mod upgrade;
+mod work_sets;
 
 use std::process::ExitCode;
 
@@ -77,6 +78,7 @@ fn main() -> ExitCode {
         ("released", released::SCENARIOS),
         ("render", render::SCENARIOS),
         ("templates", templates::SCENARIOS),
+        ("work_sets", work_sets::SCENARIOS),
     ];
     let mut trials = upgrade::trials();
     for (module, scenarios) in modules {

@@ -1,11 +1,14 @@
 //! `hactl work-set`: a queue whose items are completed once, for scripts.
 
+mod changes;
+mod manage;
+
 use std::collections::BTreeMap;
 use std::io::{BufRead, Read};
 use std::time::Duration;
 
 use ha::inspect::{ItemInfo, ItemState, WorkSetInfo};
-use ha::work_set::{Item, Status, WorkSet};
+use ha::work_set::{Headers, Item, Replaced, Status, WorkSet};
 use ha::{Coordinator, Timestamp};
 use serde::Deserialize;
 use serde_json::json;
@@ -46,14 +49,26 @@ pub(crate) enum Command {
         set: Set,
         id: String,
     },
+    /// Ends items that wait or run; their commands are stopped
+    Cancel(changes::Items),
+    /// Gives waiting items a new time
+    Postpone {
+        #[command(flatten)]
+        items: changes::Items,
+        /// They are due after so long; 0s ends a wait
+        #[arg(long, value_name = "TIME", value_parser = duration)]
+        after: Duration,
+    },
     /// Gives dead letters another chance; it can be killed and repeated
     Redrive(Choice),
     /// Forgets items; --reason and --all choose among the dead letters
     Remove(Choice),
-    /// Waits until every item is done or dead; exits with 1 if one is dead, or the work-set is not there
+    /// Waits until every item has ended; exits with 1 if one is dead, or the work-set is not there
     Wait {
         #[command(flatten)]
         set: Set,
+        /// Waits only for this item, and prints its result; exits with 1 unless it is done
+        id: Option<String>,
         /// Exits with 1 after so long
         #[arg(long, value_name = "TIME", value_parser = duration)]
         timeout: Option<Duration>,
@@ -62,6 +77,10 @@ pub(crate) enum Command {
     Pause(Set),
     /// Undoes a pause
     Resume(Set),
+    /// Shows or sets the limits for all workers, and how long dead letters stay
+    Configure(manage::Configure),
+    /// Deletes a work-set that has no workers and no work left
+    Delete(manage::Delete),
 }
 
 #[derive(Debug, clap::Args)]
@@ -87,6 +106,12 @@ pub(crate) struct Add {
     /// It cannot be claimed for so long
     #[arg(long, value_name = "TIME", value_parser = duration)]
     after: Option<Duration>,
+    /// A text that travels beside the payload; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = header)]
+    header: Vec<(String, String)>,
+    /// Takes the place of an item that waits or has ended; exits with 1 if it runs
+    #[arg(long)]
+    replace: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -110,6 +135,7 @@ pub(crate) enum State {
     Claimed,
     Done,
     Dead,
+    Cancelled,
 }
 
 #[derive(Debug, Deserialize)]
@@ -118,6 +144,8 @@ struct Line {
     id: String,
     #[serde(default = "json_text::null")]
     payload: JsonText,
+    #[serde(default)]
+    headers: Headers,
 }
 
 impl Line {
@@ -128,17 +156,33 @@ impl Line {
     }
 }
 
+fn header(text: &str) -> std::result::Result<(String, String), String> {
+    match text.split_once('=').map(|(name, value)| (name.trim(), value)) {
+        None | Some(("", _)) => Err("write it as NAME=VALUE".into()),
+        Some((name, value)) => Ok((name.to_owned(), value.to_owned())),
+    }
+}
+
 impl Command {
     pub(super) async fn run(self, settings: Settings) -> Result<Exit> {
         let done = match self {
             Self::Run(options) => return worker::run(settings, *options).await,
             Self::Add(add) => Operator::write(settings, async |it| add.run(it).await).await,
+            Self::Cancel(items) => Operator::write(settings, async |it| items.cancel(it).await).await,
+            Self::Postpone { items, after } => {
+                Operator::write(settings, async |it| items.postpone(it, after).await).await
+            }
+            Self::Configure(configure) => configure.run(settings).await,
+            Self::Delete(delete) => Operator::write(settings, async |it| delete.run(it).await).await,
             Self::Redrive(choice) => Operator::write(settings, async |it| choice.run(it, true).await).await,
             Self::Remove(choice) => Operator::write(settings, async |it| choice.run(it, false).await).await,
             Self::Stats(set) => Operator::look(settings, async |it| set.stats(it).await).await,
             Self::List { set, state } => Operator::look(settings, async |it| set.list(it, state).await).await,
             Self::Show { set, id } => Operator::look(settings, async |it| set.show(it, &id).await).await,
-            Self::Wait { set, timeout } => {
+            Self::Wait { set, id: Some(id), timeout } => {
+                Operator::look(settings, async |it| set.wait_for(it, &id, timeout).await).await
+            }
+            Self::Wait { set, id: None, timeout } => {
                 Operator::look(settings, async |it| set.wait(it, timeout).await).await
             }
             Self::Pause(Set { set }) => {
@@ -163,6 +207,12 @@ impl Set {
     async fn find(&self, operator: &Operator) -> Result<WorkSetInfo> {
         let found = operator.settings.read(operator.node.inspect().work_set(&self.set)).await?.found;
         found.ok_or_else(|| not_there(&operator.node, &self.set))
+    }
+
+    /// Says whether the item `id` is missing, or the whole work-set.
+    async fn lacks(&self, operator: &Operator, id: &str) -> Failure {
+        let no_item = || Failure::new(Cause::No, format_args!("{id:?} is not in {:?}", self.set));
+        self.find(operator).await.err().unwrap_or_else(no_item)
     }
 
     async fn stats(&self, operator: &Operator) -> Result<()> {
@@ -201,6 +251,7 @@ impl Set {
             State::Claimed => ItemState::Claimed,
             State::Done => ItemState::Done,
             State::Dead => ItemState::Dead,
+            State::Cancelled => ItemState::Cancelled,
         });
         let mut table = Table::new(&["ID", "STATE", "ATTEMPTS", "WORKER", "DUE", "REASON"]);
         let as_json = operator.settings.flags.json;
@@ -231,42 +282,30 @@ impl Set {
 
     async fn show(&self, operator: &Operator, id: &str) -> Result<()> {
         let Some(seen) = operator.settings.read(self.open(operator)?.get(id)).await? else {
-            self.find(operator).await?;
-            return Err(Failure::new(Cause::No, format_args!("{id:?} is not in {:?}", self.set)));
+            return Err(self.lacks(operator, id).await);
         };
         let (status, payload) = (seen.status(), seen.payload()?);
         let is_ahead =
             |due: &Timestamp| Duration::from_millis(due.as_millis()) > operator.node.runtime().wall_clock();
         let due = seen.due().filter(|due| status == Status::Ready && is_ahead(due));
-        let (state, result) = match status {
-            Status::Ready if due.is_some() => ("delayed", None),
-            Status::Ready => ("ready", None),
-            Status::Claimed => ("claimed", None),
-            Status::Done(result) => ("done", Some(result.decode::<JsonText>()?)),
-            Status::Dead(_) => ("dead", None),
-            _ => ("unknown", None),
-        };
+        let state = if due.is_some() { "delayed" } else { state_of(&status) };
         let as_json = operator.settings.flags.json;
         let object = json!({
             "id": id, "state": state, "due": due.map(|due| output::time(due.as_millis())), "reason": seen.reason(),
             "attempts": seen.attempts(), "failures": seen.failures(), "priority": seen.priority(),
+            "headers": seen.headers(),
         });
-        let object = if as_json { output::versioned(object) } else { object };
-        let own = object.as_object().into_iter().flatten();
-        let mut fields: BTreeMap<&str, JsonText> =
-            own.map(|(field, value)| (field.as_str(), json_text::of(value))).collect();
-        for (field, json) in [("payload", &payload), ("result", &result)] {
-            fields.insert(field, json.as_deref().map_or_else(json_text::null, json_text::one_line));
-        }
+        let mut fields = fields_of(if as_json { output::versioned(object) } else { object });
+        fields.insert("payload".into(), payload.as_deref().map_or_else(json_text::null, json_text::one_line));
+        fields.insert("result".into(), result_of(&status)?.unwrap_or_else(json_text::null));
         if as_json {
-            return output::line(
-                serde_json::to_string(&fields).map_err(Failure::own("write the item as JSON"))?,
-            );
+            return print_json(&fields);
         }
-        let mut table = Table::new(&["FIELD", "VALUE"]);
+        let (mut table, gone) =
+            (Table::new(&["FIELD", "VALUE"]), format!("(not kept once an item is {state})"));
         for (field, value) in fields {
             let is_forgotten = field == "payload" && payload.is_none();
-            table.row(&[&field, &if is_forgotten { "(not kept once an item is done)" } else { value.get() }]);
+            table.row(&[&field, &if is_forgotten { gone.as_str() } else { value.get() }]);
         }
         output::line(table)
     }
@@ -288,6 +327,60 @@ impl Set {
         }
         Ok(())
     }
+
+    async fn wait_for(&self, operator: &Operator, id: &str, timeout: Option<Duration>) -> Result<()> {
+        let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
+        let status = match tokio::time::timeout(timeout, work.wait_for(id)).await {
+            Ok(ended) => ended?,
+            // A short timeout can pass before the first answer.
+            Err(_elapsed) => operator.settings.read(work.get(id)).await?.map(|seen| seen.status()),
+        };
+        let Some(status) = status else { return Err(self.lacks(operator, id).await) };
+        let (state, result) = (state_of(&status), result_of(&status)?);
+        let reason = if let Status::Dead(reason) = &status { Some(reason) } else { None };
+        if operator.settings.flags.json {
+            let mut fields =
+                fields_of(output::versioned(json!({ "id": id, "state": state, "reason": reason })));
+            fields.insert("result".into(), result.unwrap_or_else(json_text::null));
+            print_json(&fields)?;
+        } else if let Some(result) = result {
+            output::line(result)?;
+        }
+        let complaint = match &status {
+            Status::Done(_) => return Ok(()),
+            Status::Ready | Status::Claimed => format!("has not ended after {timeout:?}"),
+            Status::Dead(reason) => format!("is a dead letter: {reason:?}"),
+            _ => format!("is {state}"),
+        };
+        Err(Failure::new(Cause::No, format_args!("{id:?} {complaint}")))
+    }
+}
+
+fn state_of(status: &Status) -> &'static str {
+    match status {
+        Status::Ready => "ready",
+        Status::Claimed => "claimed",
+        Status::Done(_) => "done",
+        Status::Dead(_) => "dead",
+        Status::Cancelled => "cancelled",
+        _ => "unknown",
+    }
+}
+
+/// The result of a done item, in one line.
+fn result_of(status: &Status) -> Result<Option<JsonText>> {
+    let Status::Done(result) = status else { return Ok(None) };
+    Ok(Some(json_text::one_line(&result.decode::<JsonText>()?)))
+}
+
+/// The fields of `object` as texts, so that a payload or a result can join them unchanged.
+fn fields_of(object: serde_json::Value) -> BTreeMap<String, JsonText> {
+    let fields = object.as_object().into_iter().flatten();
+    fields.map(|(field, value)| (field.clone(), json_text::of(value))).collect()
+}
+
+fn print_json(fields: &BTreeMap<String, JsonText>) -> Result<()> {
+    output::line(serde_json::to_string(fields).map_err(Failure::own("write the item as JSON"))?)
 }
 
 fn not_there(node: &Coordinator, set: &str) -> Failure {
@@ -305,28 +398,81 @@ pub(super) async fn warn_if_absent(settings: &Settings, node: &Coordinator, set:
 impl Add {
     async fn run(&self, operator: &Operator) -> Result<()> {
         let work = self.set.open(operator)?;
-        let (mut new, mut known) = (0, 0);
-        let mut lines: Box<dyn Iterator<Item = Result<Line>>> = match &self.id {
-            Some(id) => Box::new([Ok(Line { id: id.clone(), payload: self.payload()? })].into_iter()),
+        let lines: Box<dyn Iterator<Item = Result<Line>>> = match &self.id {
+            Some(id) => {
+                let line = Line { id: id.clone(), payload: self.payload()?, headers: Headers::new() };
+                Box::new([Ok(line)].into_iter())
+            }
             None => Box::new(input_lines()),
         };
+        let items = lines.map(|line| line.map(|line| self.item(line)));
+        if self.replace {
+            self.replace_each(operator, &work, items).await
+        } else {
+            self.add_all(operator, &work, items).await
+        }
+    }
+
+    async fn add_all(
+        &self,
+        operator: &Operator,
+        work: &WorkSet<JsonText>,
+        mut items: impl Iterator<Item = Result<Item<JsonText>>>,
+    ) -> Result<()> {
+        let (mut new, mut known) = (0, 0);
         loop {
-            let page = lines.by_ref().take(PAGE).map(|line| line.map(|line| self.item(line)));
-            let page: Vec<_> = page
-                .collect::<Result<_>>()
-                .map_err(|it| it.at(format_args!("stopped after {new} new items")))?;
+            let page: Vec<_> =
+                items.by_ref().take(PAGE).collect::<Result<_>>().map_err(self.stopped(new, "new"))?;
             if page.is_empty() {
                 return operator
                     .show(json!({ "new": new, "known": known }), format_args!("{new} new, {known} known"));
             }
-            for added in operator.settings.write(work.add_all(page)).await? {
+            for added in
+                operator.settings.write(work.add_all(page)).await.map_err(self.stopped(new, "new"))?
+            {
                 *(if added.is_new() { &mut new } else { &mut known }) += 1;
             }
         }
     }
 
+    /// Replaces one item after the other, so that the last line for an id counts.
+    async fn replace_each(
+        &self,
+        operator: &Operator,
+        work: &WorkSet<JsonText>,
+        items: impl Iterator<Item = Result<Item<JsonText>>>,
+    ) -> Result<()> {
+        let (mut new, mut replaced, mut running) = (0, 0, 0);
+        for item in items {
+            let found = async { operator.settings.write(work.replace(item?)).await }.await;
+            match found.map_err(self.stopped(new + replaced, "stored"))? {
+                Replaced::Added => new += 1,
+                Replaced::Running => running += 1,
+                _ => replaced += 1,
+            }
+        }
+        operator.show(
+            json!({ "new": new, "replaced": replaced, "running": running }),
+            format_args!("{new} new, {replaced} replaced, {running} running"),
+        )?;
+        if running > 0 {
+            let reason = "an item that runs is not replaced; `cancel` it or `wait` for it, and try again";
+            return Err(Failure::new(Cause::No, reason));
+        }
+        Ok(())
+    }
+
+    /// For `map_err`: says how far the lines of standard input have got.
+    fn stopped(&self, count: usize, kind: &str) -> impl FnOnce(Failure) -> Failure {
+        move |failure| match self.id {
+            Some(_) => failure,
+            None => failure.at(format_args!("stopped after {count} {kind} items")),
+        }
+    }
+
     fn item(&self, line: Line) -> Item<JsonText> {
         let item = Item::new(line.id, json_text::to_store(&line.payload)).priority(self.priority);
+        let item = item.headers(self.header.clone()).headers(line.headers);
         self.after.into_iter().fold(item, Item::after)
     }
 

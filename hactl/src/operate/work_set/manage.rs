@@ -1,0 +1,163 @@
+//! `hactl work-set configure` and `delete`: the commands for a work-set as a whole.
+
+use std::time::Duration;
+
+use ha::rate::Rate;
+use ha::work_set::WorkSet;
+use serde_json::json;
+
+use super::{Set, not_there, warn_if_absent};
+use crate::failure::{Cause, Failure, Result};
+use crate::operate::Operator;
+use crate::operate::json_text::JsonText;
+use crate::output::{self, Table};
+use crate::settings::{Settings, duration};
+
+/// The word that lifts a setting.
+const OFF: &str = "off";
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Configure {
+    #[command(flatten)]
+    set: Set,
+    /// All workers together run at most so many items at once; or off
+    #[arg(long, value_name = "COUNT", value_parser = max_running, allow_negative_numbers = true)]
+    max_running: Option<Setting<u32>>,
+    /// All workers together begin at most so many attempts in any such span, as in 100/1m; or off
+    #[arg(long, alias = "rate", value_name = "RATE", value_parser = rate_limit)]
+    rate_limit: Option<Setting<Rate>>,
+    /// The workers delete each dead letter of this age, also those that exist; or off
+    #[arg(long, value_name = "TIME", value_parser = dead_retention)]
+    dead_retention: Option<Setting<Duration>>,
+}
+
+/// The value of a flag. `None` lifts the setting.
+#[derive(Clone, Copy, Debug)]
+struct Setting<T>(Option<T>);
+
+impl Configure {
+    pub(super) async fn run(&self, settings: Settings) -> Result<()> {
+        if self.max_running.is_some() || self.rate_limit.is_some() || self.dead_retention.is_some() {
+            return Operator::write(settings, async |it| self.set(it).await).await;
+        }
+        Operator::look(settings, async |it| {
+            self.set.find(it).await?;
+            self.show(it).await
+        })
+        .await
+    }
+
+    async fn set(&self, operator: &Operator) -> Result<()> {
+        // A script may set the limits before the first item is added.
+        warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
+        let work = self.set.open(operator)?;
+        if let Some(Setting(most)) = self.max_running {
+            operator.settings.write(work.set_max_running(most)).await?;
+        }
+        if let Some(Setting(rate)) = self.rate_limit {
+            operator.settings.write(work.set_rate_limit(rate)).await?;
+        }
+        if let Some(Setting(time)) = self.dead_retention {
+            operator.settings.write(work.set_dead_retention(time)).await?;
+        }
+        self.show(operator).await
+    }
+
+    async fn show(&self, operator: &Operator) -> Result<()> {
+        let stored = operator.settings.read(self.set.open(operator)?.settings()).await?;
+        let [most, rate, time] = [
+            stored.max_running.map(|most| most.to_string()),
+            stored.rate_limit.map(String::from),
+            stored.dead_retention.map(output::span),
+        ]
+        .map(|value| value.unwrap_or_else(|| OFF.into()));
+        let mut table = Table::new(&["MAX RUNNING", "RATE LIMIT", "DEAD RETENTION"]);
+        table.row(&[&most, &rate, &time]);
+        operator.show(output::json(&stored), table)
+    }
+}
+
+fn max_running(text: &str) -> std::result::Result<Setting<u32>, String> {
+    setting(text, |text| match text.parse() {
+        Ok(0) => Err("a limit of zero would run nothing; use at least 1, or `work-set pause`".into()),
+        parsed => parsed.map_err(|_no_count| "write a count, such as 3".into()),
+    })
+}
+
+fn rate_limit(text: &str) -> std::result::Result<Setting<Rate>, String> {
+    setting(text, |text| text.parse().map_err(|error: ha::Error| error.reason().to_owned()))
+}
+
+fn dead_retention(text: &str) -> std::result::Result<Setting<Duration>, String> {
+    // In other tools, zero means "for ever".
+    setting(text, |text| match duration(text)? {
+        time if time < Duration::from_secs(1) => {
+            Err("each dead letter would be deleted at once; use at least 1s".into())
+        }
+        time => Ok(time),
+    })
+}
+
+fn setting<T>(
+    text: &str,
+    parse: impl FnOnce(&str) -> std::result::Result<T, String>,
+) -> std::result::Result<Setting<T>, String> {
+    match ha::setting::trimmed(text) {
+        text if text.eq_ignore_ascii_case(OFF) => Ok(Setting(None)),
+        text => parse(text).map(Some).map(Setting).map_err(|reason| format!("{reason}; `{OFF}` lifts it")),
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Delete {
+    #[command(flatten)]
+    set: Set,
+    /// Also discards the items that wait, and the dead letters
+    #[arg(long)]
+    with_items: bool,
+}
+
+impl Delete {
+    pub(super) async fn run(&self, operator: &Operator) -> Result<()> {
+        let work = self.set.open(operator)?;
+        let deletion =
+            async { if self.with_items { work.delete_with_items().await } else { work.delete().await } };
+        let existed = tokio::select! {
+            biased;
+            deleted = Box::pin(deletion) => deleted.map_err(explain)?,
+            failure = stalled(operator, &work) => return Err(failure),
+        };
+        if !existed {
+            return Err(not_there(&operator.node, &self.set.set));
+        }
+        operator.show(json!({ "deleted": true }), "deleted")
+    }
+}
+
+/// Adds the flag to the library's advice.
+fn explain(error: ha::Error) -> Failure {
+    if error.kind() == ha::ErrorKind::InUse && error.reason().ends_with("with its items") {
+        return Failure::new(Cause::No, format_args!("{error} (--with-items)"));
+    }
+    error.into()
+}
+
+/// Waits until the counts have stood still for as long as a write may take. The deletion of a large
+/// work-set takes many writes.
+async fn stalled(operator: &Operator, work: &WorkSet<JsonText>) -> Failure {
+    let mut last = None;
+    loop {
+        let change = async {
+            loop {
+                tokio::time::sleep(Duration::from_millis(500)).await;
+                if let Some(counts) = work.stats().await.ok().filter(|counts| Some(*counts) != last) {
+                    return Ok(counts);
+                }
+            }
+        };
+        match operator.settings.write(change).await {
+            Ok(counts) => last = Some(counts),
+            Err(failure) => return failure,
+        }
+    }
+}
