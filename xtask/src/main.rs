@@ -70,8 +70,9 @@ cargo xtask <command>
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
   release             what must pass before a release, beside ci: audit, package, soak upgrade, soak fuzz
   soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
-  soak upgrade [store ..]
-                      runs the platform and hactl beside those of earlier releases: local, etcd, zk, redis
+  soak upgrade [workers] [store ..]
+                      runs the platform and hactl beside those of earlier releases: local, etcd, zk, redis;
+                      with `workers`, only a released worker beside new ones on one work-set
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
@@ -109,7 +110,10 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
             let seconds = seconds.parse().map_err(Failure::because("read the number of seconds"))?;
             soak::fuzz(&Workspace::load()?, seconds)
         }
-        ["soak", "upgrade", stores @ ..] => soak::upgrade(&Workspace::load()?, stores),
+        ["soak", "upgrade", "workers", stores @ ..] => {
+            soak::upgrade(&Workspace::load()?, soak::Part::Workers, stores)
+        }
+        ["soak", "upgrade", stores @ ..] => soak::upgrade(&Workspace::load()?, soak::Part::All, stores),
         ["soak", name] => soak::by_name(&Workspace::load()?, name),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {

@@ -7,7 +7,7 @@ use crate::{command, package, soak};
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     audit(workspace, &[])?;
     package::run(workspace)?;
-    soak::upgrade(workspace, &[])?;
+    soak::upgrade(workspace, soak::Part::All, &[])?;
     soak::fuzz(workspace, soak::FUZZ_SECONDS)?;
     println!("\npassed: release");
     Ok(())

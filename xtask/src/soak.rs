@@ -61,27 +61,42 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
     suite::soak(workspace, program, variables, arguments)
 }
 
+/// How much of the upgrade is rehearsed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Part {
+    All,
+    /// A released worker of `hactl` beside new ones, on a work-set that uses today's features.
+    Workers,
+}
+
 /// Runs old and new processes side by side on each of `stores`, or on all: the platform beside that
 /// of each release, and `hactl` beside each released one.
-pub(crate) fn upgrade(workspace: &Workspace, stores: &[&str]) -> Result<(), Failure> {
+pub(crate) fn upgrade(workspace: &Workspace, part: Part, stores: &[&str]) -> Result<(), Failure> {
     if let Some(unknown) = stores.iter().find(|store| !STORES.contains(store)) {
         return Err(Failure::new(format!("unknown store `{unknown}`; there are {}", STORES.join(", "))));
     }
     let stores = if stores.is_empty() { STORES } else { stores };
     let servers: Vec<&str> = stores.iter().copied().filter(|store| *store != "local").collect();
     setup::run(workspace)?;
-    for release in RELEASES {
+    let releases: Vec<Release> =
+        RELEASES.into_iter().filter(|it| part == Part::All || it.has_hactl()).collect();
+    for release in &releases {
         let programs = release.build(workspace, &servers)?;
         for store in stores {
-            platform_beside(workspace, release, &programs.join("platform"), store)?;
+            if part == Part::All {
+                platform_beside(workspace, *release, &programs.join("platform"), store)?;
+            }
             if release.has_hactl() {
-                let scenarios = format!("upgrade::{}::", if *store == "local" { "file" } else { store });
+                let only = if part == Part::Workers { "workers::" } else { "" };
+                let scenarios =
+                    format!("upgrade::{}::{only}", if *store == "local" { "file" } else { store });
                 let old = ("HA_TEST_RELEASED_HACTL", &*programs.join("hactl").display().to_string());
                 suite::soak(workspace, "hactl_scenarios", &[old], &["--test-threads", "4", &scenarios])?;
             }
         }
     }
-    println!("\npassed on {}, beside {}", stores.join(", "), RELEASES.map(|it| it.commit).join(" and "));
+    let commits: Vec<&str> = releases.iter().map(|it| it.commit).collect();
+    println!("\npassed on {}, beside {}", stores.join(", "), commits.join(" and "));
     Ok(())
 }
 
@@ -112,7 +127,8 @@ mod tests {
 
     #[test]
     fn an_unknown_store_is_refused_with_the_known_ones() {
-        let failure = upgrade(&Workspace::load().unwrap(), &["zookeeper"]).unwrap_err().to_string();
+        let failure =
+            upgrade(&Workspace::load().unwrap(), Part::All, &["zookeeper"]).unwrap_err().to_string();
         assert_eq!(failure, "unknown store `zookeeper`; there are local, etcd, zk, redis");
     }
 }

@@ -12,6 +12,7 @@ mod inherited;
 mod input;
 mod jobs;
 mod metrics;
+mod old_worker;
 mod operator;
 mod parent;
 mod released;

@@ -1,7 +1,7 @@
 //! A rolling upgrade: scenarios in which half of the nodes run the `hactl` of a release.
 //!
-//! `cargo xtask soak upgrade` builds that program. Each scenario runs twice, with the halves
-//! swapped.
+//! `cargo xtask soak upgrade` builds that program. Each scenario of the list runs twice, with the
+//! halves swapped.
 
 use std::path::PathBuf;
 
@@ -10,13 +10,14 @@ use libtest_mimic::Trial;
 
 use crate::Scenario;
 use crate::address::an_address_is_never_on_two_hosts_and_the_client_follows;
+use crate::old_worker::a_released_worker_beside_new_ones_loses_nothing;
 use crate::operator::{
     a_job_goes_on_after_a_kill_in_mid_run, a_transfer_and_a_drain_give_the_command_its_time,
     an_item_can_be_buried_timed_out_paused_and_shown, each_item_is_done_once_or_a_dead_letter,
     five_crontabs_run_a_job_once_in_each_interval, status_shows_the_holder_and_the_waiters_in_their_order,
 };
 use crate::released::each_command_of_2ca5d23_answers_as_it_did;
-use crate::site::{Half, Site, Store};
+use crate::site::{ALL, Half, Site, Store};
 
 /// The variable that names the program of the release.
 const RELEASED: &str = "HA_TEST_RELEASED_HACTL";
@@ -43,6 +44,18 @@ pub(crate) fn trials() -> Vec<Trial> {
         }
     }
     // The commands of the operator are in the even half.
+    trials.extend(ALL.iter().map(|store| {
+        let program = program.clone();
+        trial(
+            format!("upgrade::{store}::workers::a_released_one_beside_new_ones_loses_nothing"),
+            &[],
+            move || {
+                a_released_worker_beside_new_ones_loses_nothing(
+                    &Site::new(*store).with_release(program, Half::Odd),
+                );
+            },
+        )
+    }));
     trials.push(trial("upgrade::file::the_release_itself_answers_as_it_is_pinned", &[], || {
         each_command_of_2ca5d23_answers_as_it_did(&Site::new(Store::File).with_release(program, Half::Even));
     }));
