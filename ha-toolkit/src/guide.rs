@@ -17,6 +17,7 @@
 //! * [`failure_modes`]: what happens when a process, a network or a store fails, and what your code has to do.
 //! * [`fencing`]: how a resource refuses a holder that was replaced.
 //! * [`members`], [`partitions`], [`work_sets`]: names and restarts, and sharing work.
+//! * [`workers`] and [`limits`]: a handler for each item; limits for all machines together.
 //! * [`operating`]: configuration, probes, events, metrics, and what to alert on.
 //! * [`steering`]: seeing who holds what; handing over, draining, pausing.
 //! * [`writing_a_backend`]: for a store that is not there yet.
