@@ -306,7 +306,8 @@ async fn the_command_of_a_killed_or_frozen_runner_dies_and_its_execution_ends_on
 
 #[tokio::test]
 async fn at_sigterm_a_runner_finishes_its_command_but_only_until_the_deadline() {
-    let (site, _api, api) = with_api(&format!("[actions.wait]\ncommand = {WAITING}")).await;
+    // The shutdown must not end the command by taking its permit.
+    let (site, _api, api) = with_api(&format!("[actions.wait]\ncommand = {WAITING}\nconcurrency = 1")).await;
     site.request(&api, json!({ "id": "a", "action": "wait" })).await;
     let mut hasty = site.launch("box-1", "runner", &[], &["--stop-timeout", "200ms"]);
     let first = begun(&site, "a", 1).await;
@@ -316,6 +317,7 @@ async fn at_sigterm_a_runner_finishes_its_command_but_only_until_the_deadline() 
     begun(&site, "a", 2).await;
     let stopping = tokio::task::spawn_blocking(move || patient.terminate(LONG));
     site.logs("box-2", "runner", "stops").await;
+    tokio::time::sleep(std::time::Duration::from_millis(500)).await;
     std::fs::write(site.file("go"), "").unwrap();
     assert_eq!(stopping.await.unwrap().unwrap().code(), Some(0));
     assert_eq!(site.ended(&api, "a").await["state"], "succeeded");

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ha::runtime::{Runtime, TokioRuntime};
-use ha::work_set::{Added, Item, Retry, Settled, WorkSet};
+use ha::work_set::{Added, Item, Retry, WorkSet};
 use ha::{Coordinator, Error, ErrorKind};
 use ha_examples::stand_in::StandIn;
 use serde::{Deserialize, Serialize};
@@ -143,21 +143,12 @@ impl Notifier {
 
     /// Sends the notifications that are due, regardless of which node scheduled them.
     async fn send(self) -> Result<(), Error> {
-        let mut claims = self.work.stream(4);
-        loop {
-            let claim = claims.next().await?;
-            let settled = match self.mail.deliver(claim.id(), claim.item(), claim.failures()) {
-                Ok(()) => claim.complete("sent").await,
-                Err(reason) => claim.into_claim().fail(reason).await,
-            };
-            match settled {
-                Ok(Settled::Applied) => {}
-                // The claim was lost. The item is sent again, and the mail server drops the
-                // duplicate.
-                Ok(_) => println!("{} was too late", self.name),
-                Err(error) => println!("{}: {error}", self.name),
-            }
-        }
+        let mail = &self.mail;
+        let sending = self.work.run(4, |attempt| async move {
+            mail.deliver(attempt.id(), attempt.item(), attempt.failures())?;
+            Ok("sent")
+        });
+        sending.await
     }
 }
 

@@ -1,8 +1,8 @@
 //! Slots and deadlines: five action runners share three configurations.
 //!
 //! A runner works while it holds a configuration. When it dies, another runner gets that
-//! configuration, and its unfinished actions run again. A handler that hangs in a live process
-//! loses its action too. When that handler wakes up, the store refuses its writes.
+//! configuration, and its unfinished actions run again. A handler that hangs in a live process is
+//! dropped at its deadline. When a task that it has spawned wakes up, the store refuses its write.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use ha::runtime::{Runtime, TokioRuntime};
 use ha::spi::Txn;
-use ha::work_set::{InFlight, Item, Status, WorkSet};
-use ha::{Coordinator, Error, ErrorKind};
+use ha::work_set::{Attempt, Failure, Item, Status, WorkSet};
+use ha::{Coordinator, Error, ErrorKind, Grant};
 use ha_examples::stand_in::StandIn;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, watch};
@@ -71,7 +71,7 @@ async fn main() -> Result<(), Error> {
     println!("{}", outcome(&work, "a-hangs").await?);
     shared.wake_up.send_replace(true);
     let late = progress.refused().await?;
-    println!("{late} wakes up, and what its handler does is refused");
+    println!("{late} wakes up, and the write of its task is refused");
 
     shared.wake_up.send_replace(false);
     work.add("a-fatal", &Action::Hangs).await.map(drop)?;
@@ -99,54 +99,64 @@ async fn live(name: &'static str, process: StandIn, shared: Shared) -> Result<()
         let slot = slots.acquire().await?;
         let token = slot.token().as_u64();
         shared.publish(Event::Configured { by: name, ordinal: slot.ordinal(), token });
-        let mut claims = work.stream(4);
-        loop {
-            let claim = tokio::select! {
-                biased;
-                _ = slot.lost() => break,
-                claim = claims.next() => claim?,
-            };
-            let run = run(name, node.clone(), process.clone(), shared.clone(), claim);
-            process.spawn("action", Box::pin(async move { report_end(name, run.await) }));
+        tokio::select! {
+            biased;
+            // The handlers are dropped with the configuration, and their actions are given back.
+            _ = slot.lost() => {}
+            ended = work.run(4, |attempt| run(name, &node, &process, &shared, attempt)) => return ended,
         }
     }
 }
 
-/// Runs an action. Its effect is one entry in the store. The write is fenced by the claim and
-/// creates the entry only if it is absent, so the effect happens once.
+/// Runs an action, and returns who has run it. Its effect is one entry in the store.
 async fn run(
     name: &'static str,
-    node: Coordinator,
-    process: StandIn,
-    shared: Shared,
-    claim: InFlight<Action>,
-) -> Result<(), Error> {
-    match claim.item() {
+    node: &Coordinator,
+    process: &StandIn,
+    shared: &Shared,
+    attempt: Attempt<Action>,
+) -> Result<&'static str, Failure> {
+    match attempt.item() {
         Action::Quick => {}
         Action::Long => {
             for _ in 0..8 {
                 process.sleep_until(process.now() + DEADLINE / 4).await;
-                if !claim.extend(DEADLINE).await?.is_applied() {
-                    return Ok(());
-                }
+                // If this is too late, the runner drops the handler.
+                drop(attempt.extend(DEADLINE).await?);
             }
         }
-        Action::Hangs if shared.is_first(claim.id()) => {
+        Action::Hangs if shared.is_first(attempt.id()) => {
+            let task = write_late(name, node.clone(), attempt.grant(), shared.clone());
+            process.spawn("action", Box::pin(async move { report_end(name, task.await) }));
             shared.publish(Event::Hangs(name));
-            // This handler is faulty on purpose: it does not watch for the loss of its claim.
-            drop(shared.wake_up.subscribe().wait_for(|awake| *awake).await);
+            std::future::pending::<()>().await;
         }
         Action::Hangs => {}
     }
-    let effects = node.store().collection("effects")?;
-    let effect = Txn::new().create(effects.key(claim.id())?, name);
-    let is_written = node.store().commit(claim.fence(effect)).await?.is_committed();
-    // Complete even if the entry existed: an earlier attempt may have died after writing it.
-    let is_completed = claim.complete(name).await?.is_applied();
-    if !is_written && !is_completed {
+    // The entry may exist: an earlier attempt can die after writing it.
+    write(node, &attempt, attempt.id()).await?;
+    Ok(name)
+}
+
+/// A task that is faulty on purpose: it does not watch for the loss of its claim.
+async fn write_late(
+    name: &'static str,
+    node: Coordinator,
+    claim: Grant,
+    shared: Shared,
+) -> Result<(), Error> {
+    drop(shared.wake_up.subscribe().wait_for(|awake| *awake).await);
+    if !write(&node, &claim, "late").await? {
         shared.publish(Event::Refused(name));
     }
     Ok(())
+}
+
+/// Creates an entry if it is absent and `claim` still stands, so that the effect happens once.
+/// Returns whether it has.
+async fn write(node: &Coordinator, claim: &Grant, key: &str) -> Result<bool, Error> {
+    let effect = Txn::new().create(node.store().collection("effects")?.key(key)?, node.node().to_owned());
+    Ok(node.store().commit(claim.fence(effect)).await?.is_committed())
 }
 
 /// The state that the handlers share with `main`.
@@ -164,7 +174,7 @@ enum Event {
     Configured { by: &'static str, ordinal: u32, token: u64 },
     /// A handler of the runner hangs.
     Hangs(&'static str),
-    /// The store refused both the effect and the result of a handler.
+    /// The store refused the write of a task whose handler was dropped.
     Refused(&'static str),
 }
 
@@ -227,7 +237,7 @@ impl Progress {
         }
     }
 
-    /// Waits until a handler's writes are refused, and returns its runner.
+    /// Waits until a late write is refused, and returns its runner.
     async fn refused(&mut self) -> Result<&'static str, Error> {
         loop {
             if let Event::Refused(runner) = self.next().await? {

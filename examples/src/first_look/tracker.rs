@@ -3,6 +3,9 @@
 //!
 //! Then one tracker freezes in the middle of its work, and another takes over. When the frozen
 //! tracker resumes, the work-set refuses its result.
+//!
+//! The trackers claim by hand, to work on whole batches and to see that refusal. Most workers use
+//! `WorkSet::run` instead, as the notifier does.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::BTreeMap;

@@ -10,10 +10,9 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use axum::Router;
-use ha::work_set::{Added, InFlight, Item, Retention, Retry, Status, WorkSet};
-use tokio::task::JoinSet;
+use ha::work_set::{Added, Attempt, Failure, Item, Retention, Retry, Status, WorkSet};
 
 use super::records::Writer;
 use super::{RETRY_DELAY, retry_forever};
@@ -47,7 +46,7 @@ pub(super) struct Task {
     seq: u64,
 }
 
-/// The result of a handler. An error postpones the task, as `Later` does.
+/// The result of a handler. An error postpones the task as `Later` does, and is logged.
 #[derive(Debug)]
 pub(super) enum Outcome {
     Done,
@@ -59,7 +58,7 @@ impl Queue {
     /// Runs the daemon. After SIGTERM it stops claiming, and finishes the tasks that it holds.
     pub(super) async fn serve<F>(self, service: &Service, handle: impl Fn(Task) -> F) -> Result<()>
     where
-        F: Future<Output = Result<Outcome>> + Send + 'static,
+        F: Future<Output = Result<Outcome>> + Send,
     {
         // The handlers decide from the records when to give up, so the work-set retries for ever.
         let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
@@ -69,7 +68,11 @@ impl Queue {
         let election = service.election(self.kind)?;
         let feeder = service
             .until_stopped(async { Ok(election.run(|_| retry_forever(|| self.feed(service, &set))).await?) });
-        let work = async { tokio::try_join!(feeder, self.work(service, &set, handle)).map(drop) };
+        let worker = set.run(self.parallel.max(1), |attempt| {
+            let outcome = Box::pin(handle(Task::new(service, &attempt)));
+            async move { self.judge(&attempt, outcome.await.with_context(|| attempt.item().clone())?) }
+        });
+        let work = async { tokio::try_join!(feeder, service.until_finished(worker)).map(drop) };
         Box::pin(service.serve(Router::new(), Some(&election), Box::pin(work))).await
     }
 
@@ -85,10 +88,9 @@ impl Queue {
             let added = set.add_all(rows.iter().map(item)).await?;
             for (row, added) in rows.iter().zip(added) {
                 // After the database is restored from a backup, it has rows that the work-set
-                // already counts as done.
-                if matches!(added, Added::Known(Status::Done(_) | Status::Dead(_))) {
-                    set.remove([row.number(0).to_string().as_str()]).await?;
-                    set.add_all([item(row)]).await?;
+                // already counts as done. The records decide, also about a cancelled item.
+                if matches!(added, Added::Known(Status::Done(_) | Status::Dead(_) | Status::Cancelled)) {
+                    drop(set.replace(item(row)).await?);
                 }
             }
             let mark = "UPDATE queue SET offered = $3 WHERE kind = $1 AND offered = 0 AND seq <= $2";
@@ -99,52 +101,24 @@ impl Queue {
         }
     }
 
-    async fn work<F>(self, service: &Service, set: &WorkSet<String>, handle: impl Fn(Task) -> F) -> Result<()>
-    where
-        F: Future<Output = Result<Outcome>> + Send + 'static,
-    {
-        let (mut claims, mut running) = (set.stream(self.parallel), JoinSet::new());
-        while let Some(claim) = service.stopping.run_until_cancelled(claims.next()).await {
-            let claim = claim?;
-            // An item that did not come from a feeder gets 0, which matches no row.
-            let seq = claim.id().parse().unwrap_or(0);
-            let task = Task { service: service.clone(), id: claim.item().clone(), grant: claim.grant(), seq };
-            running.spawn(self.settle(claim, Box::pin(handle(task))));
-            while let Some(ended) = running.try_join_next() {
-                ended?;
-            }
+    /// Tells the runner what becomes of the item.
+    fn judge(self, attempt: &Attempt<String>, outcome: Outcome) -> Result<(), Failure> {
+        if let Outcome::Later(reason) = outcome {
+            let pause = RETRY_DELAY.saturating_mul(2_u32.saturating_pow(attempt.number().saturating_sub(1)));
+            return Err(Failure::retry_after(pause.min(self.longest_pause), reason));
         }
-        drop(claims);
-        running.join_all().await;
+        metrics::counter!("service_tasks_done_total", "queue" => self.kind).increment(1);
         Ok(())
-    }
-
-    async fn settle(self, claim: InFlight<String>, handler: impl Future<Output = Result<Outcome>>) {
-        let outcome = tokio::select! {
-            biased;
-            reason = claim.lost() => {
-                return tracing::warn!(id = claim.item(), "claim lost, task dropped: {reason}");
-            }
-            outcome = handler => outcome,
-        };
-        let outcome = outcome.unwrap_or_else(|error| {
-            tracing::warn!(id = claim.item(), "task postponed: {error:#}");
-            Outcome::Later(format!("{error:#}"))
-        });
-        let settled = match outcome {
-            Outcome::Done => {
-                metrics::counter!("service_tasks_done_total", "queue" => self.kind).increment(1);
-                claim.complete(&()).await
-            }
-            Outcome::Later(reason) => claim.into_claim().fail(reason).await,
-        };
-        if let Err(error) = settled {
-            tracing::debug!("cannot settle the claim, so the task will be retried: {error}");
-        }
     }
 }
 
 impl Task {
+    fn new(service: &Service, attempt: &Attempt<String>) -> Self {
+        // An item that did not come from a feeder gets 0, which matches no row.
+        let seq = attempt.id().parse().unwrap_or(0);
+        Self { service: service.clone(), id: attempt.item().clone(), grant: attempt.grant(), seq }
+    }
+
     pub(super) fn writer(&self) -> Writer<'_> {
         Writer::of(&self.service, &self.grant)
     }

@@ -25,6 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use ha::LossReason;
 use ha::lock::SemaphoreGuard;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
@@ -112,7 +113,7 @@ async fn execute(task: Task, actions: Arc<BTreeMap<String, Action>>) -> Result<O
         (Some(command), Some(permits)) => match permit(&task, &execution, action, permits).await? {
             Some(permit) => tokio::select! {
                 biased;
-                reason = permit.lost() => bail!("the permit is lost: {reason}"),
+                reason = lost(&permit) => bail!("the permit is lost: {reason}"),
                 end = attempt(&task, &execution, action, command) => end?,
             },
             None if action.when_full == WhenFull::Cancel => ("canceled", json!({ "error": "too many run" })),
@@ -153,6 +154,17 @@ async fn permit(
         return Ok(semaphore.try_acquire().await?);
     }
     Ok(timeout(PERMIT_WAIT, semaphore.acquire()).await.ok().transpose()?)
+}
+
+/// Waits until another process may get `permit`.
+///
+/// A shutdown only asks for it, and keeps it until the guard is dropped. If the session ends
+/// meanwhile, the claim is lost too, and so the command dies.
+async fn lost(permit: &SemaphoreGuard) -> LossReason {
+    match permit.lost().await {
+        LossReason::Shutdown => std::future::pending().await,
+        reason => reason,
+    }
 }
 
 /// Records the attempt, and then runs the command.

@@ -172,6 +172,8 @@ pub struct Service {
     pub settings: Arc<Settings>,
     /// Cancelled by SIGTERM. The daemon then starts no new work, and exits within its stop timeout.
     pub stopping: CancellationToken,
+    /// Cancelled once a stopping daemon has left its group.
+    left: CancellationToken,
     has_database: Heartbeat,
     incarnation: Arc<AtomicU64>,
     is_withdrawn: Arc<AtomicBool>,
@@ -195,7 +197,18 @@ impl Service {
             }
         };
         let (settings, incarnation, is_withdrawn) = (Arc::new(settings), Arc::default(), Arc::default());
-        Ok(Self { node, database, settings, stopping, has_database, incarnation, is_withdrawn, recorder })
+        let left = CancellationToken::new();
+        Ok(Self {
+            node,
+            database,
+            settings,
+            stopping,
+            left,
+            has_database,
+            incarnation,
+            is_withdrawn,
+            recorder,
+        })
     }
 
     /// Returns an election in which this node is a candidate only while it reaches the database.
@@ -223,6 +236,24 @@ impl Service {
     /// The errors of `work`.
     pub async fn until_stopped(&self, work: impl Future<Output = Result<()>>) -> Result<()> {
         self.stopping.run_until_cancelled(work).await.unwrap_or(Ok(()))
+    }
+
+    /// Runs the `runner` of a work-set, as a part of the work of [`serve`](Self::serve). After
+    /// SIGTERM it claims no more, and its handlers can finish within the stop timeout.
+    ///
+    /// # Errors
+    /// The errors of `runner`.
+    pub async fn until_finished(&self, runner: impl Future<Output = Result<(), ha::Error>>) -> Result<()> {
+        let stop = async {
+            self.left.cancelled().await;
+            // A shutdown is what ends a runner. `live` waits for the rest of it, and reports it.
+            drop(self.node.shutdown(self.settings.stop_timeout.saturating_add(CLOSE_TIMEOUT)).await);
+            std::future::pending().await
+        };
+        tokio::select! {
+            ended = Box::pin(runner) => Ok(ended?),
+            never = stop => never,
+        }
     }
 
     /// Runs `work`, and serves `routes` and the probes beside it. The daemon joins the group that
@@ -262,18 +293,21 @@ impl Service {
     }
 
     async fn listen(&self, routes: Router) -> Result<()> {
-        let Some(joined) = self.stopping.run_until_cancelled(self.join()).await else { return Ok(()) };
+        let Some(joined) = self.stopping.run_until_cancelled(self.join()).await else {
+            self.left.cancel();
+            return Ok(());
+        };
         let (listener, membership) = joined?;
         notify_systemd("READY=1");
-        let left = CancellationToken::new();
-        let server = axum::serve(listener, routes).with_graceful_shutdown(left.clone().cancelled_owned());
+        let server =
+            axum::serve(listener, routes).with_graceful_shutdown(self.left.clone().cancelled_owned());
         let member = async {
             self.stopping.run_until_cancelled(self.keep_up(&membership)).await;
             // Leave first, so that load balancers stop sending requests before the port closes.
             if !matches!(timeout(CLOSE_TIMEOUT, membership.leave()).await, Ok(Ok(()))) {
                 tracing::warn!("cannot leave the group; the member stays until its session ends");
             }
-            left.cancel();
+            self.left.cancel();
         };
         Ok(tokio::join!(member, server.into_future()).1?)
     }
