@@ -9,12 +9,15 @@ use std::process::{Command, Stdio};
 
 use crate::failure::Failure;
 use crate::workspace::Workspace;
-use crate::{command, javascript};
+use crate::{command, hatk, javascript};
 
 /// What the benchmarks need. `metrics` is left out, as it is by default: it would be measured too.
 const FEATURES: &str = "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/redis,ha-toolkit/zk";
 /// These would turn on more features.
-const WITHOUT_BENCHMARKS: [&str; 3] = ["ha-examples", "hactl", "xtask"];
+const WITHOUT_BENCHMARKS: [&str; 4] = ["ha-examples", "ha-python", "hactl", "xtask"];
+
+/// The benchmark that is written in Python.
+const PYTHON: &str = "python";
 
 /// The parts of the benchmark `engine`, which can be named without it.
 const ENGINE_PARTS: [&str; 4] = ["memory", "planner", "simulation", "work_set"];
@@ -34,8 +37,14 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
         Some((part, _)) if ENGINE_PARTS.contains(part) => (&"engine", &words[..]),
         named => named.unwrap_or((&"*", &[])),
     };
-    let mut cargo = if *name == "peers" { of_peers(workspace)? } else { named(workspace, name) };
-    let figures = measure(cargo.arg("--").args(parts))?;
+    let mut figures = Vec::new();
+    if *name != PYTHON {
+        let mut cargo = if *name == "peers" { of_peers(workspace)? } else { named(workspace, name) };
+        figures.extend(measure(cargo.arg("--").args(parts))?);
+    }
+    if [PYTHON, "*"].contains(name) {
+        figures.extend(measure(hatk::benchmark(workspace)?.args(parts))?);
+    }
     println!("\n{}", table(&figures));
     if options.is_empty() { Ok(()) } else { compare(&figures) }
 }

@@ -88,7 +88,9 @@ impl<'a> Changes<'a> {
             .with_extension("")
             .iter()
             .any(|part| part == "tests" || part.to_string_lossy().ends_with("_test"));
-        if inside.starts_with("tests") {
+        if crate::python::is_python(file) && package.name == crate::hatk::FOLDER {
+            self.add_stages(package);
+        } else if inside.starts_with("tests") {
             self.add_test(package, file);
         } else if is_unit_test {
             self.add_unit_tests(package);
@@ -135,6 +137,7 @@ impl<'a> Changes<'a> {
         let is_own = |name: &str| package.programs.iter().any(|program| program.name == name);
         let suites = SUITES.iter().filter(|suite| suite.runs(Tier::Ci).any(|run| is_own(run.program)));
         self.beyond.extend(suites.map(|suite| suite.stage));
+        self.beyond.extend((package.name == crate::hatk::FOLDER).then_some("hatk"));
     }
 }
 
@@ -146,7 +149,7 @@ fn lints_of(file: &Path) -> Vec<&'static str> {
         ("fmt", is_rust || file.ends_with("rustfmt.toml")),
         ("clippy", is_rust || is_manifest(file) || file.ends_with("clippy.toml")),
         ("tree", is_manifest(file)),
-        ("python", has_extension(file, "py")),
+        ("python", crate::python::is_python(file)),
         ("javascript", has_extension(file, "mjs")),
         ("alerts", file.starts_with(alerts::FOLDER)),
         ("api", file == Path::new(docs::LISTING) || file.starts_with("xtask/api")),

@@ -5,8 +5,8 @@ use crate::stage::{self, Stage, Tier, Verdict};
 use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{
-    alerts, dependencies, docs, examples, javascript, kerberos, lints, python, quick, released, setup, sim,
-    soak, tidy,
+    alerts, dependencies, docs, examples, hatk, javascript, kerberos, lints, python, quick, released, setup,
+    sim, soak, tidy,
 };
 
 const STAGES: &[Stage] = &[
@@ -33,6 +33,8 @@ const STAGES: &[Stage] = &[
     Stage::new("zk", |workspace, tier| suite::ZK.run(workspace, tier)),
     Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in_full(),
     Stage::new("redis", |workspace, tier| suite::REDIS.run(workspace, tier)),
+    Stage::new("hatk", hatk::stage),
+    Stage::new("wheel", |workspace, _| hatk::wheel_stage(workspace)).only_in_full(),
     Stage::new("readme", |workspace, _| examples::run(workspace)).only_in_full(),
     Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in_full(),
 ];

@@ -8,8 +8,17 @@ use crate::failure::Failure;
 pub(crate) const FORMAT: &str = "{p}|{l}|";
 
 /// They ask for a notice at most.
-const ALLOWED: &[&str] =
-    &["Apache-2.0", "BSD-2-Clause", "BSD-3-Clause", "BSL-1.0", "ISC", "MIT", "Unicode-3.0", "Zlib"];
+const ALLOWED: &[&str] = &[
+    "Apache-2.0",
+    "Apache-2.0 WITH LLVM-exception",
+    "BSD-2-Clause",
+    "BSD-3-Clause",
+    "BSL-1.0",
+    "ISC",
+    "MIT",
+    "Unicode-3.0",
+    "Zlib",
+];
 
 /// Checks the output of `cargo tree --prefix none` in our [`FORMAT`].
 pub(crate) fn check(tree: &str) -> Result<(), Failure> {

@@ -21,7 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// Packs what can be published, then builds and runs the platform and the program of the README from the packages alone.
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     let mut package = workspace.cargo(["package", "--workspace", "--no-verify"]);
-    package.args(["--exclude", "xtask", "--exclude", "ha-backend-tiny"]);
+    package.args(["--exclude", "xtask", "--exclude", "ha-backend-tiny", "--exclude", "ha-python"]);
     command::run(package.args(["--allow-dirty", "--quiet"]))?;
 
     let folder = Folder::new()?;

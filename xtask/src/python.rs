@@ -1,33 +1,69 @@
 //! Lints all Python files, and checks the types of those that are no tests.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::command;
 use crate::failure::Failure;
 use crate::stage::Verdict;
-use crate::workspace::Workspace;
+use crate::workspace::{Workspace, missing_is_a_failure};
+use crate::{command, hatk};
 
-/// Pinned, so that a new rule fails no commit that has not changed.
-const TOOLS: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
+/// Pinned, so that a new rule fails no commit that has not changed. mypy reads the types of tooz.
+const TOOLS: [&str; 3] = ["ruff==0.17.8", "mypy==2.5.0", "tooz==9.2.0"];
+
+/// What mypy checks of the package. The benchmark imports `servers.py`.
+const TYPED: [&str; 5] = ["python/hatk", "examples", "benches", "tests/servers.py", "tests/typed_usage.py"];
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let environment = workspace.target().join("tools/python");
-    let tool = |name: &str| {
-        let mut command = Command::new(environment.join("bin").join(name));
-        command.current_dir(workspace.root());
+    if !missing_is_a_failure() && !command::succeeds(Command::new("python3").arg("--version")) {
+        return Ok(Verdict::Skipped("the lints of Python files need python3".to_owned()));
+    }
+    let environment = Environment::create(Path::new("python3"), workspace.target().join("tools/python"))?;
+    command::run(environment.pip().args(TOOLS))?;
+    let tool = |name: &str, folder: &str| {
+        let mut command = environment.tool(name);
+        command.current_dir(workspace.root().join(folder));
+        command.env("MYPY_CACHE_DIR", environment.0.join("cache"));
         command
     };
-    if !command::succeeds(tool("pip").arg("--version")) {
-        command::run(Command::new("python3").args(["-m", "venv"]).arg(&environment))
-            .map_err(Failure::because("make a virtual environment (Debian has it in python3-venv)"))?;
-    }
-    command::run(tool("pip").args(["install", "--quiet", "--disable-pip-version-check"]).args(TOOLS))?;
 
     let mut files: Vec<PathBuf> = workspace.files()?;
-    files.retain(|file| file.extension().is_some_and(|extension| extension == "py"));
-    command::run(tool("ruff").args(["check", "--no-cache"]).args(&files))?;
-    files.retain(|file| file.iter().all(|folder| folder != "tests"));
-    command::run(tool("mypy").args(["--strict", "--cache-dir"]).arg(environment.join("cache")).args(&files))?;
+    files.retain(|file| is_python(file));
+    command::run(tool("ruff", "").args(["check", "--no-cache"]).args(&files))?;
+    command::run(tool("ruff", hatk::FOLDER).args(["format", "--check", "--no-cache"]))?;
+    files.retain(|file| !file.starts_with(hatk::FOLDER) && file.iter().all(|folder| folder != "tests"));
+    command::run(tool("mypy", "").arg("--strict").args(&files))?;
+    command::run(tool("mypy", hatk::FOLDER).arg("--strict").args(TYPED))?;
     Ok(Verdict::Passed)
+}
+
+pub(crate) fn is_python(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| extension == "py" || extension == "pyi")
+}
+
+/// A virtual environment.
+#[derive(Debug)]
+pub(crate) struct Environment(PathBuf);
+
+impl Environment {
+    /// Makes one of `python` in `folder`, unless it is there.
+    pub(crate) fn create(python: &Path, folder: PathBuf) -> Result<Self, Failure> {
+        let environment = Self(folder);
+        if !command::succeeds(environment.tool("pip").arg("--version")) {
+            command::run(Command::new(python).args(["-m", "venv"]).arg(&environment.0))
+                .map_err(Failure::because("make a virtual environment (Debian has it in python3-venv)"))?;
+        }
+        Ok(environment)
+    }
+
+    pub(crate) fn tool(&self, name: &str) -> Command {
+        Command::new(self.0.join("bin").join(name))
+    }
+
+    /// `pip install`, which still lacks its packages.
+    pub(crate) fn pip(&self) -> Command {
+        let mut pip = self.tool("pip");
+        pip.args(["install", "--quiet", "--disable-pip-version-check", "--no-compile"]);
+        pip
+    }
 }

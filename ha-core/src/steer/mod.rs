@@ -5,8 +5,8 @@
 // A command is an entry in the store. `call` is the operator's side: it writes the command and
 // polls for its effect. The node's side is `session::commands`.
 mod call;
-mod partitions;
 mod job;
+mod partitions;
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,0 +1,101 @@
+"""High availability for services: locks, elections, groups, partitions, work-sets and jobs.
+
+    with hatk.connect("local:///var/lib/ha.db") as node:
+        with node.mutex("deploy") as grant:
+            deploy(token=grant.token)
+
+With ``async with hatk.connect(...)`` the same names are awaited. The type of a handle says which
+it is: ``Node`` and ``Grant`` block, ``Node[Async]`` and ``Grant[Async]`` are awaited.
+"""
+
+from ._election import Election, Leader, Predecessor, Term
+from ._errors import (
+    Closed,
+    Conflict,
+    Denied,
+    Error,
+    Forked,
+    InvalidInput,
+    Lost,
+    Timeout,
+    Unavailable,
+    Unsupported,
+)
+from ._grant import Grant
+from ._group import Change, Group, Member, Membership, Profile
+from ._handle import Stream
+from ._items import Attempt, Claim, Item, PermanentFailure, RetryLater, Status, StoredItem
+from ._job import Job, LastRun, Run
+from ._locks import Lock, MultiGrant, RwLock, Slot, WriteGrant
+from ._node import Connecting, Event, Health, Node, connect
+from ._operators import Inspector, Steering
+from ._partitions import Partition, Partitions
+from ._rate import RateLimit
+from ._store import Collection, Entry, Store, Transaction
+from ._values import Duration
+from ._waiting import Async, Blocking
+from ._work_set import Limits, Stats, WorkSet
+
+__all__ = [
+    "Async",
+    "Attempt",
+    "Blocking",
+    "Change",
+    "Claim",
+    "Closed",
+    "Collection",
+    "Conflict",
+    "Connecting",
+    "Denied",
+    "Duration",
+    "Election",
+    "Entry",
+    "Error",
+    "Event",
+    "Forked",
+    "Grant",
+    "Group",
+    "Health",
+    "Inspector",
+    "InvalidInput",
+    "Item",
+    "Job",
+    "LastRun",
+    "Leader",
+    "Limits",
+    "Lock",
+    "Lost",
+    "Member",
+    "Membership",
+    "MultiGrant",
+    "Node",
+    "Partition",
+    "Partitions",
+    "PermanentFailure",
+    "Predecessor",
+    "Profile",
+    "RateLimit",
+    "RetryLater",
+    "Run",
+    "RwLock",
+    "Slot",
+    "Stats",
+    "Status",
+    "Steering",
+    "Store",
+    "StoredItem",
+    "Stream",
+    "Term",
+    "Timeout",
+    "Transaction",
+    "Unavailable",
+    "Unsupported",
+    "WorkSet",
+    "WriteGrant",
+    "connect",
+]
+
+# Tracebacks and `help` show the names that users write.
+for _name in __all__:
+    if isinstance(globals()[_name], type):
+        globals()[_name].__module__ = __name__

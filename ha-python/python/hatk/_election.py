@@ -1,0 +1,121 @@
+"""Leader election."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable
+from dataclasses import dataclass
+from typing import Any, Callable, Literal
+
+from . import _handlers, _native
+from ._errors import Closed, Forked
+from ._grant import Acquirable, Grant
+from ._handle import Handle, M, Stream, waits
+from ._values import Duration
+from ._waiting import Async, Blocking
+
+
+@dataclass(frozen=True)
+class Leader:
+    """The leader of an election, as another process sees it. That gives no right to act."""
+
+    node: str
+    address: str | None
+    term: int
+    """The token of its grant."""
+
+
+@dataclass(frozen=True)
+class Predecessor:
+    """How the previous term has ended. The work of one that has vanished may be half done."""
+
+    node: str
+    ending: Literal["released", "vanished"]
+
+
+class Term(Grant[M]):
+    """The leadership of this node. Releasing it resigns."""
+
+    @property
+    def predecessor(self) -> Predecessor | None:
+        """The previous leader, or ``None`` in the first term."""
+        facts = self._guard.facts()
+        if not isinstance(facts, dict):
+            return None
+        [(ending, leader)] = facts.items()
+        return Predecessor(leader["node"], ending)
+
+
+class Election(Acquirable["Term[M]", M]):
+    """Elects one node at a time.
+
+    `run` suits most services. ``with election as term`` leads once. ``for term in election`` stands
+    again and again; leave each term by ``with term`` or `Term.release`.
+    """
+
+    def __init__(self, parent: Handle[M], name: str, candidacy: dict[str, object]) -> None:
+        super().__init__(parent, f"election {name!r}")
+        self._election = _native.Election(self._node, name, candidacy)
+
+    @waits
+    async def run(
+        self, work: Callable[[Term[Blocking]], object] | Callable[[Term[Async]], Awaitable[object]]
+    ) -> None:
+        """Calls ``work(term)`` whenever this node leads, until it returns or the node stops.
+
+        A loss cancels a coroutine. A plain function ends by the `Lost` that ``term.check()`` or
+        ``term.sleep()`` raises. The node then stands again. Any other exception resigns and goes on
+        to the caller.
+        """
+        _handlers.check(self, work)
+        while term := await self._campaign_until_closed():
+            try:
+                await _handlers.call(work, term)
+                if term._unwanted_loss() is None:
+                    return
+            except Exception as error:
+                if not _handlers.is_loss_of(term, error):
+                    raise
+            finally:
+                await term._release()
+
+    @waits
+    async def campaign(self, timeout: Duration | None = None) -> Term[M]:
+        """Stands until this node is elected. `Timeout` or a cancellation withdraws it."""
+        return await self._campaign(timeout)
+
+    @waits
+    async def leader(self, timeout: Duration | None = None) -> Leader | None:
+        """The present leader, or ``None``. The call waits while the store cannot be reached."""
+        return _leader(await self._call(self._election.leaders(), timeout))
+
+    def leaders(self) -> Stream[Leader | None, M]:
+        """Follows the leader without standing, beginning with the present one."""
+        return Stream(self, self._election.leaders(), _leader)
+
+    def terms(self) -> Stream[Term[M], M]:
+        """Yields each term of this node. After a timeout of `Stream.next` the node still stands."""
+        return Stream(self, self._election.terms(), lambda guard: Term(self, guard))
+
+    def __iter__(self) -> Stream[Term[M], M]:
+        return self.terms().__iter__()
+
+    def __aiter__(self) -> Stream[Term[M], M]:
+        return self.terms().__aiter__()
+
+    async def _campaign(self, timeout: Duration | None) -> Term[M]:
+        return Term(self, await self._call(self._election.terms(), timeout))
+
+    async def _campaign_until_closed(self) -> Term[M] | None:
+        try:
+            return await self._campaign(None)
+        except Forked:
+            raise
+        except Closed:
+            return None
+
+    async def _acquire_for_block(self) -> Term[M]:
+        return await self._campaign(None)
+
+
+def _leader(facts: dict[str, Any] | None) -> Leader | None:
+    return None if facts is None else Leader(facts["node"], facts["address"], facts["term"])

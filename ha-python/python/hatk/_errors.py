@@ -1,0 +1,98 @@
+"""The exceptions. Each also derives from the built-in one that a caller would expect."""
+
+from __future__ import annotations
+
+
+class Error(Exception):
+    """The base of all exceptions of hatk."""
+
+    kind: str = "error"
+    """The class of the failure as a word, such as ``unavailable`` or ``duplicate-node``."""
+
+    maybe_applied: bool = False
+    """Whether the failed call may have changed the store nevertheless."""
+
+
+class Lost(Error):
+    """A grant has ended although its holder did not release it. Stop the work that it guarded."""
+
+    kind = "lost"
+
+    reason: str = ""
+    """Why, as a word: ``expired``, ``session-lost``, ``shutdown``, ``drained``, ``forked``, …"""
+
+
+class Timeout(Error, TimeoutError):
+    """The time that the caller allowed has passed."""
+
+    kind = "timeout"
+
+
+class Unavailable(Error, ConnectionError):
+    """The store cannot serve the call now. The same call can succeed later."""
+
+    kind = "unavailable"
+
+
+class Denied(Error, PermissionError):
+    """The store has refused the credentials or the permission."""
+
+    kind = "denied"
+
+
+class InvalidInput(Error, ValueError):
+    """A name, a URL, a duration or a size is not acceptable."""
+
+    kind = "invalid-input"
+
+
+class Unsupported(Error, NotImplementedError):
+    """This store or this node cannot do that."""
+
+    kind = "unsupported"
+
+
+class Conflict(Error):
+    """Something was not in the state that a write or a command needs, so it was refused."""
+
+    kind = "conflict"
+
+
+class Closed(Error):
+    """The node was closed."""
+
+    kind = "closed"
+
+
+class Forked(Closed):
+    """The parent of this process has opened the node. Connect again in the child."""
+
+    kind = "forked"
+
+
+_CLASSES: dict[str, type[Error]] = {
+    "closed": Closed,
+    "denied": Denied,
+    "forked": Forked,
+    "in-use": Conflict,
+    "invalid-input": InvalidInput,
+    "recovering": Unavailable,
+    "session-lost": Unavailable,
+    "timeout": Timeout,
+    "too-large": InvalidInput,
+    "unavailable": Unavailable,
+    "unsupported": Unsupported,
+}
+
+
+def from_native(kind: str, message: str, maybe_applied: bool) -> Error:
+    """Makes the exception for an error of the native module, which calls this."""
+    error = _CLASSES.get(kind, Error)(message)
+    error.kind, error.maybe_applied = kind, maybe_applied
+    return error
+
+
+def lost(what: str, reason: str, phrase: str) -> Lost:
+    error = Lost(f"{what} is lost: {phrase}")
+    error.reason = reason
+    return error

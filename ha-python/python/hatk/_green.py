@@ -1,0 +1,60 @@
+"""Waits for a file descriptor so that the green threads of eventlet or gevent keep running.
+
+Neither library is imported here unless the program uses it already. A signal handler can run in
+the hub itself, which must not switch, so there the whole thread blocks.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import select
+import sys
+from typing import Any
+
+
+class _Late(Exception):
+    """Ends a green wait. It is no ``TimeoutError``, which could be the caller's own."""
+
+
+def until_readable(descriptor: int, timeout: float) -> None:
+    """Returns once ``descriptor`` is readable, or after ``timeout`` seconds."""
+    if _runs_on_eventlet():
+        trampoline = sys.modules["eventlet.hubs"].trampoline
+        with contextlib.suppress(_Late):
+            trampoline(descriptor, read=True, timeout=timeout, timeout_exc=_Late)
+    elif _runs_on_gevent():
+        with contextlib.suppress(_Late):
+            importlib.import_module("gevent.socket").wait_read(descriptor, timeout, _Late())
+    else:
+        poll = _new_poll()
+        poll.register(descriptor, select.POLLIN)
+        poll.poll(timeout * 1000)
+
+
+def _runs_on_eventlet() -> bool:
+    eventlet = sys.modules.get("eventlet")
+    if eventlet is None or not hasattr(eventlet, "getcurrent"):
+        return False
+    current = eventlet.getcurrent()
+    is_spawned = isinstance(current, eventlet.greenthread.GreenThread)
+    is_green = is_spawned or any(map(eventlet.patcher.is_monkey_patched, ("select", "thread")))
+    return is_green and current is not eventlet.hubs.get_hub().greenlet
+
+
+def _runs_on_gevent() -> bool:
+    gevent, monkey = sys.modules.get("gevent"), sys.modules.get("gevent.monkey")
+    if gevent is None or not hasattr(gevent, "Greenlet"):
+        return False
+    current = gevent.getcurrent()
+    is_patched = monkey is not None and monkey.is_anything_patched()
+    return (is_patched or isinstance(current, gevent.Greenlet)) and current is not gevent.get_hub()
+
+
+def _new_poll() -> Any:
+    """The ``poll`` of the operating system, which eventlet removes and gevent replaces."""
+    if not hasattr(select, "poll"):
+        return sys.modules["eventlet.patcher"].original("select").poll()
+    if monkey := sys.modules.get("gevent.monkey"):
+        return monkey.get_original("select", "poll")()
+    return select.poll()

@@ -1,0 +1,183 @@
+"""The items of a work-set: as a caller adds them, reads them, and holds them."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
+from typing import Any, Literal
+
+from . import _native
+from ._errors import Lost, lost
+from ._grant import Grant
+from ._handle import Handle, M, waits
+from ._values import Duration, describe, since_1970, span, to_json, whole
+
+
+@dataclass(frozen=True)
+class Item:
+    """An item to be added."""
+
+    id: str
+    """Any text of 1 to 200 bytes."""
+    payload: Any = None
+    """Anything that ``json`` can write, up to 32 KiB."""
+    priority: int = 0
+    """From -128 to 127. Items with a higher one are claimed first."""
+    start: Duration | datetime | None = None
+    """A delay or a time, before which it is not claimed."""
+    headers: Mapping[str, str] = field(default_factory=dict)
+    """Texts that each attempt gets beside the payload, such as the context of a trace."""
+
+    def _to_native(self) -> dict[str, object]:
+        start = self.start
+        return {
+            "id": self.id,
+            "payload": to_json(self.payload),
+            "priority": whole("a priority", self.priority, -128, 127),
+            "headers": dict(self.headers),
+            "delay": None if isinstance(start, datetime) else span(start),
+            "not_before": since_1970(start) if isinstance(start, datetime) else None,
+        }
+
+
+@dataclass(frozen=True)
+class Status:
+    """The state of an item."""
+
+    state: Literal["ready", "claimed", "done", "dead", "cancelled"]
+    result: Any = None
+    """What the handler of a done item has returned."""
+    reason: str = ""
+    """Why the last attempt has failed."""
+
+
+@dataclass(frozen=True)
+class StoredItem(Status):
+    """An item as it was at the time of the call. A done one has no payload and no headers."""
+
+    id: str = ""
+    payload: Any = None
+    headers: Mapping[str, str] = field(default_factory=dict)
+    priority: int = 0
+    due: datetime | None = None
+    """When it can be claimed, while it waits for its start or for a retry."""
+    attempts: int = 0
+    failures: int = 0
+
+
+class PermanentFailure(Exception):
+    """Raise this in a handler if no retry can succeed. The item is a dead letter at once."""
+
+
+class RetryLater(Exception):
+    """Raise this in a handler to have the item come again after a delay, or at a time.
+
+    That counts as no failure, so it can go on for ever.
+    """
+
+    def __init__(self, when: Duration | datetime, reason: str = "retry later") -> None:
+        super().__init__(reason)
+        if isinstance(when, datetime):
+            when = max(when.astimezone(timezone.utc) - datetime.now(timezone.utc), timedelta(0))
+        self.delay = span(when)
+
+
+def failure_of(error: BaseException) -> dict[str, object]:
+    """What an exception of a handler means for its item."""
+    is_chosen = isinstance(error, (PermanentFailure, RetryLater))
+    return {
+        "reason": describe(error, with_class=not is_chosen),
+        "is_permanent": isinstance(error, PermanentFailure),
+        "retry_after": error.delay if isinstance(error, RetryLater) else None,
+    }
+
+
+class Attempt(Grant[M]):
+    """One attempt at an item. Its token is larger than those of all earlier attempts."""
+
+    id: str
+    payload: Any
+    headers: Mapping[str, str]
+    number: int
+    """How often the item was claimed, this attempt included."""
+    failures: int
+    """How often the item has failed so far."""
+
+    def __init__(
+        self, parent: Handle[M], guard: _native.Guard, extender: _native.Guard | _native.Outcome
+    ) -> None:
+        super().__init__(parent, guard)
+        facts = guard.facts()
+        self.id, self.payload = facts["id"], json.loads(facts["payload"])
+        self.headers, self.number, self.failures = (
+            facts["headers"],
+            facts["number"],
+            facts["failures"],
+        )
+        self._subject, self._extender = f"item {self.id!r} of {parent._subject}", extender
+
+    @waits
+    async def extend(self, deadline: Duration) -> None:
+        """Sets the deadline to this long from now. Raises `Lost` if the claim has ended."""
+        await self._apply(self._extender.extend(span(deadline)))
+
+    async def _apply(self, operation: _native.Operation) -> None:
+        if not await self._call(operation):
+            raise self._unwanted_loss() or lost(self._subject, "stale", "its claim had ended")
+
+
+class Claim(Attempt[M]):
+    """An item that this process has claimed by hand.
+
+    Its block completes it, unless the body has settled it. An exception fails it as in
+    `WorkSet.run`, and goes on. A cancellation gives it back, as `release` does.
+    """
+
+    def __init__(self, parent: Handle[M], guard: _native.Guard) -> None:
+        super().__init__(parent, guard, guard)
+        self._is_settled = False
+
+    @waits
+    async def complete(self, result: object = None) -> None:
+        """Marks the item as done. Raises `Lost` if the claim had ended, which changes nothing.
+
+        After `Unavailable` the claim is still held; try again.
+        """
+        await self._complete(result)
+
+    @waits
+    async def fail(self, reason: str | Exception) -> None:
+        """Has the item come again after its back-off. `PermanentFailure` and `RetryLater` count."""
+        if isinstance(reason, str):
+            await self._fail({"reason": reason, "is_permanent": False, "retry_after": None})
+        else:
+            await self._fail(failure_of(reason))
+
+    async def _complete(self, result: object) -> None:
+        await self._apply(self._guard.complete(to_json(result)))
+        self._is_settled = True
+
+    async def _fail(self, failure: dict[str, object]) -> None:
+        self._is_settled = True
+        await self._apply(self._guard.fail(failure))
+
+    async def _release(self) -> None:
+        self._is_settled = True
+        await super()._release()
+
+    async def _conclude(self, error: BaseException | None) -> Lost | None:
+        loss = self._unwanted_loss()
+        if self._is_settled:
+            return None
+        try:
+            # The store decides: a claim can still be completed during a shutdown.
+            if error is None:
+                await self._complete(None)
+                return None
+            if isinstance(error, Exception) and loss is None:
+                await self._fail(failure_of(error))
+        except Lost as late:
+            return late
+        return loss

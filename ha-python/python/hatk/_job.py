@@ -1,0 +1,136 @@
+"""Jobs that run once in the whole platform for each interval or cron time."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Awaitable
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Callable
+
+from . import _handlers, _native
+from ._errors import Closed, Error, Forked, Lost, Unavailable, lost
+from ._grant import Grant
+from ._handle import Handle, M, waits
+from ._values import Duration, describe, moment
+from ._waiting import Async, Blocking
+
+_log = logging.getLogger("hatk")
+
+
+@dataclass(frozen=True)
+class LastRun:
+    """An earlier run of a job, on any node."""
+
+    due: datetime
+    node: str
+    token: int
+    finished: datetime | None
+    """``None`` if it was cut short."""
+    failure: str | None
+
+
+class Run(Grant[M]):
+    """One run of a job. Its block records whether it has finished or failed.
+
+    A run that is only released, or whose block is cancelled, counts as cut short.
+    """
+
+    @property
+    def due(self) -> datetime:
+        """The time of the schedule that this run is for."""
+        return moment(self._guard.facts()["due"])
+
+    @property
+    def previous(self) -> LastRun | None:
+        """The run before this one."""
+        last = self._guard.facts()["previous"]
+        if last is None:
+            return None
+        finished = moment(last["finished"]) if last.get("finished") else None
+        return LastRun(
+            moment(last["due"]), last["node"], last["token"], finished, last.get("failure")
+        )
+
+    @waits
+    async def finish(self) -> None:
+        """Records that the run has finished. Raises `Lost` if that came too late."""
+        await self._finish(None)
+
+    @waits
+    async def fail(self, reason: str) -> None:
+        """Records that the run has failed. It is not repeated."""
+        await self._finish(reason)
+
+    async def _finish(self, failure: str | None) -> None:
+        try:
+            await self._call(self._guard.finish(failure))
+        except Unavailable as error:
+            raise lost(f"the run of {self._subject}", "session-lost", str(error)) from error
+
+    async def _conclude(self, error: BaseException | None) -> Lost | None:
+        loss = self._unwanted_loss()
+        if self.is_valid and (error is None or isinstance(error, Exception)):
+            try:
+                await self._finish(None if error is None else describe(error))
+            except Lost as late:
+                return late
+        return loss
+
+
+class Job(Handle[M]):
+    """Runs something once for each time of a schedule, on one of the nodes that `run` it."""
+
+    def __init__(self, parent: Handle[M], name: str, options: dict[str, object]) -> None:
+        super().__init__(parent, f"job {name!r}")
+        self._job = _native.Job(self._node, name, options)
+
+    @waits
+    async def run(
+        self, work: Callable[[Run[Blocking]], object] | Callable[[Run[Async]], Awaitable[object]]
+    ) -> None:
+        """Calls ``work(run)`` for each run that this node gets, until the node stops.
+
+        An exception is logged and recorded, and the job goes on with its next time. A loss cancels
+        a coroutine, and that run is not repeated.
+        """
+        _handlers.check(self, work)
+        while True:
+            try:
+                run = Run(self, await self._call(self._job.next()))
+            except Forked:
+                raise
+            except Closed:
+                return
+            try:
+                await self._work_on(run, work)
+            finally:
+                await run._release()
+
+    @waits
+    async def next(self, timeout: Duration | None = None) -> Run[M]:
+        """Waits until this node gets a run. Use the result as a block."""
+        return Run(self, await self._call(self._job.next(), timeout))
+
+    @waits
+    async def begin_if_due(self, timeout: Duration | None = None) -> Run[M] | None:
+        """Begins the run that is due now, for a program that a crontab starts on each machine."""
+        guard = await self._call(self._job.begin_if_due(), timeout)
+        return None if guard is None else Run(self, guard)
+
+    async def _work_on(self, run: Run[M], work: _handlers.Handler) -> None:
+        failure = None
+        try:
+            await _handlers.call(work, run)
+        except _handlers.BadHandler:
+            raise
+        except Exception as error:
+            failure = error
+            if not _handlers.is_loss_of(run, error):
+                _log.exception("the run of %s for %s has failed", self._subject, run.due)
+        try:
+            problem: Error | None = await run._conclude(failure)
+        except Error as error:
+            problem = error
+        if problem is not None:
+            _log.warning("the run for %s counts as cut short: %s", run.due, problem)

@@ -1,0 +1,403 @@
+"""Connecting, and the node that hands out all recipes."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+from collections.abc import Generator, Iterable, Mapping
+from dataclasses import dataclass
+from types import TracebackType
+from typing import Any, Literal, cast
+
+from . import _log, _native
+from ._election import Election
+from ._errors import InvalidInput, Timeout
+from ._grant import Grant
+from ._group import Group, Profile
+from ._handle import Handle, M, Stream, waits
+from ._job import Job
+from ._locks import Lock, MultiGrant, RwLock, Slot
+from ._operators import Inspector, Steering
+from ._partitions import Partitions
+from ._rate import RateLimit
+from ._store import Store
+from ._values import Duration, span, whole
+from ._waiting import ASYNC, BLOCKING, Async, Blocking
+from ._work_set import WorkSet
+
+
+def connect(
+    url: str | None = None,
+    *,
+    namespace: str | None = None,
+    node: str | None = None,
+    ttl: Duration | None = None,
+    password: str | None = None,
+    password_file: str | os.PathLike[str] | None = None,
+    connect_timeout: Duration | None = None,
+    capabilities: Iterable[str] = (),
+    require: Literal["threads", "processes", "hosts"] | None = None,
+    observer: bool = False,
+    heartbeat: Duration | None = None,
+) -> Connecting:
+    """Connects this process to a store. Use the result in ``with`` or in ``async with``.
+
+    Args:
+        url: Where the store is: ``memory:``, ``local:///var/lib/ha.db``, ``etcd://h1,h2``,
+            ``zk://h1,h2/chroot`` or ``redis://h``. Without it, ``HA_URL`` and the other variables
+            of the environment give the settings that are left out here.
+        namespace: Keeps platforms in one store apart. Default: ``default``.
+        node: The name of this process, the same after a restart. Default: host and process id.
+        ttl: How long others wait for the grants of this process after its death. Default: 10 s.
+        password: For the user that the URL names.
+        password_file: A file that holds the password.
+        connect_timeout: How long to try while the store cannot be reached. Default: 10 s.
+        capabilities: What this node can do, for elections that require it.
+        require: Refuses a store whose grants hold between fewer parties.
+        observer: Only reads and watches, and can hold nothing.
+        heartbeat: Gives up all grants while `Node.feed` was not called for this long. Without it, a
+            process whose Python hangs keeps them, because renewals do not need Python.
+    """
+    return Connecting(
+        {
+            "url": url,
+            "namespace": namespace,
+            "node": node,
+            "ttl": span(ttl),
+            "password": password,
+            "password_file": password_file,
+            "connect_timeout": span(connect_timeout),
+            "capabilities": _texts(capabilities),
+            "require": require,
+            "observer": observer,
+            "heartbeat": span(heartbeat),
+        }
+    )
+
+
+class Connecting:
+    """The result of `connect`. A block closes the node at its end.
+
+    For a node that outlives a block, call `open` or await this object, and `Node.close` it later.
+    """
+
+    def __init__(self, settings: dict[str, object]) -> None:
+        self._settings = settings
+        self._nodes: list[Node[Any]] = []
+
+    def open(self) -> Node[Blocking]:
+        """Returns a node whose calls block."""
+        return cast("Node[Blocking]", BLOCKING.run(self._open(BLOCKING)))
+
+    def __await__(self) -> Generator[Any, None, Node[Async]]:
+        return self._open(ASYNC).__await__()
+
+    def __enter__(self) -> Node[Blocking]:
+        self._nodes.append(node := self.open())
+        return node
+
+    def __exit__(
+        self, _: type[BaseException] | None, error: BaseException | None, __: TracebackType | None
+    ) -> None:
+        BLOCKING.run(self._close())
+
+    async def __aenter__(self) -> Node[Async]:
+        self._nodes.append(node := await self)
+        return node
+
+    async def __aexit__(
+        self, _: type[BaseException] | None, error: BaseException | None, __: TracebackType | None
+    ) -> None:
+        await self._close()
+
+    async def _open(self, mode: M) -> Node[M]:
+        _log.start()
+        connecting = _native.connect(self._settings)
+        try:
+            [node] = await mode.poll(connecting, None) or ()
+        finally:
+            connecting.cancel()
+        return Node(node, mode)
+
+    async def _close(self) -> None:
+        try:
+            await self._nodes.pop()._close(_CLOSE_TIMEOUT)
+        except Timeout as error:
+            # The session is closed in any case, and this must not hide an exception of the block.
+            logging.getLogger("hatk").warning("%s", error)
+
+
+_CLOSE_TIMEOUT = 5.0
+
+
+@dataclass(frozen=True)
+class Health:
+    """How a node is doing."""
+
+    session: Literal["healthy", "suspect"] | None
+    """``suspect`` while a renewal is late, and ``None`` while there is no session."""
+    recovering: bool
+    """Whether the store holds back new grants, because it may have forgotten some."""
+    closing: bool
+    drained: bool
+
+
+@dataclass(frozen=True)
+class Event:
+    """Something that has happened to a node."""
+
+    kind: str
+    """``session-opened``, ``suspect``, ``recovered``, ``session-lost``, ``granted``, …"""
+    details: Mapping[str, Any]
+    """Such as ``name``, ``token`` and ``reason``. Durations are seconds."""
+
+
+class Node(Handle[M]):
+    """The connection of this process to the store. Open one, and share it among threads and tasks.
+
+    A thread of the toolkit renews its session and needs no Python for that. After an outage the
+    node opens a new session by itself. In a fork every call raises `Forked`.
+
+    A ``note`` is a text that operators see beside the holder.
+    """
+
+    def __init__(self, node: _native.Node, mode: M) -> None:
+        self._node, self._mode, self._subject = node, mode, f"node {node.name()!r}"
+
+    @property
+    def name(self) -> str:
+        """The name of this node."""
+        return self._node.name()
+
+    @property
+    def namespace(self) -> str:
+        """The namespace."""
+        return self._node.namespace()
+
+    def mutex(
+        self, name: str, *, timeout: Duration | None = None, note: str = ""
+    ) -> Lock[Grant[M], M]:
+        """A lock with one holder at a time. Acquiring it raises `Timeout` after ``timeout``."""
+        lock = _native.Lock.mutex(self._node, name, note)
+        return Lock(self, f"mutex {name!r}", lock, Grant, timeout)
+
+    def lock_all(
+        self, names: Iterable[str], *, timeout: Duration | None = None, note: str = ""
+    ) -> Lock[MultiGrant[M], M]:
+        """Several mutexes that are held together or not at all, without a deadlock."""
+        listed = _texts(names)
+        lock = _native.Lock.mutexes(self._node, listed, note)
+        return Lock(self, f"mutexes {listed}", lock, MultiGrant, timeout)
+
+    def rw_lock(self, name: str, *, note: str = "") -> RwLock[M]:
+        """A lock for many readers or one writer."""
+        return RwLock(self, name, note)
+
+    def semaphore(
+        self,
+        name: str,
+        permits: int,
+        *,
+        weight: int = 1,
+        timeout: Duration | None = None,
+        note: str = "",
+    ) -> Lock[Grant[M], M]:
+        """A lock that takes ``weight`` of ``permits``. All its users name the same ``permits``."""
+        permits, weight = whole("the permits", permits), whole("a weight", weight)
+        lock = _native.Lock.semaphore(self._node, name, permits, weight, note)
+        return Lock(self, f"semaphore {name!r}", lock, Grant, timeout)
+
+    def slots(
+        self, name: str, count: int, *, timeout: Duration | None = None, note: str = ""
+    ) -> Lock[Slot[M], M]:
+        """A lock that gives each holder one of ``count`` numbers. Waiters have no order."""
+        lock = _native.Lock.slots(self._node, name, whole("a count", count), note)
+        return Lock(self, f"slots {name!r}", lock, Slot, timeout)
+
+    def election(
+        self,
+        name: str,
+        *,
+        priority: int = 0,
+        preempt: bool = True,
+        address: str | None = None,
+        requires: Iterable[str] = (),
+        note: str = "",
+    ) -> Election[M]:
+        """The election of this name.
+
+        Args:
+            priority: The candidate with the higher one is elected.
+            preempt: Whether this node hands over to a candidate of a higher priority.
+            address: What other processes see as `Leader.address`.
+            requires: Capabilities without which this node may not stand.
+        """
+        candidacy: dict[str, object] = {
+            "priority": whole("a priority", priority, -(2**31), 2**31 - 1),
+            "preempt": preempt,
+            "address": address,
+            "requires": _texts(requires),
+            "note": note,
+        }
+        return Election(self, name, candidacy)
+
+    def group(self, name: str) -> Group[M]:
+        """The group of this name. It need not be created."""
+        return Group(self, f"group {name!r}", _native.Group(self._node, name))
+
+    def partitions(
+        self,
+        name: str,
+        count: int,
+        *,
+        profile: Profile | None = None,
+        drain: Duration = 10,
+        overdue: Literal["wait", "evict"] = "wait",
+        keep_for: Duration = 0,
+        min_members: int = 1,
+        shrinking: bool = False,
+    ) -> Partitions[M]:
+        """``count`` partitions of this name. Give all nodes the same options.
+
+        Args:
+            profile: The weight and the zone of this node. One that is not ready owns nothing.
+            drain: How long the work of a revoked partition may go on.
+            overdue: Whether a node whose work goes on even then loses all its partitions.
+            keep_for: How long the partitions of a node that is gone wait for it.
+            min_members: How many nodes have to be here before the first partition is assigned.
+            shrinking: Lets this node join with a smaller count than the others have.
+        """
+        options = {
+            "profile": profile or Profile(),
+            "drain": span(drain),
+            "overdue": overdue,
+            "keep_for": span(keep_for),
+            "min_members": whole("min_members", min_members),
+            "shrinking": shrinking,
+        }
+        return Partitions(self, name, whole("a count", count), options)
+
+    def work_set(
+        self,
+        name: str,
+        *,
+        max_failures: int | None = None,
+        max_abandons: int | None = None,
+        backoff: Duration | None = None,
+        backoff_max: Duration | None = None,
+        retention: Duration | None = None,
+        retention_count: int | None = None,
+        deadline: Duration | None = None,
+    ) -> WorkSet[M]:
+        """The work-set of this name. An item follows the options of the handle that claims it.
+
+        Args:
+            max_failures: An item is a dead letter after this many failures. Default: 18.
+            max_abandons: The same for workers that die with it or miss the deadline. Default: 5.
+            backoff: The wait after the first failure, which doubles with each. Default: 1 s.
+            backoff_max: The longest wait. Default: 10 min.
+            retention: How long a done item is remembered, so that its id is known. Default: 1 day.
+            retention_count: How many done items are remembered. Default: a million.
+            deadline: How long a claim may last. Default: as long as the session.
+        """
+        counts = {
+            "max_failures": max_failures,
+            "max_abandons": max_abandons,
+            "retention_count": retention_count,
+        }
+        options: dict[str, object] = {
+            **{key: None if count is None else whole(key, count) for key, count in counts.items()},
+            "backoff": span(backoff),
+            "backoff_max": span(backoff_max),
+            "retention": span(retention),
+            "deadline": span(deadline),
+        }
+        return WorkSet(self, name, options)
+
+    def rate_limit(self, name: str, rate: str) -> RateLimit[M]:
+        """Lets uses begin at no more than ``rate``, such as ``"100/1m"``, on all nodes together."""
+        return RateLimit(self, name, rate)
+
+    def job(
+        self,
+        name: str,
+        *,
+        every: Duration | None = None,
+        cron: str | None = None,
+        zone: str = "UTC",
+        skip_if_late: Duration | None = None,
+    ) -> Job[M]:
+        """The job of this name. Give all nodes the same schedule: ``every`` or ``cron``.
+
+        Args:
+            every: The interval, counted from 1970 in UTC.
+            cron: The five fields of a crontab, or six with the seconds in front.
+            zone: The time zone of ``cron``, such as ``Europe/Berlin``.
+            skip_if_late: Skips a time that cannot be begun within this long.
+        """
+        if (every is None) == (cron is None):
+            raise InvalidInput(f"cannot use job {name!r}: give it either `every` or `cron`")
+        options: dict[str, object] = {
+            "every": span(every),
+            "cron": cron or "",
+            "zone": zone,
+            "skip_if_late": span(skip_if_late),
+        }
+        return Job(self, name, options)
+
+    @property
+    def store(self) -> Store[M]:
+        """The collections of the service itself."""
+        return Store(self, "the store")
+
+    @property
+    def inspect(self) -> Inspector[M]:
+        """Shows who holds what."""
+        return Inspector(self)
+
+    def steer(self, timeout: Duration = 30) -> Steering[M]:
+        """Asks other nodes to hand over, let go, drain or pause, and waits up to ``timeout``."""
+        return Steering(self, timeout)
+
+    def events(self) -> Stream[Event, M]:
+        """Yields the events from now on. A reader that is 256 events behind gets ``missed``."""
+        return Stream(self, self._node.events(), lambda event: Event(*event))
+
+    def health(self) -> Health:
+        """How the node is doing right now, without asking the store."""
+        return Health(**self._node.health())
+
+    def feed(self) -> None:
+        """Gives the sign of life that the ``heartbeat`` of `connect` asks for."""
+        self._node.feed()
+
+    def stop(self, timeout: Duration = _CLOSE_TIMEOUT) -> None:
+        """Begins to `close`, and returns at once. Call this from a signal handler.
+
+        Each ``run`` of this node returns once its work has ended.
+        """
+        # The shutdown goes on in the background after its first poll.
+        with contextlib.suppress(Timeout):
+            self._node.shutdown(span(timeout)).poll(_native.Bell(), 0)
+
+    @waits
+    async def close(self, timeout: Duration = _CLOSE_TIMEOUT) -> None:
+        """Ends all grants, waits until their holders have let go, and closes the session.
+
+        Items and runs of jobs may finish first. Other processes take over at once. After
+        ``timeout`` the session is closed in any case, and `Timeout` names what was still held.
+        """
+        await self._close(timeout)
+
+    async def _close(self, timeout: Duration) -> None:
+        try:
+            await self._call(self._node.shutdown(span(timeout)))
+        finally:
+            _log.flush()
+
+
+def _texts(texts: Iterable[str]) -> list[str]:
+    if isinstance(texts, str):
+        raise TypeError(f"this takes a list of texts: write [{texts!r}]")
+    return list(texts)

@@ -1,0 +1,25 @@
+"""Rate limits."""
+
+from __future__ import annotations
+
+from . import _native
+from ._handle import Handle, M, waits
+from ._values import Duration, whole
+
+
+class RateLimit(Handle[M]):
+    """Limits how often something begins, on all nodes together. A use is not given back."""
+
+    def __init__(self, parent: Handle[M], name: str, rate: str) -> None:
+        super().__init__(parent, f"rate limit {name!r}")
+        self._limit = _native.RateLimit(self._node, name, rate)
+
+    @waits
+    async def acquire(self, uses: int = 1, *, timeout: Duration | None = None) -> None:
+        """Waits until the rate allows this many uses, and takes them."""
+        await self._call(self._limit.acquire(whole("a number of uses", uses)), timeout)
+
+    @waits
+    async def try_acquire(self) -> bool:
+        """Takes one use if the rate allows it now."""
+        return bool(await self._call(self._limit.try_acquire()))

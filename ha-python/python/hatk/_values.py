@@ -1,0 +1,62 @@
+"""Converts durations, times and JSON between what users give and what the native module takes."""
+
+from __future__ import annotations
+
+import json
+from datetime import datetime, timedelta, timezone
+from typing import Union, overload
+
+from . import _native
+from ._errors import InvalidInput
+
+Duration = Union[float, timedelta, str]
+"""Seconds, a ``timedelta``, or a text with units such as ``"1m30s"``."""
+
+_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_LONGEST = timedelta(days=36_500)
+
+
+@overload
+def span(duration: Duration) -> timedelta: ...
+@overload
+def span(duration: None) -> None: ...
+def span(duration: Duration | None) -> timedelta | None:
+    if duration is None:
+        return None
+    if isinstance(duration, str):
+        return _native.parse_duration(duration)
+    amount = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    if not amount >= 0:
+        raise InvalidInput(f"cannot use the duration {duration!r}: it has to be zero or more")
+    return timedelta(seconds=min(amount, _LONGEST.total_seconds()))
+
+
+def seconds(duration: Duration | None) -> float | None:
+    return None if duration is None else span(duration).total_seconds()
+
+
+def since_1970(time: datetime) -> timedelta:
+    """A time without a zone is local, as in ``datetime.timestamp``."""
+    return max(time.astimezone(timezone.utc) - _EPOCH, timedelta(0))
+
+
+def moment(millis: int) -> datetime:
+    return _EPOCH + timedelta(milliseconds=millis)
+
+
+def to_json(value: object) -> str:
+    return json.dumps(value, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
+
+
+def whole(what: str, number: int, least: int = 0, most: int = 2**32 - 1) -> int:
+    """Refuses a number that the native module could only answer with an ``OverflowError``."""
+    if not least <= number <= most:
+        raise InvalidInput(f"cannot use {number} as {what}: it is from {least} to {most}")
+    return number
+
+
+def describe(error: BaseException, with_class: bool = True) -> str:
+    """The reason that is stored for a failed item or run."""
+    parts = [type(error).__name__, str(error)] if with_class else [str(error)]
+    text = ": ".join(filter(None, parts)) or type(error).__name__
+    return text.encode(errors="backslashreplace").decode()

@@ -1,0 +1,245 @@
+"""The coordinator that tooz hands out."""
+
+from __future__ import annotations
+
+import logging
+import os
+import threading
+from typing import Any, Callable, TypeVar
+
+import tooz
+from tooz import coordination
+from tooz.coordination import Characteristics
+
+from .._errors import Error
+from .._node import Node
+from ._groups import Groups, capabilities_of, info_of
+from ._leaders import Candidacy, LeadershipLost, leader_of
+from ._lock import Lock
+from ._options import Options
+from ._session import Session, to_bytes, translated
+
+T = TypeVar("T")
+
+_log = logging.getLogger("hatk")
+
+
+class _Started:
+    """All that a started coordinator has in one process."""
+
+    def __init__(self, options: Options, member_id: bytes) -> None:
+        self.session = Session(options)
+        self.groups = Groups(self.session.node, member_id)
+        self.candidacies: dict[bytes, Candidacy] = {}
+
+
+class Driver(coordination.CoordinationDriverCachedRunWatchers):
+    """A coordinator of tooz. `node`, `leader_token` and `watch_lost_leadership` are additions.
+
+    It needs no heartbeat. In a fork it connects anew at its first use, and has none of the locks,
+    memberships and leaderships of its parent.
+    """
+
+    def __init__(self, member_id: bytes, parsed_url: Any, options: dict[str, Any]) -> None:
+        super().__init__(to_bytes(member_id), parsed_url, options)
+        with translated():
+            self._settings = Options.parse(parsed_url, options)
+        self.CHARACTERISTICS = _characteristics(parsed_url.scheme)
+        self._state: _Started | None = None
+        # By process, because another thread may have held the lock at a fork.
+        self._connecting: dict[int, threading.Lock] = {}
+        self._held_locks: set[Lock] = set()
+        self._hooks_lost_leadership: dict[bytes, list[Callable[[LeadershipLost], object]]] = {}
+
+    @property
+    def node(self) -> Node:
+        """The node behind this coordinator, for the recipes that tooz does not have."""
+        return self._here().session.node
+
+    def _start(self) -> None:
+        try:
+            self._state = _Started(self._settings, self._member_id)
+        except Error as error:
+            raise coordination.ToozConnectionError(str(error), cause=error) from error
+
+    def stop(self) -> None:
+        if self._state is not None and self._state.session.pid != os.getpid():
+            self._joined_groups.clear()
+        super().stop()
+
+    def _stop(self) -> None:
+        state, self._state = self._state, None
+        if state is None or state.session.pid != os.getpid():
+            return
+        # All is released without waiting, so that an outage costs its time only once.
+        state.session.node.stop()
+        for lock in self._held_locks.copy():
+            lock._release_in_background()
+        for candidacy in state.candidacies.values():
+            candidacy.abandon()
+        state.session.close()
+
+    def _here(self) -> _Started:
+        state, pid = self._state, os.getpid()
+        if state is None:
+            raise tooz.ToozError("the coordinator is not started; call `start` first")
+        if state.session.pid == pid:
+            return state
+        with self._connecting.setdefault(pid, threading.Lock()):
+            if self._state is state:
+                self._joined_groups.clear()
+                self._start()
+        return self._here()
+
+    def _submit(self, work: Callable[[Groups], T]) -> coordination.CoordAsyncResult[T]:
+        state = self._here()
+        return coordination.CoordinatorResult(state.session.submit(lambda: work(state.groups)))
+
+    def get_lock(self, name: bytes) -> Lock:
+        return Lock(name, lambda: self.node, self._held_locks)
+
+    # Groups.
+
+    def create_group(self, group_id: bytes) -> coordination.CoordAsyncResult[None]:
+        return self._submit(lambda groups: groups.create(to_bytes(group_id)))
+
+    def get_groups(self) -> coordination.CoordAsyncResult[list[bytes]]:
+        return self._submit(Groups.names)
+
+    def delete_group(self, group_id: bytes) -> coordination.CoordAsyncResult[None]:
+        return self._submit(lambda groups: groups.delete(to_bytes(group_id)))
+
+    def join_group(
+        self, group_id: bytes, capabilities: Any = None
+    ) -> coordination.CoordAsyncResult[None]:
+        def join(groups: Groups) -> None:
+            groups.join(to_bytes(group_id), capabilities)
+            self._joined_groups.add(group_id)
+
+        return self._submit(join)
+
+    def leave_group(self, group_id: bytes) -> coordination.CoordAsyncResult[None]:
+        def leave(groups: Groups) -> None:
+            self._joined_groups.discard(group_id)
+            groups.leave(to_bytes(group_id))
+
+        return self._submit(leave)
+
+    def update_capabilities(
+        self, group_id: bytes, capabilities: Any
+    ) -> coordination.CoordAsyncResult[None]:
+        return self._submit(lambda groups: groups.update(to_bytes(group_id), capabilities))
+
+    def get_members(self, group_id: bytes) -> coordination.CoordAsyncResult[set[bytes]]:
+        return self._submit(lambda groups: set(groups.members(to_bytes(group_id))))
+
+    def get_members_with_capabilities(
+        self, group_id: bytes
+    ) -> coordination.CoordAsyncResult[dict[bytes, Any]]:
+        def read(groups: Groups) -> dict[bytes, Any]:
+            members = groups.members(to_bytes(group_id))
+            return {member_id: capabilities_of(member) for member_id, member in members.items()}
+
+        return self._submit(read)
+
+    def get_member_capabilities(
+        self, group_id: bytes, member_id: bytes
+    ) -> coordination.CoordAsyncResult[Any]:
+        ids = to_bytes(group_id), to_bytes(member_id)
+        return self._submit(lambda groups: capabilities_of(groups.member(*ids)))
+
+    def get_member_info(
+        self, group_id: bytes, member_id: bytes
+    ) -> coordination.CoordAsyncResult[dict[str, Any]]:
+        ids = to_bytes(group_id), to_bytes(member_id)
+        return self._submit(lambda groups: info_of(groups.member(*ids)))
+
+    def run_watchers(self, timeout: float | None = None) -> list[Any]:
+        # First, because the rest fails in the very outage that has ended a term.
+        self._report_lost_terms()
+        results = super().run_watchers(timeout)
+        self.run_elect_coordinator()
+        return results
+
+    # Leaders.
+
+    def get_leader(self, group_id: bytes) -> coordination.CoordAsyncResult[Any]:
+        node = self.node
+
+        def read(groups: Groups) -> bytes | None:
+            groups.document(to_bytes(group_id))
+            return leader_of(node, to_bytes(group_id))
+
+        return self._submit(read)
+
+    def run_elect_coordinator(self) -> None:
+        self._report_lost_terms()
+        candidacies = self._here().candidacies
+        for group_id, hooks in list(self._hooks_elected_leader.items()):
+            with translated():
+                if hooks and group_id not in candidacies:
+                    candidacies[group_id] = Candidacy(
+                        self.node, to_bytes(group_id), self._member_id
+                    )
+                is_elected = bool(hooks) and candidacies[group_id].stand()
+            if is_elected:
+                hooks.run(coordination.LeaderElected(group_id, self._member_id))
+
+    def unwatch_elected_as_leader(self, group_id: bytes, callback: Any) -> None:
+        super().unwatch_elected_as_leader(group_id, callback)
+        # A leader goes on until it stands down, but a candidate would win with no one to tell.
+        is_watched = group_id in self._hooks_elected_leader
+        if self._state is not None and not is_watched and self.leader_token(group_id) is None:
+            self._report_lost_terms()
+            self.stand_down_group_leader(group_id)
+
+    def stand_down_group_leader(self, group_id: bytes) -> bool:
+        was_leader = self.leader_token(group_id) is not None
+        if candidacy := self._here().candidacies.pop(group_id, None):
+            with translated():
+                candidacy.withdraw()
+        return was_leader
+
+    def leader_token(self, group_id: bytes) -> int | None:
+        """The fencing token if this member leads the group at this instant, else ``None``."""
+        candidacy = self._here().candidacies.get(group_id)
+        term = None if candidacy is None else candidacy.term
+        return term.token if term is not None and term.is_valid else None
+
+    def watch_lost_leadership(
+        self, group_id: bytes, callback: Callable[[LeadershipLost], object]
+    ) -> None:
+        """Has ``run_watchers`` call ``callback`` after each lost term. The member stands again."""
+        self._hooks_lost_leadership.setdefault(group_id, []).append(callback)
+
+    def unwatch_lost_leadership(self, group_id: bytes, callback: Any) -> None:
+        """Undoes `watch_lost_leadership`."""
+        try:
+            self._hooks_lost_leadership.get(group_id, []).remove(callback)
+        except ValueError:
+            raise coordination.WatchCallbackNotFound(group_id, callback) from None
+
+    def _report_lost_terms(self) -> None:
+        for group_id, candidacy in list(self._here().candidacies.items()):
+            if reason := candidacy.loss:
+                _log.warning("the leadership of the group %r is lost: %s", group_id, reason)
+                try:
+                    # The work ends first. After a hand-over the successor waits for that.
+                    for callback in self._hooks_lost_leadership.get(group_id, [])[:]:
+                        callback(LeadershipLost(group_id, self._member_id, reason))
+                finally:
+                    candidacy.resign()
+
+
+def _characteristics(scheme: str) -> tuple[Characteristics, ...]:
+    # No client times another one out, and none has to beat.
+    found = [Characteristics.NON_TIMEOUT_BASED, Characteristics.DISTRIBUTED_ACROSS_THREADS]
+    found.append(Characteristics.CAUSAL)
+    if scheme != "ha+memory":
+        found.append(Characteristics.DISTRIBUTED_ACROSS_PROCESSES)
+    if scheme not in ("ha+memory", "ha+local"):
+        found.append(Characteristics.DISTRIBUTED_ACROSS_HOSTS)
+    # Redis can forget its latest writes.
+    if not scheme.startswith("ha+redis"):
+        found += [Characteristics.SEQUENTIAL, Characteristics.LINEARIZABLE]
+    return tuple(found)

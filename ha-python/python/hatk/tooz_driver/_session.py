@@ -1,0 +1,136 @@
+"""The connection of one coordinator in one process, and how its failures look to tooz."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import queue
+import secrets
+import socket
+import threading
+import time
+from collections.abc import Iterator
+from concurrent.futures import Future
+from typing import Any, Callable, TypeVar
+
+import tooz
+from tooz import coordination
+
+from .. import _errors, _native
+from .._node import Node, connect
+from .._waiting import BLOCKING, Blocking, Polled
+from ._options import Options
+
+T = TypeVar("T")
+
+# How often a waiting call looks whether the store is still there, in seconds.
+_HEALTH_CHECK = 0.25
+
+
+def name_of(kind: str, raw: bytes) -> str:
+    """Maps any bytes to a name of at most 200 bytes, which is readable if they are."""
+    with contextlib.suppress(UnicodeDecodeError):
+        text = raw.decode()
+        if len(raw) <= 150 and text.isprintable() and not text.startswith("#"):
+            return f"tooz-{kind}:{text}"
+    return f"tooz-{kind}:#{hashlib.sha256(raw).hexdigest()}"
+
+
+def to_bytes(name: bytes | str) -> bytes:
+    return name.encode() if isinstance(name, str) else name
+
+
+@contextlib.contextmanager
+def translated() -> Iterator[None]:
+    """Raises the errors of tooz. Services retry only ``ToozConnectionError``."""
+    try:
+        yield
+    except (_errors.Unavailable, _errors.Timeout, _errors.Denied) as error:
+        raise coordination.ToozConnectionError(str(error), cause=error) from error
+    except _errors.Error as error:
+        raise tooz.ToozError(str(error), cause=error) from error
+
+
+class _Patient(Blocking):
+    """Waits as long as the store is there, and gives up once it has been away for ``patience``."""
+
+    def __init__(self, node: _native.Node, patience: float) -> None:
+        self._node, self._patience = node, patience
+
+    async def poll(self, operation: _native.Operation, timeout: float | None) -> Polled:
+        last_healthy = time.monotonic()
+        deadline = float("inf") if timeout is None else last_healthy + timeout
+        while True:
+            left = deadline - time.monotonic()
+            polled = await super().poll(operation, min(left, _HEALTH_CHECK))
+            if polled is not None or left <= _HEALTH_CHECK:
+                return polled
+            if self._node.health()["session"] == "healthy":
+                last_healthy = time.monotonic()
+            elif time.monotonic() - last_healthy >= self._patience:
+                raise _errors.Unavailable(f"the store has not answered for {self._patience:g} s")
+
+
+class Session:
+    """A node with the thread that runs the requests of tooz in their order."""
+
+    def __init__(self, options: Options) -> None:
+        self.pid = os.getpid()
+        # Not the member id, which several live coordinators may share.
+        name = f"{socket.gethostname()[:100]}-{self.pid}-{secrets.token_hex(4)}"
+        node = connect(
+            options.url,
+            namespace=options.namespace,
+            node=name,
+            ttl=options.ttl,
+            password_file=options.password_file,
+            connect_timeout=options.patience,
+            heartbeat=options.lock_timeout,
+        ).open()
+        self.node: Node[Blocking] = Node(node._node, _Patient(node._node, options.patience))
+        self._requests: queue.Queue[Callable[[], None] | None] = queue.Queue()
+        self._is_closed = threading.Event()
+        # Daemon threads of our own, because an executor refuses the `stop` of an `atexit` hook.
+        threading.Thread(target=self._serve, name="hatk tooz", daemon=True).start()
+        if options.lock_timeout is not None:
+            pause = min(options.lock_timeout / 4, 1.0)
+            threading.Thread(
+                target=self._feed, args=(pause,), name="hatk beat", daemon=True
+            ).start()
+
+    def submit(self, work: Callable[[], T]) -> Future[T]:
+        future: Future[T] = Future()
+
+        def request() -> None:
+            try:
+                with translated():
+                    future.set_result(work())
+            except Exception as error:
+                future.set_exception(error)
+
+        self._requests.put(request)
+        return future
+
+    def close(self) -> None:
+        self._is_closed.set()
+        self._requests.put(None)
+        with contextlib.suppress(_errors.Timeout):
+            BLOCKING.run(Node(self.node._node, BLOCKING)._close(5))
+
+    def _serve(self) -> None:
+        while request := self._requests.get():
+            request()
+
+    def _feed(self, pause: float) -> None:
+        """Proves that Python runs. Under eventlet or gevent it proves that the hub does."""
+        # A green thread lives on in a fork.
+        with contextlib.suppress(_errors.Forked):
+            while not self._is_closed.wait(pause):
+                self.node.feed()
+
+
+def ignore_outage(work: Callable[[], Any]) -> None:
+    """For letting go, which goes on in the background and ends with the session at the latest."""
+    with contextlib.suppress(_errors.Unavailable):
+        work()

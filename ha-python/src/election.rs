@@ -1,0 +1,66 @@
+//! Elections.
+
+use futures_util::stream;
+use ha::election::Observation;
+use pyo3::prelude::*;
+use serde_json::json;
+
+use crate::guard::{Guard, Held};
+use crate::home::Home;
+use crate::node::Node;
+use crate::operation::Operation;
+use crate::value::{Data, Result};
+
+#[pyclass(frozen, module = "hatk._native")]
+pub(crate) struct Election(Home<ha::election::Election>);
+
+#[derive(FromPyObject)]
+#[pyo3(from_item_all)]
+struct Candidacy {
+    priority: i32,
+    preempt: bool,
+    address: Option<String>,
+    requires: Vec<String>,
+    note: String,
+}
+
+#[pymethods]
+impl Election {
+    #[new]
+    fn new(node: &Node, name: &str, candidacy: Candidacy) -> Result<Self> {
+        let Candidacy { priority, preempt, address, requires, note } = candidacy;
+        let mut election = node.get()?.election(name)?.priority(priority).preempt(preempt).note(&note)?;
+        if let Some(address) = address {
+            election = election.address(address);
+        }
+        for capability in requires {
+            election = election.requires(&capability)?;
+        }
+        Ok(Self(Home::new(election)))
+    }
+
+    /// A guard for each term. The node stands from a poll until it is elected.
+    fn terms(&self) -> Result<Operation> {
+        Ok(Operation::of_stream(stream::unfold(self.0.get()?.clone(), |election| async {
+            let term = election.campaign().await.map(|leadership| {
+                let predecessor = json!(leadership.predecessor());
+                Guard::new(leadership.grant(), Held::Leadership(leadership)).with(predecessor)
+            });
+            Some((term, election))
+        })))
+    }
+
+    /// The leader or `None`, each time that this is known to have changed.
+    fn leaders(&self) -> Result<Operation> {
+        Ok(Operation::of_stream(stream::unfold(self.0.get()?.observe(), |mut observer| async {
+            let leader = loop {
+                match observer.next().await? {
+                    Observation::Leader(leader) => break Some(leader),
+                    Observation::Vacant => break None,
+                    _ => {}
+                }
+            };
+            Some((Ok(Data::of(leader)), observer))
+        })))
+    }
+}

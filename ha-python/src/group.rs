@@ -1,0 +1,121 @@
+//! Groups, and the membership of this node.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use futures_util::stream;
+use ha::group::{Change, View};
+use ha::{Error, ErrorKind, Token};
+use pyo3::prelude::*;
+use serde_json::json;
+
+use crate::home::{Home, lock};
+use crate::node::Node;
+use crate::operation::Operation;
+use crate::value::{Data, Result, word};
+
+#[pyclass(frozen, module = "hatk._native")]
+pub(crate) struct Group(pub(crate) Home<ha::group::Group>);
+
+#[pymethods]
+impl Group {
+    #[new]
+    fn new(node: &Node, name: &str) -> Result<Self> {
+        Ok(Self(Home::new(node.get()?.group(name)?)))
+    }
+
+    fn join(&self, profile: Profile) -> Result<Operation> {
+        let group = self.0.get()?.clone();
+        Ok(Operation::of(async move {
+            let membership = group.join(profile.into()).await?;
+            Ok(Membership(Home::new(Mutex::new(Some(Arc::new(membership))))))
+        }))
+    }
+
+    fn read(&self) -> Result<Operation> {
+        let group = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(members(&group.read().await?)) }))
+    }
+
+    fn wait_for(&self, count: usize) -> Result<Operation> {
+        let group = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(members(&group.wait_for(count).await?)) }))
+    }
+
+    fn barrier(&self, subject: &str, version: u64, min_members: usize) -> Result<Operation> {
+        let barrier = self.0.get()?.barrier(subject)?.min_members(min_members);
+        Ok(Operation::of(async move { Ok(members(&barrier.wait(version).await?)) }))
+    }
+
+    /// The kind of each change, and the members that it concerns.
+    fn changes(&self) -> Result<Operation> {
+        Ok(Operation::of_stream(stream::unfold(self.0.get()?.changes(), |mut changes| async {
+            let change = changes.next().await?;
+            let concerned = match &change {
+                Change::Joined(member)
+                | Change::Left(member)
+                | Change::Updated(member)
+                | Change::Restarted { member, .. } => Data(json!([&**member])),
+                Change::Resynced(view) => members(view),
+                _ => Data(json!([])),
+            };
+            Some((Ok((word(&change), concerned)), changes))
+        })))
+    }
+}
+
+fn members(view: &View) -> Data {
+    Data::of(Vec::from_iter(view.members()))
+}
+
+/// The membership is shared with updates that are under way, and is `None` once the node has left.
+#[pyclass(frozen, module = "hatk._native")]
+pub(crate) struct Membership(Home<Mutex<Option<Arc<ha::group::Membership>>>>);
+
+#[pymethods]
+impl Membership {
+    fn incarnation(&self) -> Result<Option<u64>> {
+        Ok(lock(self.0.get()?).as_ref().and_then(|membership| membership.incarnation()).map(Token::as_u64))
+    }
+
+    fn update(&self, profile: Profile) -> Result<Operation> {
+        let membership = lock(self.0.get()?).clone().ok_or_else(|| {
+            Error::new(ErrorKind::Closed, "update membership").because("the node has left the group")
+        })?;
+        Ok(Operation::of(async move { membership.update(|_| profile.into()).await }))
+    }
+
+    /// It does nothing the second time, and in a fork.
+    fn leave(&self) -> Operation {
+        let membership = self.0.get().ok().and_then(|membership| lock(membership).take());
+        Operation::of(async move {
+            // An update that is under way leaves when it ends.
+            match membership.and_then(Arc::into_inner) {
+                Some(membership) => membership.leave().await,
+                None => Ok(()),
+            }
+        })
+    }
+}
+
+/// The attributes of a `hatk.Profile`.
+#[derive(FromPyObject)]
+pub(crate) struct Profile {
+    address: Option<String>,
+    zone: Option<String>,
+    roles: Vec<String>,
+    labels: BTreeMap<String, String>,
+    weight: u32,
+    ready: bool,
+    state: String,
+}
+
+impl From<Profile> for ha::group::Profile {
+    fn from(given: Profile) -> Self {
+        let profile = Self::new().weight(given.weight).ready(given.ready).state(given.state);
+        let profile = given.address.into_iter().fold(profile, Self::address);
+        let profile = given.zone.into_iter().fold(profile, Self::zone);
+        let profile = given.roles.into_iter().fold(profile, Self::role);
+        given.labels.into_iter().fold(profile, |profile, (name, value)| profile.label(name, value))
+    }
+}

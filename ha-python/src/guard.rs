@@ -1,0 +1,266 @@
+//! Everything that a process can hold, as one class.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use ha::election::Leadership;
+use ha::job::Run;
+use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
+use ha::partition::OwnedPartition;
+use ha::work_set::{Claim, Slot};
+use ha::{Error, ErrorKind, Fence, Grant, LossReason, Standing};
+use pyo3::prelude::*;
+use serde_json::Value;
+use tokio::sync::watch;
+
+use crate::home::{Home, lock};
+use crate::operation::Operation;
+use crate::value::{Data, Result, word};
+use crate::work_set::{Failure, Json, json};
+
+/// A grant, with what releases it. Dropping the guard releases it in the background.
+#[pyclass(frozen, module = "hatk._native")]
+pub(crate) struct Guard {
+    grant: Grant,
+    fence: Fence,
+    /// What its kind has to tell, such as the number of a slot.
+    facts: Value,
+    /// `None` once it was let go.
+    held: Home<Mutex<Option<Held>>>,
+    interrupter: Home<Interrupter>,
+}
+
+pub(crate) enum Held {
+    Mutex(MutexGuard),
+    Mutexes(LockAllGuard),
+    Read(ReadGuard),
+    Write(WriteGuard),
+    Permits(SemaphoreGuard),
+    Slot(Slot),
+    Leadership(Leadership),
+    Partition(OwnedPartition),
+    Run(Box<Run>),
+    /// Shared with a completion or an extension that is under way.
+    Claim(Arc<Claim<Json>>),
+    /// The runner of a work-set holds the claim.
+    ByRunner,
+}
+
+impl Guard {
+    pub(crate) fn new(grant: Grant, held: Held) -> Self {
+        let others = match &held {
+            Held::Mutexes(all) => all.grants().skip(1).map(Grant::to_fence).collect(),
+            _ => Vec::new(),
+        };
+        let fence = others.into_iter().fold(grant.to_fence(), Fence::and);
+        let interrupter = Home::new(Interrupter(watch::Sender::new(None)));
+        Self { grant, fence, facts: Value::Null, held: Home::new(Mutex::new(Some(held))), interrupter }
+    }
+
+    pub(crate) fn with(mut self, facts: Value) -> Self {
+        self.facts = facts;
+        self
+    }
+
+    pub(crate) fn interrupter(&self) -> Result<Interrupter> {
+        self.interrupter.get().cloned()
+    }
+
+    /// Waits for a loss or an interruption.
+    fn ended(&self) -> Result<impl Future<Output = ()> + use<>> {
+        let (grant, interrupter) = (self.grant.clone(), self.interrupter()?);
+        Ok(async move {
+            let mut cause = interrupter.0.subscribe();
+            tokio::select! {
+                biased;
+                _ = grant.lost() => {}
+                _ = cause.wait_for(Option::is_some) => {}
+            }
+        })
+    }
+
+    fn take(&self) -> Result<Option<Held>> {
+        Ok(lock(self.held.get()?).take())
+    }
+
+    fn claim(&self) -> Result<Arc<Claim<Json>>> {
+        match &*lock(self.held.get()?) {
+            Some(Held::Claim(claim)) => Ok(Arc::clone(claim)),
+            _ => Err(self.already_ended().into()),
+        }
+    }
+
+    fn already_ended(&self) -> Error {
+        Error::new(ErrorKind::InvalidInput, "use the grant of")
+            .on(format_args!("{:?}", self.grant.name()))
+            .because("it was released or settled before")
+    }
+}
+
+#[pymethods]
+impl Guard {
+    fn name(&self) -> &str {
+        self.grant.name()
+    }
+
+    fn token(&self) -> u64 {
+        self.grant.token().as_u64()
+    }
+
+    fn fence(&self) -> String {
+        self.fence.to_string()
+    }
+
+    fn facts(&self) -> Data {
+        Data(self.facts.clone())
+    }
+
+    fn remaining(&self) -> Duration {
+        self.grant.remaining()
+    }
+
+    /// Why it was lost, as a word and as a phrase. `None` while it is valid.
+    fn loss(&self) -> Option<(String, String)> {
+        if self.grant.is_valid() {
+            let cause = (*self.interrupter.get().ok()?.0.borrow())?;
+            return Some((word(cause), cause.phrase().to_owned()));
+        }
+        let reason = match self.grant.standing() {
+            Standing::Lost(reason) => reason,
+            _ => LossReason::Expired,
+        };
+        Some((word(reason), reason.to_string()))
+    }
+
+    fn lost(&self) -> Result<Operation> {
+        let ended = self.ended()?;
+        Ok(Operation::of(async move {
+            ended.await;
+            Ok(true)
+        }))
+    }
+
+    /// Tells the work to stop, as a loss does. Other processes still have to wait for the release.
+    fn interrupt(&self) -> Result<()> {
+        self.interrupter()?.interrupt(Interruption::Stopped);
+        Ok(())
+    }
+
+    /// Waits until a partition is revoked or lost. Anything else is never revoked.
+    fn revoked(&self) -> Result<Operation> {
+        let partition = match &*lock(self.held.get()?) {
+            Some(Held::Partition(owned)) => Some(owned.partition()),
+            _ => None,
+        };
+        let ended = self.ended()?;
+        Ok(Operation::of(async move {
+            match partition {
+                Some(partition) => tokio::select! {
+                    biased;
+                    () = ended => {}
+                    () = partition.revoked() => {}
+                },
+                None => ended.await,
+            }
+            Ok(true)
+        }))
+    }
+
+    fn is_revoked(&self) -> Result<bool> {
+        Ok(matches!(&*lock(self.held.get()?), Some(Held::Partition(owned)) if owned.partition().is_revoked()))
+    }
+
+    /// Lets go. It does nothing the second time, and in a fork.
+    fn release(&self) -> Operation {
+        let held = self.take().ok().flatten();
+        Operation::of(async move {
+            match held {
+                Some(Held::Mutex(guard)) => guard.release().await,
+                Some(Held::Mutexes(guard)) => guard.release().await,
+                Some(Held::Read(guard)) => guard.release().await,
+                Some(Held::Write(guard)) => guard.release().await,
+                Some(Held::Permits(guard)) => guard.release().await,
+                Some(Held::Slot(slot)) => slot.release().await,
+                Some(Held::Leadership(leadership)) => leadership.resign().await,
+                Some(Held::Claim(claim)) => match Arc::into_inner(claim) {
+                    Some(claim) if claim.is_valid() => claim.release().await.map(drop),
+                    _ => Ok(()),
+                },
+                Some(Held::Partition(_) | Held::Run(_) | Held::ByRunner) | None => Ok(()),
+            }
+        })
+    }
+
+    fn downgrade(&self) -> Result<Operation> {
+        let Some(Held::Write(guard)) = self.take()? else { return Err(self.already_ended().into()) };
+        Ok(Operation::of(async move {
+            let guard = guard.downgrade().await?;
+            Ok(Self::new(guard.grant(), Held::Read(guard)))
+        }))
+    }
+
+    /// Records the end of the run of a job.
+    fn finish(&self, failure: Option<String>) -> Result<Operation> {
+        let Some(Held::Run(run)) = self.take()? else { return Err(self.already_ended().into()) };
+        Ok(Operation::of(async move {
+            match failure {
+                Some(reason) => run.fail(reason).await,
+                None => run.finish().await,
+            }
+        }))
+    }
+
+    /// Completes a claim, and answers whether that was applied. After an error it is still held.
+    fn complete(&self, result: String) -> Result<Operation> {
+        let (claim, result) = (self.claim()?, json(result)?);
+        Ok(Operation::of(async move { Ok(claim.complete(&result).await?.is_applied()) }))
+    }
+
+    fn extend(&self, span: Duration) -> Result<Operation> {
+        let claim = self.claim()?;
+        Ok(Operation::of(async move { Ok(claim.extend(span).await?.is_applied()) }))
+    }
+
+    /// Fails a claim, and answers whether that was applied.
+    fn fail(&self, failure: Failure) -> Result<Operation> {
+        let Some(Held::Claim(claim)) = self.take()? else { return Err(self.already_ended().into()) };
+        let claim = Arc::into_inner(claim).ok_or_else(|| self.already_ended())?;
+        Ok(Operation::of(async move {
+            let settled = match failure.retry_after {
+                Some(delay) => claim.retry_after(delay, failure.reason).await,
+                None if failure.is_permanent => claim.bury(failure.reason).await,
+                None => claim.fail(failure.reason).await,
+            };
+            Ok(settled?.is_applied())
+        }))
+    }
+}
+
+/// Why work has to stop although the toolkit still holds its grant. In Rust its future is dropped
+/// then, but a thread of Python can only be told.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Interruption {
+    /// The `run` that has started it was cancelled, or has failed.
+    Stopped,
+    /// Its partition was revoked, and the drain time is over.
+    Revoked,
+}
+
+impl Interruption {
+    fn phrase(self) -> &'static str {
+        match self {
+            Self::Stopped => "the call that runs its work is ending",
+            Self::Revoked => "it was revoked, and its drain time is over",
+        }
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct Interrupter(watch::Sender<Option<Interruption>>);
+
+impl Interrupter {
+    /// The first cause stays.
+    pub(crate) fn interrupt(&self, cause: Interruption) {
+        self.0.send_modify(|first| *first = first.or(Some(cause)));
+    }
+}

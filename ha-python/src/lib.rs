@@ -1,0 +1,50 @@
+//! `hatk._native`, the part of the Python package that is written in Rust.
+//!
+//! No call blocks, and no thread of the toolkit touches Python. A call returns an `Operation`, which
+//! is a future of the toolkit. Python polls it, and in between waits for a `Bell`, which is a file
+//! descriptor. So Python waits by its own means: `poll`, asyncio, eventlet or gevent. Signals and
+//! cancellation work as they always do, and cancelling drops the future.
+//!
+//! The API that users see, with its docs and types, is in `python/hatk`.
+
+// A test program has no interpreter to link to. Clippy lints a library in that form.
+#![cfg(any(clippy, not(test)))]
+
+mod election;
+mod group;
+mod guard;
+mod home;
+mod job;
+mod lock;
+mod log;
+mod node;
+mod operation;
+mod operators;
+mod partition;
+mod rate;
+mod runner;
+mod store;
+mod value;
+mod work_set;
+
+/// The native part of hatk. It is no public interface.
+#[pyo3::pymodule]
+mod _native {
+    #[pymodule_export]
+    use crate::{
+        election::Election,
+        group::{Group, Membership},
+        guard::Guard,
+        job::Job,
+        lock::Lock,
+        log::{log_records, set_log_level},
+        node::{Node, connect, parse_duration},
+        operation::{Bell, Operation},
+        operators::{Inspect, Steer},
+        partition::{Ownership, Partitions},
+        rate::RateLimit,
+        runner::{Outcome, Runner},
+        store::{Collection, Entry, Transaction},
+        work_set::WorkSet,
+    };
+}

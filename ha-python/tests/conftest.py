@@ -1,0 +1,83 @@
+"""Stores and nodes for the tests. `cargo xtask ci hatk` builds the package and runs them."""
+
+import contextlib
+import faulthandler
+import itertools
+import uuid
+
+import pytest
+
+import hatk
+import servers
+from support import PATIENCE, STORES, missing
+
+
+@pytest.fixture(autouse=True)
+def no_test_hangs():
+    faulthandler.dump_traceback_later(15 * PATIENCE, exit=True)
+    yield
+    faulthandler.cancel_dump_traceback_later()
+
+
+@pytest.fixture(scope="session")
+def server_of(tmp_path_factory):
+    """Starts each store at its first use. Tests share it, and keep apart by namespaces."""
+    started = {}
+    with contextlib.ExitStack() as stack:
+
+        def server_of(store, *arguments):
+            key = (store, *arguments)
+            if key not in started:
+                try:
+                    server = servers.start(store, tmp_path_factory.mktemp(store), *arguments)
+                    started[key] = stack.enter_context(server)
+                except servers.Missing as error:
+                    missing(str(error))
+            return started[key]
+
+        yield server_of
+
+
+class Cluster:
+    """Opens nodes in one new namespace."""
+
+    def __init__(self, server):
+        self.server, self.url, self.namespace = server, server.url, uuid.uuid4().hex
+        self._numbers = itertools.count(1)
+        self._nodes = []
+
+    def connect(self, node=None, **settings):
+        # The default ttl outlasts any stall of a busy machine.
+        settings = {"ttl": PATIENCE, "connect_timeout": PATIENCE, **settings}
+        node = node or f"node-{next(self._numbers)}"
+        return hatk.connect(self.url, namespace=self.namespace, node=node, **settings)
+
+    def open(self, node=None, **settings):
+        self._nodes.append(opened := self.connect(node, **settings).open())
+        return opened
+
+    def close(self):
+        for node in self._nodes:
+            with contextlib.suppress(hatk.Timeout):
+                node.close(0)
+
+
+@pytest.fixture(params=STORES)
+def cluster(request, server_of):
+    """Each store in turn."""
+    with contextlib.closing(Cluster(server_of(request.param))) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def local(server_of):
+    """For what does not depend on the store."""
+    with contextlib.closing(Cluster(server_of("local"))) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def redis(server_of):
+    """For outages and forks, which need a server."""
+    with contextlib.closing(Cluster(server_of("redis"))) as cluster:
+        yield cluster

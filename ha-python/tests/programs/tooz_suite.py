@@ -1,0 +1,32 @@
+"""Runs the suite that tooz ships on the store TOOZ_TEST_URL, and writes its outcome as JSON."""
+
+import json
+import sys
+import unittest
+from importlib.metadata import version
+from pathlib import Path
+
+
+def by_name(outcomes):
+    return {test.id().rpartition(".")[2]: str(text) for test, text in outcomes}
+
+
+def flattened(suite):
+    for test in suite:
+        yield from flattened(test) if isinstance(test, unittest.TestSuite) else [test]
+
+
+if __name__ == "__main__":
+    modules = ["tooz.tests.test_coordination", "tooz.tests.test_partitioner"]
+    result = unittest.TestResult()
+    tests = flattened(unittest.defaultTestLoader.loadTestsFromNames(modules))
+    # In 6.3.0, two classes name drivers of tooz itself instead of reading TOOZ_TEST_URL.
+    own = ("zake://", "ipc://")
+    unittest.TestSuite(test for test in tests if getattr(test, "url", "") not in own).run(result)
+    outcome = {
+        "version": version("tooz"),
+        "run": result.testsRun,
+        "failed": by_name(result.errors + result.failures),
+        "skipped": by_name(result.skipped),
+    }
+    Path(sys.argv[1]).write_text(json.dumps(outcome))

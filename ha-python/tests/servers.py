@@ -1,0 +1,111 @@
+"""Starts real stores for tests and benchmarks: on loopback, in a folder, ended by process id."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import hatk
+
+PROGRAMS = {"redis": "redis-server", "etcd": "etcd", "zk": "zookeeper"}
+
+
+class Missing(Exception):
+    """The program of a server is not there."""
+
+
+@dataclass
+class Server:
+    url: str
+    port: int = 0
+    process: subprocess.Popen[bytes] | None = None
+
+    @contextlib.contextmanager
+    def frozen(self) -> Iterator[None]:
+        assert self.process is not None
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
+
+
+def free_port() -> int:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])
+
+
+@contextlib.contextmanager
+def start(store: str, folder: Path, *arguments: str) -> Iterator[Server]:
+    """Yields a store that answers. `arguments` go to the server."""
+    if store == "local":
+        yield Server(f"local://{folder}/ha.db")
+        return
+    path = os.pathsep.join([os.environ.get("HA_TEST_TOOLS", ""), os.environ["PATH"]])
+    program = shutil.which(PROGRAMS[store], path=path)
+    if program is None:
+        raise Missing(f"{PROGRAMS[store]} is not in HA_TEST_TOOLS; run `cargo xtask ci setup`")
+    port = free_port()
+    url, options = {"redis": _redis, "etcd": _etcd, "zk": _zookeeper}[store](port, folder)
+    with (folder / "log").open("wb") as log:
+        command = [program, *options, *arguments]
+        process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
+    try:
+        _until_listening(port, process, folder / "log")
+        with contextlib.suppress(hatk.Denied):
+            hatk.connect(url, connect_timeout=60).open().close()
+        yield Server(url, port, process)
+    finally:
+        process.kill()
+        process.wait()
+
+
+def _until_listening(port: int, process: subprocess.Popen[bytes], log: Path) -> None:
+    deadline = time.monotonic() + 120
+    while process.poll() is None and time.monotonic() < deadline:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
+            return
+        time.sleep(0.05)
+    raise RuntimeError(f"the server has not started:\n{log.read_text()}")
+
+
+def _redis(port: int, _: Path) -> tuple[str, list[str]]:
+    options = ["--bind", "127.0.0.1", "--port", str(port), "--save", ""]
+    return f"redis://127.0.0.1:{port}?first_use=grant", options
+
+
+def _etcd(port: int, _: Path) -> tuple[str, list[str]]:
+    client, peer = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{free_port()}"
+    return f"etcd://127.0.0.1:{port}", [
+        f"--listen-client-urls={client}",
+        f"--advertise-client-urls={client}",
+        f"--listen-peer-urls={peer}",
+        f"--initial-advertise-peer-urls={peer}",
+        f"--initial-cluster=default={peer}",
+    ]
+
+
+def _zookeeper(port: int, folder: Path) -> tuple[str, list[str]]:
+    settings = {
+        "dataDir": folder,
+        "clientPort": port,
+        "clientPortAddress": "127.0.0.1",
+        "tickTime": 500,
+        "maxSessionTimeout": 120_000,
+        "maxClientCnxns": 0,
+        "forceSync": "no",
+        "admin.enableServer": "false",
+    }
+    file = folder / "zoo.cfg"
+    file.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
+    main = "org.apache.zookeeper.server.ZooKeeperServerMain"
+    return f"zk://127.0.0.1:{port}", ["-Xmx256m", main, str(file)]

@@ -1,0 +1,95 @@
+"""What the tests share."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+import os
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import Future
+from pathlib import Path
+
+import pytest
+
+PACKAGE = Path(__file__).parent.parent
+IS_FULL = os.environ.get("HA_TEST_ALL") == "1"
+STORES = ["local", "redis", "etcd", "zk"] if IS_FULL else ["local", "redis"]
+# A bound for what has to happen. No test depends on it being short.
+PATIENCE = 60
+
+
+def missing(what):
+    """Skips the test visibly, or fails it if the run requires all its tools."""
+    if os.environ.get("HA_TEST_REQUIRE") == "1":
+        pytest.fail(what)
+    pytest.skip(what)
+
+
+def until(condition):
+    deadline = time.monotonic() + PATIENCE
+    while not (found := condition()):
+        assert time.monotonic() < deadline, "the condition has never held"
+        time.sleep(0.01)
+    return found
+
+
+async def eventually(condition):
+    """As `until`, for a condition that may block."""
+    return await asyncio.to_thread(until, condition)
+
+
+def on_asyncio(test):
+    @functools.wraps(test)
+    def run(*args, **kwargs):
+        asyncio.run(asyncio.wait_for(test(*args, **kwargs), 2 * PATIENCE))
+
+    return run
+
+
+def in_thread(function, *args):
+    future = Future()
+
+    def work():
+        try:
+            future.set_result(function(*args))
+        except BaseException as error:
+            future.set_exception(error)
+
+    threading.Thread(target=work, daemon=True).start()
+    return future
+
+
+def queue_of(node, lock):
+    """How many processes hold the lock or wait for it."""
+    report = node.inspect.lock(lock)
+    return 0 if report is None else len(report["holders"]) + len(report["waiters"])
+
+
+@contextlib.contextmanager
+def python(*arguments, **options):
+    """A Python process whose output the test reads. It is killed at the end of the block."""
+    command = [sys.executable, "-u", *map(str, arguments)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **options) as process:
+        watchdog = threading.Timer(10 * PATIENCE, process.kill)
+        watchdog.start()
+        try:
+            yield process
+        finally:
+            watchdog.cancel()
+            process.kill()
+
+
+def program(name):
+    return PACKAGE / "tests/programs" / f"{name}.py"
+
+
+def output_of(*arguments, **options):
+    """Runs a Python process, which has to succeed without a word on its standard error."""
+    with python(*arguments, stderr=subprocess.PIPE, **options) as process:
+        output, errors = process.communicate()
+    assert (process.returncode, errors) == (0, ""), errors
+    return output

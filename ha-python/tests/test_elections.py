@@ -1,0 +1,88 @@
+import asyncio
+import contextlib
+import queue
+
+import pytest
+
+import hatk
+from support import PATIENCE, in_thread, on_asyncio, until
+
+
+def test_a_successor_has_a_larger_token_and_knows_its_predecessor(cluster):
+    one, other = cluster.open("one"), cluster.open("other")
+    leaders = other.election("timers").leaders()
+    assert leaders.next(PATIENCE) is None
+    with one.election("timers", address="10.0.0.1") as first:
+        assert first.predecessor is None
+        assert leaders.next(PATIENCE) == hatk.Leader("one", "10.0.0.1", first.token)
+        assert other.election("timers").leader().node == "one"
+        with pytest.raises(hatk.Timeout):
+            other.election("timers").campaign(0.05)
+    with other.election("timers").campaign(PATIENCE) as second:
+        assert second.token > first.token
+        assert second.predecessor == hatk.Predecessor("one", "released")
+
+
+def test_run_calls_a_function_again_after_a_loss_and_returns_when_the_node_stops(local):
+    node, other, terms = local.open("one"), local.open("other"), queue.Queue()
+
+    def work(term):
+        terms.put(term.token)
+        term.sleep(PATIENCE)
+
+    running = in_thread(node.election("timers").run, work)
+    first = terms.get(timeout=PATIENCE)
+    campaign = in_thread(other.election("timers").campaign)
+    until(lambda: "other" in str(node.inspect.election("timers")))
+    other.steer().hand_over("timers", "other")
+    campaign.result(PATIENCE).release()
+    assert terms.get(timeout=PATIENCE) > first
+    node.stop()
+    running.result(PATIENCE)
+
+
+@on_asyncio
+async def test_a_higher_priority_cancels_the_coroutine_of_the_leader(local):
+    async with local.connect() as low, local.connect() as high:
+        steps = asyncio.Queue()
+
+        async def work(term):
+            steps.put_nowait("began")
+            try:
+                await asyncio.Event().wait()
+            finally:
+                steps.put_nowait(term.loss)
+
+        running = asyncio.create_task(low.election("timers").run(work))
+        assert await steps.get() == "began"
+        async with high.election("timers", priority=1):
+            assert steps.get_nowait() == "transferred"
+        assert await steps.get() == "began"
+        low.stop()
+        await running
+
+
+def test_an_exception_of_the_work_resigns_and_reaches_the_caller(local):
+    election = local.open().election("timers")
+    with pytest.raises(ZeroDivisionError):
+        election.run(lambda term: 1 / 0)
+    local.open().election("timers").campaign(PATIENCE)
+
+
+@on_asyncio
+async def test_a_loop_over_an_election_gets_each_term_and_ends_with_the_node(local):
+    async with local.connect() as node:
+        tokens = []
+        async for term in node.election("timers"):
+            with contextlib.suppress(hatk.Lost):
+                async with term:
+                    tokens.append(term.token)
+            if len(tokens) == 3:
+                node.stop()
+        assert len(tokens) >= 3 and tokens == sorted(set(tokens))
+
+
+def test_a_node_without_a_required_capability_cannot_stand(local):
+    with pytest.raises(hatk.Unsupported, match="gpu"):
+        local.open().election("timers", requires=["gpu"]).campaign()
+    local.open(capabilities=["gpu"]).election("timers", requires=["gpu"]).campaign(PATIENCE)

@@ -1,0 +1,62 @@
+import asyncio
+from datetime import timedelta
+
+import pytest
+
+import hatk
+from support import PATIENCE, in_thread, on_asyncio, until
+
+
+def test_each_time_runs_once_and_a_failure_does_not_end_the_job(cluster):
+    nodes, runs = [cluster.open(), cluster.open()], []
+
+    def work(run):
+        runs.append((run.due, run.previous))
+        if len(runs) == 1:
+            raise OSError("disk full")
+
+    jobs = [in_thread(node.job("report", every=0.1).run, work) for node in nodes]
+    until(lambda: len(runs) >= 3)
+    for node, job in zip(nodes, jobs):
+        node.stop(PATIENCE)
+        job.result(PATIENCE)
+    times = [due for due, _ in runs]
+    assert times == sorted(set(times)) and runs[0][1] is None
+    assert (runs[1][1].due, runs[1][1].failure) == (times[0], "OSError: disk full")
+    assert runs[2][1].finished is not None and runs[2][1].failure is None
+
+
+@on_asyncio
+async def test_a_cancelled_run_counts_as_cut_short(local):
+    async with local.connect() as node:
+        job, began = node.job("report", every=0.05), asyncio.Event()
+
+        async def work(run):
+            began.set()
+            await asyncio.Event().wait()
+
+        running = asyncio.create_task(job.run(work))
+        await began.wait()
+        running.cancel()
+        await asyncio.wait([running])
+        async with await job.next() as run:
+            assert run.previous.finished is None
+
+
+def test_only_one_of_several_programs_begins_a_due_run(local):
+    one, other = (local.open().job("report", every=timedelta(days=3650)) for _ in range(2))
+    with one.begin_if_due():
+        pass
+    assert other.begin_if_due() is None
+    assert local.open().inspect.job("report") is not None
+
+
+def test_a_cron_job_runs_at_its_times(local):
+    with local.open().job("report", cron="* * * * * *", zone="UTC").next(PATIENCE) as run:
+        assert run.due.microsecond == 0
+
+
+@pytest.mark.parametrize("schedule", [{}, {"every": 1, "cron": "@daily"}, {"cron": "61 * * * *"}])
+def test_a_bad_schedule_is_refused(local, schedule):
+    with pytest.raises(hatk.InvalidInput):
+        local.open().job("report", **schedule)

@@ -1,0 +1,107 @@
+import asyncio
+import threading
+import time
+
+import pytest
+
+import hatk
+from support import PATIENCE, eventually, in_thread, on_asyncio, until
+
+
+class Owners:
+    """Notes which node works on which partition, and fails if two do."""
+
+    def __init__(self):
+        self.working = {}
+
+    def work(self, node):
+        def work(partition):
+            assert self.working.setdefault(partition.id, node) == node
+            partition.wait_revoked()
+            time.sleep(0.02)
+            del self.working[partition.id]
+
+        return work
+
+    def are(self, *nodes):
+        return sorted(self.working.copy().values()) == list(nodes)
+
+
+def test_partitions_move_to_a_newcomer_and_back_after_their_work_has_ended(cluster):
+    owners, a, b = Owners(), cluster.open("a"), cluster.open("b")
+    first = in_thread(a.partitions("sensors", 4).run, owners.work("a"))
+    until(lambda: owners.are("a", "a", "a", "a"))
+    second = in_thread(b.partitions("sensors", 4).run, owners.work("b"))
+    until(lambda: owners.are("a", "a", "b", "b"))
+    reader = cluster.open().partitions("sensors", 4)
+    until(lambda: reader.owners() == [owners.working[number] for number in range(4)])
+    assert reader.route("tenant-7").node in reader.group.members()
+    a.stop(PATIENCE)
+    first.result(PATIENCE)
+    until(lambda: owners.are("b", "b", "b", "b"))
+    b.stop(PATIENCE)
+    second.result(PATIENCE)
+
+
+@on_asyncio
+async def test_a_coroutine_that_ignores_a_revocation_is_cancelled_after_the_drain_time(local):
+    losses, working = [], set()
+
+    async def work(partition):
+        working.add(partition.id)
+        try:
+            await asyncio.Event().wait()
+        finally:
+            losses.append(partition.loss)
+
+    async with local.connect() as a, local.connect("b") as b:
+        runs = [asyncio.create_task(a.partitions("sensors", 2, drain=0.05).run(work))]
+        await eventually(lambda: len(working) == 2)
+        runs.append(asyncio.create_task(b.partitions("sensors", 2, drain=0.05).run(work)))
+        reader = local.open().partitions("sensors", 2)
+        await eventually(lambda: "b" in reader.owners())
+        assert losses == ["revoked"]
+    await asyncio.gather(*runs)
+
+
+@on_asyncio
+async def test_a_cancelled_run_keeps_a_partition_until_its_thread_has_ended(local):
+    began, was_told, may_end = threading.Event(), threading.Event(), threading.Event()
+
+    def work(partition):
+        began.set()
+        assert partition.wait_lost(PATIENCE) == "stopped"
+        was_told.set()
+        may_end.wait(PATIENCE)
+
+    group = local.open().partitions("sensors", 1).group
+    async with local.connect("a") as node:
+        running = asyncio.create_task(node.partitions("sensors", 1).run(work))
+        await eventually(began.is_set)
+        running.cancel()
+        await eventually(was_told.is_set)
+        await asyncio.sleep(0.05)
+        assert not running.done() and "a" in group.members()
+        may_end.set()
+        await asyncio.wait([running])
+        assert running.cancelled() and group.members() == {}
+
+
+def test_an_exception_ends_all_work_and_reaches_the_caller(local):
+    other_began, losses = threading.Event(), []
+
+    def work(partition):
+        if partition.id == 0:
+            other_began.wait(PATIENCE)
+            raise KeyError
+        other_began.set()
+        losses.append(partition.wait_lost(PATIENCE))
+
+    with pytest.raises(KeyError):
+        local.open().partitions("sensors", 2).run(work)
+    assert losses == ["stopped"]
+
+
+def test_an_unknown_drain_policy_names_the_known_ones(local):
+    with pytest.raises(hatk.InvalidInput, match="one of wait, evict"):
+        local.open().partitions("sensors", 2, overdue="never")

@@ -1,0 +1,111 @@
+"""The interpreter's lock, forks, green threads, gunicorn, and processes in Rust."""
+
+import ctypes
+import json
+import os
+import signal
+import socket
+import subprocess
+import urllib.request
+
+import pytest
+
+from support import (
+    IS_FULL,
+    PATIENCE,
+    in_thread,
+    missing,
+    output_of,
+    program,
+    python,
+    queue_of,
+    until,
+)
+
+
+def test_a_thread_that_holds_the_interpreter_for_three_ttls_loses_no_session(redis):
+    node = redis.open(ttl=2)
+    with node.mutex("deploy"):
+        # Unlike `CDLL`, this keeps the interpreter's lock during the call.
+        assert ctypes.PyDLL(None).sleep(6) == 0
+        assert redis.open().mutex("deploy").try_acquire() is None
+
+
+def test_the_parent_loses_nothing_by_its_forks(cluster):
+    count = 1000 if IS_FULL else 50
+    arguments = cluster.url, cluster.namespace, count
+    assert output_of(program("forks"), *arguments) == f"{count} forks\n"
+
+
+@pytest.mark.parametrize("library", ["eventlet", "gevent"])
+@pytest.mark.parametrize("patching", ["before", "after", "never"])
+def test_green_threads_take_turns_on_one_lock(redis, library, patching):
+    arguments = library, patching, redis.url, redis.namespace
+    assert output_of("-W", "ignore", program("green"), *arguments) == "200 turns\n"
+
+
+@pytest.mark.parametrize("worker", ["sync", "gthread", "eventlet", "gevent"])
+def test_the_workers_of_gunicorn_use_a_coordinator_that_was_preloaded(redis, tmp_path, worker):
+    environment = {**os.environ, "TOOZ_URL": f"ha+{redis.url}&namespace={redis.namespace}"}
+    with socket.create_server(("127.0.0.1", 0)) as listener, (tmp_path / "log").open("w+") as log:
+        address = f"http://127.0.0.1:{listener.getsockname()[1]}"
+        options = [f"--bind=fd://{listener.fileno()}", f"--chdir={program('web').parent}"]
+        options += ["--preload", "--workers=2", f"--worker-class={worker}", "--no-control-socket"]
+        options += ["--threads=4"] if worker == "gthread" else []
+        process = {
+            "env": environment,
+            "stderr": log,
+            "pass_fds": [listener.fileno()],
+            "cwd": tmp_path,
+        }
+        with python("-m", "gunicorn", *options, "web:application", **process) as master:
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            try:
+                answers = [in_thread(opener.open, address, None, PATIENCE) for _ in range(20)]
+                assert len({int(answer.result().read()) for answer in answers}) == 20
+                assert queue_of(redis.open(), "tooz-lock:master") == 1
+            finally:
+                master.send_signal(signal.SIGTERM)
+                assert master.wait(PATIENCE) == 0
+        log.seek(0)
+        assert "panic" not in (text := log.read()) and "hatk" not in text, text
+
+
+@pytest.fixture
+def hactl(cluster):
+    path = os.environ.get("HA_TEST_HACTL")
+    if path is None:
+        missing("HA_TEST_HACTL does not name the program hactl")
+    environment = {**os.environ, "HA_URL": cluster.url, "HA_NAMESPACE": cluster.namespace}
+    started = []
+
+    def start(*arguments):
+        command = [path, *arguments]
+        started.append(
+            subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True)
+        )
+        return started[-1]
+
+    yield start
+    for process in started:
+        process.terminate()
+        process.communicate(timeout=PATIENCE)
+
+
+def test_rust_and_python_share_a_lock(cluster, hactl):
+    node = cluster.open()
+    with node.mutex("deploy") as grant:
+        rust = hactl("run", "--lock", "deploy", "--", "sh", "-c", "echo $HA_TOKEN; exec sleep 600")
+        until(lambda: queue_of(node, "deploy") == 2)
+    assert int(rust.stdout.readline()) > grant.token
+    assert node.mutex("deploy").try_acquire() is None
+
+
+def test_rust_and_python_share_a_work_set(cluster, hactl):
+    work, payload = cluster.open().work_set("mails"), {"to": "ops", "size": 1.5}
+    assert hactl("work-set", "add", "mails", "from-rust", json.dumps(payload)).wait(PATIENCE) == 0
+    with work.next(PATIENCE) as claim:
+        assert (claim.id, claim.payload) == ("from-rust", payload)
+    work.add("from-python", payload)
+    hactl("work-set", "run", "mails", "--", "grep", "-q", '"to":"ops"')
+    assert work.wait_for("from-python", PATIENCE).state == "done"

@@ -1,0 +1,187 @@
+"""What the driver promises beyond the suite of tooz."""
+
+import subprocess
+import time
+from urllib.parse import urlsplit
+
+import pytest
+import tooz
+from tooz import coordination
+
+from hatk.tooz_driver import LockLost
+from hatk.tooz_driver._options import Options
+from support import PATIENCE, in_thread, output_of, program, python, until
+
+
+def url_of(cluster):
+    return f"ha+{cluster.url}{'&' if '?' in cluster.url else '?'}namespace={cluster.namespace}"
+
+
+@pytest.fixture
+def start():
+    started = []
+
+    def start(cluster, member_id=b"member", **options):
+        options = {"ttl": PATIENCE, "patience": PATIENCE, **options}
+        started.append(coordination.get_coordinator(url_of(cluster), member_id, **options))
+        started[-1].start(start_heart=True)
+        return started[-1]
+
+    yield start
+    for coordinator in started:
+        if coordinator.is_started:
+            coordinator.stop()
+
+
+def test_the_options_of_tooz_stay_here_and_the_others_go_to_the_store():
+    url = urlsplit("ha+redis://:p%40ss@h/2?timeout=30&prefix=a%26b&request_timeout=2s")
+    options = Options.parse(url, {"timeout": ["30"], "lock_timeout": [60], "patience": ["1m"]})
+    assert options.url == "redis://:p%40ss@h/2?prefix=a%26b&timeout=2s"
+    assert (options.ttl, options.lock_timeout, options.patience) == (30, 60, 60)
+    assert "p%40ss" not in repr(options)
+
+
+@pytest.mark.parametrize("url", ["ha+memory:", "ha+memory://", "ha+memory:name"])
+def test_coordinators_of_one_process_meet_in_memory(url):
+    one, other = (coordination.get_coordinator(url, name) for name in ("one", "other"))
+    with pytest.raises(tooz.ToozError, match="not started"):
+        one.get_lock("deploy").acquire()
+    one.start()
+    other.start()
+    with one.get_lock("deploy"):
+        assert not other.get_lock(b"deploy").acquire(blocking=False)
+    one.stop()
+    other.stop()
+
+
+def test_a_lock_has_a_token_and_any_name_and_leaves_nothing_behind(cluster, start):
+    coordinator, names = start(cluster), [b"\xe9\x00", "é" * 200, "é" * 201, b"#", "a\nb"]
+    locks = [coordinator.get_lock(name) for name in names]
+    assert all(lock.acquire(blocking=False) for lock in locks)
+    token = locks[0].token
+    assert not coordinator.get_lock(names[0]).acquire(0.05)
+    assert all(lock.release() for lock in locks) and locks[0].token is None
+    with locks[0] as again:
+        assert again.token > token
+    assert all(
+        coordinator.node.inspect.lock(name) is None
+        for name in coordinator.node.inspect.names("lock")
+    )
+
+
+def test_a_lock_without_a_reference_stays_held_until_stop(local, start):
+    one, other = start(local), start(local)
+    one.get_lock(b"deploy").acquire()
+    assert not other.get_lock(b"deploy").acquire(0.1)
+    one.stop()
+    assert other.get_lock(b"deploy").acquire(blocking=False)
+
+
+def test_an_outage_shows_as_a_loss_and_as_the_error_that_services_retry(redis, start):
+    coordinator, events = start(redis, ttl=2, patience=2), []
+    coordinator.join_group_create(b"workers")
+    coordinator.watch_elected_as_leader(b"workers", events.append)
+    coordinator.watch_lost_leadership(b"workers", events.append)
+    until(lambda: coordinator.run_watchers() or events)
+    lock, token = coordinator.get_lock(b"deploy"), coordinator.leader_token(b"workers")
+    lock.acquire()
+    with redis.server.frozen():
+        until(lambda: not lock.acquired)
+        with pytest.raises(LockLost, match="expired"):
+            lock.check()
+        assert not lock.release() and coordinator.leader_token(b"workers") is None
+        calls = [
+            in_thread(coordinator.get_lock(b"other").acquire, blocking)
+            for blocking in (True, False, 0.1)
+        ]
+        calls += [
+            in_thread(coordinator.get_members(b"workers").get),
+            in_thread(coordinator.run_watchers),
+        ]
+        for call in calls:
+            assert isinstance(call.exception(PATIENCE), coordination.ToozConnectionError)
+        assert events[1].reason == "expired"
+    until(lambda: coordinator.node.health().session == "healthy")
+    until(lambda: coordinator.run_watchers() or len(events) == 3)
+    assert isinstance(events[2], coordination.LeaderElected)
+    assert coordinator.leader_token(b"workers") > token and lock.acquire()
+    until(lambda: coordinator.get_members(b"workers").get() == {b"member"})
+
+
+def test_a_waiter_outlasts_its_patience_while_the_store_is_there(local, start):
+    with start(local).get_lock(b"deploy"):
+        waiter = in_thread(start(local, patience=1).get_lock(b"deploy").acquire)
+        time.sleep(1.5)
+    assert waiter.result(PATIENCE)
+
+
+@pytest.mark.parametrize("where", ["interpreter", "hub"])
+def test_a_process_that_hangs_gives_up_its_locks_after_lock_timeout(redis, start, where):
+    arguments = "-W", "ignore", program("hung"), url_of(redis), where
+    with python(*arguments, stdin=subprocess.PIPE) as hung:
+        assert hung.stdout.readline() == "held\n"
+        with start(redis).get_lock(b"deploy")(PATIENCE):
+            pass
+        assert hung.communicate("x")[0] == "unhealthy False\nTrue\n"
+
+
+def test_a_process_that_runs_keeps_its_locks_beyond_lock_timeout(local, start):
+    lock = start(local, lock_timeout=2).get_lock(b"deploy")
+    lock.acquire()
+    time.sleep(2.5)
+    assert lock.release()
+
+
+def test_the_survivor_gets_the_whole_ring_of_a_member_that_is_killed(local, start):
+    script = """
+import sys, time
+from tooz import coordination
+coordinator = coordination.get_coordinator(sys.argv[1], "victim")
+coordinator.start()
+coordinator.join_partitioned_group("agents")
+print("joined")
+time.sleep(600)
+"""
+    coordinator = start(local, "survivor")
+    ring = coordinator.join_partitioned_group("agents")
+
+    def share():
+        coordinator.run_watchers()
+        return sum(map(ring.belongs_to_self, range(200)))
+
+    with python("-c", script, url_of(local)) as victim:
+        victim.stdout.readline()
+        assert 0 < share() < 200
+    until(lambda: share() == 200)
+
+
+def test_a_member_that_another_coordinator_has_made_leave_can_join_again(local, start):
+    one, twin = start(local), start(local)
+    one.join_group_create(b"\xff", {"data": b"x" * 5000})
+    twin.leave_group(b"\xff").get()
+    with pytest.raises(coordination.MemberNotJoined):
+        twin.get_member_info(b"\xff", b"member").get()
+    one.join_group(b"\xff", {"data": b"y" * 5000}).get()
+    assert twin.get_member_capabilities(b"\xff", b"member").get() == {"data": b"y" * 5000}
+
+
+def test_of_a_join_and_a_deletion_at_once_only_one_succeeds(cluster, start):
+    one, other = start(cluster), start(cluster, b"other")
+    for number in range(20):
+        group = b"%d" % number
+        one.create_group(group).get()
+        requests = [in_thread(one.join_group(group).get), in_thread(other.delete_group(group).get)]
+        errors = [request.exception(PATIENCE) for request in requests]
+        assert errors != [None, None]
+
+
+def test_a_coordinator_can_stop_in_an_atexit_hook(local):
+    script = """
+import atexit, sys
+from tooz import coordination
+coordinator = coordination.get_coordinator(sys.argv[1], b"member")
+coordinator.start()
+coordinator.join_group_create(b"workers")
+atexit.register(coordinator.stop)
+"""
+    assert output_of("-W", "ignore", "-c", script, url_of(local)) == ""

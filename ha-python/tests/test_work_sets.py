@@ -1,0 +1,245 @@
+import asyncio
+import contextlib
+import threading
+from datetime import datetime, timedelta, timezone
+
+import pytest
+
+import hatk
+from support import PATIENCE, eventually, in_thread, on_asyncio, until
+
+
+@contextlib.contextmanager
+def running(node, handler, concurrency=1, **options):
+    work = node.work_set("mails", **options)
+    runner = in_thread(work.run, handler, concurrency)
+    yield work
+    node.stop(PATIENCE)
+    runner.result(PATIENCE)
+
+
+def test_threads_complete_each_item_with_its_result(cluster):
+    together = threading.Barrier(4, timeout=PATIENCE)
+
+    def handler(attempt):
+        together.wait()
+        return {"double": 2 * attempt.payload, **attempt.headers}
+
+    with running(cluster.open(), handler, 4) as work:
+        items = [hatk.Item(f"n-{n}", 2**70 + n, headers={"trace": "é"}) for n in range(8)]
+        assert work.add_all(items) == [True] * 8
+        assert work.wait_drained(PATIENCE) == hatk.Stats(ready=0, claimed=0, done=8, dead=0)
+        assert work.wait_for("n-1") == hatk.Status("done", {"double": 2**71 + 2, "trace": "é"})
+        assert not work.add("n-1") and work.wait_for("unknown") is None
+
+
+@on_asyncio
+async def test_coroutines_run_up_to_the_concurrency_and_finish_in_a_shutdown(cluster):
+    begun, may_end = [], asyncio.Event()
+
+    async def handler(attempt):
+        begun.append(attempt.id)
+        await may_end.wait()
+
+    async with cluster.connect() as node:
+        work = node.work_set("mails")
+        await work.add_all(hatk.Item(str(number)) for number in range(5))
+        runner = asyncio.create_task(work.run(handler, concurrency=3))
+        await eventually(lambda: len(begun) == 3)
+        node.stop(PATIENCE)
+        await eventually(lambda: node.health().closing)
+        may_end.set()
+        await runner
+    assert cluster.open().work_set("mails").stats() == hatk.Stats(2, 0, 3, 0)
+
+
+@on_asyncio
+async def test_a_plain_function_on_asyncio_gets_a_thread_and_calls_that_block(local):
+    def handler(attempt):
+        attempt.extend(PATIENCE)
+        return threading.current_thread() is not threading.main_thread()
+
+    async with local.connect() as node:
+        work = node.work_set("mails")
+        runner = asyncio.create_task(work.run(handler))
+        await work.add("one")
+        assert (await work.wait_for("one")).result is True
+    await runner
+
+
+def test_an_exception_is_logged_and_retried_until_the_item_is_dead(local, caplog):
+    with running(local.open(), lambda attempt: 1 / 0, max_failures=2, backoff=0.01) as work:
+        work.add("one", [1])
+        assert work.wait_for("one", PATIENCE).reason == "ZeroDivisionError: division by zero"
+        [letter] = work.dead_letters()
+        assert (letter.id, letter.state, letter.payload, letter.failures) == ("one", "dead", [1], 2)
+    assert "attempt 2 at item 'one' of work-set 'mails' has failed" in caplog.text
+    assert "Traceback" in caplog.text
+
+
+def test_a_handler_can_say_never_again_and_later(local):
+    def handler(attempt):
+        if attempt.id == "never":
+            raise hatk.PermanentFailure("no such user")
+        if attempt.id == "no-json":
+            return object()
+        if attempt.number == 1:
+            raise hatk.RetryLater(0.01)
+        if attempt.number == 2:
+            raise hatk.RetryLater(datetime.now(timezone.utc))
+        return attempt.failures
+
+    with running(local.open(), handler) as work:
+        work.add_all(map(hatk.Item, ["never", "no-json", "later"]))
+        assert work.wait_for("never", PATIENCE) == hatk.Status("dead", None, "no such user")
+        assert "cannot be written as JSON" in work.wait_for("no-json", PATIENCE).reason
+        assert work.wait_for("later", PATIENCE) == hatk.Status("done", 0)
+
+
+@on_asyncio
+async def test_a_deadline_and_a_cancelled_item_cancel_the_coroutine(local):
+    steps = asyncio.Queue()
+
+    async def handler(attempt):
+        try:
+            if attempt.number > 1:
+                steps.put_nowait("began again")
+            await asyncio.Event().wait()
+        finally:
+            steps.put_nowait(attempt.loss)
+
+    async with local.connect() as node:
+        work = node.work_set("mails")
+        await work.add("one")
+        hasty = asyncio.create_task(
+            node.work_set("mails", deadline=0.2, max_abandons=1).run(handler)
+        )
+        assert await steps.get() == "overdue"
+        assert (await work.wait_for("one")).state == "dead"
+        hasty.cancel()
+        await asyncio.wait([hasty])
+        runner = asyncio.create_task(work.run(handler))
+        assert await work.redrive("one")
+        assert await steps.get() == "began again"
+        assert await work.cancel("one")
+        assert await steps.get() == "cancelled"
+    await runner
+
+
+def test_the_result_of_a_thread_that_outlives_its_claim_is_dropped(local):
+    began = threading.Event()
+
+    def handler(attempt):
+        began.set()
+        return attempt.wait_lost(PATIENCE)
+
+    with running(local.open(), handler) as work:
+        work.add("one")
+        began.wait(PATIENCE)
+        assert work.cancel("one")
+    assert local.open().work_set("mails").wait_for("one") == hatk.Status("cancelled")
+
+
+@on_asyncio
+async def test_a_cancelled_runner_gives_an_item_back_after_its_handler_has_ended(local):
+    reader, began, seen = local.open().work_set("mails"), asyncio.Event(), []
+
+    async def handler(attempt):
+        began.set()
+        try:
+            await asyncio.Event().wait()
+        finally:
+            await asyncio.sleep(0.05)
+            seen.append(reader.get("one").state)
+
+    reader.add("one")
+    async with local.connect() as node:
+        runner = asyncio.create_task(node.work_set("mails").run(handler))
+        await began.wait()
+        runner.cancel()
+        await asyncio.wait([runner])
+        assert runner.cancelled() and seen == ["claimed"]
+        assert (await asyncio.to_thread(reader.next, PATIENCE)).failures == 0
+
+
+def test_a_handler_of_the_wrong_form_is_refused_and_fails_no_item(local):
+    async def handler(attempt):
+        pass
+
+    work = local.open().work_set("mails")
+    work.add("one")
+    with pytest.raises(TypeError, match="async with hatk.connect"):
+        work.run(handler)
+    with pytest.raises(TypeError, match="has returned a coroutine"):
+        work.run(lambda attempt: handler(attempt))
+    with pytest.raises(ValueError, match="concurrency"):
+        work.run(print, 0)
+    assert work.next(PATIENCE).failures == 0
+
+
+def test_the_block_of_a_claim_settles_it(cluster):
+    work = cluster.open().work_set("mails", backoff=0.01)
+    work.add("one", "text")
+    with pytest.raises(KeyError), work.next(PATIENCE):
+        raise KeyError
+    with pytest.raises(KeyboardInterrupt), work.next(PATIENCE):
+        raise KeyboardInterrupt
+    with work.next(PATIENCE) as claim:
+        claim.fail("busy")
+    with work.next(PATIENCE) as claim:
+        assert (claim.payload, claim.number, claim.failures) == ("text", 4, 2)
+    work.add("other")
+    with work.next(PATIENCE) as claim:
+        claim.complete(17)
+    assert (work.get("one").state, work.get("other").result) == ("done", 17)
+
+
+def test_completing_a_claim_that_has_ended_raises_lost(local):
+    work = local.open().work_set("mails")
+    work.add("one")
+    claim = work.next(PATIENCE)
+    assert work.remove("one")
+    with pytest.raises(hatk.Lost):
+        claim.complete()
+
+
+def test_items_have_priorities_and_start_times_and_can_be_replaced(local):
+    work, tomorrow = local.open().work_set("mails"), datetime.now(timezone.utc) + timedelta(1)
+    work.add_all([hatk.Item("low"), hatk.Item("high", priority=5), hatk.Item("late", start="1h")])
+    assert work.replace("late", "new", start=tomorrow)
+    assert abs(work.get("late").due - tomorrow) < timedelta(seconds=1)
+    claims = [work.next(PATIENCE), work.next(PATIENCE)]
+    assert [claim.id for claim in claims] == ["high", "low"] and work.claim(5) == []
+    assert not work.replace("high")
+    assert work.postpone("late", 0) and work.next(PATIENCE).payload == "new"
+
+
+def test_stored_limits_hold_for_other_nodes_until_the_work_set_is_deleted(local):
+    work, worker = local.open().work_set("mails"), local.open()
+    work.set_max_running(1)
+    work.set_rate_limit("100/1m")
+    work.set_dead_retention("1h")
+    limits = worker.work_set("mails").limits()
+    assert (limits.max_running, limits.dead_retention) == (1, timedelta(hours=1))
+    assert limits.rate_limit.startswith("100/")
+    work.add_all(map(hatk.Item, "abc"))
+    claim = worker.work_set("mails").next(PATIENCE)
+    assert worker.work_set("mails").claim(5) == []
+    with pytest.raises(hatk.Conflict):
+        work.delete(with_items=True)
+    claim.release()
+    worker.close()
+    until(lambda: work.stats().ready == 3)
+    assert work.delete(with_items=True) and work.limits() == hatk.Limits(None, None, None)
+
+
+def test_a_payload_that_cannot_be_stored_is_refused(local):
+    work = local.open().work_set("mails")
+    for payload, error in [
+        (object(), TypeError),
+        (float("nan"), ValueError),
+        ("x" * 40_000, ValueError),
+    ]:
+        with pytest.raises(error):
+            work.add("one", payload)
+    assert work.get("one") is None

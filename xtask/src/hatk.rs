@@ -1,0 +1,205 @@
+//! Builds and tests `hatk`, the package for Python in `ha-python/`.
+//!
+//! The stage of each landing needs no wheel. It takes the library from the build of the tests, and
+//! lays the package out in a folder as an installer would.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::thread;
+
+use crate::failure::Failure;
+use crate::python::Environment;
+use crate::stage::{Tier, Verdict};
+use crate::workspace::{Workspace, missing_is_a_failure};
+use crate::{command, setup};
+
+pub(crate) const FOLDER: &str = "ha-python";
+
+/// The release that StackStorm uses, and the one library of which it needs an older release too.
+const OLD_TOOZ: [&str; 2] = ["tooz==6.3.0", "oslo.utils==8.2.0"];
+const MATURIN: &str = "maturin==1.17.0";
+/// The one of `requires-python`, and of the feature of PyO3.
+const OLDEST_PYTHON: &str = "3.9";
+/// It takes as long as all other tests, which run beside it.
+const TOOZ_SUITE: &str = "tests/test_tooz_suite.py";
+
+/// Runs the tests on a file and on Redis. The full tier adds etcd, ZooKeeper and the long counts.
+pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+    let servers: &[&str] =
+        if tier == Tier::Full { &["redis-server", "etcd", "zookeeper"] } else { &["redis-server"] };
+    setup::fetch(workspace, servers)?;
+    let (environment, built) = beside(|| test_environment(workspace), || build_as_tests(workspace));
+    let (environment, site) = (environment?, built.and_then(|()| lay_out(workspace, "debug"))?);
+    let python = || {
+        let mut python = python_for_tests(workspace, &environment);
+        python.env("PYTHONPATH", &site).envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1")));
+        python
+    };
+    let run = |arguments: &[&str]| command::run(python().arg("-m").args(arguments));
+    let (suite, others) = beside(
+        || run(&["pytest", "--quiet", "-rA", TOOZ_SUITE]),
+        || run(&["pytest", "--quiet", "--ignore", TOOZ_SUITE]),
+    );
+    suite.and(others)?;
+    run(&["mypy.stubtest", "--concise", "hatk._native"])?;
+    Ok(Verdict::Passed)
+}
+
+/// Installs the package as users do: from a wheel, from git, and on the oldest Python.
+pub(crate) fn wheel_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
+    let outside = std::env::temp_dir().join(format!("hatk-wheel-{}", std::process::id()));
+    let verdict = check_installations(workspace, &outside);
+    drop(fs::remove_dir_all(&outside));
+    verdict
+}
+
+/// Builds the package for release, and returns the command of its benchmark.
+pub(crate) fn benchmark(workspace: &Workspace) -> Result<Command, Failure> {
+    setup::fetch(workspace, &["redis-server", "etcd", "zookeeper"])?;
+    let environment = test_environment(workspace)?;
+    command::run(&mut workspace.cargo(["build", "--locked", "--release", "--package", FOLDER]))?;
+    let path = [lay_out(workspace, "release")?, workspace.root().join(FOLDER).join("tests")];
+    let mut python = python_for_tests(workspace, &environment);
+    python.env("PYTHONPATH", std::env::join_paths(path).map_err(Failure::because("set PYTHONPATH"))?);
+    python.arg("benches/locks.py");
+    Ok(python)
+}
+
+fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
+    // With `--examples` cargo takes the features of the tests, so it compiles nothing a second time.
+    let mut cargo = workspace.cargo_on_all(&["build", "--profile", "test"]);
+    command::run(cargo.args(["--lib", "--examples", "--bin", "hactl"]))
+}
+
+fn test_environment(workspace: &Workspace) -> Result<Environment, Failure> {
+    let environment = Environment::create(Path::new("python3"), own(workspace, "environment"))?;
+    command::run(
+        environment.pip().arg("-r").arg(workspace.root().join(FOLDER).join("tests/requirements.txt")),
+    )?;
+    let old = own(workspace, OLD_TOOZ[0]);
+    if !old.join("tooz").exists() {
+        command::run(environment.pip().arg("--no-deps").args(OLD_TOOZ).arg("--target").arg(old))?;
+    }
+    Ok(environment)
+}
+
+fn python_for_tests(workspace: &Workspace, environment: &Environment) -> Command {
+    let tools = std::env::var_os("HA_TEST_TOOLS").map_or(workspace.target().join("tools/bin"), PathBuf::from);
+    let mut python = environment.tool("python");
+    python.current_dir(workspace.root().join(FOLDER)).env("HA_TEST_TOOLS", tools);
+    python.env("HA_TEST_HACTL", workspace.target().join("debug/hactl"));
+    python.env("HA_TEST_OLD_TOOZ", own(workspace, OLD_TOOZ[0]));
+    // Python, mypy and tooz would write their caches into the sources or the home directory.
+    for cache in ["PYTHONPYCACHEPREFIX", "MYPY_CACHE_DIR", "XDG_CACHE_HOME"] {
+        python.env(cache, own(workspace, "cache"));
+    }
+    // Without compiled modules, each of the many processes of the tests takes seconds to start.
+    python.env_remove("PYTHONDONTWRITEBYTECODE");
+    python
+}
+
+/// Copies the package with its library and its entry points, and returns the folder for `PYTHONPATH`.
+fn lay_out(workspace: &Workspace, profile: &str) -> Result<PathBuf, Failure> {
+    let (site, sources) = (own(workspace, profile), Path::new(FOLDER).join("python"));
+    let files = workspace.files()?;
+    let copy = || -> std::io::Result<()> {
+        drop(fs::remove_dir_all(&site));
+        for (file, inside) in files.iter().filter_map(|file| Some((file, file.strip_prefix(&sources).ok()?)))
+        {
+            fs::create_dir_all(site.join(inside).with_file_name(""))?;
+            fs::copy(workspace.root().join(file), site.join(inside))?;
+        }
+        let library = workspace.target().join(profile).join("libhatk_native.so");
+        fs::copy(library, site.join("hatk/_native.abi3.so"))?;
+        let project = fs::read_to_string(workspace.root().join(FOLDER).join("pyproject.toml"))?;
+        let metadata = site.join("hatk-0.dist-info");
+        fs::create_dir(&metadata)?;
+        fs::write(metadata.join("METADATA"), "Name: hatk\nVersion: 0\n")?;
+        fs::write(metadata.join("entry_points.txt"), entry_points(&project))
+    };
+    copy().map_err(Failure::because(format!("lay the package out in {}", site.display())))?;
+    Ok(site)
+}
+
+/// The drivers for tooz in `pyproject.toml`, in the form of `entry_points.txt`.
+fn entry_points(project: &str) -> String {
+    let drivers = project.lines().filter(|line| line.starts_with("\"ha+"));
+    drivers.fold("[tooz.backends]\n".to_owned(), |text, line| text + &line.replace('"', "") + "\n")
+}
+
+fn check_installations(workspace: &Workspace, outside: &Path) -> Result<Verdict, Failure> {
+    let (package, python3) = (workspace.root().join(FOLDER), Path::new("python3"));
+    let tools = test_environment(workspace)?;
+    command::run(tools.pip().arg(MATURIN))?;
+    let mut maturin = tools.tool("maturin");
+    maturin.current_dir(&package).env("CARGO_TARGET_DIR", workspace.target());
+    command::run(maturin.args(["build", "--release", "--out"]).arg(outside.join("wheels")))?;
+    let wheel = fs::read_dir(outside.join("wheels")).ok().and_then(|mut wheels| wheels.next()?.ok());
+    let wheel = wheel.ok_or_else(|| Failure::new("maturin has built no wheel"))?.path();
+
+    let git = format!("git+file://{}#subdirectory={FOLDER}", workspace.root().display());
+    for (name, source) in [("from-wheel", wheel.as_os_str()), ("from-git", git.as_ref())] {
+        let environment = Environment::create(python3, outside.join(name))?;
+        // The dependencies are compiled already.
+        command::run(environment.pip().arg(source).env("CARGO_TARGET_DIR", workspace.target()))?;
+        run_first_program(&package, &environment, outside)?;
+    }
+
+    let Some(oldest) = oldest_python(workspace)? else {
+        let why = format!("the tests on the oldest Python need python{OLDEST_PYTHON} or micromamba");
+        return if missing_is_a_failure() { Err(Failure::new(why)) } else { Ok(Verdict::Skipped(why)) };
+    };
+    setup::fetch(workspace, &["redis-server"])?;
+    build_as_tests(workspace)?;
+    let environment = Environment::create(&oldest, outside.join("oldest"))?;
+    command::run(environment.pip().arg(&wheel).arg("-r").arg(package.join("tests/requirements-oldest.txt")))?;
+    command::run(python_for_tests(workspace, &environment).args(["-m", "pytest", "--quiet"]))?;
+    Ok(Verdict::Passed)
+}
+
+fn run_first_program(package: &Path, environment: &Environment, folder: &Path) -> Result<(), Failure> {
+    let readme =
+        fs::read_to_string(package.join("README.md")).map_err(Failure::because("read the README"))?;
+    let program = readme.split("```python\n").nth(1).and_then(|rest| rest.split("```").next());
+    let program = program.ok_or_else(|| Failure::new("the README of hatk has no program"))?;
+    let program = program.replace("local:///tmp/", &format!("local://{}/", folder.display()));
+    command::run(environment.tool("python").current_dir(folder).args(["-c", &program]))
+}
+
+fn oldest_python(workspace: &Workspace) -> Result<Option<PathBuf>, Failure> {
+    let (name, prefix) = (format!("python{OLDEST_PYTHON}"), own(workspace, "oldest"));
+    let runs = |program: &Path| command::succeeds(Command::new(program).arg("--version"));
+    if runs(Path::new(&name)) {
+        return Ok(Some(name.into()));
+    }
+    let fetched = prefix.join("bin").join(name);
+    if !runs(&fetched) && runs(Path::new("micromamba")) {
+        let mut micromamba = Command::new("micromamba");
+        micromamba.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]).arg(&prefix);
+        command::run(micromamba.arg(format!("python={OLDEST_PYTHON}")))?;
+    }
+    Ok(runs(&fetched).then_some(fetched))
+}
+
+fn own(workspace: &Workspace, name: &str) -> PathBuf {
+    workspace.target().join("hatk").join(name)
+}
+
+fn beside<A: Send, B>(one: impl FnOnce() -> A + Send, other: impl FnOnce() -> B) -> (A, B) {
+    thread::scope(|scope| {
+        let (one, other) = (scope.spawn(one), other());
+        (one.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), other)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_drivers_of_the_project_become_entry_points() {
+        let project = "name = \"hatk\"\n\"ha+zk\" = \"hatk.tooz_driver:Driver\"\n";
+        assert_eq!(entry_points(project), "[tooz.backends]\nha+zk = hatk.tooz_driver:Driver\n");
+    }
+}
