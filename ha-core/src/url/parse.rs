@@ -6,10 +6,10 @@
 use std::fmt;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use percent_encoding::percent_decode_str;
+use percent_encoding::{percent_decode_str, utf8_percent_encode};
 
-use super::scheme::{Authority, Credentials, PathKind, Rule, all_schemes};
-use super::{Scheme, Secret, StoreUrl};
+use super::scheme::{Authority, Credentials, PathKind, Rule, all_schemes, unaliased};
+use super::{ESCAPED_USER, Scheme, Secret, StoreUrl};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::setting::trimmed;
@@ -77,7 +77,7 @@ fn split_scheme(text: &str) -> Result<((Scheme, &'static Rule), &str), Error> {
 }
 
 fn scheme_named(word: &str) -> Option<(Scheme, &'static Rule)> {
-    all_schemes().into_iter().find(|(_, rule)| rule.name.eq_ignore_ascii_case(word))
+    all_schemes().into_iter().find(|(_, rule)| rule.name.eq_ignore_ascii_case(unaliased(word)))
 }
 
 /// Suggests our scheme for a name that other tools use.
@@ -90,6 +90,7 @@ fn usual_name(word: &str) -> Option<&'static str> {
         "zookeeper" => "it is zk://",
         "zookeepers" | "zk+tls" => "it is zks://",
         "sentinel" | "redis-sentinel" => "it is redis+sentinel://",
+        "pg" | "pgsql" | "postgresql+psycopg" | "postgresql+psycopg2" => "it is postgres://",
         "unix" => "a socket of Redis is redis+unix://",
         "file" | "sqlite" | "sqlite3" => "a file is local://",
         _ => return None,
@@ -131,15 +132,34 @@ fn behind_scheme(scheme: Scheme, rule: &'static Rule, rest: &str) -> Result<Stor
     };
     check_blanks(credentials.unwrap_or_default())?;
     let (user, password) = parse_credentials(rule, credentials)?;
-    Ok(StoreUrl {
+    let mut url = StoreUrl {
         scheme,
         rule,
         user,
         password,
         hosts: parse_hosts(rule, hosts)?,
         path: parse_path(rule, path)?,
-        options: query.map_or_else(|| Ok(Vec::new()), parse_options)?,
-    })
+        options: query.map_or_else(|| Ok(Vec::new()), |query| parse_options(rule, query))?,
+    };
+    if rule.authority == Authority::Libpq {
+        lift_credentials(&mut url)?;
+    }
+    Ok(url)
+}
+
+/// Makes credentials of the options `user` and `password`.
+fn lift_credentials(url: &mut StoreUrl) -> Result<(), String> {
+    for (key, value) in url.options.extract_if(.., |(key, _)| key == "user" || key == "password") {
+        let is_twice = if key == "user" {
+            url.user.replace(value).is_some()
+        } else {
+            url.password.replace(Secret::new(value)).is_some()
+        };
+        if is_twice {
+            return Err(format!("the {key} stands in front of the hosts, and is an option too"));
+        }
+    }
+    Ok(())
 }
 
 /// Splits into the authority, which follows `//`, and the path with its slash.
@@ -186,12 +206,12 @@ fn parse_credentials(
 fn parse_hosts(rule: &Rule, text: &str) -> Result<Vec<Host>, String> {
     match rule.authority {
         Authority::Absent => return Ok(Vec::new()),
-        Authority::Empty if text.is_empty() => return Ok(Vec::new()),
+        Authority::Empty | Authority::Libpq if text.is_empty() => return Ok(Vec::new()),
         Authority::Empty => return Err("it takes no host; an absolute path has three slashes".into()),
         Authority::One if text.contains(',') => {
             return Err("it takes one host; several servers are redis+sentinel:// or redis+cluster://".into());
         }
-        Authority::One | Authority::Many => {}
+        Authority::One | Authority::Many | Authority::Libpq => {}
     }
     if text.is_empty() {
         return Err("there is no host".into());
@@ -201,7 +221,10 @@ fn parse_hosts(rule: &Rule, text: &str) -> Result<Vec<Host>, String> {
     }
     let mut hosts: Vec<Host> = Vec::new();
     for (at, part) in text.split(',').enumerate() {
-        let host = Host::parse(part.trim()).map_err(|reason| format!("host {} {reason}", at + 1))?;
+        let part = part.trim();
+        let is_folder = rule.authority == Authority::Libpq && part.to_ascii_uppercase().starts_with("%2F");
+        let host = if is_folder { Host::parse_folder(part) } else { Host::parse(part) };
+        let host = host.map_err(|reason| format!("host {} {reason}", at + 1))?;
         if let Some(first) = hosts.iter().position(|known| known.is_same(&host, rule.port)) {
             return Err(format!("host {} is host {} again", at + 1, first + 1));
         }
@@ -280,7 +303,7 @@ fn database(inner: &str) -> Result<String, String> {
     })
 }
 
-fn parse_options(query: &str) -> Result<Vec<(String, String)>, String> {
+fn parse_options(rule: &Rule, query: &str) -> Result<Vec<(String, String)>, String> {
     let mut options: Vec<(String, String)> = Vec::new();
     for (at, option) in query.split('&').enumerate() {
         let at = at + 1;
@@ -296,7 +319,7 @@ fn parse_options(query: &str) -> Result<Vec<(String, String)>, String> {
         if options.iter().any(|(first, _)| first == key) {
             return Err(format!("option {at} is there a second time"));
         }
-        if matches!(key, "password" | "user" | "username") {
+        if matches!(key, "password" | "user" | "username") && rule.authority != Authority::Libpq {
             return Err(format!("option {at} is a credential, which stands in front of the hosts"));
         }
         options.push((key.to_owned(), decode(&format!("the value of option {at}"), value)?));
@@ -352,7 +375,18 @@ impl Host {
         Ok(Self { name: name.to_owned(), port })
     }
 
-    /// The name or address; an IPv6 address without its brackets.
+    /// Parses the escaped path of a folder with a socket, and the port that names the socket.
+    fn parse_folder(text: &str) -> Result<Self, &'static str> {
+        let (folder, port) = match text.split_once(':') {
+            Some((folder, port)) => (folder, Some(parse_port(port)?)),
+            None => (text, None),
+        };
+        let name = decode("", folder).ok().filter(|name| !name.contains(char::is_control));
+        Ok(Self { name: name.ok_or("is a folder with a wrong `%`, or a control character")?, port })
+    }
+
+    /// The name or address; an IPv6 address without its brackets. For PostgreSQL it can also be the
+    /// absolute path of a folder with a socket.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
@@ -399,7 +433,9 @@ fn check_name(name: &str) -> Result<(), &'static str> {
 
 impl fmt::Display for Host {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.name.contains(':') {
+        if self.name.starts_with('/') {
+            write!(f, "{}", utf8_percent_encode(&self.name, ESCAPED_USER))?;
+        } else if self.name.contains(':') {
             write!(f, "[{}]", self.name)?;
         } else {
             f.write_str(&self.name)?;

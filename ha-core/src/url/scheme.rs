@@ -37,6 +37,8 @@ pub enum Scheme {
     RedissCluster,
     /// `redis+unix:`, one Redis server behind a socket of this machine.
     RedisUnix,
+    /// `postgres:` or `postgresql:`. The option `sslmode` decides about TLS.
+    Postgres,
     /// Any scheme that was [registered](crate::backend::register). Ask the URL for its name, port
     /// and TLS: see [`StoreUrl::scheme_name`](crate::StoreUrl::scheme_name).
     Custom,
@@ -51,6 +53,9 @@ pub(super) enum Authority {
     Empty,
     One,
     Many,
+    /// As libpq reads them: any number of hosts, or folders of sockets. The credentials may also be
+    /// options.
+    Libpq,
 }
 
 /// Which credentials the store can use.
@@ -95,7 +100,7 @@ pub(super) struct Rule {
 }
 
 impl Scheme {
-    pub(super) const ALL: [Self; 13] = [
+    pub(super) const ALL: [Self; 14] = [
         Self::Memory,
         Self::Local,
         Self::Etcd,
@@ -109,6 +114,7 @@ impl Scheme {
         Self::RedisCluster,
         Self::RedissCluster,
         Self::RedisUnix,
+        Self::Postgres,
     ];
 
     /// The scheme as it is written, without the colon.
@@ -131,7 +137,7 @@ impl Scheme {
 
     #[rustfmt::skip]
     pub(super) fn rule(self) -> &'static Rule {
-        use Authority::{Absent, Empty, Many, One};
+        use Authority::{Absent, Empty, Libpq, Many, One};
         use Credentials::{Never, User, UserOrPassword};
         use PathKind::{Any, Chroot, Database, File, Master, Name, Nothing, Socket};
         const fn rule(
@@ -157,6 +163,7 @@ impl Scheme {
             Self::RedisCluster => const { &rule("redis+cluster", Some(6379), Many, UserOrPassword, Nothing, "redis+cluster://10.0.0.1:6379,10.0.0.2:6379") },
             Self::RedissCluster => const { &tls(rule("rediss+cluster", Some(6379), Many, UserOrPassword, Nothing, "rediss+cluster://redis1:6379,redis2:6379")) },
             Self::RedisUnix => const { &rule("redis+unix", None, Empty, UserOrPassword, Socket, "redis+unix:///run/redis/redis.sock") },
+            Self::Postgres => const { &rule("postgres", Some(5432), Libpq, UserOrPassword, Any, "postgres://user:password@db1:5432,db2/database") },
             Self::Custom => const { &rule("custom", None, Many, UserOrPassword, Any, "custom://10.0.0.1") },
         }
     }
@@ -216,7 +223,7 @@ impl CustomScheme {
         if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(fits) {
             return refuse("a scheme begins with a-z, and goes on with a-z, 0-9, `+`, `-` and `.`");
         }
-        if Scheme::ALL.iter().any(|scheme| scheme.as_str() == name) {
+        if Scheme::ALL.iter().any(|scheme| scheme.as_str() == unaliased(name)) {
             return refuse("it is built in; choose another name");
         }
         let mut rules = lock(&RULES);
@@ -226,6 +233,11 @@ impl CustomScheme {
         rules.push(Box::leak(Box::new(self.0)));
         Ok(name)
     }
+}
+
+/// The name in the table for a scheme that has two.
+pub(super) fn unaliased(word: &str) -> &str {
+    if word.eq_ignore_ascii_case("postgresql") { Scheme::Postgres.as_str() } else { word }
 }
 
 /// Every scheme that the parser knows, the built-in ones first.

@@ -60,6 +60,9 @@ const BAD: &[(&str, &str)] = &[
     ("etcd://h?a=b@c", "%40"),
     ("redis://h?password=x", "credential"),
     ("redis://h1,h2", "redis+sentinel://"),
+    ("redis://%2Frun", "no host name has"),
+    ("postgres://%2Frun%2", "is a folder with a wrong `%`"),
+    ("postgres://u:p@h?password=q", "is an option too"),
 ];
 
 /// URLs whose path is wrong, and a part of the reason.
@@ -182,6 +185,7 @@ fn credentials_are_decoded() {
         ("redis+unix://u:p@/run/s", Some("u"), Some("p")),
         ("zk://u:p,q@h", Some("u"), Some("p,q")),
         ("redis://h", None, None),
+        ("postgresql://h?user=u&password=p%26", Some("u"), Some("p&")),
     ];
     for (text, user, password) in rows {
         let url = parse(text);
@@ -217,6 +221,8 @@ fn what_is_shown_can_be_parsed_again_and_shows_the_same() {
         ("rediss://:pw@h:1/2?a=1&b=2", "rediss://:***@h:1/2?a=***&b=***"),
         ("redis+sentinel://h,i/m", "redis+sentinel://h,i/m"),
         ("redis+unix://u:p@/run/s", "redis+unix://u:***@/run/s"),
+        ("PostgreSQL:///db?user=u&password=p&port=1", "postgres://u:***@/db?port=***"),
+        ("postgres://%2frun%2Fpg:5433,h", "postgres://%2Frun%2Fpg:5433,h"),
     ];
     for (text, expected) in rows {
         let display = parse(text).to_string();
@@ -320,6 +326,7 @@ fn a_password_is_never_shown_whatever_is_written_wrongly_around_it() {
         "redis://h?password=PASSWORD",
         "redis://h/?auth=PASSWORD",
         "redis://h/PASSWORD@i",
+        "postgres://user:PASSWORD@h1,h2:5432/db?sslmode=require",
     ];
     let marks = ["", "@", "/", "?", "#", ":", "%", "&", "=", ",", "[", "]", " ", "\n", "%40", "@h/", "://"];
     let mut refused = 0;
