@@ -11,9 +11,13 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use rustls::{ClientConfig, RootCertStore};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -33,6 +37,18 @@ pub struct TlsFiles {
     pub key: Option<PathBuf>,
 }
 
+/// What a client checks of a server's certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Verification {
+    /// A trusted authority has signed it, and it names the host.
+    Full,
+    /// A trusted authority has signed it, for any name.
+    Authority,
+    /// Nothing. The connection is encrypted, but any server can pose as the right one.
+    Nothing,
+}
+
 impl TlsFiles {
     /// Names the files.
     #[must_use]
@@ -45,16 +61,31 @@ impl TlsFiles {
     /// # Errors
     /// `InvalidInput`, with the name of the file that is missing, unreadable or not in PEM format.
     pub fn load(&self, operation: &'static str) -> Result<TlsClient, Error> {
+        self.load_with(operation, Verification::Full)
+    }
+
+    /// Like [`load`](Self::load), for a store whose URLs can ask for a weaker `verification`.
+    ///
+    /// # Errors
+    /// Those of `load`.
+    pub fn load_with(&self, operation: &'static str, verification: Verification) -> Result<TlsClient, Error> {
         if self.certificate.is_some() != self.key.is_some() {
             return Err(Error::new(ErrorKind::InvalidInput, operation)
                 .because("a certificate needs its key, and a key its certificate"));
         }
         let files = Reader { operation };
-        let builder =
-            ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
-                .with_safe_default_protocol_versions()
-                .map_err(|error| files.refuse("no version of TLS can be used", error))?
-                .with_root_certificates(files.roots(self.ca.as_deref())?);
+        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+        let algorithms = provider.signature_verification_algorithms;
+        let builder = ClientConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
+            .map_err(|error| files.refuse("no version of TLS can be used", error))?;
+        let roots = || files.roots(self.ca.as_deref());
+        let builder = if verification == Verification::Full {
+            builder.with_root_certificates(roots()?)
+        } else {
+            let roots = (verification == Verification::Authority).then(roots).transpose()?;
+            builder.dangerous().with_custom_certificate_verifier(Arc::new(AnyName { roots, algorithms }))
+        };
         let config = match (&self.certificate, &self.key) {
             (Some(certificate), Some(key)) => {
                 let read = PrivateKeyDer::from_pem_file(key).map_err(|error| files.unusable(key, error))?;
@@ -121,6 +152,14 @@ impl fmt::Debug for TlsClient {
 #[derive(Debug)]
 pub struct TlsStream(Box<tokio_rustls::client::TlsStream<TcpStream>>);
 
+impl TlsStream {
+    /// The server's certificate in DER, to which a login can bind itself.
+    #[must_use]
+    pub fn server_certificate(&self) -> Option<&[u8]> {
+        Some(self.0.get_ref().1.peer_certificates()?.first()?.as_ref())
+    }
+}
+
 impl AsyncRead for TlsStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
@@ -142,6 +181,59 @@ impl AsyncWrite for TlsStream {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.0).poll_shutdown(cx)
+    }
+}
+
+/// Accepts a certificate for any name, and without `roots` of any authority. The server still has
+/// to prove that it has the key.
+#[derive(Debug)]
+struct AnyName {
+    roots: Option<RootCertStore>,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for AnyName {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        _name: &ServerName<'_>,
+        _ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        if let Some(roots) = &self.roots {
+            let parsed = ParsedCertificate::try_from(certificate)?;
+            verify_server_cert_signed_by_trust_anchor(
+                &parsed,
+                roots,
+                intermediates,
+                now,
+                self.algorithms.all,
+            )?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
     }
 }
 
