@@ -8,7 +8,7 @@
 //! | item | what it offers |
 //! |---|---|
 //! | **Starting servers** | |
-//! | [`etcd`], [`redis`], [`zookeeper`] | one server or a cluster |
+//! | [`etcd`], [`postgres`], [`redis`], [`zookeeper`] | one server or a cluster |
 //! | [`Program`] | finds the binary of a server, or explains how to get it |
 //! | [`Process`], [`Host`] | a child process to kill or freeze; a server that restarts with its data |
 //! | [`Folder`], [`Address`], [`Authority`] | a temporary folder, a loopback address, certificates |
@@ -31,6 +31,7 @@ pub mod etcd;
 mod gateway;
 pub mod holder;
 mod launch;
+pub mod postgres;
 mod proxy;
 pub mod redis;
 pub mod setup;

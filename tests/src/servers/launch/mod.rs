@@ -1,4 +1,4 @@
-//! The parts that the launchers of etcd, Redis and ZooKeeper are built from.
+//! The parts that the launchers of etcd, PostgreSQL, Redis and ZooKeeper are built from.
 //!
 //! A launcher finds the `program` of its server, and gives each member a `folder`, an `address` and
 //! perhaps a certificate from an `authority`. A `host` is one member, which runs as a `process`.
