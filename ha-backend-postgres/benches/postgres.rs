@@ -1,0 +1,226 @@
+//! How fast the recipes are on PostgreSQL, beside plain SQL on the same server in the same run.
+//!
+//! Each figure is the ratio of two medians over alternating rounds. The server keeps its data in
+//! memory, so a flush costs nothing. `HA_BENCH_FLUSH_MICROS=1000` makes each one take that long.
+#![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark prints, and fails by panicking")]
+#![expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
+
+#[path = "../tests/support/server.rs"]
+#[expect(dead_code, reason = "the tests use the rest")]
+mod server;
+
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use ha_conformance::servers::postgres::Postgres;
+use ha_conformance::servers::testbed;
+use ha_core::Coordinator;
+use ha_core::work_set::Item;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio_postgres::{Client, NoTls};
+
+use server::{client, connect, version};
+
+const ROUNDS: usize = 9;
+
+const TABLES: &str = "create table lease (name int primary key, until timestamptz);
+    create table job (id serial primary key, state int not null, payload text);
+    create index on job (id) where state = 0;
+    create table own (n int); create table turn as select 0 n";
+
+fn main() {
+    let named: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
+    let is_wanted = |part: &str| named.is_empty() || named.iter().any(|name| name == part);
+    let flush = format!("commit_delay = {}", std::env::var("HA_BENCH_FLUSH_MICROS").unwrap_or("0".into()));
+    let server = match Postgres::start(version(), &[&flush, "commit_siblings = 0"]) {
+        Ok(server) => server,
+        Err(missing) => return println!("no figures of postgres: {missing}"),
+    };
+    let url = &server.url();
+    testbed::run(async {
+        client(url).await.batch_execute(TABLES).await.unwrap();
+        if is_wanted("locks") {
+            locks(url, "lock_alone", 1, 1, ">= 0.6").await;
+            locks(url, "lock_64_processes", 64, 64, ">= 0.3").await;
+            locks(url, "lock_64_tasks", 1, 64, ">= 1.0").await;
+        }
+        if is_wanted("hand_over") {
+            hand_over(url).await;
+        }
+        if is_wanted("work_set") {
+            work_set(url, "claim_one", 1, 400).await;
+            work_set(url, "claim_hundred", 100, 4_000).await;
+        }
+        if is_wanted("fence") {
+            fence(url).await;
+        }
+    });
+}
+
+/// Prints the ratio of what `ours` returns to what `plain` does.
+async fn compare(
+    name: &str,
+    unit: &str,
+    target: &str,
+    mut ours: impl AsyncFnMut() -> f64,
+    mut plain: impl AsyncFnMut() -> f64,
+) {
+    let mut values = [Vec::new(), Vec::new()];
+    for _ in 0..ROUNDS {
+        values[0].push(ours().await);
+        values[1].push(plain().await);
+    }
+    let [ours, plain] = values.map(|mut values| {
+        values.sort_by(f64::total_cmp);
+        values[ROUNDS / 2]
+    });
+    println!("postgres_{name}: {ours:.2} {unit}, plain SQL {plain:.2}");
+    println!("figure postgres_{name} {:.3} ratio target {target}", ours / plain);
+}
+
+/// Runs `tasks` at once, and returns how many of `count` they do in a second.
+async fn rate<F: Future<Output = ()> + Send + 'static>(count: usize, tasks: impl Iterator<Item = F>) -> f64 {
+    let start = Instant::now();
+    tasks.collect::<JoinSet<()>>().join_all().await;
+    count as f64 / start.elapsed().as_secs_f64()
+}
+
+async fn nodes(url: &str, namespace: &str, count: usize) -> Vec<Coordinator> {
+    let mut nodes = Vec::new();
+    for number in 0..count {
+        let builder = Coordinator::builder(connect(url)).namespace(namespace).node(format!("node-{number}"));
+        nodes.push(builder.ttl(Duration::from_secs(60)).connect().await.unwrap());
+    }
+    nodes
+}
+
+async fn clients(url: &str, count: usize) -> Vec<Arc<Client>> {
+    let mut clients = Vec::new();
+    for _ in 0..count {
+        clients.push(Arc::new(client(url).await));
+    }
+    clients
+}
+
+/// Pairs of a lock and its release, beside a lease row. Each plain task has its own connection.
+async fn locks(url: &str, name: &str, processes: usize, tasks: usize, target: &str) {
+    let (nodes, clients) = (nodes(url, name, processes).await, clients(url, tasks).await);
+    let each = (200 / tasks).max(15);
+    let ours = |task: usize| {
+        let mutex = nodes[task % processes].mutex(&task.to_string()).unwrap();
+        async move {
+            for _ in 0..each {
+                mutex.acquire().await.unwrap().release().await.unwrap();
+            }
+        }
+    };
+    let plain = |(task, client): (i32, Arc<Client>)| async move {
+        let take = client
+            .prepare("insert into lease values ($1, now() + '10s') on conflict do nothing")
+            .await
+            .unwrap();
+        let give = client.prepare("delete from lease where name = $1").await.unwrap();
+        for statement in [&take, &give].repeat(each) {
+            client.execute(statement, &[&task]).await.unwrap();
+        }
+    };
+    let ours = async || rate(tasks * each, (0..tasks).map(ours)).await;
+    compare(name, "pairs/s", target, ours, async || {
+        rate(tasks * each, (0..).zip(clients.clone()).map(plain)).await
+    })
+    .await;
+}
+
+/// From a release to the grant of the waiter, beside an update whose NOTIFY another client hears.
+async fn hand_over(url: &str) {
+    let (nodes, writer) = (nodes(url, "hand_over", 2).await, client(url).await);
+    let (listener, mut connection) = tokio_postgres::connect(url, NoTls).await.unwrap();
+    let (ring, mut bells) = mpsc::unbounded_channel();
+    tokio::spawn(async move {
+        while poll_fn(|cx| connection.poll_message(cx)).await.is_some() && ring.send(Instant::now()).is_ok() {
+        }
+    });
+    listener.batch_execute("listen turn").await.unwrap();
+    let pause = || tokio::time::sleep(Duration::from_millis(100));
+    let ours = async || {
+        let (held, next) =
+            (nodes[0].mutex("m").unwrap().acquire().await.unwrap(), nodes[1].mutex("m").unwrap());
+        let waiter = tokio::spawn(async move { (next.acquire().await.unwrap(), Instant::now()) });
+        pause().await;
+        let start = Instant::now();
+        held.release().await.unwrap();
+        (waiter.await.unwrap().1 - start).as_secs_f64() * 1e3
+    };
+    let plain = async || {
+        pause().await;
+        let start = Instant::now();
+        writer.batch_execute("update turn set n = n + 1; notify turn").await.unwrap();
+        (bells.recv().await.unwrap() - start).as_secs_f64() * 1e3
+    };
+    compare("hand_over", "ms", "<= 2", ours, plain).await;
+}
+
+/// Eight workers claim `at_once` items and complete them, beside `SKIP LOCKED`.
+async fn work_set(url: &str, name: &str, at_once: usize, count: usize) {
+    let (nodes, clients) = (nodes(url, name, 8).await, clients(url, 8).await);
+    let mut round = 0;
+    let ours = async || {
+        round += 1;
+        let jobs = |node: &Coordinator| node.work_set::<String>("jobs").unwrap();
+        let items = (0..count).map(|number| Item::new(format!("{round}-{number}"), "payload".to_owned()));
+        jobs(&nodes[0]).add_all(items).await.unwrap();
+        let workers = nodes.iter().map(jobs).map(|jobs| async move {
+            while let Some(claims) =
+                Some(jobs.claim(at_once).await.unwrap()).filter(|claims| !claims.is_empty())
+            {
+                assert!(
+                    jobs.complete_all(claims.iter().map(|claim| (claim, ()))).await.iter().all(Result::is_ok)
+                );
+            }
+        });
+        rate(count, workers).await
+    };
+    let plain = async || {
+        let fill =
+            format!("insert into job (state, payload) select 0, 'payload' from generate_series(1, {count})");
+        clients[0].batch_execute(&fill).await.unwrap();
+        rate(count, clients.iter().map(|client| skip_locked(Arc::clone(client), at_once))).await
+    };
+    compare(name, "items/s", ">= 0.4", ours, plain).await;
+}
+
+async fn skip_locked(client: Arc<Client>, at_once: usize) {
+    let claim = format!(
+        "update job set state = 1 where id = any (array(select id from job where state = 0 \
+         order by id limit {at_once} for update skip locked)) returning id, payload"
+    );
+    let claim = client.prepare(&claim).await.unwrap();
+    let complete = client.prepare("update job set state = 2 where id = any ($1)").await.unwrap();
+    loop {
+        let ids: Vec<i32> = client.query(&claim, &[]).await.unwrap().iter().map(|row| row.get(0)).collect();
+        if ids.is_empty() {
+            return;
+        }
+        client.execute(&complete, &[&ids]).await.unwrap();
+    }
+}
+
+/// Eight clients insert a row in each transaction, with `ha.check_fence` and without.
+async fn fence(url: &str) {
+    const EACH: usize = 200;
+    let (nodes, clients) = (nodes(url, "fence", 1).await, clients(url, 8).await);
+    let held = nodes[0].mutex("m").unwrap().acquire().await.unwrap();
+    let write = async |first: String| {
+        let writers = clients.iter().map(|client| (Arc::clone(client), first.clone()));
+        let writers = writers.map(|(client, first)| async move {
+            for statement in ["begin", first.as_str(), "insert into own values (1)", "commit"].repeat(EACH) {
+                client.batch_execute(statement).await.unwrap();
+            }
+        });
+        rate(8 * EACH, writers).await
+    };
+    let fenced = async || write(format!("select ha.check_fence('fence', '{}')", held.to_fence())).await;
+    compare("fenced_insert", "rows/s", ">= 0.5", fenced, async || write("select 1".into()).await).await;
+}

@@ -1,0 +1,145 @@
+//! The backend: its capabilities, opening a session, and the calls of the contract.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use ha_core::Error;
+use ha_core::backend::{self, CheckedSession, EndReason, SessionContext, SessionProtocol, lock};
+use ha_core::runtime::Backoff;
+use ha_core::spi::{
+    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome, Page,
+    Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+};
+
+use crate::batch::{Batcher, LIST};
+use crate::client::{Dialer, Servers};
+use crate::commit::PostgresSession;
+use crate::config::{Failover, PostgresConfig};
+use crate::error::malformed;
+use crate::read;
+use crate::session::{Namespace, SessionInner};
+use crate::watch::Watches;
+
+/// PostgreSQL as a store: one server, or a primary with standbys.
+///
+/// All sessions of one value share their knowledge of the store's history and of its primary. A
+/// process therefore makes one value for each store.
+#[derive(Clone, Debug)]
+pub struct PostgresBackend {
+    servers: Arc<Servers>,
+    capabilities: Arc<Capabilities>,
+    namespaces: Arc<Mutex<BTreeMap<Name, Arc<Namespace>>>>,
+}
+
+impl PostgresBackend {
+    /// The store that `config` names. Connects to nothing.
+    #[must_use]
+    pub fn new(config: PostgresConfig) -> Self {
+        let mut capabilities = Capabilities::new("postgres", Scope::Hosts);
+        capabilities.lists_collections = true;
+        capabilities.watches_tell_values = true;
+        // A promoted standby may lack commits, and the old primary may go on answering.
+        let is_lossless = config.failover != Failover::Async;
+        capabilities.linearizable_reads = is_lossless;
+        capabilities.survives_failover = is_lossless;
+        capabilities.exclusive_in_failover = is_lossless;
+        Self {
+            servers: Arc::new(Servers::new(config)),
+            capabilities: Arc::new(capabilities),
+            namespaces: Arc::default(),
+        }
+    }
+
+    fn namespace(&self, request: &SessionRequest) -> Arc<Namespace> {
+        let new = || {
+            Arc::new(Namespace { history: Mutex::default(), lanes: request.runtime.random().cast_signed() })
+        };
+        let namespace =
+            Arc::clone(lock(&self.namespaces).entry(request.namespace.clone()).or_insert_with(new));
+        lock(&namespace.history).expect_ttl(self.servers.config.hold.max(request.ttl.unwrap_or_default()));
+        namespace
+    }
+
+    async fn open(&self, request: &SessionRequest) -> Result<SessionInner, Error> {
+        let (runtime, namespace) = (&request.runtime, self.namespace(request));
+        let give_up = runtime.now() + Duration::from_secs(5).max(self.servers.config.timeout * 2);
+        let mut backoff = Backoff::urgent();
+        loop {
+            let dialer = Dialer::new(Arc::clone(&self.servers), Arc::clone(runtime))?;
+            match SessionInner::open(dialer, Arc::clone(&namespace), request).await {
+                Err(error) if error.is_transient() && runtime.now() < give_up => {
+                    request.attempt_failed(error)
+                }
+                outcome => return outcome,
+            }
+            backoff.wait(&**runtime).await;
+        }
+    }
+}
+
+#[async_trait]
+impl Backend for PostgresBackend {
+    fn capabilities(&self) -> &Capabilities {
+        &self.capabilities
+    }
+
+    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
+        backend::check_ttl(&self.capabilities, request.ttl)?;
+        let inner = Arc::new(self.open(&request).await?);
+        let (batcher, watches) = (Batcher::start(&inner), Watches::start(&inner));
+        let session =
+            PostgresSession { inner, batcher, watches, capabilities: Arc::clone(&self.capabilities) };
+        Ok(Arc::new(CheckedSession::new(Arc::new(session))))
+    }
+}
+
+impl SessionProtocol for PostgresSession {
+    fn context(&self) -> &SessionContext {
+        &self.inner.context
+    }
+
+    fn capabilities(&self) -> &Capabilities {
+        &self.capabilities
+    }
+
+    async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
+        self.inner.renew().await
+    }
+
+    async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
+        backend::commit(self, txn).await
+    }
+
+    async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
+        let reads = Txn::new().read_back(collection.clone(), page);
+        let mut pages =
+            self.inner.retry(LIST, || read::pages(&self.inner, &self.batcher, reads.clone())).await?;
+        pages.pop().ok_or_else(|| malformed(LIST))
+    }
+
+    async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
+        read::collections(&self.inner, &page).await
+    }
+
+    fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
+        self.watches.open(&self.inner, target)
+    }
+
+    async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
+        self.inner.end_other(other).await
+    }
+
+    async fn close(self: &Arc<Self>) -> Result<(), Error> {
+        self.inner.close().await
+    }
+
+    fn dropped(self: &Arc<Self>) {
+        // A session that was not closed ends by its ttl. No caller waits for that.
+        let end = self.inner.context.end();
+        if end.begin(EndReason::Closed) {
+            end.complete();
+        }
+    }
+}

@@ -1,0 +1,289 @@
+//! Connections to the primary: finding it among the hosts, TLS, and a time limit for each request.
+//!
+//! A connection has one request under way, and is dropped after any failure. A request is never
+//! cancelled: the server would end its wait for a standby, and report success.
+
+use std::future::{Future, poll_fn};
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::Duration;
+
+use ha_core::runtime::{Runtime, within};
+use ha_core::tls::TlsClient;
+use ha_core::{Error, ErrorKind};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpStream, UnixStream};
+use tokio::sync::Notify;
+use tokio_postgres::config::SslMode as Offer;
+use tokio_postgres::error::Severity;
+use tokio_postgres::{AsyncMessage, Client, NoTls};
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use crate::config::{Endpoint, PostgresConfig, SslMode};
+use crate::error::{malformed, translate};
+use crate::tls::Handshake;
+
+const VERSION_MIN: i32 = 150_000;
+
+/// What the sessions of one backend know about their servers.
+#[derive(Debug)]
+pub(crate) struct Servers {
+    pub(crate) config: PostgresConfig,
+    /// The endpoint to try first: the latest that was the primary.
+    preferred: AtomicUsize,
+    has_warned: AtomicBool,
+}
+
+/// Makes the connections of one session.
+#[derive(Debug)]
+pub(crate) struct Dialer {
+    servers: Arc<Servers>,
+    runtime: Arc<dyn Runtime>,
+    tls: Option<TlsClient>,
+}
+
+/// A connection to a server that was writable when it was made.
+#[derive(Debug)]
+pub(crate) struct Connection {
+    pub(crate) client: Client,
+    pub(crate) signals: Arc<Signals>,
+    endpoint: Endpoint,
+    runtime: Arc<dyn Runtime>,
+    _close: DropGuard,
+}
+
+/// What a server says without being asked.
+#[derive(Debug, Default)]
+pub(crate) struct Signals {
+    pub(crate) has_warning: AtomicBool,
+    pub(crate) bell: Notify,
+    pub(crate) closed: CancellationToken,
+}
+
+/// Lets the next search begin behind an endpoint, unless that has answered. A caller may give up
+/// before a silent server has timed out.
+struct PassOver<'a>(&'a Servers, usize);
+
+impl Servers {
+    pub(crate) fn new(config: PostgresConfig) -> Self {
+        Self { config, preferred: AtomicUsize::new(0), has_warned: AtomicBool::new(false) }
+    }
+
+    fn warn_if_unverified(&self) {
+        let is_near =
+            |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+        let is_far = |endpoint: &Endpoint| matches!(endpoint, Endpoint::Tcp(host, _) if !is_near(host));
+        let is_exposed = !self.config.tls.is_chosen && self.config.endpoints.iter().any(is_far);
+        if is_exposed && !self.has_warned.swap(true, Ordering::Relaxed) {
+            tracing::warn!(
+                "the identity of the PostgreSQL server is not verified; choose an sslmode in the url"
+            );
+        }
+    }
+}
+
+impl Dialer {
+    /// Reads the files of TLS, so each session sees renewed certificates.
+    pub(crate) fn new(servers: Arc<Servers>, runtime: Arc<dyn Runtime>) -> Result<Self, Error> {
+        let tls = &servers.config.tls;
+        let load = || tls.files.load_with("configure TLS for postgres", tls.verification());
+        let tls = (tls.mode != SslMode::Disable).then(load).transpose()?;
+        servers.warn_if_unverified();
+        Ok(Self { servers, runtime, tls })
+    }
+
+    pub(crate) fn config(&self) -> &PostgresConfig {
+        &self.servers.config
+    }
+
+    /// Connects to the first server that is writable.
+    pub(crate) async fn dial(&self, operation: &'static str) -> Result<Connection, Error> {
+        let PostgresConfig { endpoints, connect_timeout, .. } = self.config();
+        let first = self.servers.preferred.load(Ordering::Relaxed);
+        let mut failures = Vec::new();
+        for at in (first..endpoints.len()).chain(0..first) {
+            let (endpoint, pass_over) = (&endpoints[at], PassOver(&self.servers, at));
+            let attempt = Box::pin(self.dial_primary(operation, endpoint));
+            match within(&*self.runtime, *connect_timeout, attempt).await {
+                Some(Ok(connection)) => {
+                    std::mem::forget(pass_over);
+                    self.servers.preferred.store(at, Ordering::Relaxed);
+                    return Ok(connection);
+                }
+                Some(Err(error)) => failures.push(error),
+                None => failures.push(silent(operation, endpoint, *connect_timeout)),
+            }
+        }
+        let lasting = failures.iter().position(|error| !error.is_transient());
+        if let Some(at) = lasting.or((failures.len() == 1).then_some(0)) {
+            return Err(failures.swap_remove(at));
+        }
+        let reasons: Vec<_> =
+            failures.iter().map(|it| format!("{}: {}", it.subject(), it.reason())).collect();
+        Err(Error::new(ErrorKind::Unavailable, operation).because(reasons.join("; ")))
+    }
+
+    async fn dial_primary(&self, operation: &'static str, endpoint: &Endpoint) -> Result<Connection, Error> {
+        const CHECK: &str = "select current_setting('transaction_read_only')::bool, \
+                             current_setting('server_version_num')::int";
+        let connection = self.log_in(operation, endpoint).await?;
+        let check = connection.client.query_typed_one(CHECK, &[]);
+        let row = check.await.map_err(|error| translate(operation, endpoint, error))?;
+        let (Ok(is_read_only), Ok(version)) = (row.try_get::<_, bool>(0), row.try_get::<_, i32>(1)) else {
+            return Err(malformed(operation));
+        };
+        if version < VERSION_MIN {
+            let reason = format!("it is PostgreSQL {}; upgrade it to 15 or later", version / 10_000);
+            return Err(at(endpoint, ErrorKind::Incompatible, operation).because(reason));
+        }
+        if is_read_only {
+            let reason = "it is read-only, as a replica is; name the primary in the url, or all servers";
+            return Err(at(endpoint, ErrorKind::Unavailable, operation).because(reason));
+        }
+        Ok(connection)
+    }
+
+    /// Tries with and without TLS, in the order that libpq has for the `sslmode`.
+    async fn log_in(&self, operation: &'static str, endpoint: &Endpoint) -> Result<Connection, Error> {
+        let has_begun = Arc::new(AtomicBool::new(false));
+        let attempt = |offer| self.attempt(operation, endpoint, offer, Arc::clone(&has_begun));
+        let had_tls = || has_begun.load(Ordering::Relaxed);
+        match self.config().tls.mode {
+            SslMode::Disable => attempt(Offer::Disable).await,
+            SslMode::Allow => match attempt(Offer::Disable).await {
+                Err(plain) if plain.kind() == ErrorKind::Denied => attempt(Offer::Require)
+                    .await
+                    .map_err(|encrypted| if had_tls() { encrypted } else { plain }),
+                plain => plain,
+            },
+            SslMode::Prefer => match attempt(Offer::Prefer).await {
+                Err(encrypted) if had_tls() => attempt(Offer::Disable).await.or(Err(encrypted)),
+                first => first,
+            },
+            SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => attempt(Offer::Require).await,
+        }
+    }
+
+    async fn attempt(
+        &self,
+        operation: &'static str,
+        endpoint: &Endpoint,
+        offer: Offer,
+        has_begun: Arc<AtomicBool>,
+    ) -> Result<Connection, Error> {
+        let unreachable = |error: std::io::Error| {
+            let reason = format!("{error}; does the server run, and listen there?");
+            at(endpoint, ErrorKind::Unavailable, operation).because(reason).with_source(error)
+        };
+        let mut startup = self.startup();
+        let made = match endpoint {
+            // As in libpq, a socket of this machine has no TLS.
+            Endpoint::Socket(path) => {
+                let stream = UnixStream::connect(path).await.map_err(unreachable)?;
+                startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))
+            }
+            Endpoint::Tcp(host, port) => {
+                let stream = TcpStream::connect((host.as_str(), *port)).await.map_err(unreachable)?;
+                stream.set_nodelay(true).map_err(unreachable)?;
+                if let Some(client) = &self.tls {
+                    let handshake = Handshake { client: client.clone(), host: host.clone(), has_begun };
+                    let made = startup.ssl_mode(offer).connect_raw(stream, handshake);
+                    made.await.map(|made| self.drive(endpoint, made))
+                } else {
+                    startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))
+                }
+            }
+        };
+        made.map_err(|error| translate(operation, endpoint, error))
+    }
+
+    /// It has no settings but those of the URL, because a pooler refuses them.
+    fn startup(&self) -> tokio_postgres::Config {
+        let (login, mut startup) = (&self.config().login, tokio_postgres::Config::new());
+        startup.ssl_mode(Offer::Disable).channel_binding(login.channel_binding);
+        startup.application_name(login.application.as_deref().unwrap_or("ha-toolkit"));
+        login.user.iter().for_each(|user| _ = startup.user(user));
+        login.password.iter().for_each(|password| _ = startup.password(password.expose()));
+        login.database.iter().for_each(|database| _ = startup.dbname(database));
+        login.options.iter().for_each(|options| _ = startup.options(options));
+        startup
+    }
+
+    /// Starts the task that moves the bytes. It ends with the connection, also in mid-request.
+    fn drive<S, T>(&self, endpoint: &Endpoint, made: (Client, tokio_postgres::Connection<S, T>)) -> Connection
+    where
+        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+        T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        let ((client, mut stream), signals) = (made, Arc::new(Signals::default()));
+        let heard = Arc::clone(&signals);
+        let task = async move {
+            let read = async {
+                while let Some(Ok(message)) = poll_fn(|cx| stream.poll_message(cx)).await {
+                    heard.note(&message);
+                }
+            };
+            heard.closed.run_until_cancelled(read).await;
+            heard.closed.cancel();
+        };
+        self.runtime.spawn("postgres-connection", Box::pin(task));
+        let (endpoint, runtime) = (endpoint.clone(), Arc::clone(&self.runtime));
+        Connection { client, _close: signals.closed.clone().drop_guard(), signals, endpoint, runtime }
+    }
+}
+
+impl Connection {
+    pub(crate) fn is_open(&self) -> bool {
+        !self.signals.closed.is_cancelled()
+    }
+
+    /// Waits for the answer to `request`, for at most `timeout`.
+    pub(crate) async fn answer<T>(
+        &self,
+        operation: &'static str,
+        timeout: Duration,
+        request: impl Future<Output = Result<T, tokio_postgres::Error>>,
+    ) -> Result<T, Error> {
+        match within(&*self.runtime, timeout, request).await {
+            Some(answer) => answer.map_err(|error| translate(operation, &self.endpoint, error)),
+            None => Err(silent(operation, &self.endpoint, timeout)),
+        }
+    }
+
+    /// The beginning of an error of this server.
+    pub(crate) fn error(&self, kind: ErrorKind, operation: &'static str) -> Error {
+        at(&self.endpoint, kind, operation)
+    }
+}
+
+impl Signals {
+    fn note(&self, message: &AsyncMessage) {
+        match message {
+            AsyncMessage::Notification(_) => self.bell.notify_one(),
+            AsyncMessage::Notice(notice) if notice.parsed_severity() == Some(Severity::Warning) => {
+                tracing::warn!(warning = notice.message(), "the PostgreSQL server warns");
+                self.has_warning.store(true, Ordering::SeqCst);
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Drop for PassOver<'_> {
+    fn drop(&mut self) {
+        let Self(servers, at) = *self;
+        let next = (at + 1) % servers.config.endpoints.len();
+        servers.preferred.compare_exchange(at, next, Ordering::Relaxed, Ordering::Relaxed).ok();
+    }
+}
+
+fn at(endpoint: &Endpoint, kind: ErrorKind, operation: &'static str) -> Error {
+    Error::new(kind, operation).on(format_args!("on {endpoint}"))
+}
+
+fn silent(operation: &'static str, endpoint: &Endpoint, timeout: Duration) -> Error {
+    at(endpoint, ErrorKind::Unavailable, operation).because(format_args!(
+        "no answer within {timeout:?}; is the server reachable, and its synchronous standby if it has one?"
+    ))
+}

@@ -1,0 +1,105 @@
+//! From the errors of the client to the kinds of the toolkit, each with its remedy.
+
+use std::error::Error as _;
+
+use ha_core::{Error, ErrorKind};
+
+use crate::config::Endpoint;
+
+/// The error of an `operation` that failed at `endpoint`.
+pub(crate) fn translate(operation: &'static str, endpoint: &Endpoint, error: tokio_postgres::Error) -> Error {
+    let (kind, reason) = match error.as_db_error() {
+        Some(refusal) => of_server(refusal.code().code(), refusal.message()),
+        None => of_client(&error.source().map_or(error.to_string(), |cause| format!("{error}: {cause}"))),
+    };
+    let translated = Error::new(kind, operation).on(format_args!("on {endpoint}")).because(reason);
+    // A refused login quotes the user, which may be a password whose colon was forgotten.
+    if kind == ErrorKind::Denied { translated } else { translated.with_source(error) }
+}
+
+/// The error for an answer that the procedures of this format do not give.
+pub(crate) fn malformed(operation: &'static str) -> Error {
+    Error::new(ErrorKind::Corrupt, operation)
+        .because("the answer of the server is malformed; were the tables or routines of the schema edited?")
+}
+
+fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
+    use ErrorKind::{Corrupt, Denied, InvalidInput, Unavailable};
+    // PgBouncer has one code for all its errors.
+    let code = match code {
+        "08P01" if message.contains("authentication failed") || message.contains("no such user") => "28P01",
+        "08P01" if message.contains("no such database") => "3D000",
+        "08P01" if message.contains("no more connections") => "53300",
+        code => code,
+    };
+    let advise = |kind, advice: &str| (kind, format!("{message}; {advice}"));
+    match code {
+        "28P01" => (Denied, "the server refuses the user or the password; correct them in the url".into()),
+        "28000" => (
+            Denied,
+            "the server refuses the login; check that the role exists and may log in, and that \
+             pg_hba.conf admits it from this host with this sslmode"
+                .into(),
+        ),
+        "3D000" => advise(InvalidInput, "create the database, or correct its name in the url"),
+        "42501" => advise(
+            Denied,
+            "an administrator installs the store with what `hactl postgres-schema` prints, and admits \
+             this role with what `hactl postgres-schema --role ROLE` prints",
+        ),
+        "53300" => {
+            advise(Unavailable, "a process needs up to three; raise the limit, or connect through a pooler")
+        }
+        "25006" => advise(Unavailable, "the server is not the primary; name all servers in the url"),
+        "HA002" => advise(Unavailable, "set synchronous_standby_names, or remove failover=sync from the url"),
+        "55P03" => advise(Unavailable, "look in pg_locks for a transaction that holds an advisory lock"),
+        "3F000" | "42P01" | "42704" | "42883" => advise(Unavailable, "was the schema of the store dropped?"),
+        _ if ["22", "23", "42", "P0", "XX"].iter().any(|class| code.starts_with(class)) => {
+            advise(Corrupt, &format!("the log of the server has more on this SQLSTATE {code}"))
+        }
+        _ => (Unavailable, format!("{message} (SQLSTATE {code})")),
+    }
+}
+
+/// The client tells its errors apart only by their texts.
+fn of_client(text: &str) -> (ErrorKind, String) {
+    let advice = [
+        ("password missing", "the server asks for one; add it to the url"),
+        ("does not support TLS", "turn `ssl` on in the server, or choose another sslmode"),
+        ("invalid peer certificate", "check sslrootcert, and that the certificate names this host"),
+        ("channel binding", "channel_binding=require needs TLS and a login by scram-sha-256"),
+        ("unsupported authentication", "let pg_hba.conf ask for a password or a certificate"),
+    ];
+    match advice.iter().find(|(sign, _)| text.contains(sign)) {
+        Some((_, advice)) => (ErrorKind::Denied, format!("{text}; {advice}")),
+        None => (ErrorKind::Unavailable, text.to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_refusal_has_its_kind_and_its_remedy() {
+        use ErrorKind::{Corrupt, Denied, InvalidInput, Unavailable};
+        for (code, message, kind, remedy) in [
+            ("28P01", "failed for user \"trustno1\"", Denied, "correct them"),
+            ("28000", "role \"trustno1\" does not exist", Denied, "pg_hba.conf"),
+            ("08P01", "SASL authentication failed", Denied, "correct them"),
+            ("08P01", "no such database: x", InvalidInput, "create the database"),
+            ("08P01", "no more connections allowed", Unavailable, "raise the limit"),
+            ("08P01", "query_wait_timeout", Unavailable, "query_wait_timeout"),
+            ("42501", "permission denied", Denied, "postgres-schema"),
+            ("25006", "read-only transaction", Unavailable, "name all servers"),
+            ("3F000", "no schema", Unavailable, "dropped"),
+            ("40P01", "deadlock detected", Unavailable, "40P01"),
+            ("57P01", "terminating connection", Unavailable, "57P01"),
+            ("23505", "duplicate key", Corrupt, "log of the server"),
+        ] {
+            let (found, reason) = of_server(code, message);
+            assert_eq!(found, kind, "{code} {message}");
+            assert!(reason.contains(remedy) && !reason.contains("trustno1"), "{reason}");
+        }
+    }
+}

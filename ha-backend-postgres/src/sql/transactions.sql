@@ -1,0 +1,239 @@
+
+-- The functions for the transactions of users: check_fence, add, complete and result.
+
+create function ha.place(variadic segments text[]) returns bytea language sql stable as $$
+    select string_agg(convert_to(segment, 'UTF8') || '\xff'::bytea, '' order by position)
+    from unnest(segments) with ordinality parts (segment, position)
+$$;
+
+-- The core stores a number with seven bits in each byte, the lowest first.
+create function ha.number(n bigint) returns bytea language plpgsql immutable as $$
+declare bytes bytea := '';
+begin
+    while n > 127 loop
+        bytes := bytes || set_byte('\x00', 0, (n & 127 | 128)::int);
+        n := n >> 7;
+    end loop;
+    return bytes || set_byte('\x00', 0, n::int);
+end $$;
+
+-- The number at the offset `at`, and the offset behind it.
+create function ha.read_number(bytes bytea, at int) returns bigint[] language plpgsql immutable as $$
+declare n bigint := 0; byte bigint;
+begin
+    for step in 0 .. 8 loop
+        exit when at + step >= length(bytes);
+        byte := get_byte(bytes, at + step);
+        n := n | ((byte & 127) << (7 * step));
+        if byte < 128 then return array[n, at + step + 1]; end if;
+    end loop;
+    raise invalid_parameter_value using message = 'this is not the whole text of a fence';
+end $$;
+
+-- One condition of a fence. Without `modified` the entry may have any value.
+create type ha.guard as (place bytea, name bytea, created bigint, modified bigint);
+
+-- Reads the text of a `Fence`.
+create function ha.guards(namespace text, fence text) returns ha.guard[] language plpgsql stable as $$
+declare guards ha.guard[]; g ha.guard; bytes bytea; n bigint[]; is_of_state bool; parts int;
+begin
+    fence := lower(btrim(fence, E' \t\r\n'));
+    if (namespace <> '' and fence like 'fence1-%' and length(fence) % 2 = 1
+        and ltrim(substr(fence, 8), '0123456789abcdef') = '') is not true then
+        raise invalid_parameter_value using
+            message = 'give a namespace, and the whole text of a fence, which begins with "fence1-"';
+    end if;
+    bytes := decode(substr(fence, 8), 'hex');
+    n := ha.read_number(bytes, 0);
+    for guard in 1 .. least(n[1], length(bytes)) loop
+        n := ha.read_number(bytes, n[2]::int);
+        is_of_state := n[1] <> 0;
+        n := ha.read_number(bytes, n[2]::int);
+        parts := least(n[1], length(bytes));
+        g.place := '';
+        g.name := convert_to(namespace, 'UTF8');
+        for part in 0 .. parts loop
+            g.place := g.place || g.name || '\xff'::bytea;
+            n := ha.read_number(bytes, n[2]::int);
+            n[1] := least(n[1], length(bytes));
+            g.name := substr(bytes, n[2]::int + 1, n[1]::int);
+            n[2] := n[2] + n[1];
+        end loop;
+        n := ha.read_number(bytes, n[2]::int);
+        g.created := n[1];
+        n := ha.read_number(bytes, n[2]::int);
+        g.modified := case when is_of_state then n[1] end;
+        -- The detail of a stamp, which is empty on this store.
+        n := ha.read_number(bytes, n[2]::int);
+        guards := guards || g;
+    end loop;
+    if guards is null or n[1] <> 0 or n[2] <> length(bytes) then
+        raise invalid_parameter_value using message = 'this is not the whole text of a fence of this store';
+    end if;
+    return guards;
+end $$;
+
+create function ha.refuse() returns void language plpgsql as $$
+begin
+    raise 'the grant is not held any more' using errcode = 'HA001',
+        hint = 'Roll back and stop the work. If this happens every time, check the namespace.';
+end $$;
+
+-- Fails unless the guards hold now. It locks nothing. Returns the gates of their entries and owners.
+create function ha.require(guards ha.guard[]) returns bigint[] language plpgsql as $$
+declare g ha.guard; session bigint; gates bigint[];
+begin
+    foreach g in array guards loop
+        select owner into session from ha.entry
+        where place = g.place and name = g.name and created = g.created
+          and modified = coalesce(g.modified, modified);
+        if not found then perform ha.refuse(); end if;
+        gates := gates || array[ha.gate(g.place, g.name), session];
+    end loop;
+    return gates;
+end $$;
+
+-- A row lives within one transaction, and makes its COMMIT check the guards again.
+create unlogged table ha.pending (guards ha.guard[] not null, gates bigint[] not null, result jsonb)
+with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
+
+-- From here to the end of the COMMIT no process can release, expire or take over the grant.
+create function ha.at_commit() returns trigger language plpgsql
+security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
+declare g ha.guard;
+begin
+    -- SET CONSTRAINTS can run this early. A client that freezes then must not keep the locks.
+    perform set_config('idle_in_transaction_session_timeout', '1s', true),
+        pg_advisory_xact_lock_shared(gate)
+    from (select gate from unnest(new.gates) gate where gate is not null order by 1) gates;
+    -- A row lock fails if the row has changed since the snapshot of a repeatable read.
+    foreach g in array new.guards loop
+        if g.modified is null then
+            perform from ha.entry where place = g.place and name = g.name and created = g.created
+            for key share;
+        else
+            perform from ha.entry where place = g.place and name = g.name and modified = g.modified
+            for share;
+        end if;
+        if not found then perform ha.refuse(); end if;
+    end loop;
+    if new.result is not null then
+        insert into ha.completed values ((new.guards[1]).place, (new.guards[1]).name, new.result);
+    end if;
+    -- A search by an index would make serializable transactions conflict with each other.
+    delete from ha.pending where ctid = new.ctid;
+    return null;
+end $$;
+
+create constraint trigger at_commit after insert on ha.pending
+    deferrable initially deferred for each row execute function ha.at_commit();
+-- Also with session_replication_role = replica.
+alter table ha.pending enable always trigger at_commit;
+
+-- Fails now if the grant is gone, and makes COMMIT fail if it is gone by then.
+create function ha.check_fence(namespace text, fence text) returns void language plpgsql
+security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
+declare guards ha.guard[] := ha.guards(namespace, fence);
+begin
+    insert into ha.pending values (guards, ha.require(guards), null);
+end $$;
+
+-- The guards of a claim. The first one is that of its item.
+create function ha.claim_guards(namespace text, fence text) returns ha.guard[] language plpgsql stable as $$
+declare guards ha.guard[] := ha.guards(namespace, fence);
+begin
+    if (guards[1]).place not like '%\377work\377%\377item\377'::bytea or (guards[1]).modified is null then
+        raise invalid_parameter_value using message = 'this is not the fence of a claim',
+            hint = 'Other grants have check_fence. In a combined fence the claim comes first.';
+    end if;
+    return guards;
+end $$;
+
+-- The result with which a transaction has completed the item of this claim, or null.
+create function ha.result(namespace text, fence text) returns jsonb language plpgsql
+security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
+declare item ha.guard := (ha.claim_guards(namespace, fence))[1];
+begin
+    return (select result from ha.completed where place = item.place and name = item.name);
+end $$;
+
+-- Like check_fence, and marks the item at COMMIT. Returns false if it has that mark already.
+create function ha.complete(namespace text, fence text, result jsonb default 'null') returns bool
+language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
+declare guards ha.guard[] := ha.claim_guards(namespace, fence); gates bigint[] := ha.require(guards);
+begin
+    if octet_length(convert_to(result::text, 'UTF8')) > 32768 then
+        raise program_limit_exceeded using message = 'a result has at most 32768 bytes of JSON';
+    end if;
+    if exists (select from ha.completed where place = (guards[1]).place and name = (guards[1]).name) then
+        -- The caller is going to skip its work. If it writes anyway, the fence holds for that too.
+        insert into ha.pending values (guards, gates, null);
+        return false;
+    end if;
+    insert into ha.pending values (guards, gates, coalesce(result, 'null'));
+    return true;
+end $$;
+
+-- Adds an item if the transaction commits. It writes only the outbox, so it locks no work-set.
+create function ha.add(namespace text, work_set text, id text, payload jsonb) returns void
+language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+declare
+    -- The text of a jsonb never ends in white space. The core reserves that part of a payload.
+    json bytea := convert_to(coalesce(payload, 'null')::text, 'UTF8');
+    name text;
+begin
+    foreach name in array array[namespace, work_set, id] loop
+        if (octet_length(convert_to(name, 'UTF8')) between 1 and 200) is not true then
+            raise invalid_parameter_value using
+                message = 'a namespace, the name of a work-set and an id have 1 to 200 bytes each';
+        end if;
+    end loop;
+    if length(json) > 32768 then
+        raise program_limit_exceeded using message = 'a payload has at most 32768 bytes of JSON',
+            hint = 'Keep the data in a table, and put its key into the payload.';
+    end if;
+    insert into ha.outbox (work_set, id, payload)
+    values (ha.place(namespace, 'work', add.work_set), convert_to(add.id, 'UTF8'), json);
+end $$;
+
+-- Turns the first rows of the outbox into open items and one list in `ready`, as the core would
+-- write them. A row whose id exists is dropped. Returns the watchers to be rung.
+create function ha.admit(space bytea, base bytea) returns bigint[] language plpgsql as $$
+declare
+    items bytea := base || ha.place('item'); ready bytea := base || ha.place('ready');
+    tallies bytea := base || ha.place('tally');
+    changed bigint; list bytea; added record; ids bytea := ''; count int := 0; bytes int := 0;
+    earlier bigint; bells bigint[];
+begin
+    perform pg_advisory_xact_lock(ha.hash(space), ha.recipe_lock(base));
+    changed := nextval('ha.revision');
+    -- The priority 0, the time in milliseconds, and a name that no worker has.
+    list := convert_to(format('127-%s-sql.%s',
+        lpad(to_hex(ha.micros(clock_timestamp() - to_timestamp(0)) / 1000), 12, '0'), to_hex(changed)), 'UTF8');
+    for added in select * from ha.outbox where work_set = base order by position limit 1000 loop
+        exit when count = 100 or bytes + length(added.payload) > 512 * 1024;
+        delete from ha.outbox where work_set = base and position = added.position;
+        insert into ha.entry values (items, added.id, changed, changed, null,
+            '\x0100000000000000'::bytea || ha.number(length(list)) || list || '\x00'::bytea || added.payload)
+        on conflict do nothing;
+        continue when not found;
+        ids := ids || ha.number(length(added.id)) || added.id;
+        count := count + 1;
+        bytes := bytes + length(added.payload);
+        bells := bells || ha.tell(items, added.id, changed, changed);
+    end loop;
+    if count = 0 then return null; end if;
+    -- A worker that takes this tally over compares only `created`, so it is replaced, not updated.
+    delete from ha.entry where place = tallies and name = 'sql'
+    returning (ha.read_number(value, 1))[1] / 2 into earlier;
+    insert into ha.entry values
+        (ready, list, changed, changed, null, '\x01'::bytea || ha.number(bytes) || ha.number(count) || ids),
+        (tallies, 'sql', changed, changed, null,
+            '\x01'::bytea || ha.number(2 * (count + coalesce(earlier, 0))) || '\x000000'::bytea);
+    return bells || ha.tell(ready, list, changed, changed) || ha.tell(tallies, 'sql', changed, changed);
+end $$;
+
+-- Revisions begin at the time in microseconds, so they grow beyond those of a dropped schema.
+select setval('ha.revision', ha.micros(clock_timestamp() - to_timestamp(0)));
+select ha.certify('', to_timestamp(0), '0');
+revoke execute on all routines in schema ha from public;

@@ -1,0 +1,91 @@
+//! The TLS of the toolkit, in the form that the client asks for.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll};
+
+use ha_core::runtime::BoxFuture;
+use ha_core::tls::{TlsClient, TlsStream};
+use sha2::{Digest, Sha256, Sha384, Sha512};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+use tokio_postgres::tls::{ChannelBinding, TlsConnect};
+
+/// One handshake with `host`. It sets `has_begun` once the server has agreed to TLS.
+pub(crate) struct Handshake {
+    pub(crate) client: TlsClient,
+    pub(crate) host: String,
+    pub(crate) has_begun: Arc<AtomicBool>,
+}
+
+pub(crate) struct Encrypted(TlsStream);
+
+impl TlsConnect<TcpStream> for Handshake {
+    type Stream = Encrypted;
+    type Error = io::Error;
+    type Future = BoxFuture<'static, io::Result<Encrypted>>;
+
+    fn connect(self, stream: TcpStream) -> Self::Future {
+        self.has_begun.store(true, Ordering::Relaxed);
+        Box::pin(async move { self.client.connect(&self.host, stream).await.map(Encrypted) })
+    }
+}
+
+impl tokio_postgres::tls::TlsStream for Encrypted {
+    fn channel_binding(&self) -> ChannelBinding {
+        let hash = self.0.server_certificate().and_then(end_point);
+        hash.map_or_else(ChannelBinding::none, ChannelBinding::tls_server_end_point)
+    }
+}
+
+impl AsyncRead for Encrypted {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_read(cx, buffer)
+    }
+}
+
+impl AsyncWrite for Encrypted {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.0).poll_write(cx, bytes)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_shutdown(cx)
+    }
+}
+
+/// The hash of a certificate by the function of its signature, as RFC 5929 defines it. It is `None`
+/// for other signatures than those of RSA and ECDSA.
+pub(crate) fn end_point(certificate: &[u8]) -> Option<Vec<u8>> {
+    const RSA: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01];
+    const ECDSA: &[u8] = &[0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03];
+    let (fields, _) = element(certificate)?;
+    let (_signed, rest) = element(fields)?;
+    let (identifier, _) = element(element(rest)?.0)?;
+    match identifier.split_last()? {
+        (4 | 5 | 11, RSA) | (2, ECDSA) => Some(Sha256::digest(certificate).to_vec()),
+        (12, RSA) | (3, ECDSA) => Some(Sha384::digest(certificate).to_vec()),
+        (13, RSA) | (4, ECDSA) => Some(Sha512::digest(certificate).to_vec()),
+        _ => None,
+    }
+}
+
+/// The content of the first element of DER, and what follows it.
+fn element(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let [_tag, first, rest @ ..] = bytes else { return None };
+    if *first < 0x80 {
+        return rest.split_at_checked(usize::from(*first));
+    }
+    let (digits, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
+    rest.split_at_checked(digits.iter().fold(0, |length, digit| length << 8 | usize::from(*digit)))
+}

@@ -1,0 +1,339 @@
+//! The watches of a session. One task follows all of them, on a connection of its own.
+//!
+//! A commit leaves mail for each watch that it concerns, and rings the watcher by `NOTIFY`. The
+//! mail is the truth, and the bell only says when to fetch it. Bells are lost behind a pooler and
+//! while the queue of `NOTIFY` is full. A task that finds mail without a bell polls until it hears
+//! one again.
+//!
+//! Fetching deletes the mail. After any failure the task therefore begins anew, as another watcher
+//! and with snapshots.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ha_core::backend::{WatchBuffer, WatchNotice, WatchSender, watch_channel};
+use ha_core::runtime::{Backoff, Instant};
+use ha_core::spi::{Change, Collection, Lineage, Name, WatchStream, WatchTarget};
+use ha_core::{Error, ErrorKind};
+use tokio::sync::mpsc;
+use tokio_postgres::types::Type;
+
+use crate::client::Connection;
+use crate::keys::{self, Row, part_of_work_set};
+use crate::session::{Answer, Lane, SessionInner};
+
+const WATCH: &str = "watch";
+
+/// The longest pause while bells arrive. A lost bell delays a change by this much.
+const LISTENING: Duration = Duration::from_secs(1);
+/// The pauses without bells: the first one after a change, and the longest.
+const POLLING: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(250));
+/// The longest pause while a worker waits for items, since `ha.add` rings no bell.
+const ADMITTING: Duration = Duration::from_millis(250);
+/// Processes call within this time after a session is due, so that few of them have to end it.
+const SPREAD_MICROS: u64 = 40_000;
+/// The connection stays for this long without a watch. A contended lock soon opens the next one.
+const LINGER: Duration = Duration::from_secs(10);
+/// How many snapshots one call reads.
+const SNAPSHOTS_MAX: usize = 256;
+
+/// The way to the task that follows the watches.
+#[derive(Debug)]
+pub(crate) struct Watches(mpsc::UnboundedSender<Command>);
+
+#[derive(Debug)]
+enum Command {
+    Open(i64, Watch),
+    Notice(i64, WatchNotice),
+}
+
+#[derive(Debug)]
+struct Watch {
+    collection: Collection,
+    name: Option<Name>,
+    buffer: WatchSender,
+    /// The generation that its consumer knows; `None` before the first snapshot.
+    generation: Option<u64>,
+    is_interrupted: bool,
+}
+
+struct Follower {
+    session: Arc<SessionInner>,
+    commands: mpsc::UnboundedReceiver<Command>,
+    watches: BTreeMap<i64, Watch>,
+    /// The watches that need a snapshot.
+    wanted: BTreeSet<i64>,
+    /// The dropped watches that the server may still know.
+    ended: Vec<i64>,
+    /// The work-set of each watch on `ready`.
+    work_sets: BTreeMap<i64, Vec<u8>>,
+    /// The failures since the latest answer.
+    failures: u32,
+}
+
+/// One registration in the server, which lasts as long as its connection.
+struct Watcher {
+    connection: Connection,
+    id: i64,
+    /// No mail of an earlier transaction is left; `None` before the first call.
+    oldest: Option<i64>,
+    hears_bells: bool,
+    polling: Backoff,
+}
+
+impl Watches {
+    pub(crate) fn start(session: &Arc<SessionInner>) -> Self {
+        let (sender, commands) = mpsc::unbounded_channel();
+        let follower = Follower {
+            session: Arc::clone(session),
+            commands,
+            watches: BTreeMap::new(),
+            wanted: BTreeSet::new(),
+            ended: Vec::new(),
+            work_sets: BTreeMap::new(),
+            failures: 0,
+        };
+        session.context.spawn("postgres-watches", follower.run());
+        Self(sender)
+    }
+
+    pub(crate) fn open(&self, session: &SessionInner, target: WatchTarget) -> WatchStream {
+        let (id, commands) = (keys::bigint(session.context.next_operation() + 1), self.0.clone());
+        let (buffer, stream) = watch_channel(move |notice| _ = commands.send(Command::Notice(id, notice)));
+        let watched = match target {
+            WatchTarget::Entry(key) | WatchTarget::Touches(key) => {
+                Some((key.collection().clone(), Some(key.name().clone())))
+            }
+            WatchTarget::Collection(collection) => Some((collection, None)),
+            _ => None,
+        };
+        let watch = watched.map(|(collection, name)| Watch {
+            collection,
+            name,
+            buffer: buffer.clone(),
+            generation: None,
+            is_interrupted: false,
+        });
+        if watch.is_none_or(|watch| self.0.send(Command::Open(id, watch)).is_err()) {
+            buffer.update(WatchBuffer::end);
+        }
+        stream
+    }
+}
+
+impl Follower {
+    async fn run(mut self) {
+        let session = Arc::clone(&self.session);
+        tokio::select! {
+            biased;
+            () = session.context.end().begun() => {}
+            _ = self.follow() => {}
+        }
+        self.commands.close();
+        while let Some(command) = self.commands.recv().await {
+            self.obey(command);
+        }
+        for watch in self.watches.values_mut() {
+            watch.enter(session.lineage());
+            watch.buffer.update(WatchBuffer::end);
+        }
+    }
+
+    async fn follow(&mut self) -> Option<Infallible> {
+        let mut backoff = Backoff::urgent();
+        loop {
+            while self.watches.is_empty() {
+                let command = self.commands.recv().await?;
+                self.obey(command);
+            }
+            let Err(error) = self.follow_as_one_watcher().await else { continue };
+            self.session.context.end().check(WATCH).ok()?;
+            tracing::debug!(session = %self.session.context.id(), %error, "the watches are interrupted");
+            self.obey_all();
+            for watch in self.watches.values_mut() {
+                watch.interrupt(self.session.lineage());
+            }
+            if self.failures == 0 {
+                backoff = Backoff::urgent();
+            }
+            self.failures += 1;
+            backoff.wait(&**self.session.context.runtime()).await;
+        }
+    }
+
+    /// Returns once it has lingered without a watch.
+    async fn follow_as_one_watcher(&mut self) -> Result<(), Error> {
+        let mut watcher = Watcher::connect(&self.session).await?;
+        self.ended.clear();
+        self.wanted = self.watches.keys().copied().collect();
+        let (mut needed_at, mut was_rung) = (self.session.context.now(), true);
+        while self.session.context.now() < needed_at + LINGER {
+            self.obey_all();
+            let begun: Vec<i64> =
+                std::iter::from_fn(|| self.wanted.pop_first()).take(SNAPSHOTS_MAX).collect();
+            let answer = self.fetch(&mut watcher, &begun).await?;
+            let has_mail = answer.rows.iter().any(|row| row.tag < 0);
+            if has_mail || !begun.is_empty() {
+                watcher.polling = Backoff::new(POLLING.0, POLLING.1);
+            }
+            watcher.hears_bells &= was_rung || !has_mail;
+            let next = self.next_call(&mut watcher, answer.due);
+            self.deliver(&begun, answer);
+            was_rung = self.wait(&mut watcher, next).await?;
+            if !self.watches.is_empty() {
+                needed_at = self.session.context.now();
+            }
+        }
+        Ok(())
+    }
+
+    async fn fetch(&mut self, watcher: &mut Watcher, begun: &[i64]) -> Result<Answer, Error> {
+        let (session, layout) = (&self.session, &self.session.layout);
+        let targets = || begun.iter().filter_map(|id| self.watches.get(id));
+        let recipes: Vec<_> = targets().map(|watch| layout.recipe(&watch.collection)).collect();
+        let places: Vec<_> = targets().map(|watch| layout.place(watch.collection.segments())).collect();
+        let names: Vec<_> =
+            targets().map(|watch| watch.name.as_ref().map_or("", Name::as_str).as_bytes()).collect();
+        let mut call = session
+            .call(WATCH, "follow")
+            .with(watcher.id, Type::INT8)
+            .with(watcher.oldest, Type::INT8)
+            .with(std::mem::take(&mut self.ended), Type::INT8_ARRAY)
+            .with(begun, Type::INT8_ARRAY)
+            .with(recipes, Type::BYTEA_ARRAY)
+            .with(places, Type::BYTEA_ARRAY)
+            .with(names, Type::BYTEA_ARRAY);
+        call.work_sets = self.work_sets.values().map(Vec::as_slice).collect();
+        // A large snapshot may be why the earlier attempts have timed out.
+        call.timeout *= 1 << self.failures.min(3);
+        let answer = session.exchange(&watcher.connection, Lane::Watches, call).await?;
+        let Some(oldest) = answer.numbers.first() else {
+            return Err(
+                Error::new(ErrorKind::Unavailable, WATCH).because("the server has forgotten the watches")
+            );
+        };
+        (watcher.oldest, self.failures) = (Some(*oldest), 0);
+        Ok(answer)
+    }
+
+    /// A buffer that waits for its snapshot ignores the changes, which are older.
+    fn deliver(&mut self, begun: &[i64], answer: Answer) {
+        let mut rows: BTreeMap<i64, Vec<Row>> = begun.iter().map(|id| (*id, Vec::new())).collect();
+        answer.rows.into_iter().for_each(|row| rows.entry(row.tag).or_default().push(row));
+        for (tag, rows) in rows {
+            let Some(watch) = self.watches.get_mut(&tag.saturating_abs()) else { continue };
+            if tag < 0 {
+                watch.change(rows, answer.lineage);
+                continue;
+            }
+            watch.enter(answer.lineage);
+            (watch.generation, watch.is_interrupted) = (Some(answer.lineage.generation()), false);
+            let entries = rows.into_iter().map(|row| row.into_entry(&watch.collection));
+            watch.buffer.update(|buffer| buffer.snapshot(entries, answer.revision, answer.lineage));
+        }
+    }
+
+    fn next_call(&self, watcher: &mut Watcher, due: Duration) -> Instant {
+        let random = self.session.context.runtime().random();
+        let pause = match (watcher.hears_bells, self.work_sets.is_empty()) {
+            (false, _) => watcher.polling.pause(random),
+            (true, false) => ADMITTING,
+            (true, true) => LISTENING,
+        };
+        self.session.context.now() + pause.min(due + Duration::from_micros(1_000 + random % SPREAD_MICROS))
+    }
+
+    /// Waits until there is a reason to call. Returns false if only the time has come.
+    async fn wait(&mut self, watcher: &mut Watcher, until: Instant) -> Result<bool, Error> {
+        let signals = &watcher.connection.signals;
+        // A pooler passes a bell on only during a call, so such a bell proves nothing.
+        if std::pin::pin!(signals.bell.notified()).enable() {
+            return Ok(true);
+        }
+        let mut timer = self.session.context.runtime().sleep_until(until);
+        while self.wanted.is_empty() {
+            tokio::select! {
+                biased;
+                () = signals.closed.cancelled() => {
+                    return Err(watcher.connection.error(ErrorKind::Unavailable, WATCH).because("the connection broke"));
+                }
+                () = signals.bell.notified() => {
+                    watcher.hears_bells = true;
+                    break;
+                }
+                () = &mut timer => return Ok(false),
+                Some(command) = self.commands.recv() => self.obey(command),
+            }
+        }
+        Ok(true)
+    }
+
+    fn obey_all(&mut self) {
+        while let Ok(command) = self.commands.try_recv() {
+            self.obey(command);
+        }
+    }
+
+    fn obey(&mut self, command: Command) {
+        match command {
+            Command::Open(id, watch) => {
+                if part_of_work_set(&watch.collection) == Some("ready") {
+                    self.work_sets.insert(id, self.session.layout.recipe(&watch.collection));
+                }
+                self.watches.insert(id, watch);
+                self.wanted.insert(id);
+            }
+            Command::Notice(id, WatchNotice::SnapshotNeeded) => _ = self.wanted.insert(id),
+            Command::Notice(id, WatchNotice::Dropped) => {
+                self.watches.remove(&id);
+                self.wanted.remove(&id);
+                self.work_sets.remove(&id);
+                self.ended.push(id);
+            }
+        }
+    }
+}
+
+impl Watcher {
+    async fn connect(session: &SessionInner) -> Result<Self, Error> {
+        let (connection, config) = (session.dialer.dial(WATCH).await?, session.config());
+        let number = keys::id_from(session.context.runtime().random());
+        if config.listens {
+            let listen = format!("listen ha_{number}");
+            connection.answer(WATCH, config.timeout, connection.client.batch_execute(&listen)).await?;
+        }
+        let (id, polling) =
+            (if config.listens { number } else { -number }, Backoff::new(POLLING.0, POLLING.1));
+        Ok(Self { connection, id, oldest: None, hears_bells: config.listens, polling })
+    }
+}
+
+impl Watch {
+    /// Reports a generation that the consumer does not know.
+    fn enter(&mut self, lineage: Lineage) {
+        if self.generation.is_some_and(|known| known != lineage.generation()) {
+            self.generation = Some(lineage.generation());
+            self.buffer.update(|buffer| buffer.discontinuity(lineage));
+        }
+    }
+
+    fn interrupt(&mut self, lineage: Lineage) {
+        if !std::mem::replace(&mut self.is_interrupted, true) {
+            self.buffer.update(WatchBuffer::interrupt);
+        }
+        self.enter(lineage);
+    }
+
+    fn change(&self, rows: Vec<Row>, lineage: Lineage) {
+        let mut revision = keys::revision(0);
+        let change = |row: Row| {
+            let (is_removal, entry) = (row.is_removal(), row.into_entry(&self.collection));
+            revision = revision.max(entry.stamp().modified());
+            if is_removal { Change::Removed(entry.stamp().clone()) } else { Change::Put(entry) }
+        };
+        let changes: Vec<_> = rows.into_iter().map(change).collect();
+        self.buffer.update(|buffer| buffer.changed(changes, revision, lineage));
+    }
+}

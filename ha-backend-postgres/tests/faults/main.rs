@@ -1,0 +1,45 @@
+//! What only real servers can do: refuse, crash, be promoted and restored, and run the transactions
+//! of users. Each test has servers of its own.
+#![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
+
+mod commits;
+mod failover;
+#[path = "../support/gateway.rs"]
+mod gateway;
+mod holders;
+#[path = "../../examples/once.rs"]
+#[expect(dead_code, reason = "its `main` reads the command line")]
+mod once;
+mod opening;
+#[path = "../support/server.rs"]
+mod server;
+mod site;
+mod soak;
+mod tls;
+mod transactions;
+mod watches;
+
+use std::process::ExitCode;
+
+use ha_conformance::servers::{holder, run_trials, trials};
+
+/// Each test brings up to two servers, with a process for each connection.
+const THREADS: usize = 4;
+
+fn main() -> ExitCode {
+    if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
+        return ended;
+    }
+    let tests = [
+        transactions::TESTS,
+        failover::TESTS,
+        commits::TESTS,
+        holders::TESTS,
+        opening::TESTS,
+        tls::TESTS,
+        watches::TESTS,
+    ];
+    let mut trials = trials(&[], &tests);
+    trials.push(soak::trial());
+    run_trials(THREADS, trials)
+}
