@@ -37,6 +37,11 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_local::LocalConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_local::LocalBackend::new(config)))
         }
+        #[cfg(feature = "postgres")]
+        Scheme::Postgres => {
+            let config = ha_backend_postgres::PostgresConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_postgres::PostgresBackend::new(config)))
+        }
         #[cfg(feature = "redis")]
         Scheme::Redis
         | Scheme::Rediss
@@ -67,6 +72,9 @@ fn missing(scheme: Scheme) -> String {
         Scheme::Local => {
             format!("{scheme}: needs the feature `local` of ha-toolkit; build with it")
         }
+        Scheme::Postgres => {
+            format!("{scheme}: needs the feature `postgres` of ha-toolkit; build with it")
+        }
         Scheme::Redis
         | Scheme::Rediss
         | Scheme::RedisSentinel
@@ -80,7 +88,7 @@ fn missing(scheme: Scheme) -> String {
             format!("{scheme}: needs the feature `zk` of ha-toolkit; build with it")
         }
         scheme => format!(
-            "this release has no backend for {scheme}:, only for memory:, which serves one process, local:, etcd:, zk: and redis:"
+            "this release has no backend for {scheme}:, only for memory:, which serves one process, local:, etcd:, zk:, redis: and postgres:"
         ),
     }
 }
@@ -98,6 +106,18 @@ mod tests {
             assert_eq!(error.kind(), ErrorKind::Unsupported, "{text}");
             let message = error.to_string();
             assert!(message.contains("feature `etcd`") && !message.contains("trustno1"), "{message}");
+        }
+    }
+
+    #[cfg(feature = "postgres")]
+    #[test]
+    fn postgres_is_opened_without_connecting_and_promises_what_its_url_says() {
+        for (text, is_exclusive) in
+            [("postgresql://u:trustno1@h/db", false), ("postgres://h?failover=sync", true)]
+        {
+            let opened = open(&StoreUrl::parse(text).unwrap()).unwrap();
+            assert_eq!(opened.capabilities().exclusive_in_failover, is_exclusive, "{text}");
+            assert!(!format!("{opened:?}").contains("trustno1"), "{opened:?}");
         }
     }
 

@@ -4,6 +4,7 @@
 //!
 //! * [`one_job`]: one of three machines does a job, with SIGTERM and health checks.
 //! * [`each_webhook_once`]: every request is handled once, with retries.
+//! * [`effects_once`]: rows in PostgreSQL that are written once, and only by the holder.
 //! * [`spread_sensors`]: machines share a few hundred sensors.
 //! * [`follow_settings`]: a setting that all processes follow.
 //! * [`testing`]: tests of your service without a server.
@@ -30,6 +31,10 @@ pub mod one_job {
 
 pub mod each_webhook_once {
     #![doc = include_str!("guide/each_webhook_once.md")]
+}
+
+pub mod effects_once {
+    #![doc = include_str!("guide/effects_once.md")]
 }
 
 pub mod spread_sensors {

@@ -48,6 +48,7 @@
 //!   library.
 //! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`,
 //!   `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or later, or Valkey.
+//! * `postgres`: `postgres://user@h1,h2/database`, PostgreSQL 15 or later.
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //! * `tower`: a service of `tower` as the handler of a work-set.
