@@ -70,8 +70,8 @@ fn can_be_set(vip: &Vip) -> Result<Passed> {
     })
 }
 
-/// Redis remembers the longest ttl of any session, and holds back grants for so long after each
-/// restart.
+/// Redis and PostgreSQL remember the longest ttl of any session, and hold back grants for so long
+/// after a restart.
 fn forgets_ttls(settings: &Settings) -> bool {
     let scheme = settings.config.url.as_ref().map(ha::StoreUrl::scheme);
     matches!(scheme, Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))

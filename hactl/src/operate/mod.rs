@@ -5,6 +5,8 @@ mod doctor;
 mod job;
 mod json_text;
 mod partitions;
+#[cfg(feature = "postgres")]
+mod postgres_schema;
 mod status;
 mod steer;
 mod store;
@@ -46,6 +48,9 @@ pub(crate) enum Command {
     Doctor(doctor::Options),
     /// Measures a commit, the hand-over of a lock and a fail-over on this store
     Bench(bench::Options),
+    /// Prints the SQL that installs a store in PostgreSQL, for a role that may not do so itself
+    #[cfg(feature = "postgres")]
+    PostgresSchema(postgres_schema::Options),
     /// Keeps tokens growing after a backup was restored; restart all nodes afterwards
     RaiseTokens {
         /// What is added to every token: more than the store has ever handed out
@@ -70,6 +75,8 @@ impl Command {
             Self::Bench(options) => {
                 Operator::write(settings, async |it| bench::run(it, &options).await).await
             }
+            #[cfg(feature = "postgres")]
+            Self::PostgresSchema(options) => postgres_schema::run(&settings, &options),
             Self::RaiseTokens { base } => {
                 Operator::write(settings, async |it| {
                     let base = it.settings.write(it.node.raise_token_base(base)).await?;

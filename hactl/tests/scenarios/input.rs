@@ -12,6 +12,7 @@ crate::scenarios! {
     an_undefined_value_leaves_the_file_alone on FILE,
     a_flag_beats_a_variable_which_beats_the_file on FILE,
     completions_and_manual_pages_need_no_store on FILE,
+    the_sql_for_postgres_needs_no_server on FILE,
 }
 
 fn bad_input_names_its_remedy_and_touches_no_store(site: &Site) {
@@ -110,6 +111,14 @@ fn a_flag_beats_a_variable_which_beats_the_file(site: &Site) {
         site.ok("hactl run --lock ' l\r\n' --wait '1m 30s' --stop-signal sigint -- printenv HA_NAME"),
         "l\n"
     );
+}
+
+fn the_sql_for_postgres_needs_no_server(site: &Site) {
+    let command = "hactl --url postgres://app:trustno1@127.0.0.1:1/db?schema=shop postgres-schema";
+    let store = site.ok(command);
+    assert!(store.contains("create table \"shop\".entry") && !store.contains("trustno1"), "{store}");
+    let grants = site.ok(&format!("{command} --role app"));
+    assert!(grants.contains("on schema \"shop\" to \"app\"") && !grants.contains("create"), "{grants}");
 }
 
 fn completions_and_manual_pages_need_no_store(site: &Site) {

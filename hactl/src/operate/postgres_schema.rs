@@ -1,0 +1,21 @@
+//! `hactl postgres-schema`: the SQL for the administrator of a database. It connects to nothing.
+
+use ha_backend_postgres::PostgresConfig;
+
+use crate::failure::{Failure, Result};
+use crate::output;
+use crate::settings::Settings;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// Prints instead the grants that let this role use the installed store
+    #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    role: Option<String>,
+}
+
+pub(crate) fn run(settings: &Settings, options: &Options) -> Result<()> {
+    let url = settings.config.url.as_ref().ok_or_else(|| Failure::usage("give a postgres:// URL"))?;
+    let config = PostgresConfig::from_url(url).map_err(Failure::usage)?;
+    let sql = options.role.as_ref().map_or_else(|| config.schema_sql(), |role| config.grants_sql(role));
+    output::line(format_args!("begin;\n{sql}commit;"))
+}
