@@ -115,7 +115,7 @@ async fn play(
     if options.beside.is_some() {
         scenario::run(beside::Mixed::new(&site)?, site).await?;
     } else {
-        scenario::run(boxes::Boxes::new(&site).await?, site).await?;
+        scenario::run(boxes::Boxes::new(&site, options.url.as_deref()).await?, site).await?;
     }
     world.check()?;
     timeline.check()?;

@@ -25,8 +25,8 @@ pub(super) enum Store {
     },
     /// Servers, with the route of each node.
     Servers(Arc<BTreeMap<String, Route>>),
-    /// Servers that the nodes discover through sentinels or a cluster. The nodes connect to them
-    /// directly, bypassing any forwarder.
+    /// Servers that the nodes discover through sentinels or a cluster, or reach by a socket. The
+    /// nodes connect to them directly, bypassing any forwarder.
     Discovered(String),
 }
 
@@ -52,7 +52,7 @@ impl Store {
             let backend = LocalBackend::new(LocalConfig::from_url(&parsed)?);
             return Ok(Self::File { url, backend, temporary: temporary.map(Arc::new) });
         }
-        if is_discovered(parsed.scheme()) {
+        if is_discovered(parsed.scheme()) || has_no_forwarder(&parsed) {
             return Ok(Self::Discovered(url));
         }
         let mut routes = BTreeMap::new();
@@ -158,6 +158,12 @@ fn is_discovered(scheme: Scheme) -> bool {
         scheme,
         Scheme::RedisSentinel | Scheme::RedissSentinel | Scheme::RedisCluster | Scheme::RedissCluster
     )
+}
+
+/// Returns whether a URL of PostgreSQL names a socket, or has its addresses in options.
+fn has_no_forwarder(url: &StoreUrl) -> bool {
+    let has_socket = url.hosts().is_empty() || url.hosts().iter().any(|host| host.name().starts_with('/'));
+    url.scheme() == Scheme::Postgres && (has_socket || url.option("host").or(url.option("port")).is_some())
 }
 
 /// Percent-encodes `path` for a URL.

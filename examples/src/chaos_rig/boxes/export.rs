@@ -109,7 +109,7 @@ async fn work(shared: &Shared, seen: Seen) -> Result<WorkRecord> {
         notifications: done("SELECT id, state, node FROM notifications").await?,
         ends: ends.iter().filter_map(|row| row.json(0)["id"].as_str().map(String::from)).collect(),
         events: numbers("SELECT seq FROM events ORDER BY seq").await?,
-        collections: numbers("SELECT due FROM runs WHERE job = 'collector' ORDER BY rowid").await?,
+        collections: numbers("SELECT due FROM runs WHERE job = 'collector' ORDER BY at, due").await?,
         seen,
     })
 }

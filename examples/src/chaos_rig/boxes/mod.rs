@@ -2,13 +2,15 @@
 //!
 //! `host` starts and breaks the processes of a box, and `role` is the code that runs in them.
 //! `users` gives them work over HTTP. After the run, `export` copies their records into the output
-//! files.
+//! files. `place` says where those records are.
 
 mod export;
 mod host;
+mod place;
 mod role;
 mod users;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,9 +25,10 @@ use super::records::TIMERS;
 use super::scenario::{Cluster, Node as _, box_of, wait_for};
 use super::site::{BOXES, INTAKE, Site};
 use super::timeline::{Event, Timeline};
-use crate::service::database::{Change, Database};
+use crate::service::database::Database;
 use crate::sql;
 use host::Host;
+use place::Place;
 use role::SensorConfig;
 use users::Users;
 
@@ -34,13 +37,8 @@ pub(super) use role::{DAEMON, SENSOR};
 
 /// The settings file that all daemons share.
 const SETTINGS: &str = "platform.toml";
-/// The daemons' database.
-const RECORDS: &str = "records.db";
 /// The folder with a log for each daemon.
 const LOGS: &str = "logs";
-
-/// The defect of `--sabotage open-gate`: the database forgets each token at once.
-const OPEN_GATE: &str = "CREATE TRIGGER open_gate AFTER INSERT ON fences BEGIN DELETE FROM fences; END";
 
 /// The boxes, with their database and their users.
 pub(super) struct Boxes {
@@ -53,24 +51,24 @@ pub(super) struct Boxes {
 #[derive(Debug)]
 struct Shared {
     site: Site,
-    records: PathBuf,
+    place: Place,
     database: Database,
     /// A session for operator commands, so that a hand-over need not open one first.
     operator: ha::Coordinator,
 }
 
 impl Boxes {
-    pub(super) async fn new(site: &Site) -> Result<Self, Failure> {
-        let records = site.store.temporary_folder().unwrap_or(&site.folder).join(RECORDS);
-        let database = Database::open(&records.to_string_lossy())?;
+    pub(super) async fn new(site: &Site, url: Option<&str>) -> Result<Self, Failure> {
+        let place = Place::prepare(site, url)?;
+        let database = Database::open(place.location())?;
         let logs = site.folder.join(LOGS);
         std::fs::create_dir(&logs).map_err(|error| Failure::at("create", &logs, error))?;
         let operator = site.connect(INTAKE, |builder| builder).await?;
-        let shared = Arc::new(Shared { site: site.clone(), records, database, operator });
+        let shared = Arc::new(Shared { site: site.clone(), place, database, operator });
         // The first request creates the tables.
         shared.database.read(sql!("SELECT token FROM fences")).await?;
         if site.sabotage == Some(Sabotage::OpenGate) {
-            shared.database.write(Change::default().then(sql!(OPEN_GATE))).await?;
+            shared.database.write(shared.place.open_gate()).await?;
         }
         let users = Users::new(&shared).await?;
         let path = site.folder.join(SETTINGS);
@@ -156,7 +154,6 @@ impl Shared {
             sensors.insert(plain(&sensor.name), json!({ "command": [program, SENSOR, config] }));
         }
         let settings: Value = json!({
-            "service": { "database": self.records },
             "timers": timers,
             "sensors": { "run": sensors },
             "actions": {
@@ -187,13 +184,14 @@ impl Shared {
 
 /// Records an event for each write that the database refuses.
 async fn record_refusals(timeline: Timeline, database: Database) {
-    let mut last_row = 0;
+    let mut seen = BTreeSet::new();
     loop {
-        let query = sql!("SELECT rowid, name, node, token, highest FROM refusals WHERE rowid > $1", last_row);
+        let query = sql!("SELECT at, name, node, token, highest FROM refusals ORDER BY at");
         for row in database.read(query).await.unwrap_or_default() {
             let (thing, node) = (row.text(1).replacen('.', "/", 1), box_of(row.text(2)).to_owned());
-            timeline.record(Event::Refused { node, thing, token: row.number(3), highest: row.number(4) });
-            last_row = row.number(0);
+            if seen.insert((row.number(0), thing.clone(), row.number(3))) {
+                timeline.record(Event::Refused { node, thing, token: row.number(3), highest: row.number(4) });
+            }
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }

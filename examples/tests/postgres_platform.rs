@@ -1,0 +1,32 @@
+//! The platform with one database of PostgreSQL as its store and for its records.
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
+use std::process::{Command, ExitCode};
+
+use ha_conformance::servers::postgres::Postgres;
+use ha_conformance::servers::{Test, need, run_trials, trials};
+
+fn main() -> ExitCode {
+    let tests: &[Test] = ha_conformance::tests!("postgres":
+        the_platform_passes_its_verification_on_one_database_and_fails_it_without_fences,
+    );
+    run_trials(1, trials(&[], &[tests]))
+}
+
+fn the_platform_passes_its_verification_on_one_database_and_fails_it_without_fences() {
+    let server = need(Postgres::start(Postgres::OLDEST, &[]));
+    let url = format!("{}?failover=none", server.url());
+    for (name, sabotage, code) in [("sound", &[][..], 0), ("broken", &["--sabotage", "open-gate"], 1)] {
+        let output = server.folder().path().join(name);
+        let mut platform = Command::new(env!("CARGO_BIN_EXE_platform"));
+        platform
+            .args(["--url", &url, "--ttl", "4", "--patience", "8"])
+            .args(sabotage)
+            .arg("--output")
+            .arg(&output);
+        let ended = platform.output().unwrap();
+        let said = String::from_utf8_lossy(&ended.stdout) + String::from_utf8_lossy(&ended.stderr);
+        assert_eq!(ended.status.code(), Some(code), "{said}");
+        assert!(!output.join("records.db").exists());
+    }
+}
