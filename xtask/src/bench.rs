@@ -12,7 +12,8 @@ use crate::workspace::Workspace;
 use crate::{command, hatk, javascript};
 
 /// What the benchmarks need. `metrics` is left out, as it is by default: it would be measured too.
-const FEATURES: &str = "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/redis,ha-toolkit/zk";
+const FEATURES: &str =
+    "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// These would turn on more features.
 const WITHOUT_BENCHMARKS: [&str; 4] = ["ha-examples", "ha-python", "hactl", "xtask"];
 

@@ -33,6 +33,7 @@ const STAGES: &[Stage] = &[
     Stage::new("zk", |workspace, tier| suite::ZK.run(workspace, tier)),
     Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in_full(),
     Stage::new("redis", |workspace, tier| suite::REDIS.run(workspace, tier)),
+    Stage::new("postgres", postgres),
     Stage::new("hatk", hatk::stage),
     Stage::new("wheel", |workspace, _| hatk::wheel_stage(workspace)).only_in_full(),
     Stage::new("readme", |workspace, _| examples::run(workspace)).only_in_full(),
@@ -50,6 +51,13 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
     report.into_result(if tier == Tier::Full { "ci --full" } else { "ci" })?;
     println!("passed: {}", [&["ci"], arguments].concat().join(" "));
     Ok(())
+}
+
+fn postgres(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+    if tier == Tier::Full {
+        setup::around_postgres(workspace)?;
+    }
+    suite::POSTGRES.run(workspace, tier)
 }
 
 /// Reads `[--full] [--skip STAGE].. [STAGE]..`. A stage that is named runs in either tier.

@@ -9,7 +9,8 @@ use crate::workspace::Workspace;
 use crate::{command, licences};
 
 /// A backend's business; the core is used without any of them.
-const CLIENT_LIBRARIES: &[&str] = &["etcd-client", "prost", "redis", "rusqlite", "tonic", "zookeeper-client"];
+const CLIENT_LIBRARIES: &[&str] =
+    &["etcd-client", "prost", "redis", "rusqlite", "tokio-postgres", "tonic", "zookeeper-client"];
 
 /// Their build scripts need `protoc`, or the headers of Kerberos.
 const NEED_TOOLS: &[&str] = &["libgssapi-sys", "prost-build"];

@@ -76,6 +76,7 @@ cargo xtask <command>
                       with `workers`, only a released worker beside new ones on one work-set
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
+  soak postgres       takes locks for ten minutes beside a snapshot that keeps every dead row
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
   help                this text
 

@@ -35,12 +35,17 @@ const PARTS: &[Part] = &[
     Part { name: "on etcd", programs: &["etcd_conformance"], is_in_real_time: true },
     Part { name: "on ZooKeeper", programs: &["zk_conformance"], is_in_real_time: true },
     Part { name: "on Redis", programs: &["redis_conformance"], is_in_real_time: true },
+    Part { name: "on PostgreSQL", programs: &["postgres_conformance"], is_in_real_time: true },
     Part { name: "hactl", programs: &["hactl_scenarios"], is_in_real_time: true },
 ];
 
 /// The server that a program needs.
-const SERVERS: [(&str, &str); 3] =
-    [("etcd_conformance", "etcd"), ("zk_conformance", "zookeeper"), ("redis_conformance", "redis-server")];
+const SERVERS: [(&str, &str); 4] = [
+    ("etcd_conformance", "etcd"),
+    ("zk_conformance", "zookeeper"),
+    ("redis_conformance", "redis-server"),
+    ("postgres_conformance", "postgres-15"),
+];
 
 /// So many tests are one dot of progress.
 const TESTS_PER_DOT: usize = 20;

@@ -33,6 +33,8 @@ struct Tool {
 enum Program {
     /// This file of the package, with the unpacked libraries.
     Binary(&'static str),
+    /// This file of a newer release, with the unpacked C library and its loader.
+    WithLoader(&'static str),
     /// A Java runtime with these archives of `usr/share/java`; the class to run is an argument.
     Java(&'static [&'static str]),
     /// This file of the package, under another name beside it: what it does, depends on its name.
@@ -189,6 +191,47 @@ const SERVERS: &[Tool] = &[
     },
 ];
 
+/// What only the full check of PostgreSQL starts. Its stage unpacks them.
+const AROUND_POSTGRES: &[Tool] = &[
+    Tool {
+        name: "pgbouncer",
+        package: "pgbouncer",
+        libraries: &["libc-ares", "libevent", "libssl"],
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/sbin/pgbouncer"),
+        version: &["--version"],
+    },
+    Tool {
+        name: "pg_dump-15",
+        package: "postgresql-client-15",
+        libraries: POSTGRES_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/lib/postgresql/15/bin/pg_dump"),
+        version: &["--version"],
+    },
+    Tool {
+        name: "pg_restore-15",
+        package: "postgresql-client-15",
+        libraries: POSTGRES_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/lib/postgresql/15/bin/pg_restore"),
+        version: &["--version"],
+    },
+    Tool {
+        name: "postgres-17",
+        package: "postgresql-17",
+        libraries: &["libc6", "libg", "libicu", "libk", "libldap", "libpq", "libs", "libxml2", "libzstd"],
+        releases: &["trixie"],
+        program: Program::WithLoader("usr/lib/postgresql/17/bin/postgres"),
+        version: &["--version"],
+    },
+];
+
+/// Unpacks PgBouncer, the tools for dumps, and the newest PostgreSQL.
+pub(crate) fn around_postgres(workspace: &Workspace) -> Result<(), Failure> {
+    fetch(workspace, &AROUND_POSTGRES.iter().map(|tool| tool.name).collect::<Vec<_>>())
+}
+
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let mut is_new = false;
     let with_java = java_is_here(&workspace.target().join("tools"));
@@ -277,7 +320,7 @@ pub(crate) fn promtool(workspace: &Workspace) -> Result<PathBuf, Failure> {
 
 impl Tool {
     fn named(name: &str) -> Result<&'static Self, Failure> {
-        let tool = SERVERS.iter().find(|tool| tool.name == name);
+        let tool = SERVERS.iter().chain(AROUND_POSTGRES).find(|tool| tool.name == name);
         tool.ok_or_else(|| Failure::new(format!("unknown tool `{name}`")))
     }
 
@@ -404,6 +447,13 @@ fn write_launcher(launcher: &Path, root: &Path, program: Program) -> Result<(), 
 fn script(root: &Path, program: Program) -> String {
     match program {
         Program::Binary(program) => binary(root, Path::new(program)),
+        Program::WithLoader(program) => {
+            let root = root.display();
+            format!(
+                "#!/bin/sh\nfor loader in '{root}'/usr/lib/*-linux-*/ld-linux*; do\n  \
+                 exec \"$loader\" --library-path \"${{loader%/*}}\" '{root}/{program}' \"$@\"\ndone\n"
+            )
+        }
         Program::Renamed { file, name } => binary(root, &Path::new(file).with_file_name(name)),
         Program::Java(archives) => {
             let root = root.display();

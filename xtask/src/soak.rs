@@ -53,6 +53,7 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
         "crowd" => ("crowd", &[], &[]),
         "hactl" => ("hactl_scenarios", &[("HA_SOAK", "1")], &[]),
         "local" => ("local_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
+        "postgres" => ("postgres_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
         _ => return Err(Failure::new(format!("unknown soak `{name}`; `cargo xtask help` lists them"))),
     };
     if name != "local" {

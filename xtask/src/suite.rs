@@ -25,6 +25,8 @@ pub(crate) struct Run {
     /// How many of its tests run at a time, unless the program knows that itself.
     threads: Option<&'static str>,
     transport: Transport,
+    /// A variable that chooses its servers.
+    variable: Option<(&'static str, &'static str)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +39,7 @@ enum Share {
 }
 
 const fn all(program: &'static str) -> Run {
-    Run { program, in_ci: Share::All, threads: None, transport: Transport::Default }
+    Run { program, in_ci: Share::All, threads: None, transport: Transport::Default, variable: None }
 }
 
 const fn short(program: &'static str) -> Run {
@@ -137,10 +139,29 @@ pub(crate) const REDIS: Suite = Suite {
     ],
 };
 
+const fn on_the_newest_postgres(program: &'static str) -> Run {
+    Run { variable: Some(("HA_TEST_POSTGRES", "newest")), ..only_in_full(program) }
+}
+
+pub(crate) const POSTGRES: Suite = Suite {
+    stage: "postgres",
+    lanes: &[&[
+        all("postgres_conformance"),
+        Run { in_ci: Share::Named("transactions::"), ..all("postgres_faults") },
+        only_in_full("postgres_conformance_pooled"),
+        only_in_full("postgres_conformance_restricted"),
+        on_the_newest_postgres("postgres_conformance"),
+        on_the_newest_postgres("postgres_conformance_pooled"),
+        on_the_newest_postgres("postgres_conformance_restricted"),
+        on_the_newest_postgres("postgres_faults"),
+        only_in_full("postgres_platform"),
+    ]],
+};
+
 /// The tests of the launchers themselves. Every other stage of servers uses those.
 pub(crate) const LAUNCHERS: Suite = Suite { stage: "launchers", lanes: &[&[all("launchers")]] };
 
-pub(crate) const SUITES: [Suite; 7] = [EXAMPLES, HACTL, LOCAL, ETCD, ZK, REDIS, LAUNCHERS];
+pub(crate) const SUITES: [Suite; 8] = [EXAMPLES, HACTL, LOCAL, ETCD, ZK, REDIS, POSTGRES, LAUNCHERS];
 
 /// The programs that only `cargo xtask soak` runs.
 pub(crate) const ONLY_IN_SOAKS: [&str; 1] = ["crowd"];
@@ -224,7 +245,7 @@ impl Run {
         let mut program =
             executables::command_on(self.transport, workspace, workspace.program(self.program)?)?;
         program.args(threads.iter().flat_map(|threads| ["--test-threads", threads]));
-        program.envs((self.share(tier) == Share::All).then_some(ALL));
+        program.envs((self.share(tier) == Share::All).then_some(ALL)).envs(self.variable);
         Ok(program)
     }
 }
@@ -285,7 +306,7 @@ mod tests {
 
     #[test]
     fn each_backend_has_one_setup_in_whole_and_the_full_check_runs_all_of_each() {
-        for suite in [LOCAL, ETCD, ZK, REDIS] {
+        for suite in [LOCAL, ETCD, ZK, REDIS, POSTGRES] {
             let setups: Vec<Run> =
                 suite.runs(Tier::Ci).filter(|run| run.program.contains("conformance")).collect();
             assert_eq!(
