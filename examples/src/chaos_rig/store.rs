@@ -25,8 +25,8 @@ pub(super) enum Store {
     },
     /// Servers, with the route of each node.
     Servers(Arc<BTreeMap<String, Route>>),
-    /// Servers that the nodes discover through sentinels or a cluster, or reach by a socket. The
-    /// nodes connect to them directly, bypassing any forwarder.
+    /// Servers that the nodes discover through sentinels or a cluster. The nodes connect to them
+    /// directly, bypassing any forwarder.
     Discovered(String),
 }
 
@@ -52,7 +52,13 @@ impl Store {
             let backend = LocalBackend::new(LocalConfig::from_url(&parsed)?);
             return Ok(Self::File { url, backend, temporary: temporary.map(Arc::new) });
         }
-        if is_discovered(parsed.scheme()) || has_no_forwarder(&parsed) {
+        if has_no_forwarder(&parsed) {
+            return Err(Failure::new(format!(
+                "--url {parsed}: the rig forwards the connections, so write it like \
+                 postgres://user@host:port/database"
+            )));
+        }
+        if is_discovered(parsed.scheme()) {
             return Ok(Self::Discovered(url));
         }
         let mut routes = BTreeMap::new();
@@ -176,7 +182,7 @@ fn escaped(path: &str) -> String {
 }
 
 /// Returns `url` with its hosts replaced.
-fn with_hosts(url: &str, hosts: &str) -> String {
+pub(super) fn with_hosts(url: &str, hosts: &str) -> String {
     let Some((scheme, rest)) = url.split_once("//") else { return url.to_owned() };
     let (authority, tail) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let credentials = authority.rsplit_once('@').map(|(credentials, _)| format!("{credentials}@"));

@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::role::ORPHANS;
-use super::{RECORDS, Shared, plain};
+use super::{Shared, plain};
 use crate::chaos_rig::records::{
     COUNTER, Done, MAINTENANCE, OutputFile, POLLS, Poll, PollRecord, REFUSED, RefusedRecord, SECTIONS,
     Section, SectionRecord, Seen, TICKS, TickRecord, WORK, WorkRecord, Write,
@@ -38,11 +38,7 @@ pub(super) async fn write(shared: &Shared, seen: Seen) -> Result<()> {
         shared.database.first(sql!("SELECT value FROM datastore WHERE name = $1", MAINTENANCE)).await?;
     save(shared, COUNTER, &[counter.map_or(0.into(), |row| row.json(0))])?;
     save(shared, WORK, &[work(shared, seen).await?])?;
-    let copy = shared.folder().join(RECORDS);
-    if copy != shared.records {
-        rusqlite::Connection::open(&shared.records)?.execute("VACUUM INTO ?1", [copy.to_string_lossy()])?;
-    }
-    Ok(())
+    shared.place.copy_into(shared.folder())
 }
 
 pub(super) fn poll(payload: Value) -> Result<Poll> {

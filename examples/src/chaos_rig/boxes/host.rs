@@ -58,7 +58,7 @@ impl Host {
         let (start, ttl) = (site.clock.beginning().since_start().as_nanos(), site.ttl.as_millis());
         command.args([DAEMON, role, &start.to_string(), "--node", name, "--ttl", &format!("{ttl}ms")]);
         command.args(["--namespace", &site.namespace, "--config"]).arg(site.folder.join(SETTINGS));
-        command.env("HA_URL", site.store.url(name)).env("HA_DATABASE", shared.place.location());
+        command.env("HA_URL", site.store.url(name)).env("HA_DATABASE", shared.place.location_for(name));
         command.stderr(File::options().create(true).append(true).open(shared.log(name, role))?);
         let (process, output) = Process::spawn(command)?;
         let (is_to_end, (end, ended)) = (Arc::new(AtomicBool::new(false)), oneshot::channel());
@@ -93,23 +93,18 @@ impl Host {
         }
     }
 
-    /// Takes the write lock of the records, so that the leader blocks while it writes its next
-    /// tick. The box then cannot hold that lock when it is frozen, which would block all other
+    /// Holds up the writes of this box, so that the leader blocks while it writes its next tick.
+    /// The box then cannot hold the write lock when it is frozen, which would block all other
     /// boxes.
-    async fn hold_up_a_tick(&self) -> Result<rusqlite::Connection> {
+    async fn hold_up_a_tick(&self) -> Result<Option<rusqlite::Connection>> {
         let members = self.shared.operator.group(TIMERS)?;
         let name = format!("{}/{TIMERS}", self.name);
         let address = async || members.read().await.ok()?.get(&name)?.address.clone();
         let address = wait_for(&self.shared.site, POLL_INTERVAL, address)
             .await
             .context("the leader is not a member")?;
-        let records = self.shared.records.clone();
-        let locking = tokio::task::spawn_blocking(move || {
-            let lock = rusqlite::Connection::open(records)?;
-            lock.busy_timeout(Duration::from_secs(30))?;
-            lock.execute_batch("BEGIN IMMEDIATE").map(|()| lock)
-        });
-        let (lock, client) = (locking.await??, Client::new(Duration::from_secs(1)));
+        let lock = self.shared.place.hold_up_writes(self.name).await?;
+        let client = Client::new(Duration::from_secs(1));
         let is_writing = async || {
             let (_, metrics) = client.get(&format!("http://{address}/metrics")).await.ok()?;
             metrics.as_str()?.contains("service_changes_in_flight{} 1").then_some(())
@@ -135,6 +130,7 @@ impl Node for Host {
             daemon.is_to_end.store(true, Ordering::SeqCst);
             daemon.process.kill();
         }
+        self.shared.place.pass_writes(self.name);
     }
 
     async fn freeze_while_it_emits(&self) -> bool {
@@ -142,6 +138,7 @@ impl Node for Host {
         let lock = match self.hold_up_a_tick().await {
             Ok(lock) => lock,
             Err(error) => {
+                self.shared.place.pass_writes(self.name);
                 site.timeline
                     .record(Event::Trouble { node: Some(self.name.into()), message: format!("{error:#}") });
                 return false;
@@ -163,6 +160,7 @@ impl Node for Host {
 
     fn resume(&self) {
         self.daemons.values().for_each(|daemon| daemon.process.resume());
+        self.shared.place.pass_writes(self.name);
     }
 
     fn set_cut(&self, store: &Store, is_cut: bool) {

@@ -59,7 +59,7 @@ struct Shared {
 
 impl Boxes {
     pub(super) async fn new(site: &Site, url: Option<&str>) -> Result<Self, Failure> {
-        let place = Place::prepare(site, url)?;
+        let place = Place::prepare(site, url).await?;
         let database = Database::open(place.location())?;
         let logs = site.folder.join(LOGS);
         std::fs::create_dir(&logs).map_err(|error| Failure::at("create", &logs, error))?;

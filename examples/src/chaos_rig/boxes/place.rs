@@ -1,11 +1,23 @@
 //! Where the daemons of a run keep their records: in a file, or in the database that is the store.
 
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::Path;
+use std::time::Duration;
+
 use anyhow::Result;
 use ha_core::{Scheme, StoreUrl};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
 
-use crate::chaos_rig::site::Site;
+use crate::chaos_rig::site::{BOXES, Site};
+use crate::chaos_rig::store::with_hosts;
 use crate::service::database::Change;
 use crate::sql;
+
+/// The file of the records.
+const RECORDS: &str = "records.db";
 
 /// The options of a URL that only the store knows. The connection for the records has no TLS.
 const OF_THE_STORE: [&str; 9] =
@@ -16,14 +28,26 @@ pub(super) struct Place {
     location: String,
     /// The run's own schema, which is dropped with this value.
     schema: Option<String>,
+    /// The way of each box to PostgreSQL.
+    routes: BTreeMap<&'static str, Route>,
+}
+
+/// Forwarders that can hold up the beginning of each write.
+struct Route {
+    url: String,
+    is_held: watch::Sender<bool>,
 }
 
 impl Place {
-    pub(super) fn prepare(site: &Site, store: Option<&str>) -> Result<Self> {
+    pub(super) async fn prepare(site: &Site, store: Option<&str>) -> Result<Self> {
         let is_postgres = |url: &&str| StoreUrl::parse(url).is_ok_and(|url| url.scheme() == Scheme::Postgres);
         let Some(url) = store.filter(is_postgres) else {
-            let file = site.store.temporary_folder().unwrap_or(&site.folder).join("records.db");
-            return Ok(Self { location: file.to_string_lossy().into_owned(), schema: None });
+            let file = site.store.temporary_folder().unwrap_or(&site.folder).join(RECORDS);
+            return Ok(Self {
+                location: file.to_string_lossy().into_owned(),
+                schema: None,
+                routes: BTreeMap::new(),
+            });
         };
         let schema = site.namespace.replace('-', "_");
         let (database, query) = url.trim().split_once('?').unwrap_or((url.trim(), ""));
@@ -31,13 +55,55 @@ impl Place {
             |option: &&str| option.split_once('=').is_some_and(|(key, _)| !OF_THE_STORE.contains(&key));
         let options: String = query.split('&').filter(is_kept).flat_map(|option| [option, "&"]).collect();
         let location = format!("{database}?{options}options=-csearch_path%3D{schema}");
+        let mut routes = BTreeMap::new();
+        for name in BOXES {
+            routes.insert(name, Route::open(&location).await?);
+        }
         administer(&location, &format!("CREATE SCHEMA {schema}"))?;
-        Ok(Self { location, schema: Some(schema) })
+        Ok(Self { location, schema: Some(schema), routes })
     }
 
-    /// Returns what the daemons are given as their database. It may contain a password.
+    /// Returns the file or the URL. It may contain a password.
     pub(super) fn location(&self) -> &str {
         &self.location
+    }
+
+    /// Returns what the daemons of the box `name` are given as their database.
+    pub(super) fn location_for(&self, name: &str) -> &str {
+        self.routes.get(name).map_or(self.location.as_str(), |route| route.url.as_str())
+    }
+
+    /// Keeps the box `name` from beginning a write. For a file, that is the returned lock. For
+    /// PostgreSQL it lasts until [`pass_writes`](Self::pass_writes): that server would give a
+    /// released lock to a frozen waiter.
+    pub(super) async fn hold_up_writes(&self, name: &str) -> Result<Option<rusqlite::Connection>> {
+        if let Some(route) = self.routes.get(name) {
+            route.is_held.send_replace(true);
+            return Ok(None);
+        }
+        let file = self.location.clone();
+        let locking = tokio::task::spawn_blocking(move || {
+            let lock = rusqlite::Connection::open(file)?;
+            lock.busy_timeout(Duration::from_secs(30))?;
+            lock.execute_batch("BEGIN IMMEDIATE").map(|()| lock)
+        });
+        Ok(Some(locking.await??))
+    }
+
+    pub(super) fn pass_writes(&self, name: &str) {
+        if let Some(route) = self.routes.get(name) {
+            route.is_held.send_replace(false);
+        }
+    }
+
+    /// Copies a file of records that is elsewhere into `folder`.
+    pub(super) fn copy_into(&self, folder: &Path) -> Result<()> {
+        let copy = folder.join(RECORDS);
+        if self.schema.is_none() && copy != Path::new(&self.location) {
+            rusqlite::Connection::open(&self.location)?
+                .execute("VACUUM INTO ?1", [copy.to_string_lossy()])?;
+        }
+        Ok(())
     }
 
     /// Returns the defect of `--sabotage open-gate`: the database forgets each token at once.
@@ -50,6 +116,59 @@ impl Place {
                         AS 'BEGIN DELETE FROM fences; RETURN NULL; END'";
         let trigger = "CREATE TRIGGER open_gate AFTER INSERT ON fences EXECUTE FUNCTION forget()";
         Change::default().then(sql!(function)).then(sql!(trigger))
+    }
+}
+
+impl Route {
+    async fn open(url: &str) -> Result<Self> {
+        let (parsed, is_held) = (StoreUrl::parse(url)?, watch::Sender::new(false));
+        let servers: Vec<(String, u16)> =
+            parsed.addresses().map(|(host, port)| (host.to_owned(), port)).collect();
+        let mut hosts = Vec::new();
+        for server in servers {
+            hosts.push(forward(server, is_held.subscribe()).await?.to_string());
+        }
+        Ok(Self { url: with_hosts(url, &hosts.join(",")), is_held })
+    }
+}
+
+/// Forwards connections to `server`. Returns the address to connect to.
+async fn forward(server: (String, u16), is_held: watch::Receiver<bool>) -> Result<SocketAddr> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+    let address = listener.local_addr()?;
+    tokio::spawn(async move {
+        while let Ok((client, _)) = listener.accept().await {
+            tokio::spawn(carry(client, server.clone(), is_held.clone()));
+        }
+    });
+    Ok(address)
+}
+
+async fn carry(
+    mut client: TcpStream,
+    server: (String, u16),
+    mut is_held: watch::Receiver<bool>,
+) -> Result<()> {
+    let mut upstream = TcpStream::connect(server).await?;
+    client.set_nodelay(true)?;
+    upstream.set_nodelay(true)?;
+    let ((mut from_client, mut to_client), (mut from_server, mut to_server)) =
+        (client.split(), upstream.split());
+    let requests = async {
+        let mut bytes = vec![0; 16 * 1024];
+        while let count @ 1.. = from_client.read(&mut bytes).await? {
+            // A write begins with a message of its own: its kind, its length, and this text.
+            if bytes[..count].get(5..).is_some_and(|text| text.starts_with(b"BEGIN")) {
+                drop(is_held.wait_for(|is_held| !*is_held).await?);
+            }
+            to_server.write_all(&bytes[..count]).await?;
+        }
+        anyhow::Ok(())
+    };
+    tokio::select! {
+        biased;
+        ended = requests => ended,
+        ended = tokio::io::copy(&mut from_server, &mut to_client) => Ok(ended.map(drop)?),
     }
 }
 
