@@ -206,7 +206,7 @@ impl Sender {
                     None => Err(malformed(COMMIT)),
                 },
                 Err(_) => Err(Error::new(ErrorKind::Recovering, COMMIT)
-                    .because("the server was restarted, promoted or restored, and holds grants back; try again later")
+                    .because("grants are held back after a restart, a promotion or a restore; try later")
                     .with_until(lineage.hold_until().unwrap_or(self.session.context.now()))
                     .with_lineage(lineage)),
             };

@@ -257,7 +257,8 @@ impl Follower {
             tokio::select! {
                 biased;
                 () = signals.closed.cancelled() => {
-                    return Err(watcher.connection.error(ErrorKind::Unavailable, WATCH).because("the connection broke"));
+                    let error = watcher.connection.error(ErrorKind::Unavailable, WATCH);
+                    return Err(error.because("the connection broke"));
                 }
                 () = signals.bell.notified() => {
                     watcher.hears_bells = true;

@@ -225,7 +225,8 @@ declare clock timestamptz := clock_timestamp();
 begin
     numbers := array[ha.is_lost(c, state)::int, coalesce(state.epoch, 0), state.generation,
         (select last_value from ha.revision),
-        ha.micros(greatest(state.hold_until, clock) - clock), ha.micros(greatest(state.due, clock) - clock)] || numbers;
+        ha.micros(greatest(state.hold_until, clock) - clock),
+        ha.micros(greatest(state.due, clock) - clock)] || numbers;
     commit and chain;
     -- A full queue would fail the call. Watchers that hear no bell find their mail by polling.
     if 0 < any (bells) and pg_notification_queue_usage() < 0.45 then

@@ -10,8 +10,8 @@ $$;
 
 -- One page. `sort` is n: by name after `named`, 1: only `named`, o: oldest first, y: youngest first.
 -- The caller knows that no entry is older than `low`, so the scan passes no dead rows there.
-create function ha.page(tag bigint, at_place bytea, sort "char", named bytea, low bigint, high bigint, most int)
-returns bytea[] language plpgsql as $$
+create function ha.page(tag bigint, at_place bytea, sort "char", named bytea,
+    low bigint, high bigint, most int) returns bytea[] language plpgsql as $$
 begin
     case sort
     when 'y' then return array(
@@ -38,8 +38,8 @@ end $$;
 --   u  unchanged    U  update                          `modified`
 --
 -- Returns the first of the steps whose condition fails, counted from 1, or 0.
-create function ha.conflict(first int, last int, kinds "char"[], places bytea[], names bytea[], stamps bigint[])
-returns int language plpgsql as $$
+create function ha.conflict(first int, last int, kinds "char"[], places bytea[], names bytea[],
+    stamps bigint[]) returns int language plpgsql as $$
 begin
     return coalesce((
         select step - first + 1 from generate_series(first, last) step
@@ -124,7 +124,8 @@ begin
         if verdict = 0 and operations[txn] > 0 then
             insert into ha.receipt values (c.session, operations[txn], nextval('ha.revision'))
             returning revision into changed;
-            bells := bells || ha.apply(c.session, changed, first, last_steps[txn], kinds, places, names, contents);
+            bells := bells
+                || ha.apply(c.session, changed, first, last_steps[txn], kinds, places, names, contents);
         else
             changed := (select last_value from ha.revision);
         end if;

@@ -209,7 +209,8 @@ begin
     changed := nextval('ha.revision');
     -- The priority 0, the time in milliseconds, and a name that no worker has.
     list := convert_to(format('127-%s-sql.%s',
-        lpad(to_hex(ha.micros(clock_timestamp() - to_timestamp(0)) / 1000), 12, '0'), to_hex(changed)), 'UTF8');
+        lpad(to_hex(ha.micros(clock_timestamp() - to_timestamp(0)) / 1000), 12, '0'),
+        to_hex(changed)), 'UTF8');
     for added in select * from ha.outbox where work_set = base order by position limit 1000 loop
         exit when count = 100 or bytes + length(added.payload) > 512 * 1024;
         delete from ha.outbox where work_set = base and position = added.position;

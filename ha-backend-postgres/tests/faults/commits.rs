@@ -95,7 +95,8 @@ async fn a_crash_under_load_loses_no_answered_commit() {
         let names = answered.borrow().join(",");
         server.launch();
         let missing = format!(
-            "select count(*) from (select unnest('{{{names}}}'::bytea[]) except select name from ha.entry) lost"
+            "select count(*) from (select unnest('{{{names}}}'::bytea[]) \
+             except select name from ha.entry) lost"
         );
         assert_eq!(sql(&server, &missing), "0", "after {crashes} crashes");
     }
@@ -109,7 +110,8 @@ async fn a_client_that_freezes_while_it_sends_or_reads_holds_no_lock() {
     sql(
         &server,
         &format!(
-            "insert into ha.entry select {place}, n::text::bytea, 1, 1, null, repeat('x', 60000)::bytea from generate_series(1, 300) n"
+            "insert into ha.entry select {place}, n::text::bytea, 1, 1, null, \
+             repeat('x', 60000)::bytea from generate_series(1, 300) n"
         ),
     );
     let generation = other.renew().await.unwrap().lineage.generation();

@@ -190,8 +190,9 @@ async fn synchronous() -> (Postgres, Postgres) {
 }
 
 async fn without_its_synchronous_standby_nothing_is_acknowledged_or_shown() {
+    let alone = start(&[]);
     refused(
-        &format!("{}?failover=sync", start(&[]).url()),
+        &format!("{}?failover=sync", alone.url()),
         ErrorKind::Unavailable,
         "set synchronous_standby_names",
     )

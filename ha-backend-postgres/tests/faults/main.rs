@@ -27,7 +27,7 @@ use ha_conformance::servers::{holder, run_trials, trials};
 const THREADS: usize = 4;
 
 fn main() -> ExitCode {
-    if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
+    if let Some(ended) = holder::main(server::connect) {
         return ended;
     }
     let tests = [

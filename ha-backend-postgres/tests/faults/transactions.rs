@@ -43,7 +43,8 @@ fn code<T: std::fmt::Debug>(outcome: Result<T, Error>) -> String {
 /// The statements of a fenced write, without its commit.
 fn fenced(level: &str, fence: &str) -> String {
     format!(
-        "begin isolation level {level}; select ha.check_fence('faults', '{fence}'); insert into effects values ('x');"
+        "begin isolation level {level}; select ha.check_fence('faults', '{fence}'); \
+         insert into effects values ('x');"
     )
 }
 
@@ -91,8 +92,10 @@ async fn no_write_of_32_fenced_writers_lands_after_a_release_or_an_expiry() {
     // Each commit keeps its locks for a while, so that some writer always has them.
     sql(
         &server,
-        "create function linger() returns trigger language plpgsql as 'begin perform pg_sleep(0.1); return null; end'; \
-         create constraint trigger linger after insert on effects initially deferred for each row execute function linger()",
+        "create function linger() returns trigger language plpgsql \
+         as 'begin perform pg_sleep(0.1); return null; end'; \
+         create constraint trigger linger after insert on effects initially deferred \
+         for each row execute function linger()",
     );
     let proxy = Proxy::start(server.address());
     let (holder, next) =
@@ -159,7 +162,8 @@ async fn each_committed_item_has_one_effect_although_workers_die() {
     let (adder, slow) = (client(&server.url()).await, client(&server.url()).await);
     let add = |from: usize| {
         format!(
-            "begin; select ha.add('faults', 'jobs', n::text, to_jsonb(n)) from generate_series({from}, {from} + 19) n;"
+            "begin; select ha.add('faults', 'jobs', n::text, to_jsonb(n)) \
+             from generate_series({from}, {from} + 19) n;"
         )
     };
     // Its rows are the first in the outbox, and the last to be committed.
@@ -178,10 +182,12 @@ async fn each_committed_item_has_one_effect_although_workers_die() {
     }
     let stats = jobs.stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed, stats.done, stats.dead), (0, 0, committed as u64, 0));
-    let effects = "select concat_ws(' ', count(*), count(distinct id), count(*) filter (where id::int % 100 / 20 = 2)) from effects";
+    let effects = "select concat_ws(' ', count(*), count(distinct id), \
+                   count(*) filter (where id::int % 100 / 20 = 2)) from effects";
     assert_eq!(sql(&server, effects), format!("{committed} {committed} 0"));
     assert!(skipped.load(Ordering::Relaxed) > 0, "no worker has died behind its transaction");
-    let left = "select (select count(*) from ha.completed) + (select count(*) from ha.outbox) + (select count(*) from ha.pending)";
+    let left = "select (select count(*) from ha.completed) + (select count(*) from ha.outbox) \
+                + (select count(*) from ha.pending)";
     assert_eq!(sql(&server, left), "0");
 }
 
