@@ -69,6 +69,9 @@ pub(super) struct State {
     ledger: Ledger,
     /// Whether the copy of the ledger is known to be out of date.
     must_read: bool,
+    /// Whether a caller that does not wait has come since the last read. It is refused only by a
+    /// current copy, because another process may have reset the ledger.
+    has_new_try: bool,
     /// `Some` while the watch runs.
     watch: Option<View>,
     /// When the first caller gets its turn.
@@ -94,7 +97,10 @@ impl Machine for State {
         let now = context.now;
         self.session.apply(&input);
         match input {
-            Input::Request(Request::Acquire(want)) => self.wants.push_back(want),
+            Input::Request(Request::Acquire(want)) => {
+                self.has_new_try |= !want.waits;
+                self.wants.push_back(want);
+            }
             Input::Request(Request::Cancel { caller }) => self.wants.retain(|want| want.caller != caller),
             Input::Request(Request::Reread) => self.must_read = true,
             Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
@@ -144,6 +150,7 @@ impl State {
             wants: VecDeque::new(),
             ledger: Ledger::new(key, GRACE),
             must_read: true,
+            has_new_try: false,
             watch: None,
             turn_at: None,
         }
@@ -158,7 +165,7 @@ impl State {
         match listing {
             Ok(listing) => {
                 self.ledger.observe(listing.entries().first(), now);
-                self.must_read = false;
+                (self.must_read, self.has_new_try) = (false, false);
             }
             Err(error) => self.on_failed(&error, now, out),
         }
@@ -215,11 +222,11 @@ impl State {
         if session.is_down() || session.is_on_hold() || session.is_backing_off() || !self.pending.is_empty() {
             return;
         }
-        if self.must_read {
+        let room = self.ledger.room(first.rate, now);
+        if self.must_read || (room < first.uses && self.has_new_try && self.watch.is_none()) {
             let key = self.ledger.key();
             return self.pending.list(Purpose::Read, key.collection(), Page::only(key.name().clone()), out);
         }
-        let room = self.ledger.room(first.rate, now);
         if room >= first.uses && !has_waited {
             return self.charge(first.rate, room, now, out);
         }

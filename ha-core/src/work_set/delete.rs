@@ -38,8 +38,9 @@ impl<T> WorkSet<T> {
     /// No item is lost that waits, runs or is a dead letter, also if it is added during the call.
     ///
     /// # Errors
-    /// * `InUse` if the work-set has such items or workers. A process is a worker until its
-    ///   [`run`](Self::run) ends. If it claims by hand, it stays one until it shuts down.
+    /// * `InUse` if the work-set has such items or workers. A process is a worker until a moment
+    ///   after its [`run`](Self::run) ends. If it claims by hand, it stays one until it shuts
+    ///   down.
     /// * The errors of [`remove`](Self::remove). A part of the work-set may be deleted; try again.
     ///
     /// # Cancel safety

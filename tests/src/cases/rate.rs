@@ -82,7 +82,7 @@ async fn racing_nodes_get_exactly_the_count_until_a_reset(cx: Context) {
     assert!(!limits[0].try_acquire().await.unwrap());
     limits[0].reset().await.unwrap();
     assert!(ledger(&cx.observer().await).await.is_empty());
-    assert!(limits[0].try_acquire().await.unwrap());
+    assert!(limits[1].try_acquire().await.unwrap(), "a node has missed the reset of another");
 }
 
 async fn a_use_whose_answer_is_late_does_not_begin(cx: Context) {

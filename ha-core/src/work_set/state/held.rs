@@ -16,6 +16,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::txn::Items;
 use super::workers::Workers;
 use super::{Delivery, Outputs};
 use crate::engine::{Output, SAMPLE, invariant};
@@ -25,7 +26,7 @@ use crate::spi::{Conflict, Stamp};
 use crate::time::Instant;
 use crate::work_set::lists::worker_of;
 use crate::work_set::options::Policy;
-use crate::work_set::record::Record;
+use crate::work_set::record::{Record, Stage};
 
 /// A suspect keeps other suspects out for at most this long. Otherwise an item that hangs, or is
 /// held for hours, would starve them.
@@ -176,6 +177,19 @@ impl Holdings {
         let ids: BTreeSet<&Name> = ids.collect();
         for claim in self.numbers_where(|held| ids.contains(&held.id)) {
             self.lose(claim, LossReason::Removed, out);
+        }
+    }
+
+    /// Ends the claims whose items are cancelled in `items`, which were just read.
+    pub(super) fn lose_cancelled(&mut self, items: &Items, out: &mut Outputs) {
+        let is_cancelled = |held: &Held| {
+            items.get(&held.id).is_some_and(|(stamp, record)| {
+                stamp.modified() > held.stamp.modified()
+                    && matches!(record.stage, Stage::Done { token: Stage::CANCELLED, .. })
+            })
+        };
+        for claim in self.numbers_where(is_cancelled) {
+            self.lose(claim, LossReason::Cancelled, out);
         }
     }
 

@@ -214,7 +214,10 @@ impl Rescuer {
                 }
             }
             Action::ReadItems(found) => {
-                self.take_back(found, &found_items(committed), round, core, context, out);
+                let items = found_items(committed);
+                // Without their list, these claims would end as removed.
+                core.held.lose_cancelled(&items, out);
+                self.take_back(found, &items, round, core, context, out);
             }
             Action::TakeBack { own, cleared, .. } => {
                 core.workers.on_written(&own, &committed);

@@ -23,6 +23,7 @@ crate::case::cases! {
     cancelling_ends_an_open_item_and_changes_no_other { guarantee: "G256" }
     an_item_is_cancelled_or_completed_and_never_both { guarantee: "G256", needs: [YIELDS] }
     a_cancellation_drops_the_handler_and_other_claims_go_on { guarantee: "G257" }
+    all_claims_of_a_worker_can_be_cancelled_in_a_row { guarantee: "G257" }
     a_worker_that_was_cut_off_learns_of_each_cancellation { guarantee: "G257", needs: [CUT] }
     waiting_for_an_item_returns_its_end_and_sends_no_requests { guarantee: "G258" }
     waiting_for_an_item_outlasts_an_outage_and_ends_with_a_shutdown { guarantee: "G258", needs: [CUT] }
@@ -193,6 +194,24 @@ async fn a_cancellation_drops_the_handler_and_other_claims_go_on(cx: Context) {
     kept.finish();
     assert_eq!(drained(&cx, &work(&other)).await, [0, 0, 3, 0]);
     cx.until("no claim list remains", 20, async || part(&cx, "claim").await.is_empty()).await;
+}
+
+async fn all_claims_of_a_worker_can_be_cancelled_in_a_row(cx: Context) {
+    let (node, other) = (cx.node("node").await, cx.node("other").await);
+    let canceller = work(&other);
+    add(&canceller, 8).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node), 2);
+    for _ in 0..4 {
+        let mut running = handlers.take(2).await;
+        for handler in &running {
+            assert_eq!(canceller.cancel(handler.attempt.id()).await.unwrap(), Cancelled::WhileRunning);
+        }
+        for handler in &mut running {
+            handler.dropped(&cx).await;
+            assert_eq!(handler.attempt.lost().await, LossReason::Cancelled);
+        }
+    }
 }
 
 async fn a_worker_that_was_cut_off_learns_of_each_cancellation(cx: Context) {
