@@ -94,6 +94,9 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else { return true };
+        if let Some(workload) = workload_with_items(bug) {
+            return subject == workload;
+        }
         match bug {
             Bug::RejoinForgotten
             | Bug::DeletedMemberStaysOut
@@ -110,30 +113,6 @@ impl Defect {
             | Bug::OwnersForgotten
             | Bug::DeletedUnguarded
             | Bug::DeletedAckUnseen => subject == Subject::Partitions,
-            Bug::CompletedUntokened
-            | Bug::AttemptAsToken
-            | Bug::TakenFromTheLiving
-            | Bug::SweptUnseen
-            | Bug::ClaimedBeforeItsTime
-            | Bug::NamedMeansOpen
-            | Bug::ForgottenAtCompletion
-            | Bug::DoneBegunAnew
-            | Bug::OverdueUntold
-            | Bug::DroppedClaimKept
-            | Bug::DeadWorkersKept
-            | Bug::StaleIsApplied
-            | Bug::ForgottenClaimsKept
-            | Bug::PutOffUnlisted
-            | Bug::DueItemsLast
-            | Bug::ForgottenSlotsKept
-            | Bug::DroppedSlotKept => subject == Subject::Work,
-            Bug::HandlerOutlivesClaim
-            | Bug::CancellationUntold
-            | Bug::RunningItemReplaced
-            | Bug::LimitedClaimsRace
-            | Bug::NewLimitMissed
-            | Bug::DeletedBesideItems
-            | Bug::LateUseHandedOut => subject == Subject::Workers,
             Bug::OrdersNotAwaited
             | Bug::DrainUnconfirmed
             | Bug::WithdrawnWishObeyed
@@ -199,6 +178,37 @@ impl Defect {
 
     pub(super) fn of_store(self) -> Option<StoreBug> {
         if let Self::Store(bug) = self { Some(bug) } else { None }
+    }
+}
+
+/// The workload that reveals `bug`, if it is a defect of work-sets, slots or rate limits.
+fn workload_with_items(bug: Bug) -> Option<Subject> {
+    match bug {
+        Bug::CompletedUntokened
+        | Bug::AttemptAsToken
+        | Bug::TakenFromTheLiving
+        | Bug::SweptUnseen
+        | Bug::ClaimedBeforeItsTime
+        | Bug::NamedMeansOpen
+        | Bug::ForgottenAtCompletion
+        | Bug::DoneBegunAnew
+        | Bug::OverdueUntold
+        | Bug::DroppedClaimKept
+        | Bug::DeadWorkersKept
+        | Bug::StaleIsApplied
+        | Bug::ForgottenClaimsKept
+        | Bug::PutOffUnlisted
+        | Bug::DueItemsLast
+        | Bug::ForgottenSlotsKept
+        | Bug::DroppedSlotKept => Some(Subject::Work),
+        Bug::HandlerOutlivesClaim
+        | Bug::CancellationUntold
+        | Bug::RunningItemReplaced
+        | Bug::LimitedClaimsRace
+        | Bug::NewLimitMissed
+        | Bug::DeletedBesideItems
+        | Bug::LateUseHandedOut => Some(Subject::Workers),
+        _ => None,
     }
 }
 
