@@ -30,7 +30,7 @@ struct Queue {
     /// Python's level, the module, and the message.
     sender: mpsc::Sender<(u8, &'static str, String)>,
     dropped: AtomicU64,
-    next: OnceLock<Box<Queue>>,
+    next: OnceLock<Box<Self>>,
 }
 
 /// Starts a new queue, and returns the stream of its records.
