@@ -404,7 +404,7 @@ impl Claimer {
         } else if may_hide_lists {
             return;
         } else if self.search.supply != Supply::Changed {
-            self.search.supply = Supply::Exhausted;
+            self.search.exhaust(core, context);
             self.throttle.unwatch(out);
         }
         // The search proves nothing to a caller that came after it, or while items may be rescued.
@@ -640,6 +640,15 @@ impl Search {
     fn discard(&mut self) {
         self.candidates.clear();
         self.supply = Supply::Changed;
+    }
+
+    /// Ends the searching until something happens, or until the next time that was announced.
+    fn exhaust(&mut self, core: &Core, context: &Context<'_>) {
+        self.supply = Supply::Exhausted;
+        let now = millis(context.wall);
+        if let Some(due) = core.workers.next_announced(now) {
+            not_after(&mut self.next_due, context.now + Duration::from_millis(due - now));
+        }
     }
 
     /// Takes the lists for the next claim from the candidates.

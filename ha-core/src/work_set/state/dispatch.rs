@@ -410,7 +410,7 @@ impl Dispatch {
                 let rota = self.rota(core);
                 match (&mut self.duty, reply) {
                     (Some(duty), Reply::Committed(committed)) => {
-                        duty.on_later_read(&committed, rota, context)
+                        duty.on_later_read(&committed, rota, core, context)
                     }
                     (Some(duty), Reply::Failed(_)) => duty.later = Timer::Due,
                     _ => {}
@@ -549,7 +549,7 @@ impl Duty {
     }
 
     /// Has workers woken for the delayed items that are due, and sets the timer for the next one.
-    fn on_later_read(&mut self, committed: &Committed, rota: Rota, context: &Context<'_>) {
+    fn on_later_read(&mut self, committed: &Committed, rota: Rota, core: &Core, context: &Context<'_>) {
         let now = millis(context.wall);
         let lists = committed.reads.iter().flat_map(Listing::entries).map(Candidate::later);
         let (due, waiting): (Vec<_>, Vec<_>) = lists.partition(|list| list.due <= now);
@@ -561,8 +561,9 @@ impl Duty {
             self.later_round = self.later_round.saturating_add(1);
             self.later.not_after(context.now + turns(rota.of));
         }
+        let times = waiting.iter().map(|list| list.due).chain(core.workers.next_announced(now));
         // A name without a time is never due.
-        if let Some(first) = waiting.iter().map(|list| list.due).min().filter(|due| *due != u64::MAX) {
+        if let Some(first) = times.min().filter(|due| *due != u64::MAX) {
             self.later.not_after(context.now + Duration::from_millis(first - now) + turns(rota.rank));
         }
     }

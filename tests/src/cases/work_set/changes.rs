@@ -18,6 +18,7 @@ crate::case::cases! {
     "work_set_changes";
     replace_adds_replaces_or_begins_again_and_leaves_a_running_item { guarantee: "G254" }
     postpone_moves_the_time_of_a_waiting_item_both_ways { guarantee: "G254" }
+    a_delayed_item_runs_though_an_earlier_one_was_cancelled { guarantee: "G192" }
     a_worker_gets_the_old_item_or_the_new_one { guarantee: "G254", needs: [YIELDS] }
     a_change_whose_answer_is_lost_is_made_once { guarantee: "G254", needs: [COMMITS] }
     cancelling_ends_an_open_item_and_changes_no_other { guarantee: "G256" }
@@ -82,6 +83,19 @@ async fn postpone_moves_the_time_of_a_waiting_item_both_ways(cx: Context) {
         assert!(claims[0].complete(&()).await.unwrap().is_applied());
     }
     assert_eq!(counts(&producer).await, [0, 0, 3, 0]);
+}
+
+async fn a_delayed_item_runs_though_an_earlier_one_was_cancelled(cx: Context) {
+    let (producer, node) = (cx.node("producer").await, cx.node("node").await);
+    let delayed = |id| [Item::new(id, 0).after(Duration::from_millis(700))];
+    work(&producer).add_all(delayed("first")).await.unwrap();
+    assert_eq!(work(&producer).cancel("first").await.unwrap(), Cancelled::WhileWaiting);
+    // The worker never sees the first item, and the producer announces no time for the second.
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node), 1);
+    handlers.assert_none_begins("a handler without an item").await;
+    work(&producer).add_all(delayed("second")).await.unwrap();
+    assert_eq!(handlers.next().await.attempt.id(), "second");
 }
 
 async fn a_worker_gets_the_old_item_or_the_new_one(cx: Context) {
