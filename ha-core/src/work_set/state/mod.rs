@@ -460,6 +460,7 @@ impl State {
             Reply::Conflict(_) => self.core.back_off(now),
             Reply::Failed(error) => {
                 self.adder.fail_all(&error, out);
+                self.editor.fail_unsent(&error, &self.core, out);
                 self.claimer.refuse_non_blocking(&error, out);
             }
             Reply::Stale | Reply::SessionLost => {}

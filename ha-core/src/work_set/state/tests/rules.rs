@@ -71,6 +71,14 @@ fn claiming_an_item_that_was_added_anew_ends_the_older_claim() {
 }
 
 #[test]
+fn an_edit_fails_if_the_store_refuses_the_join() {
+    let mut scene = Scene::<State>::of(1);
+    scene.call(0, 1, Request::Edit { caller: 1, ids: vec![item()], edit: Edit::Remove });
+    scene.refuse_as(0, 0, ErrorKind::Denied);
+    assert_eq!(answer(&scene, 1), Some(ErrorKind::Denied));
+}
+
+#[test]
 fn a_completion_whose_answer_is_stale_is_in_doubt_once_the_item_was_added_anew() {
     let mut scene = claimed();
     let grant = scene.grant(0);
