@@ -302,8 +302,9 @@ impl Coordinator {
     /// its work and returns `Closed`. Holders see `lost()` with the reason `Shutdown`, and should
     /// drop their guards. At `deadline` the session is closed in any case.
     ///
-    /// Claimed items can still be completed. A [`Run`](crate::job::Run) of a job stays valid until
-    /// a second before `deadline`, or for half of the time if that is longer.
+    /// Claimed items can still be completed. A [`Run`](crate::job::Run) of a job and a handler of
+    /// [`WorkSet::run`] stay valid until a second before `deadline`, or for half of the time if
+    /// that is longer. The `run` of a job or a work-set then returns `Ok`.
     ///
     /// # Errors
     /// `Timeout` when something was still held at the deadline. The error names it.

@@ -4,8 +4,8 @@
 //! before its item is given back (R4). Each poll starts handlers for new claims, settles the claims
 //! of those that have ended, and asks for as many items as there is room for.
 //!
-//! The runner does not wait for a settlement. The machine sends all that have come together in one
-//! request, and retries it for as long as the session lives.
+//! The runner waits for its settlements only before it returns. The machine sends all that have
+//! come together in one request, and retries it for as long as the session lives.
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -37,7 +37,7 @@ const RUN: &str = "run work-set";
 
 impl<T: DeserializeOwned> WorkSet<T> {
     /// Calls `handler` for each item that this process claims, for at most `concurrency` at once.
-    /// Returns after a shutdown.
+    /// Returns during a shutdown, once the results of its handlers are stored.
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -94,7 +94,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
         let meters = &self.engine.shared().meters().attempts(self.name());
         let mut runner = Runner::new(self.clone(), concurrency);
         let mut running = FuturesUnordered::new();
-        poll_fn(|cx| {
+        let end = poll_fn(|cx| {
             while let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx) {
                 let span = attempt.span().clone();
                 let begun = catch_unwind(AssertUnwindSafe(|| handler.call(attempt)));
@@ -108,7 +108,11 @@ impl<T: DeserializeOwned> WorkSet<T> {
             runner.ask_for_more(running.len(), &mut handler, cx);
             runner.end.take_if(|_| running.is_empty()).map_or(Poll::Pending, Poll::Ready)
         })
-        .await
+        .await;
+        // The process may exit next.
+        let flush = |caller| Request::Flush { caller };
+        drop(self.engine.call(RUN, &self.engine.callers.settles, flush).await);
+        end
     }
 }
 

@@ -147,6 +147,8 @@ pub(super) enum Request {
     Extend { caller: u64, claims: Vec<(u64, Name)>, span: Duration },
     /// Change items.
     Edit { caller: u64, ids: Vec<Name>, edit: Edit },
+    /// Wait until no settlement is queued or under way. The answer is an empty `Settled`.
+    Flush { caller: u64 },
     /// A runner has ended. Without other callers, the process is no worker from now on.
     Retire,
 }
@@ -298,6 +300,7 @@ impl Machine for State {
         }
         self.rescuer.notice_doubts(&mut self.core.held);
         self.advance(context, out);
+        self.settler.answer_flushed(&self.core, out);
     }
 
     fn check_invariants(&self) {
@@ -386,6 +389,7 @@ impl State {
                 self.extender.push(extend::Call { caller, claims, span }, core, out);
             }
             Request::Edit { caller, ids, edit } => self.editor.push(caller, ids, edit),
+            Request::Flush { caller } => self.settler.flush(caller),
             Request::Retire => self.claimer.retire(),
         }
         self.settler.expire_overdue(core, now, out);

@@ -98,6 +98,8 @@ pub(super) struct Settler {
     queue: VecDeque<Settlement>,
     /// The results so far, by caller.
     calls: BTreeMap<u64, Call>,
+    /// The callers that wait for all settlements.
+    flushes: Vec<u64>,
 }
 
 /// An [`Ending`] on its way to the store.
@@ -193,6 +195,18 @@ impl Settler {
 
     pub(super) fn is_empty(&self) -> bool {
         self.queue.is_empty()
+    }
+
+    pub(super) fn flush(&mut self, caller: u64) {
+        self.flushes.push(caller);
+    }
+
+    /// Answers the callers of [`flush`](Self::flush), once nothing is left to settle.
+    pub(super) fn answer_flushed(&mut self, core: &Core, out: &mut Outputs) {
+        if self.is_empty() && !matches!(core.under_way(), Some(Purpose::Settle(_))) {
+            let answer = |caller| Output::Deliver(Delivery::Settled { caller, results: Vec::new() });
+            out.extend(self.flushes.drain(..).map(answer));
+        }
     }
 
     /// Whether a settlement of `claim` is queued.

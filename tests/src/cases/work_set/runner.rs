@@ -29,6 +29,7 @@ crate::case::cases! {
     a_handler_is_dropped_before_another_worker_gets_its_item { guarantee: "G248", needs: [CUT] }
     a_dropped_runner_gives_its_items_back_after_their_handlers { guarantee: "G248" }
     a_shutdown_lets_handlers_finish_and_begins_no_more { guarantee: "G249" }
+    a_runner_returns_only_after_its_results_are_stored { guarantee: "G249", needs: [CUT] }
     a_shutdown_drops_the_handlers_at_its_deadline { guarantee: "G249" }
     a_pause_and_a_drain_let_handlers_finish_and_begin_no_more { guarantee: "G249", needs: [COLLECTIONS] }
 }
@@ -272,6 +273,22 @@ async fn a_shutdown_lets_handlers_finish_and_begins_no_more(cx: Context) {
     assert_eq!(counts(&work(&producer)).await, [1, 0, 2, 0]);
     cx.within("the runner returns", 20, runner).await.unwrap().unwrap();
     assert_eq!(take(&work(&producer)).await.attempt(), 1, "the third item must not have been claimed");
+}
+
+async fn a_runner_returns_only_after_its_results_are_stored(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    add(&work(&producer), 1).await;
+    let mut handlers = Handlers::new(&cx);
+    let mut runner = handlers.spawn(work(&node), 1);
+    let handler = handlers.next().await;
+    cx.inject(Fault::Cut(name("node"))).await;
+    let mut shutdown = pin!(node.shutdown(cx.ttl() * 100));
+    cx.not_within("the shutdown while a handler runs", Duration::from_millis(50), &mut shutdown).await;
+    handler.finish();
+    cx.not_within("the end of the runner in an outage", Duration::from_millis(100), &mut runner).await;
+    cx.inject(Fault::Heal(name("node"))).await;
+    cx.within("the runner returns", 20, runner).await.unwrap().unwrap();
+    assert_eq!(counts(&work(&producer)).await, [0, 0, 1, 0]);
 }
 
 async fn a_shutdown_drops_the_handlers_at_its_deadline(cx: Context) {
