@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, Once};
 use std::time::Duration;
 
 use ha::Coordinator;
+use ha::steer::Answer;
 use ha::work_set::{Attempt, Failure, Item, Retry, Status, WorkSet};
 use opentelemetry::propagation::TextMapPropagator;
 use opentelemetry::trace::TracerProvider;
@@ -184,6 +185,30 @@ async fn a_layer_limits_the_handlers_below_the_concurrency_of_the_runner() {
     let service = ServiceBuilder::new().concurrency_limit(2).service_fn(handle);
     platform.run(platform.worker.run_service(10, service), platform.producer.wait_drained()).await;
     assert_eq!((most.load(Ordering::Relaxed), platform.producer.stats().await.unwrap().done), (2, 20));
+}
+
+#[tokio::test]
+async fn a_pause_gives_back_the_claims_that_wait_for_the_service() {
+    let platform = Platform::start("paused", Retry::default()).await;
+    platform.add(["a", "b", "c"]).await;
+    let (begun, may_end) = (&Semaphore::new(0), &Semaphore::new(0));
+    let handle = |attempt| async move {
+        begun.add_permits(1);
+        drop(may_end.acquire().await);
+        double(attempt).await
+    };
+    let service = ServiceBuilder::new().concurrency_limit(1).service_fn(handle);
+    let script = async {
+        begun.acquire().await.unwrap().forget();
+        assert_eq!(platform.nodes[0].steer().pause("paused").await.unwrap(), Answer::Done);
+        may_end.add_permits(1);
+        while platform.producer.stats().await.unwrap().claimed > 0 {
+            sleep(Duration::from_millis(1)).await;
+        }
+    };
+    platform.run(platform.worker.run_service(3, service), script).await;
+    let stats = platform.producer.stats().await.unwrap();
+    assert_eq!((stats.done, stats.ready), (1, 2));
 }
 
 #[tokio::test]

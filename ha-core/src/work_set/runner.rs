@@ -29,6 +29,7 @@ use crate::defects::{Bug, planted};
 use crate::election::guarded;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::BoxFuture;
+use crate::session::commands::Restraint;
 use crate::session::{AttemptMeters, Grant, LossReason};
 use crate::visible::Visible;
 
@@ -181,7 +182,7 @@ impl<T: DeserializeOwned> Runner<T> {
         cx: &mut Context<'_>,
     ) -> Option<(Ticket, Attempt<T>)> {
         self.poll_claims(cx);
-        while !self.waiting.is_empty() && self.is_ready(handler, cx) {
+        while self.may_begin() && self.is_ready(handler, cx) {
             let ticket = self.waiting.pop_front()?;
             // A claim that was lost while it waited here may belong to another worker by now.
             if ticket.grant.is_valid()
@@ -195,6 +196,17 @@ impl<T: DeserializeOwned> Runner<T> {
             }
         }
         None
+    }
+
+    /// Whether a claim waits for a handler. A drain or a pause gives those claims back.
+    fn may_begin(&mut self) -> bool {
+        let engine = &self.work.engine;
+        if !self.waiting.is_empty()
+            && engine.shared().commands().of_work_set(engine.name()) == Restraint::Stopped
+        {
+            self.waiting.clear();
+        }
+        !self.waiting.is_empty()
     }
 
     fn ask_for_more(&mut self, running: usize, handler: &mut impl Handler<T>, cx: &mut Context<'_>) {
