@@ -14,6 +14,9 @@
 //! A use begins when its caller gets the answer, which can be long after the write. So a new batch
 //! has a negative age, the *grace*. If the answer takes longer than that, the uses are not handed
 //! out.
+//!
+//! The time that a process has counted since the last write ends with that process. So while the
+//! rate has no room, the process *saves* the ages now and then: it writes them without a new batch.
 
 use std::time::Duration;
 
@@ -30,6 +33,8 @@ const FORMAT: u64 = 1;
 const BATCHES: usize = 64;
 /// A use counts for one part in this many longer, because clocks differ in speed.
 const DRIFT: i64 = 1_000;
+/// A process that finds no room saves the ages once it has known the entry for this long.
+const SAVE_AFTER: Duration = Duration::from_secs(60);
 
 /// This process's copy of the ledger.
 #[derive(Debug)]
@@ -42,6 +47,7 @@ pub(crate) struct Ledger {
     unused: Option<u64>,
     grace: Duration,
     grace_min: Duration,
+    save_at: Instant,
 }
 
 /// The value of the entry.
@@ -76,7 +82,8 @@ pub(crate) struct Charge {
 impl Ledger {
     /// `grace` is the time for an answer. It grows while the store is slower.
     pub(crate) fn new(key: Key, grace: Duration) -> Self {
-        Self { key, stamp: None, uses: Uses::default(), unused: None, grace, grace_min: grace }
+        let save_at = Instant::from_start(SAVE_AFTER);
+        Self { key, stamp: None, uses: Uses::default(), unused: None, grace, grace_min: grace, save_at }
     }
 
     pub(crate) fn key(&self) -> &Key {
@@ -112,7 +119,7 @@ impl Ledger {
             }
         }
         uses.batches.sort_by_key(|batch| batch.begun);
-        (self.stamp, self.uses) = (Some(entry.stamp().clone()), uses);
+        (self.stamp, self.uses, self.save_at) = (Some(entry.stamp().clone()), uses, now + SAVE_AFTER);
     }
 
     /// How many uses may begin now.
@@ -132,7 +139,21 @@ impl Ledger {
         Instant::from_start(Duration::from_micros(u64::try_from(end).unwrap_or(0)))
     }
 
-    /// Builds the write that adds `count` uses. Without a rate it only changes the entry, which
+    /// When the ages are to be saved next.
+    pub(crate) fn save_at(&self) -> Instant {
+        self.save_at
+    }
+
+    /// Whether the ages are to be saved now. A write that fails is not repeated before its time.
+    pub(crate) fn take_save(&mut self, now: Instant) -> bool {
+        let is_due = self.save_at <= now;
+        if is_due {
+            self.save_at = now + SAVE_AFTER;
+        }
+        is_due
+    }
+
+    /// Builds the write that adds `count` uses. Without a rate it only saves the ages, which
     /// makes the write of any other process fail.
     pub(crate) fn charge(&self, rate: Option<Rate>, count: u32, now: Instant) -> (Operation, Charge) {
         let span = rate.map_or(0, span_of);
@@ -155,7 +176,7 @@ impl Ledger {
     pub(crate) fn on_charged(&mut self, charge: Charge, stamp: Option<Stamp>, now: Instant) -> bool {
         let took = now.saturating_since(charge.sent);
         let is_in_time = charge.id.is_none() || took <= self.grace;
-        (self.stamp, self.uses) = (stamp, charge.uses);
+        (self.stamp, self.uses, self.save_at) = (stamp, charge.uses, now + SAVE_AFTER);
         self.unused = charge.id.filter(|_| !is_in_time);
         // One stall of the store must not make the next uses count for much longer.
         self.grace = (took * 3).clamp(self.grace * 3 / 4, self.grace * 4).max(self.grace_min);

@@ -50,11 +50,12 @@ use state::{ACQUIRE, Answer, Request, State, Want};
 /// # Guarantees
 /// * No span of the rate's length has more uses than its count. No wall clock takes part.
 /// * A use still counts after its process has died or shut down. A restart gives no new allowance.
-/// * The callers of one process are served in order. Waiting sends no requests.
+/// * The callers of one process are served in order. Waiting costs a write a minute.
 ///
 /// # Not promised
 /// * That the full rate is reached. Time counts only while a process knows the uses, so a new
-///   process takes them to be as old as their last writer has seen them.
+///   process takes them to be as old as their last writer has seen them. A program that starts for
+///   one call has to use [`acquire`](Self::acquire), and can wait for a whole span.
 /// * That a caller acts at once. A process that is frozen after `acquire` makes its call later.
 /// * A rollback of the store forgets the uses that it has lost.
 #[derive(Clone)]

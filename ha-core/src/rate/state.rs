@@ -74,14 +74,14 @@ pub(super) struct State {
     has_new_try: bool,
     /// `Some` while the watch runs.
     watch: Option<View>,
-    /// When the first caller gets its turn.
+    /// When the first caller gets its turn, or the ages are saved before that.
     turn_at: Option<Instant>,
 }
 
 #[derive(Debug)]
 enum Purpose {
     Read,
-    /// Adds this many uses under `rate`, for the first callers.
+    /// Adds this many uses under `rate`, for the first callers. With none it saves the ages.
     Charge {
         charge: Charge,
         rate: Rate,
@@ -234,9 +234,15 @@ impl State {
         if room >= first.uses && turn_at <= now {
             return self.charge(first.rate, room, now, out);
         }
+        if room < first.uses && self.ledger.take_save(now) {
+            let (operation, charge) = self.ledger.charge(None, 0, now);
+            let purpose = Purpose::Charge { charge, rate: first.rate, uses: 0 };
+            return self.pending.commit(purpose, Txn::new().operation(operation), out);
+        }
         self.answer(|want| !want.waits, || Ok(false), out);
         if first.waits {
-            self.turn_at = Some(turn_at);
+            let save_at = self.ledger.save_at();
+            self.turn_at = Some(if room < first.uses { turn_at.min(save_at) } else { turn_at });
             self.watch(true, out);
         } else {
             self.advance(now, out);

@@ -4,6 +4,7 @@
 //! The stage `sim` checks that two processes also run a seed alike.
 
 mod bursts;
+mod restarts;
 
 use ha_conformance::sim::batch::{self, Batch};
 use ha_conformance::sim::{Defect, Settings, Subject, run};

@@ -99,6 +99,8 @@ pub(super) enum Step {
     Search,
     /// Takes ids from the `chosen` lists.
     Claim { plan: Plan, chosen: Vec<Candidate>, toll: Option<Toll> },
+    /// Saves the ages of a rate limit that has no room.
+    Save(Toll),
     /// Lets the store choose and take.
     Take,
     /// Sorts a backlog in `later`.
@@ -263,6 +265,10 @@ impl Claimer {
     // Requests ------------------------------------------------------------------------------------
 
     pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        if let Some((toll, txn)) = self.throttle.save(context.now) {
+            core.send(Purpose::Claim(Step::Save(toll)), txn, out);
+            return true;
+        }
         let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
         let has_joined = core.workers.me.is_some() && core.workers.is_known() && core.control.is_known();
         let has_nothing = self.search.supply == Supply::Exhausted || self.throttle.is_waiting();
@@ -319,6 +325,11 @@ impl Claimer {
                 }
                 self.sorter.on_reply(step, reply, core, context, out);
             }
+            (Step::Save(toll), Reply::Committed(committed)) => {
+                self.throttle.on_charged(toll, &committed, context.now);
+            }
+            // The next search reads the ledger anyway.
+            (Step::Save(_), _) => {}
             (Step::Search, Reply::Committed(committed)) => {
                 self.on_searched(&committed, core, peers.is_rescuing, context, out);
             }
@@ -334,14 +345,8 @@ impl Claimer {
                     return self.on_searched(&committed, core, peers.is_rescuing, context, out);
                 };
                 self.sorter.after_claim();
-                self.on_claimed(
-                    Plan { is_beyond_limit, ..plan },
-                    committed,
-                    core,
-                    peers.settler,
-                    context.now,
-                    out,
-                );
+                let plan = Plan { is_beyond_limit, ..plan };
+                self.on_claimed(plan, committed, core, peers.settler, context.now, out);
             }
             (Step::Search, Reply::Conflict(_)) => core.back_off(context.now),
             (Step::Claim { chosen, .. }, Reply::Conflict(conflict)) => {

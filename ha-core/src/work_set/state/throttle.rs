@@ -7,8 +7,8 @@
 //! the state of the ledger that its claim requires. Only a claim raises the sum, and any claim
 //! changes the ledger. So at the commit the sum is no larger than the worker has read.
 //!
-//! A worker that finds items but no room sends no more requests. It waits for the time that the
-//! ledger names, or watches the tallies.
+//! A worker that finds items but no room does not poll. It watches the tallies, or waits for the
+//! time that the ledger names. During a long wait it saves the ledger's ages.
 
 use std::time::Duration;
 
@@ -38,6 +38,8 @@ pub(super) struct Throttle {
     tallies: Option<View>,
     /// Whether the tallies have changed since the last search was sent.
     has_news: bool,
+    /// Whether the next request saves the ages of the ledger.
+    must_save: bool,
 }
 
 /// Why the worker claims nothing, although there are items.
@@ -45,7 +47,7 @@ pub(super) struct Throttle {
 enum Wait {
     /// No limit holds it back.
     No,
-    /// The rate has room again at this instant.
+    /// The rate has room again at this instant, or its ages are to be saved.
     ForRate(Instant),
     /// Too many items are claimed. Once the watch shows room, `turn` is when to search again.
     ForRoom { turn: Option<Instant> },
@@ -67,12 +69,13 @@ impl Throttle {
             wait: Wait::No,
             tallies: None,
             has_news: false,
+            must_save: false,
         }
     }
 
     /// Has the next search read the counts anew.
     pub(super) fn restart(&mut self) {
-        (self.claimed, self.wait) = (None, Wait::No);
+        (self.claimed, self.wait, self.must_save) = (None, Wait::No, false);
     }
 
     pub(super) fn on_session_down(&mut self) {
@@ -131,7 +134,10 @@ impl Throttle {
             return false;
         }
         match core.control.settings().rate_limit.filter(|rate| self.ledger.room(*rate, now) == 0) {
-            Some(rate) => self.wait = Wait::ForRate(self.ledger.room_at(rate, 1)),
+            Some(rate) => {
+                self.must_save = self.ledger.take_save(now);
+                self.wait = Wait::ForRate(self.ledger.room_at(rate, 1).min(self.ledger.save_at()));
+            }
             None if self.tallies.is_some() => {
                 self.wait = Wait::ForRoom { turn: None };
                 self.plan_turn(core, now);
@@ -177,6 +183,13 @@ impl Throttle {
 
     pub(super) fn is_waiting(&self) -> bool {
         self.wait != Wait::No
+    }
+
+    /// Builds the request that saves the ages, if that is due. It is a claim of no items.
+    pub(super) fn save(&mut self, now: Instant) -> Option<(Toll, Txn)> {
+        let (operation, charge) =
+            std::mem::take(&mut self.must_save).then(|| self.ledger.charge(None, 0, now))?;
+        Some((Toll { charge, at: 0, items: 0 }, Txn::new().operation(operation)))
     }
 
     pub(super) fn next_wake(&self) -> Option<Instant> {
