@@ -49,6 +49,9 @@ pub(super) struct CandidateRecord {
     pub(super) preempt: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) since: Option<Timestamp>,
+    /// Whether its release obeys the pause of a job, and begins a run on request.
+    #[serde(default)]
+    pub(super) job_commands: bool,
 }
 
 /// The value of the leader's entry.

@@ -86,7 +86,7 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
     let hint = tenure.and_then(handover);
     standing.sort_by_cached_key(|entry| rank(entry, hint));
     for entry in standing {
-        let CandidateRecord { node, priority, preempt: gives_way, since } = decode(&entry)?;
+        let CandidateRecord { node, priority, preempt: gives_way, since, .. } = decode(&entry)?;
         info.candidates.push(Candidate { node, priority, since, stamp: entry.stamp().clone(), gives_way });
     }
     Ok(Some(info))
@@ -97,9 +97,9 @@ pub(crate) fn tenure_key(kind: Kind, name: &Name) -> Key {
     Keys::new(kind.segment(), name).tenure
 }
 
-/// A node that leads or stands with a release too old to record whether it gives way.
+/// A node that leads or stands with a release that knows no commands for jobs.
 pub(crate) async fn old_node(reading: &Reading, kind: Kind, name: &Name) -> Result<Option<String>, Error> {
     let standing = reading.all(&Keys::new(kind.segment(), name).candidates).await?;
     let mut records = standing.iter().filter_map(|entry| decode::<CandidateRecord>(entry).ok());
-    Ok(records.find(|record| record.preempt.is_none()).map(|record| record.node))
+    Ok(records.find(|record| !record.job_commands).map(|record| record.node))
 }

@@ -681,6 +681,7 @@ impl State {
             priority: candidacy.priority,
             preempt: Some(candidacy.preempt),
             since: Some(Timestamp::of(context.wall)),
+            job_commands: true,
         });
         let txn = Txn::new().create_owned(key.clone(), value, Naming::Unique);
         // A hint may name a successor that the view of the candidates does not show yet.
