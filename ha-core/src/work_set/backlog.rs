@@ -57,7 +57,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlo
     let tallies = reading.all(&keys.tallies).await?;
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
     let processes = reading.all(&keys.workers).await?;
-    if tallies.is_empty() && !paused && processes.is_empty() {
+    if tallies.is_empty() && !paused && processes.is_empty() && reading.one(&keys.settings).await?.is_none() {
         return Ok(None);
     }
     let records = processes.iter().filter_map(|entry| Worker::decode(entry.value()));

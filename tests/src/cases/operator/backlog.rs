@@ -36,6 +36,8 @@ async fn ready_items_are_counted_apart_from_delayed_ones_without_a_worker(cx: Co
     let (a, reader) = (clock.node(&cx, "a").await, clock.node(&cx, "reader").await);
     assert_eq!(reader.inspect().backlog("w").await.unwrap().found, None);
     let work = a.work_set::<u8>("w").unwrap();
+    work.set_dead_retention(Some(DAY * 7)).await.unwrap();
+    assert_eq!(waiting(backlog(&reader).await), [0, 0, 0], "a setting makes a work-set");
     work.add_all(["claimed", "dead", "done", "failed"].map(|id| Item::new(id, 0))).await.unwrap();
     let mut claims = work.next(4).await.unwrap();
     assert!(claims.pop().unwrap().fail("not now").await.unwrap().is_applied());
