@@ -195,6 +195,17 @@ impl<T> InFlight<T> {
         self.into_claim().bury(reason).await
     }
 
+    /// Ends the claim by [`Claim::retry_after`].
+    ///
+    /// # Errors
+    /// As [`Claim::fail`].
+    ///
+    /// # Cancel safety
+    /// The request goes on in the background.
+    pub async fn retry_after(self, delay: Duration, reason: impl fmt::Display) -> Result<Settled, Error> {
+        self.into_claim().retry_after(delay, reason).await
+    }
+
     /// Ends the claim by [`Claim::release`].
     ///
     /// # Errors
