@@ -7,6 +7,7 @@ mod json_text;
 mod partitions;
 #[cfg(feature = "postgres")]
 mod postgres_schema;
+mod rate;
 mod status;
 mod steer;
 mod store;
@@ -41,6 +42,9 @@ pub(crate) enum Command {
     /// Deletes partitions that are no longer used
     #[command(subcommand)]
     Partitions(partitions::Command),
+    /// Waits for room under a rate limit of the whole platform
+    #[command(subcommand)]
+    Rate(rate::Command),
     /// Reads and writes small values
     #[command(subcommand)]
     Store(store::Command),
@@ -70,6 +74,7 @@ impl Command {
             Self::WorkSet(command) => return command.run(settings).await,
             Self::Job(command) => Operator::write(settings, async |it| command.run(it).await).await,
             Self::Partitions(command) => Operator::look(settings, async |it| command.run(it).await).await,
+            Self::Rate(command) => Operator::write(settings, async |it| command.run(it).await).await,
             Self::Store(command) => command.run(settings).await,
             Self::Doctor(options) => doctor::run(settings, options).await,
             Self::Bench(options) => {

@@ -16,6 +16,7 @@ crate::scenarios! {
     a_command_says_never_again_or_again_later on FILE,
     limits_are_set_shown_and_lifted_while_workers_run on FILE,
     a_work_set_is_deleted_only_when_nothing_is_lost on FILE,
+    scripts_share_a_rate_until_it_is_reset on FILE,
 }
 
 /// A command that notes its start, and waits for the file `go`.
@@ -157,4 +158,17 @@ fn a_work_set_is_deleted_only_when_nothing_is_lost(site: &Site) {
     assert_eq!(site.ok("hactl work-set add w done"), "1 new, 0 known\n");
     site.ok("hactl work-set cancel w done");
     assert_eq!(site.ok("hactl work-set delete w"), "deleted\n");
+}
+
+fn scripts_share_a_rate_until_it_is_reset(site: &Site) {
+    assert_eq!(site.ok("hactl rate acquire mails 3/1h --uses 2"), "");
+    assert_eq!(site.json("rate acquire mails 3/H")["uses"], 1);
+    site.fails("hactl rate acquire mails 3/1h --timeout 300ms", 1, "\"mails\" has no room after 300ms");
+    site.fails("hactl rate acquire mails 3/1h --uses 4", 2, "ask for 1 to 3");
+    site.fails("hactl rate acquire mails 0/s", 2, "use at least 1");
+    site.ok("hactl rate reset mails");
+    site.ok("hactl rate acquire mails 3/1h --uses 3");
+    // The second call waits for the span.
+    site.ok("hactl rate acquire quick 1/200ms");
+    site.ok("hactl rate acquire quick 1/200ms");
 }

@@ -85,7 +85,7 @@ fn max_running(text: &str) -> std::result::Result<Setting<u32>, String> {
 }
 
 fn rate_limit(text: &str) -> std::result::Result<Setting<Rate>, String> {
-    setting(text, |text| text.parse().map_err(|error: ha::Error| error.reason().to_owned()))
+    setting(text, crate::operate::rate::rate)
 }
 
 fn dead_retention(text: &str) -> std::result::Result<Setting<Duration>, String> {
