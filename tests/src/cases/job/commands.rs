@@ -175,7 +175,12 @@ async fn commands_are_refused_while_an_old_release_stands(cx: Context) {
     let (node, old) = (cx.node("node").await, cx.session().await);
     job(&node, AGES).next().await.unwrap().finish().await.unwrap();
     let candidate = collection("candidates").key(name("old-1"));
-    old.apply(Txn::new().create_owned(candidate, r#"{"node":"old","priority":0}"#, Naming::Unique)).await;
+    old.apply(Txn::new().create_owned(
+        candidate,
+        r#"{"node":"old","priority":0,"preempt":false}"#,
+        Naming::Unique,
+    ))
+    .await;
     says(node.steer().pause_job("j").await.unwrap(), "refused", r#"node "old" runs a release"#);
     says(node.steer().run_job("j").await.unwrap(), "refused", r#"node "old" runs a release"#);
     says(node.steer().delete_job("j").await.unwrap(), "refused", r#"in use by node "old""#);

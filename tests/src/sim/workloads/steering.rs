@@ -23,6 +23,7 @@ use std::time::Duration;
 use ha_core::inspect::Kind;
 use ha_core::spi::{Collection, SessionId};
 use ha_core::steer::{Answer, Steering};
+use ha_core::work_set::{Attempt, WorkSet};
 use ha_core::{Coordinator, Error, Grant, LossReason, Token};
 
 use super::cancel::{Cancel, run_or_drop};
@@ -147,6 +148,9 @@ impl Participant {
             _ => {
                 let work = node.work_set::<u8>(WORK)?;
                 work.add(&self.cluster.recorder.number().to_string(), &0).await.map(drop)?;
+                if self.below(3) == 0 {
+                    return self.run_handlers(&work).await;
+                }
                 for claim in work.next(1).await? {
                     self.has_claimed(&claim);
                     self.work(&claim).await;
@@ -155,6 +159,22 @@ impl Participant {
             }
         }
         Ok(())
+    }
+
+    /// Leaves the claims to a runner for a while. A drain has to wait for its handlers.
+    async fn run_handlers(&self, work: &WorkSet<u8>) -> Result<(), Error> {
+        let handler = |attempt: Attempt<u8>| async move {
+            self.has_claimed(&attempt);
+            self.was_granted(&attempt);
+            self.sleep_up_to(1_500).await;
+            self.was_granted(&attempt);
+            Ok(())
+        };
+        tokio::select! {
+            biased;
+            ended = Box::pin(work.run(2, handler)) => ended,
+            () = self.sleep_up_to(6_000) => Ok(()),
+        }
     }
 
     /// Waits for a guard and works under it. Records the call and the grant for the invariants of

@@ -9,6 +9,7 @@
 //! | O8 | no more runs start on request than requests were issued and not refused |
 //! | O9 | the job is not deleted during a valid run |
 //! | O10 | a report has a last success once a run has succeeded, and at most ten runs |
+//! | O11 | work that hangs is dropped at its deadline |
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -27,6 +28,7 @@ use crate::sim::world::cluster::NAMESPACE;
 const SERVICE: &str = "nightly";
 /// The job that nodes look at now and then. It is often unused, so it can be deleted.
 const CRONTAB: &str = "weekly";
+const DEADLINE: Duration = Duration::from_millis(300);
 
 /// What the nodes and the operator know of one job.
 #[derive(Default)]
@@ -51,10 +53,41 @@ impl Participant {
     // A node
 
     pub(super) async fn serve_job(&self) -> Result<(), Error> {
+        if self.below(6) == 0 {
+            return Box::pin(self.hang_in_runs()).await;
+        }
         let run = self.job(SERVICE)?.next().await?;
+        self.check_time(&run);
+        self.carry_out(SERVICE, run).await
+    }
+
+    /// Runs the job for a while with work that never ends.
+    async fn hang_in_runs(&self) -> Result<(), Error> {
+        let world = &self.cluster.world;
+        let job = self.job(SERVICE)?.deadline(DEADLINE)?;
+        let hang = |run: &Run| {
+            self.check_time(run);
+            self.on_begun(SERVICE, run);
+            let since = world.now();
+            async move {
+                // A node that was frozen gets a moment after it has woken.
+                for _ in 0..2 {
+                    world.sleep(2 * DEADLINE).await;
+                }
+                self.forbid(true, format_args!("O11: work from {since} has outlived its deadline"));
+                Ok::<_, Error>(())
+            }
+        };
+        tokio::select! {
+            biased;
+            ended = job.try_run(hang) => ended,
+            () = self.sleep_up_to(8_000) => Ok(()),
+        }
+    }
+
+    fn check_time(&self, run: &Run) {
         let is_new = self.note(SERVICE, |job| job.times.insert(run.due()));
         self.forbid(!is_new && run.requested_by().is_none(), format_args!("O5: {:?} ran twice", run.due()));
-        self.carry_out(SERVICE, run).await
     }
 
     pub(super) async fn serve_crontab(self) {
@@ -70,9 +103,9 @@ impl Participant {
         }
     }
 
-    async fn carry_out(&self, name: &'static str, run: Run) -> Result<(), Error> {
+    fn on_begun(&self, name: &'static str, run: &Run) {
         self.cluster.counters.add(Counter::JobRun);
-        self.was_granted(&run);
+        self.was_granted(run);
         if run.requested_by().is_some() {
             let left = self.note(name, |job| {
                 job.requests -= 1;
@@ -83,6 +116,10 @@ impl Participant {
         if run.is_valid() {
             self.note(name, |job| job.latest = Some(run.token()));
         }
+    }
+
+    async fn carry_out(&self, name: &'static str, run: Run) -> Result<(), Error> {
+        self.on_begun(name, &run);
         self.check_run(name, &run)?;
         self.sleep_up_to(1_000).await;
         self.check_run(name, &run)?;
