@@ -23,8 +23,6 @@ const PYTHON: &str = "python";
 /// The parts of the benchmark `engine`, which can be named without it.
 const ENGINE_PARTS: [&str; 4] = ["memory", "planner", "simulation", "work_set"];
 
-/// The packages that have a benchmark `*_peers`, which compares with other libraries.
-const WITH_PEERS: [&str; 1] = ["ha-backend-redis"];
 /// The peers in JavaScript. They are pinned, so that a ratio changes only with our code.
 pub(crate) const NPM_PEERS: [&str; 2] = ["bullmq@6.9.0", "ioredis@6.2.0"];
 
@@ -60,10 +58,9 @@ fn named(workspace: &Workspace, name: &str) -> Command {
     cargo
 }
 
-/// Installs the peers, and returns the command that builds only the backends that have some.
+/// Installs the peers, and returns the command for the benchmarks that compare with them.
 fn of_peers(workspace: &Workspace) -> Result<Command, Failure> {
-    let mut cargo = workspace.cargo(["bench", "--locked", "--bench", "*_peers"]);
-    cargo.args(WITH_PEERS.iter().flat_map(|package| ["--package", package]));
+    let mut cargo = named(workspace, "*_peers");
     cargo.env("HA_BENCH_NPM", javascript::install(workspace, "peers", &NPM_PEERS)?);
     Ok(cargo)
 }
