@@ -50,7 +50,7 @@ pub(super) struct CandidateRecord {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) since: Option<Timestamp>,
     /// Whether its release obeys the pause of a job, and begins a run on request.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) job_commands: bool,
 }
 
