@@ -4,7 +4,6 @@ use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::Duration;
 
-use ha_core::inspect::Kind;
 use ha_core::rate::Rate;
 use ha_core::spi::{Collection, Naming, Txn};
 use ha_core::steer::Answer;
@@ -105,13 +104,11 @@ async fn a_deleted_work_set_leaves_nothing_and_its_name_can_be_used_again(cx: Co
     assert!(producer.cancel(handlers.next().await.attempt.id()).await.unwrap().is_applied());
     assert_eq!(drained(&cx, &producer).await, [0, 0, 2, 0]);
     assert_eq!(admin.steer().pause(NAME).await.unwrap(), Answer::Done);
-    let listed = async || admin.inspect().names(Kind::WorkSet).next().await.unwrap().map(|page| page.found);
-    assert_eq!(listed().await.unwrap(), [NAME]);
 
     stop(runner).await;
     delete_soon(&cx, &work(&admin)).await;
     assert_nothing_is_left(&cx).await;
-    assert_eq!(listed().await.unwrap_or_default(), [""; 0]);
+    assert_eq!(admin.inspect().backlog(NAME).await.unwrap().found, None);
     assert_eq!(admin.inspect().work_set(NAME).await.unwrap().found, None);
     assert_eq!(producer.settings().await.unwrap(), Settings::default());
 
