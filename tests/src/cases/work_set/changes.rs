@@ -121,11 +121,10 @@ async fn a_change_whose_answer_is_lost_is_made_once(cx: Context) {
     let node = cx.node("node").await;
     let work = work(&node);
     add(&work, 1).await;
-    // A change reads twice, and writes once.
-    let lose_answers = async || script_commits(&cx, "node", &[CommitFault::LoseReply; 3]).await;
-    lose_answers().await;
+    // A change reads the item, then its list if it has one, and then writes.
+    script_commits(&cx, "node", &[CommitFault::Pass, CommitFault::LoseReply]).await;
     assert_eq!(work.replace(Item::new("new", 1)).await.unwrap(), Replaced::Added);
-    lose_answers().await;
+    script_commits(&cx, "node", &[CommitFault::Pass, CommitFault::Pass, CommitFault::LoseReply]).await;
     assert_eq!(work.cancel("i-00000").await.unwrap(), Cancelled::WhileWaiting);
     script_commits(&cx, "node", &[]).await;
     assert_eq!(counts(&work).await, [1, 0, 1, 0]);

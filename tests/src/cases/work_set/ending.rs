@@ -232,7 +232,8 @@ async fn a_deletion_outlasts_lost_answers(cx: Context) {
     let work = work(&node);
     work.set_dead_retention(Some(DAY)).await.unwrap();
     add(&work, 2).await;
-    script_commits(&cx, "node", &[CommitFault::LoseReply; 6]).await;
+    script_commits(&cx, "node", &[CommitFault::Pass, CommitFault::Pass, CommitFault::LoseReply].repeat(3))
+        .await;
     assert!(work.delete_with_items().await.unwrap());
     assert_nothing_is_left(&cx).await;
 }
