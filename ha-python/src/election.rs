@@ -50,6 +50,11 @@ impl Election {
         })))
     }
 
+    /// The term of this node, if it leads. That guard does not resign.
+    fn leading(&self) -> Result<Option<Guard>> {
+        Ok(self.0.get()?.leading().grant().map(|grant| Guard::new(grant, Held::Borrowed)))
+    }
+
     /// The leader or `None`, each time that this is known to have changed.
     fn leaders(&self) -> Result<Operation> {
         Ok(Operation::of_stream(stream::unfold(self.0.get()?.observe(), |mut observer| async {

@@ -1,7 +1,7 @@
 //! Groups, and the membership of this node.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 use futures_util::stream;
 use ha::group::{Change, View};
@@ -10,6 +10,7 @@ use pyo3::prelude::*;
 use serde_json::json;
 
 use crate::home::{Home, lock};
+use crate::lender::{Lender, Loan};
 use crate::node::Node;
 use crate::operation::Operation;
 use crate::value::{Data, Result, word};
@@ -28,7 +29,7 @@ impl Group {
         let group = self.0.get()?.clone();
         Ok(Operation::of(async move {
             let membership = group.join(profile.into()).await?;
-            Ok(Membership(Home::new(Mutex::new(Some(Arc::new(membership))))))
+            Ok(Membership(Home::new(Mutex::new(Some(Lender::new(membership))))))
         }))
     }
 
@@ -68,18 +69,24 @@ fn members(view: &View) -> Data {
     Data::of(Vec::from_iter(view.members()))
 }
 
-/// The membership is shared with updates that are under way, and is `None` once the node has left.
+/// It is `None` once the node has left.
 #[pyclass(frozen, module = "hatk._native")]
-pub(crate) struct Membership(Home<Mutex<Option<Arc<ha::group::Membership>>>>);
+pub(crate) struct Membership(Home<Mutex<Option<Lender<ha::group::Membership>>>>);
+
+impl Membership {
+    fn lend(&self) -> Result<Option<Loan<ha::group::Membership>>> {
+        Ok(lock(self.0.get()?).as_ref().and_then(Lender::lend))
+    }
+}
 
 #[pymethods]
 impl Membership {
     fn incarnation(&self) -> Result<Option<u64>> {
-        Ok(lock(self.0.get()?).as_ref().and_then(|membership| membership.incarnation()).map(Token::as_u64))
+        Ok(self.lend()?.and_then(|membership| membership.incarnation()).map(Token::as_u64))
     }
 
     fn update(&self, profile: Profile) -> Result<Operation> {
-        let membership = lock(self.0.get()?).clone().ok_or_else(|| {
+        let membership = self.lend()?.ok_or_else(|| {
             Error::new(ErrorKind::Closed, "update membership").because("the node has left the group")
         })?;
         Ok(Operation::of(async move { membership.update(|_| profile.into()).await }))
@@ -89,8 +96,8 @@ impl Membership {
     fn leave(&self) -> Operation {
         let membership = self.0.get().ok().and_then(|membership| lock(membership).take());
         Operation::of(async move {
-            // An update that is under way leaves when it ends.
-            match membership.and_then(Arc::into_inner) {
+            let Some(membership) = membership else { return Ok(()) };
+            match membership.take().await {
                 Some(membership) => membership.leave().await,
                 None => Ok(()),
             }

@@ -1,12 +1,13 @@
 //! Everything that a process can hold, as one class.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use ha::election::Leadership;
 use ha::job::Run;
 use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
 use ha::partition::OwnedPartition;
+use ha::runtime::Runtime;
 use ha::work_set::{Claim, Slot};
 use ha::{Error, ErrorKind, Fence, Grant, LossReason, Standing};
 use pyo3::prelude::*;
@@ -14,6 +15,7 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use crate::home::{Home, lock};
+use crate::lender::{Lender, Loan};
 use crate::operation::Operation;
 use crate::value::{Data, Result, word};
 use crate::work_set::{Failure, Json, json};
@@ -40,10 +42,9 @@ pub(crate) enum Held {
     Leadership(Leadership),
     Partition(OwnedPartition),
     Run(Box<Run>),
-    /// Shared with a completion or an extension that is under way.
-    Claim(Arc<Claim<Json>>),
-    /// The runner of a work-set holds the claim.
-    ByRunner,
+    Claim(Lender<Claim<Json>>),
+    /// Something else releases it: the runner of a work-set, or the guard of a term.
+    Borrowed,
 }
 
 impl Guard {
@@ -62,8 +63,30 @@ impl Guard {
         self
     }
 
-    pub(crate) fn interrupter(&self) -> Result<Interrupter> {
+    /// Interrupts the work for the cause that `due` returns, unless the grant ends first.
+    pub(crate) fn interrupted_by(
+        self,
+        runtime: &dyn Runtime,
+        due: impl Future<Output = Interruption> + Send + 'static,
+    ) -> Self {
+        let (grant, Ok(interrupter)) = (self.grant.clone(), self.interrupter()) else { return self };
+        let watch = async move {
+            tokio::select! {
+                biased;
+                _ = grant.lost() => {}
+                cause = due => interrupter.interrupt(cause),
+            }
+        };
+        runtime.spawn("time limit of work in Python", Box::pin(watch));
+        self
+    }
+
+    fn interrupter(&self) -> Result<Interrupter> {
         self.interrupter.get().cloned()
+    }
+
+    fn interruption(&self) -> Option<Interruption> {
+        *self.interrupter.get().ok()?.0.borrow()
     }
 
     /// Waits for a loss or an interruption.
@@ -83,11 +106,12 @@ impl Guard {
         Ok(lock(self.held.get()?).take())
     }
 
-    fn claim(&self) -> Result<Arc<Claim<Json>>> {
-        match &*lock(self.held.get()?) {
-            Some(Held::Claim(claim)) => Ok(Arc::clone(claim)),
-            _ => Err(self.already_ended().into()),
-        }
+    fn claim(&self) -> Result<Loan<Claim<Json>>> {
+        let claim = match &*lock(self.held.get()?) {
+            Some(Held::Claim(claim)) => claim.lend(),
+            _ => None,
+        };
+        claim.ok_or_else(|| self.already_ended().into())
     }
 
     fn already_ended(&self) -> Error {
@@ -122,7 +146,7 @@ impl Guard {
     /// Why it was lost, as a word and as a phrase. `None` while it is valid.
     fn loss(&self) -> Option<(String, String)> {
         if self.grant.is_valid() {
-            let cause = (*self.interrupter.get().ok()?.0.borrow())?;
+            let cause = self.interruption()?;
             return Some((word(cause), cause.phrase().to_owned()));
         }
         let reason = match self.grant.standing() {
@@ -182,13 +206,20 @@ impl Guard {
                 Some(Held::Permits(guard)) => guard.release().await,
                 Some(Held::Slot(slot)) => slot.release().await,
                 Some(Held::Leadership(leadership)) => leadership.resign().await,
-                Some(Held::Claim(claim)) => match Arc::into_inner(claim) {
+                Some(Held::Claim(claim)) => match claim.take().await {
                     Some(claim) if claim.is_valid() => claim.release().await.map(drop),
                     _ => Ok(()),
                 },
-                Some(Held::Partition(_) | Held::Run(_) | Held::ByRunner) | None => Ok(()),
+                Some(Held::Partition(_) | Held::Run(_) | Held::Borrowed) | None => Ok(()),
             }
         })
+    }
+
+    /// Ends the grant of a partition, and asks for a new one with a larger token.
+    fn restart(&self) -> Result<()> {
+        let Some(Held::Partition(owned)) = self.take()? else { return Err(self.already_ended().into()) };
+        owned.restart();
+        Ok(())
     }
 
     fn downgrade(&self) -> Result<Operation> {
@@ -199,13 +230,15 @@ impl Guard {
         }))
     }
 
-    /// Records the end of the run of a job.
+    /// Records the end of the run of a job. After its deadline that is a timeout.
     fn finish(&self, failure: Option<String>) -> Result<Operation> {
         let Some(Held::Run(run)) = self.take()? else { return Err(self.already_ended().into()) };
+        let interruption = self.interruption();
         Ok(Operation::of(async move {
-            match failure {
-                Some(reason) => run.fail(reason).await,
-                None => run.finish().await,
+            match (interruption, failure) {
+                (Some(Interruption::Overdue(limit)), _) => run.time_out(limit).await,
+                (_, Some(reason)) => run.fail(reason).await,
+                (_, None) => run.finish().await,
             }
         }))
     }
@@ -224,8 +257,8 @@ impl Guard {
     /// Fails a claim, and answers whether that was applied.
     fn fail(&self, failure: Failure) -> Result<Operation> {
         let Some(Held::Claim(claim)) = self.take()? else { return Err(self.already_ended().into()) };
-        let claim = Arc::into_inner(claim).ok_or_else(|| self.already_ended())?;
         Ok(Operation::of(async move {
+            let Some(claim) = claim.take().await else { return Ok(false) };
             let settled = match failure.retry_after {
                 Some(delay) => claim.retry_after(delay, failure.reason).await,
                 None if failure.is_permanent => claim.bury(failure.reason).await,
@@ -244,6 +277,8 @@ pub(crate) enum Interruption {
     Stopped,
     /// Its partition was revoked, and the drain time is over.
     Revoked,
+    /// The run of a job has taken longer than this.
+    Overdue(Duration),
 }
 
 impl Interruption {
@@ -251,16 +286,17 @@ impl Interruption {
         match self {
             Self::Stopped => "the call that runs its work is ending",
             Self::Revoked => "it was revoked, and its drain time is over",
+            Self::Overdue(_) => "its deadline has passed",
         }
     }
 }
 
 #[derive(Clone)]
-pub(crate) struct Interrupter(watch::Sender<Option<Interruption>>);
+struct Interrupter(watch::Sender<Option<Interruption>>);
 
 impl Interrupter {
     /// The first cause stays.
-    pub(crate) fn interrupt(&self, cause: Interruption) {
+    fn interrupt(&self, cause: Interruption) {
         self.0.send_modify(|first| *first = first.or(Some(cause)));
     }
 }

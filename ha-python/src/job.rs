@@ -1,19 +1,29 @@
 //! Jobs.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use ha::job::{Run, Schedule};
+use ha::runtime::Runtime;
 use pyo3::prelude::*;
 use serde_json::json;
 
-use crate::guard::{Guard, Held};
+use crate::guard::{Guard, Held, Interruption};
 use crate::home::Home;
 use crate::node::Node;
 use crate::operation::Operation;
 use crate::value::Result;
 
 #[pyclass(frozen, module = "hatk._native")]
-pub(crate) struct Job(Home<ha::job::Job>);
+pub(crate) struct Job(Home<Timed>);
+
+/// The core keeps a deadline only in its own loop, and Python has the loop here.
+#[derive(Clone)]
+struct Timed {
+    job: ha::job::Job,
+    deadline: Option<Duration>,
+    runtime: Arc<dyn Runtime>,
+}
 
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
@@ -23,6 +33,7 @@ struct Options {
     cron: String,
     zone: String,
     skip_if_late: Option<Duration>,
+    deadline: Option<Duration>,
 }
 
 #[pymethods]
@@ -34,21 +45,37 @@ impl Job {
             None => Schedule::cron(&options.cron, &options.zone)?,
         };
         let job = node.get()?.job(name, schedule)?;
-        Ok(Self(Home::new(options.skip_if_late.into_iter().fold(job, ha::job::Job::skip_if_late))))
+        let job = options.skip_if_late.into_iter().fold(job, ha::job::Job::skip_if_late);
+        let job = options.deadline.into_iter().try_fold(job, ha::job::Job::deadline)?;
+        Ok(Self(Home::new(Timed { job, deadline: options.deadline, runtime: node.get()?.runtime() })))
     }
 
     fn next(&self) -> Result<Operation> {
-        let job = self.0.get()?.clone();
-        Ok(Operation::of(async move { job.next().await.map(guard) }))
+        let timed = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(timed.guard(timed.job.next().await?)) }))
     }
 
     fn begin_if_due(&self) -> Result<Operation> {
-        let job = self.0.get()?.clone();
-        Ok(Operation::of(async move { Ok(job.begin_if_due().await?.map(guard)) }))
+        let timed = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(timed.job.begin_if_due().await?.map(|run| timed.guard(run))) }))
+    }
+
+    fn forget_last_run(&self) -> Result<Operation> {
+        let job = self.0.get()?.job.clone();
+        Ok(Operation::of(async move { job.forget_last_run().await }))
     }
 }
 
-fn guard(run: Run) -> Guard {
-    let facts = json!({ "due": run.due(), "previous": run.previous() });
-    Guard::new(run.grant(), Held::Run(Box::new(run))).with(facts)
+impl Timed {
+    fn guard(&self, run: Run) -> Guard {
+        let facts =
+            json!({ "due": run.due(), "previous": run.previous(), "requested_by": run.requested_by() });
+        let guard = Guard::new(run.grant(), Held::Run(Box::new(run))).with(facts);
+        let Some(limit) = self.deadline else { return guard };
+        let (runtime, end) = (Arc::clone(&self.runtime), self.runtime.now() + limit);
+        guard.interrupted_by(&*self.runtime, async move {
+            runtime.sleep_until(end).await;
+            Interruption::Overdue(limit)
+        })
+    }
 }

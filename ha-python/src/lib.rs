@@ -15,6 +15,7 @@ mod group;
 mod guard;
 mod home;
 mod job;
+mod lender;
 mod lock;
 mod log;
 mod node;

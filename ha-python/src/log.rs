@@ -39,9 +39,12 @@ pub(crate) fn log_records() -> Operation {
     let (sender, mut receiver) = mpsc::channel(WAITING_MAX);
     let queue =
         Queue { process: ForkGuard::new(), sender, dropped: AtomicU64::new(0), next: OnceLock::new() };
-    latest_queue().map_or(&QUEUES, |latest| &latest.next).get_or_init(|| Box::new(queue));
-    // It fails in a fork, which has inherited the subscriber.
-    drop(tracing::subscriber::set_global_default(Queuer));
+    let latest = latest_queue();
+    latest.map_or(&QUEUES, |latest| &latest.next).get_or_init(|| Box::new(queue));
+    // A fork has inherited the subscriber. Offering another one would take a lock of `tracing`.
+    if latest.is_none() {
+        drop(tracing::subscriber::set_global_default(Queuer));
+    }
     Operation::of_stream(stream::poll_fn(move |cx| receiver.poll_recv(cx).map(|record| record.map(Ok))))
 }
 
@@ -64,17 +67,21 @@ fn python_level(level: Level) -> u8 {
     }
 }
 
-/// Takes the events of the toolkit. Those of client libraries could show secrets.
+/// Whether it is an event of the toolkit. Those of client libraries could show secrets.
+fn is_ours(metadata: &Metadata<'_>) -> bool {
+    metadata.is_event() && ["ha_", "ha::"].iter().any(|prefix| metadata.target().starts_with(prefix))
+}
+
 struct Queuer;
 
 impl Subscriber for Queuer {
     fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
-        let is_ours = metadata.target().starts_with("ha_") || metadata.target().starts_with("ha::");
-        if is_ours && metadata.is_event() { Interest::sometimes() } else { Interest::never() }
+        if is_ours(metadata) { Interest::sometimes() } else { Interest::never() }
     }
 
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        python_level(*metadata.level()) >= THRESHOLD.load(Ordering::Relaxed)
+        // `tracing` also asks for a callsite that another thread is just registering.
+        python_level(*metadata.level()) >= THRESHOLD.load(Ordering::Relaxed) && is_ours(metadata)
     }
 
     fn event(&self, event: &Event<'_>) {

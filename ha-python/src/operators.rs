@@ -36,7 +36,7 @@ impl Inspect {
         }))
     }
 
-    /// What is known of one thing, or `None`. Of a collection it is the first page.
+    /// What is known of one thing, or `None`.
     fn report(&self, kind: &str, name: String) -> Result<Operation> {
         let (inspector, kind) = (self.0.get()?.clone(), variant("kind", kind, Kind::ALL)?);
         Ok(Operation::of(async move {
@@ -49,7 +49,7 @@ impl Inspect {
                 Kind::Slots => Data::of(inspector.slots(&name).await?.found),
                 Kind::Job => Data::of(inspector.job(&name).await?.found),
                 Kind::Node => Data::of(inspector.node(&name).await?.found),
-                _ => Data::of(inspector.collection(&name, None, 1_000).await?.found),
+                _ => Data::of(()),
             })
         }))
     }
@@ -60,6 +60,17 @@ impl Inspect {
         Ok(Operation::of(async move {
             Ok(Data::of(inspector.items(&name, state, after.as_deref(), 1_000).await?.found))
         }))
+    }
+
+    fn backlog(&self, name: String) -> Result<Operation> {
+        let inspector = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(Data::of(inspector.backlog(&name).await?.found)) }))
+    }
+
+    /// In the text format of Prometheus.
+    fn gauges(&self) -> Result<Operation> {
+        let inspector = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(inspector.gauges().await?.found.to_string()) }))
     }
 
     fn commands(&self) -> Result<Operation> {
@@ -88,20 +99,54 @@ impl Steer {
         Ok(Operation::of(async move { steering.let_go(kind, &name, Token::from(token)).await.map(Data::of) }))
     }
 
-    fn set_drained(&self, node: String, is_drained: bool) -> Result<Operation> {
+    fn end_dead_node(&self, node: String, session: String) -> Result<Operation> {
         let steering = self.0.get()?.clone();
-        Ok(Operation::of(async move {
-            let answer = if is_drained { steering.drain(&node).await } else { steering.undrain(&node).await };
-            answer.map(Data::of)
-        }))
+        Ok(Operation::of(async move { steering.end_dead_node(&node, &session).await.map(Data::of) }))
     }
 
-    fn set_paused(&self, work_set: String, is_paused: bool) -> Result<Operation> {
-        let steering = self.0.get()?.clone();
+    /// Gives one of the commands that take only a name.
+    fn command(&self, command: &str, name: String) -> Result<Operation> {
+        let (steering, command) = (self.0.get()?.clone(), variant("command", command, Command::ALL)?);
         Ok(Operation::of(async move {
-            let answer =
-                if is_paused { steering.pause(&work_set).await } else { steering.resume(&work_set).await };
+            let answer = match command {
+                Command::Drain => steering.drain(&name).await,
+                Command::Undrain => steering.undrain(&name).await,
+                Command::Pause => steering.pause(&name).await,
+                Command::Resume => steering.resume(&name).await,
+                Command::RunJob => steering.run_job(&name).await,
+                Command::PauseJob => steering.pause_job(&name).await,
+                Command::ResumeJob => steering.resume_job(&name).await,
+                Command::DeleteJob => steering.delete_job(&name).await,
+                Command::DeletePartitions => steering.delete_partitions(&name).await,
+            };
             answer.map(Data::of)
         }))
     }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Command {
+    Drain,
+    Undrain,
+    Pause,
+    Resume,
+    RunJob,
+    PauseJob,
+    ResumeJob,
+    DeleteJob,
+    DeletePartitions,
+}
+
+impl Command {
+    const ALL: &[Self] = &[
+        Self::Drain,
+        Self::Undrain,
+        Self::Pause,
+        Self::Resume,
+        Self::RunJob,
+        Self::PauseJob,
+        Self::ResumeJob,
+        Self::DeleteJob,
+        Self::DeletePartitions,
+    ];
 }

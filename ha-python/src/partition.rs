@@ -122,22 +122,12 @@ struct Drain {
 
 impl Drain {
     fn guard(&self, owned: OwnedPartition) -> Guard {
-        let (partition, grant, Self { runtime, time }) = (owned.partition(), owned.grant(), self.clone());
-        let guard = Guard::new(grant.clone(), Held::Partition(owned)).with(json!(partition.id()));
-        let Ok(interrupter) = guard.interrupter() else { return guard };
-        let overdue = async move {
+        let (partition, Self { runtime, time }) = (owned.partition(), self.clone());
+        let guard = Guard::new(owned.grant(), Held::Partition(owned)).with(json!(partition.id()));
+        guard.interrupted_by(&*self.runtime, async move {
             partition.revoked().await;
             runtime.sleep_until(runtime.now() + time).await;
-            interrupter.interrupt(Interruption::Revoked);
-        };
-        let watch = async move {
-            tokio::select! {
-                biased;
-                _ = grant.lost() => {}
-                () = overdue => {}
-            }
-        };
-        self.runtime.spawn("drain of a partition", Box::pin(watch));
-        guard
+            Interruption::Revoked
+        })
     }
 }

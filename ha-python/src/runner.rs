@@ -47,7 +47,9 @@ impl Runner {
                 biased;
                 _ = stopped => {}
                 ended = set.run(concurrency, handler) => {
-                    drop(ended.err().map(|error| sender.send(Err(error))));
+                    if let Err(error) = ended {
+                        drop(sender.send(Err(error)));
+                    }
                 }
             }
         };
@@ -86,7 +88,7 @@ fn for_python(attempt: Attempt<Json>, sender: oneshot::Sender<Ending>) -> (Guard
         "number": attempt.number(),
         "failures": attempt.failures(),
     });
-    let guard = Guard::new(attempt.grant(), Held::ByRunner).with(facts);
+    let guard = Guard::new(attempt.grant(), Held::Borrowed).with(facts);
     (guard, Outcome { attempt: Home::new(attempt), sender: Home::new(Mutex::new(Some(sender))) })
 }
 

@@ -1,6 +1,5 @@
 //! Work-sets. Payloads and results pass as JSON text, so that no number changes on the way.
 
-use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use ha::work_set::{Claim, Headers, Item, Retention, Retry, Seen, Status};
@@ -11,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::guard::{Guard, Held};
 use crate::home::Home;
+use crate::lender::Lender;
 use crate::node::Node;
 use crate::operation::Operation;
 use crate::runner::Runner;
@@ -191,7 +191,7 @@ fn guard(claim: Claim<Json>) -> Guard {
         "number": claim.attempt(),
         "failures": claim.failures(),
     });
-    Guard::new(claim.grant(), Held::Claim(Arc::new(claim))).with(facts)
+    Guard::new(claim.grant(), Held::Claim(Lender::new(claim))).with(facts)
 }
 
 fn seen(item: &Seen<Json>) -> Result<Data, Error> {

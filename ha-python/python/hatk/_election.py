@@ -83,6 +83,15 @@ class Election(Acquirable["Term[M]", M]):
         """Stands until this node is elected. `Timeout` or a cancellation withdraws it."""
         return await self._campaign(timeout)
 
+    def leading(self) -> Grant[M] | None:
+        """The grant of this node if it leads at this instant, else ``None``. This asks no store.
+
+        It suits a handler of requests, while `run` stands on another thread or task. Releasing
+        this grant does not resign, and a resignation does not wait for it.
+        """
+        guard = self._election.leading()
+        return None if guard is None else Grant(self, guard)
+
     @waits
     async def leader(self, timeout: Duration | None = None) -> Leader | None:
         """The present leader, or ``None``. The call waits while the store cannot be reached."""

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import sys
-import threading
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from . import _native
 from ._errors import Lost, Timeout, lost
+from ._green import current_thread
 from ._handle import Block, Handle, M, waits
 from ._values import Duration
 from ._waiting import Alarm, Async
@@ -56,7 +56,10 @@ class Grant(Handle[M], Block[Any]):
 
     @property
     def fence(self) -> str:
-        """A text that another process can pass as ``fence=`` to a write of the store."""
+        """A text that another process can pass as ``fence=`` to a write of the store.
+
+        On PostgreSQL the SQL functions ``ha.check_fence`` and ``ha.complete`` take it too.
+        """
         return self._guard.fence()
 
     @property
@@ -207,9 +210,4 @@ class Acquirable(Handle[M], Block[G], Generic[G, M]):
         await block[1]._exit(error)
 
     def _runner(self) -> object:
-        if isinstance(self._mode, Async):
-            return asyncio.current_task()
-        greenlet = sys.modules.get("greenlet")
-        current = None if greenlet is None else greenlet.getcurrent()
-        is_green = current is not None and current.parent is not None
-        return id(current) if is_green else threading.get_ident()
+        return asyncio.current_task() if isinstance(self._mode, Async) else current_thread()

@@ -10,7 +10,12 @@ import contextlib
 import importlib
 import select
 import sys
+import threading
 from typing import Any
+
+# A signal does not end a `poll` if it comes just before it, or goes to another thread. Its handler
+# then runs after this many seconds.
+_SIGNAL_CHECK = 1.0
 
 
 class _Late(Exception):
@@ -18,7 +23,7 @@ class _Late(Exception):
 
 
 def until_readable(descriptor: int, timeout: float) -> None:
-    """Returns once ``descriptor`` is readable, or after ``timeout`` seconds."""
+    """Returns once ``descriptor`` is readable, and after ``timeout`` seconds at the latest."""
     if _runs_on_eventlet():
         trampoline = sys.modules["eventlet.hubs"].trampoline
         with contextlib.suppress(_Late):
@@ -29,7 +34,15 @@ def until_readable(descriptor: int, timeout: float) -> None:
     else:
         poll = _new_poll()
         poll.register(descriptor, select.POLLIN)
-        poll.poll(timeout * 1000)
+        poll.poll(min(timeout, _SIGNAL_CHECK) * 1000)
+
+
+def current_thread() -> int:
+    """Identifies the calling thread or green thread."""
+    greenlet = sys.modules.get("greenlet")
+    current = None if greenlet is None else greenlet.getcurrent()
+    is_green = current is not None and current.parent is not None
+    return id(current) if is_green else threading.get_ident()
 
 
 def _runs_on_eventlet() -> bool:

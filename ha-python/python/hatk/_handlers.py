@@ -7,7 +7,7 @@ import contextlib
 import contextvars
 import inspect
 import threading
-from collections.abc import Coroutine
+from collections.abc import Collection, Coroutine
 from typing import Any, Callable
 
 from ._errors import Closed, Lost
@@ -33,7 +33,10 @@ def check(handle: Handle[Any], handler: Handler) -> None:
 
 
 async def call(handler: Handler, grant: Grant[Any]) -> object:
-    """Returns the result of ``handler(grant)``. A loss cancels a coroutine, and raises `Lost`."""
+    """Returns the result of ``handler(grant)``. A loss cancels a coroutine, and raises `Lost`.
+
+    The handler does not begin if the grant has ended while it waited for Python.
+    """
     if _is_coroutine_function(handler):
         return await _call_coroutine(handler, grant)
     if isinstance(grant._mode, Async):
@@ -51,6 +54,7 @@ def _is_coroutine_function(handler: Handler) -> bool:
 
 
 def _call_plain(handler: Handler, grant: Grant[Any]) -> object:
+    grant.check()
     result = handler(grant)
     if inspect.iscoroutine(result):
         result.close()
@@ -62,6 +66,7 @@ def _call_plain(handler: Handler, grant: Grant[Any]) -> object:
 
 
 async def _call_coroutine(handler: Callable[[Any], Any], grant: Grant[Any]) -> object:
+    grant.check()
     interruption = Interruption(grant._guard)
     try:
         result = await handler(grant)
@@ -75,7 +80,7 @@ async def _call_coroutine(handler: Callable[[Any], Any], grant: Grant[Any]) -> o
 
 async def _call_on_thread(handler: Handler, grant: Grant[Any]) -> object:
     loop = asyncio.get_running_loop()
-    ended = asyncio.Event()
+    ended: asyncio.Future[None] = loop.create_future()
     results: list[object] = []
     errors: list[BaseException] = []
 
@@ -84,28 +89,38 @@ async def _call_on_thread(handler: Handler, grant: Grant[Any]) -> object:
             results.append(_call_plain(handler, grant))
         except BaseException as error:
             errors.append(error)
-        # The loop is closed if a second cancellation has ended the wait.
+        # Repeated Ctrl-C closes the loop without waiting for this thread.
         with contextlib.suppress(RuntimeError):
-            loop.call_soon_threadsafe(ended.set)
+            loop.call_soon_threadsafe(ended.set_result, None)
 
-    _start_thread(grant, work)
+    _thread(grant, work).start()
     try:
-        await ended.wait()
+        await asyncio.wait([ended])
     except asyncio.CancelledError:
         # The work has to end before the grant is released.
         grant._guard.interrupt()
-        await ended.wait()
+        await _outlast([ended])
         raise
     if errors:
         raise errors.pop()
     return results.pop()
 
 
-def _start_thread(grant: Grant[Any], work: Callable[[], None]) -> threading.Thread:
+async def _outlast(futures: Collection[asyncio.Future[None]]) -> None:
+    """Waits for all of them also through cancellations, as a ``TaskGroup`` does."""
+    cancellation = None
+    while pending := [future for future in futures if not future.done()]:
+        try:
+            await asyncio.wait(pending)
+        except asyncio.CancelledError as error:
+            cancellation = error
+    if cancellation is not None:
+        raise cancellation
+
+
+def _thread(grant: Grant[Any], work: Callable[[], None]) -> threading.Thread:
     context, name = contextvars.copy_context(), f"hatk {grant._subject}"
-    thread = threading.Thread(target=context.run, args=(work,), name=name, daemon=True)
-    thread.start()
-    return thread
+    return threading.Thread(target=context.run, args=(work,), name=name, daemon=True)
 
 
 class Crew:
@@ -135,15 +150,20 @@ class Crew:
             task.add_done_callback(self._tasks.discard)
         else:
             self._threads = [thread for thread in self._threads if thread.is_alive()]
-            self._threads.append(_start_thread(grant, lambda: BLOCKING.run(member())))
+            # Listed first, because Ctrl-C can end `start` after the thread has begun.
+            self._threads.append(_thread(grant, lambda: BLOCKING.run(member())))
+            self._threads[-1].start()
 
     async def end(self) -> None:
         """Tells all handlers to stop, and waits until they have."""
         for grant in self._grants.copy():
             grant._guard.interrupt()
-        for thread in self._threads:
+        # A thread that has not begun yet finds its grant interrupted.
+        for thread in filter(threading.Thread.is_alive, self._threads):
             thread.join()
-        if self._tasks:
-            await asyncio.wait(self._tasks)
+        await _outlast(self._tasks)
+        # These belong to tasks and threads that have never begun.
+        for grant in self._grants.copy():
+            grant._release_in_background()
         if self._errors:
             raise self._errors[0]

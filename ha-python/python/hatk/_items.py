@@ -9,10 +9,13 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, Literal
 
 from . import _native
-from ._errors import Lost, lost
+from ._errors import Lost, Unavailable, lost
 from ._grant import Grant
 from ._handle import Handle, M, waits
 from ._values import Duration, describe, since_1970, span, to_json, whole
+
+# The pause before a block tries again to complete its claim, in seconds.
+_RETRY = 0.1
 
 
 @dataclass(frozen=True)
@@ -98,7 +101,6 @@ class Attempt(Grant[M]):
     """One attempt at an item. Its token is larger than those of all earlier attempts."""
 
     id: str
-    payload: Any
     headers: Mapping[str, str]
     number: int
     """How often the item was claimed, this attempt included."""
@@ -110,13 +112,20 @@ class Attempt(Grant[M]):
     ) -> None:
         super().__init__(parent, guard)
         facts = guard.facts()
-        self.id, self.payload = facts["id"], json.loads(facts["payload"])
-        self.headers, self.number, self.failures = (
-            facts["headers"],
-            facts["number"],
-            facts["failures"],
-        )
+        self.id, self.headers, self._json = facts["id"], facts["headers"], facts["payload"]
+        self.number, self.failures = facts["number"], facts["failures"]
+        # Not decoded here, so that a payload fails its own item and not the runner.
+        self._decoded: list[Any] = []
         self._subject, self._extender = f"item {self.id!r} of {parent._subject}", extender
+
+    @property
+    def payload(self) -> Any:
+        """The payload. Raises `PermanentFailure` for JSON that Python cannot read."""
+        try:
+            self._decoded = self._decoded or [json.loads(self._json)]
+        except (ValueError, RecursionError) as error:
+            raise PermanentFailure(f"its payload cannot be read: {error}") from error
+        return self._decoded[0]
 
     @waits
     async def extend(self, deadline: Duration) -> None:
@@ -133,6 +142,9 @@ class Claim(Attempt[M]):
 
     Its block completes it, unless the body has settled it. An exception fails it as in
     `WorkSet.run`, and goes on. A cancellation gives it back, as `release` does.
+
+    After a loss the block completes nothing, because the body may have stopped halfway. A body that
+    has finished can still `complete` it while the node stops.
     """
 
     def __init__(self, parent: Handle[M], guard: _native.Guard) -> None:
@@ -172,12 +184,20 @@ class Claim(Attempt[M]):
         if self._is_settled:
             return None
         try:
-            # The store decides: a claim can still be completed during a shutdown.
-            if error is None:
-                await self._complete(None)
-                return None
-            if isinstance(error, Exception) and loss is None:
+            if loss is None and error is None:
+                await self._complete_through_outages()
+            elif loss is None and isinstance(error, Exception):
                 await self._fail(failure_of(error))
         except Lost as late:
             return late
         return loss
+
+    async def _complete_through_outages(self) -> None:
+        while True:
+            try:
+                return await self._complete(None)
+            except Unavailable as error:
+                if error.maybe_applied:
+                    raise
+            await self._wait_lost(_RETRY)
+            self.check()

@@ -25,21 +25,33 @@ class LastRun:
     due: datetime
     node: str
     token: int
+    began: datetime
     finished: datetime | None
     """``None`` if it was cut short."""
     failure: str | None
+    timed_out: bool
+    """Whether it has failed because of the ``deadline`` of its job."""
+    requested_by: str | None
 
 
 class Run(Grant[M]):
     """One run of a job. Its block records whether it has finished or failed.
 
-    A run that is only released, or whose block is cancelled, counts as cut short.
+    A run that is only released, or whose block is cancelled, counts as cut short. After the
+    ``deadline`` of its job it is lost with the reason ``overdue``, and counts as timed out. The
+    next run still waits until this one has ended.
     """
 
     @property
     def due(self) -> datetime:
-        """The time of the schedule that this run is for."""
+        """The time of the schedule that this run is for. For a requested run, when it began."""
         return moment(self._guard.facts()["due"])
+
+    @property
+    def requested_by(self) -> str | None:
+        """The node that has asked for this run by `Steering.run_job`, if one has."""
+        node: str | None = self._guard.facts()["requested_by"]
+        return node
 
     @property
     def previous(self) -> LastRun | None:
@@ -47,9 +59,15 @@ class Run(Grant[M]):
         last = self._guard.facts()["previous"]
         if last is None:
             return None
-        finished = moment(last["finished"]) if last.get("finished") else None
         return LastRun(
-            moment(last["due"]), last["node"], last["token"], finished, last.get("failure")
+            due=moment(last["due"]),
+            node=last["node"],
+            token=last["token"],
+            began=moment(last["began"]),
+            finished=moment(last["finished"]) if last.get("finished") else None,
+            failure=last.get("failure"),
+            timed_out=last.get("timed_out", False),
+            requested_by=last.get("requested_by"),
         )
 
     @waits
@@ -63,14 +81,18 @@ class Run(Grant[M]):
         await self._finish(reason)
 
     async def _finish(self, failure: str | None) -> None:
+        loss = self._unwanted_loss()
         try:
             await self._call(self._guard.finish(failure))
         except Unavailable as error:
             raise lost(f"the run of {self._subject}", "session-lost", str(error)) from error
+        if loss is not None and loss.reason == "overdue":
+            raise loss
 
     async def _conclude(self, error: BaseException | None) -> Lost | None:
         loss = self._unwanted_loss()
-        if self.is_valid and (error is None or isinstance(error, Exception)):
+        has_ended_itself = self.is_valid and (error is None or isinstance(error, Exception))
+        if has_ended_itself or self.loss == "overdue":
             try:
                 await self._finish(None if error is None else describe(error))
             except Lost as late:
@@ -91,8 +113,9 @@ class Job(Handle[M]):
     ) -> None:
         """Calls ``work(run)`` for each run that this node gets, until the node stops.
 
-        An exception is logged and recorded, and the job goes on with its next time. A loss cancels
-        a coroutine, and that run is not repeated.
+        An exception is logged and recorded, and the job goes on with its next time. A loss or the
+        deadline cancels a coroutine, and that run is not repeated. A plain function learns of these
+        by ``run.check()``.
         """
         _handlers.check(self, work)
         while True:
@@ -118,6 +141,11 @@ class Job(Handle[M]):
         guard = await self._call(self._job.begin_if_due(), timeout)
         return None if guard is None else Run(self, guard)
 
+    @waits
+    async def forget_last_run(self) -> None:
+        """Forgets all runs. Call it after a node with a clock far ahead has recorded one."""
+        await self._call(self._job.forget_last_run())
+
     async def _work_on(self, run: Run[M], work: _handlers.Handler) -> None:
         failure = None
         try:
@@ -133,4 +161,4 @@ class Job(Handle[M]):
         except Error as error:
             problem = error
         if problem is not None:
-            _log.warning("the run for %s counts as cut short: %s", run.due, problem)
+            _log.warning("the run for %s has not finished: %s", run.due, problem)

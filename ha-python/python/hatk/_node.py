@@ -45,8 +45,9 @@ def connect(
 
     Args:
         url: Where the store is: ``memory:``, ``local:///var/lib/ha.db``, ``etcd://h1,h2``,
-            ``zk://h1,h2/chroot`` or ``redis://h``. Without it, ``HA_URL`` and the other variables
-            of the environment give the settings that are left out here.
+            ``zk://h1,h2/chroot``, ``redis://h`` or ``postgres://user@h/database``. Without it,
+            ``HA_URL`` and the other variables of the environment give the settings that are left
+            out here.
         namespace: Keeps platforms in one store apart. Default: ``default``.
         node: The name of this process, the same after a restart. Default: host and process id.
         ttl: How long others wait for the grants of this process after its death. Default: 10 s.
@@ -257,6 +258,7 @@ class Node(Handle[M]):
         keep_for: Duration = 0,
         min_members: int = 1,
         shrinking: bool = False,
+        restart_work: Duration | None = None,
     ) -> Partitions[M]:
         """``count`` partitions of this name. Give all nodes the same options.
 
@@ -267,6 +269,8 @@ class Node(Handle[M]):
             keep_for: How long the partitions of a node that is gone wait for it.
             min_members: How many nodes have to be here before the first partition is assigned.
             shrinking: Lets this node join with a smaller count than the others have.
+            restart_work: Calls work again that has ended early, after this pause. The pause doubles
+                with each restart, up to a minute.
         """
         options = {
             "profile": profile or Profile(),
@@ -276,7 +280,7 @@ class Node(Handle[M]):
             "min_members": whole("min_members", min_members),
             "shrinking": shrinking,
         }
-        return Partitions(self, name, whole("a count", count), options)
+        return Partitions(self, name, whole("a count", count), options, restart_work)
 
     def work_set(
         self,
@@ -327,6 +331,7 @@ class Node(Handle[M]):
         cron: str | None = None,
         zone: str = "UTC",
         skip_if_late: Duration | None = None,
+        deadline: Duration | None = None,
     ) -> Job[M]:
         """The job of this name. Give all nodes the same schedule: ``every`` or ``cron``.
 
@@ -335,6 +340,7 @@ class Node(Handle[M]):
             cron: The five fields of a crontab, or six with the seconds in front.
             zone: The time zone of ``cron``, such as ``Europe/Berlin``.
             skip_if_late: Skips a time that cannot be begun within this long.
+            deadline: Tells a run to stop after this long, and records it as timed out.
         """
         if (every is None) == (cron is None):
             raise InvalidInput(f"cannot use job {name!r}: give it either `every` or `cron`")
@@ -343,6 +349,7 @@ class Node(Handle[M]):
             "cron": cron or "",
             "zone": zone,
             "skip_if_late": span(skip_if_late),
+            "deadline": span(deadline),
         }
         return Job(self, name, options)
 
@@ -357,7 +364,7 @@ class Node(Handle[M]):
         return Inspector(self)
 
     def steer(self, timeout: Duration = 30) -> Steering[M]:
-        """Asks other nodes to hand over, let go, drain or pause, and waits up to ``timeout``."""
+        """Gives the commands of an operator, and waits up to ``timeout`` for each."""
         return Steering(self, timeout)
 
     def events(self) -> Stream[Event, M]:

@@ -58,13 +58,24 @@ class Inspector(Handle[M]):
         return await self._report("work-set", name)
 
     @waits
+    async def backlog(self, work_set: str) -> Report:
+        """How many items are ready and delayed, and since when the oldest one is due."""
+        report: Report = await self._call(self._inspect.backlog(work_set))
+        return report
+
+    @waits
+    async def gauges(self) -> str:
+        """The figures of all work-sets and jobs to alert on, in the text format of Prometheus."""
+        return str(await self._call(self._inspect.gauges()))
+
+    @waits
     async def slots(self, name: str) -> Report:
         """The holders of slots."""
         return await self._report("slots", name)
 
     @waits
     async def job(self, name: str) -> Report:
-        """The last run of a job, and the node that has the next one."""
+        """The last ten runs of a job, its next time, its pause, and the node that has it."""
         return await self._report("job", name)
 
     @waits
@@ -117,22 +128,56 @@ class Steering(Handle[M]):
     @waits
     async def drain(self, node: str) -> None:
         """Moves leaderships and partitions away from a node, and gives it no new work."""
-        await self._command(self._steer.set_drained(node, True))
+        await self._command(self._steer.command("drain", node))
 
     @waits
     async def undrain(self, node: str) -> None:
         """Undoes `drain`."""
-        await self._command(self._steer.set_drained(node, False))
+        await self._command(self._steer.command("undrain", node))
 
     @waits
     async def pause(self, work_set: str) -> None:
         """Stops all workers from claiming items of a work-set."""
-        await self._command(self._steer.set_paused(work_set, True))
+        await self._command(self._steer.command("pause", work_set))
 
     @waits
     async def resume(self, work_set: str) -> None:
         """Undoes `pause`."""
-        await self._command(self._steer.set_paused(work_set, False))
+        await self._command(self._steer.command("resume", work_set))
+
+    @waits
+    async def run_job(self, job: str) -> None:
+        """Asks for one run now, besides those of the schedule. Returns once a node has begun it."""
+        await self._command(self._steer.command("run-job", job))
+
+    @waits
+    async def pause_job(self, job: str) -> None:
+        """Stops a job from beginning runs. Returns once a run that had begun has ended too."""
+        await self._command(self._steer.command("pause-job", job))
+
+    @waits
+    async def resume_job(self, job: str) -> None:
+        """Undoes `pause_job`. The latest time that was missed runs now."""
+        await self._command(self._steer.command("resume-job", job))
+
+    @waits
+    async def delete_job(self, job: str) -> None:
+        """Deletes the runs and the pause of a job. No node may stand for the job."""
+        await self._command(self._steer.command("delete-job", job))
+
+    @waits
+    async def delete_partitions(self, name: str) -> None:
+        """Deletes partitions, so that the name is free for any count. They must have no member."""
+        await self._command(self._steer.command("delete-partitions", name))
+
+    @waits
+    async def end_dead_node(self, node: str, session: str) -> None:
+        """Ends a session that `Inspector.node` shows, so that others need not wait for its ttl.
+
+        This is trusted, not checked. If the node is only frozen or cut off, it believes in its
+        grants while others get them, and only tokens keep them apart.
+        """
+        await self._command(self._steer.end_dead_node(node, session))
 
     async def _command(self, operation: _native.Operation) -> None:
         answer = await self._call(operation)

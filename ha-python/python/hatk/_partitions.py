@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import logging
+import time
 from collections.abc import Awaitable
 from typing import Any, Callable
 
@@ -12,8 +14,15 @@ from ._errors import Closed, Timeout
 from ._grant import Grant
 from ._group import Group, Member, to_member
 from ._handle import Handle, M, Stream, waits
-from ._values import Duration, span
+from ._values import Duration, seconds, span
 from ._waiting import Async, Blocking
+
+_log = logging.getLogger("hatk")
+
+# The bounds of the pause before a restart, in seconds. A longer first pause stays as it is.
+_SHORTEST_PAUSE, _LONGEST_PAUSE = 0.01, 60.0
+# For this many seconds `run` waits until it has left. After that it leaves in the background.
+_LEAVING = 10.0
 
 
 class Partition(Grant[M]):
@@ -21,6 +30,8 @@ class Partition(Grant[M]):
 
     It is revoked before it moves: finish the work under way, and return. After the drain time the
     grant is lost with the reason ``revoked``.
+
+    Its `fence` proves only that this node is still a member. So let resources check its token.
     """
 
     def __init__(self, parent: Handle[M], guard: _native.Guard) -> None:
@@ -52,10 +63,16 @@ class Partitions(Handle[M]):
     """Shares partitions among the nodes that `run` them. Each has one owner at a time."""
 
     def __init__(
-        self, parent: Handle[M], name: str, count: int, options: dict[str, object]
+        self,
+        parent: Handle[M],
+        name: str,
+        count: int,
+        options: dict[str, object],
+        restart_work: Duration | None,
     ) -> None:
         super().__init__(parent, f"partitions {name!r}")
         self._partitions = _native.Partitions(self._node, name, count, options)
+        self._restart_after = seconds(restart_work)
 
     @waits
     async def run(
@@ -66,25 +83,27 @@ class Partitions(Handle[M]):
         """Joins, and calls ``work(partition)`` for each partition of this node, until it stops.
 
         A coroutine function gets a task for each partition, and a loss cancels it. A plain function
-        gets a thread. A partition leaves a live owner only after its work has ended. Work that ends
-        early is not called again before the partition has moved. Any exception but the `Lost` of
-        the partition ends all work, leaves, and goes on to the caller.
+        gets a thread. A partition leaves a live owner only after its work has ended.
+
+        With ``restart_work``, work that returns early or raises is logged, and called again after a
+        pause with a larger token. Without it, work that returns early is not called again before
+        the partition has moved, and an exception ends all work and goes on to the caller.
         """
         _handlers.check(self, work)
         ownership = await self._call(self._partitions.join())
         assigned = Stream(self, ownership.assigned(), lambda guard: Partition(self, guard))
-        crew = _handlers.Crew(assigned.close)
+        crew, supervisor = _handlers.Crew(assigned.close), _Supervisor(work, self._restart_after)
         try:
             with contextlib.suppress(StopAsyncIteration):
                 while True:
                     partition = await assigned._step()
-                    crew.start(partition, functools.partial(_own, partition, work))
+                    crew.start(partition, functools.partial(supervisor.own, partition))
         finally:
             try:
                 await crew.end()
             finally:
-                with contextlib.suppress(Closed):
-                    await self._call(ownership.leave())
+                with contextlib.suppress(Closed, Timeout):
+                    await self._call(ownership.leave(), _LEAVING)
 
     @property
     def group(self) -> Group[M]:
@@ -109,12 +128,47 @@ class Partitions(Handle[M]):
         await self._call(self._partitions.announce_restart(span(within)), timeout)
 
 
-async def _own(partition: Partition[Any], work: _handlers.Handler) -> None:
-    try:
-        await _handlers.call(work, partition)
-        await partition._wait_revoked(None)
-    except Exception as error:
-        if not _handlers.is_loss_of(partition, error):
-            raise
-    finally:
-        await partition._release()
+class _Supervisor:
+    """Runs the work of each partition, and deals with work that ends by itself."""
+
+    def __init__(self, work: _handlers.Handler, restart_after: float | None) -> None:
+        self._work, self._restart_after = work, restart_after
+        # The last pause of each partition that waits for its new grant.
+        self._pauses: dict[int, float] = {}
+
+    async def own(self, partition: Partition[Any]) -> None:
+        began, last_pause = time.monotonic(), self._pauses.pop(partition.id, 0.0)
+        try:
+            await self._call(partition)
+            if self._restart_after is None:
+                await partition._wait_revoked(None)
+                return
+            longest = max(self._restart_after, _LONGEST_PAUSE)
+            doubled = 2 * last_pause if time.monotonic() - began < longest else 0.0
+            pause = min(max(doubled, self._restart_after, _SHORTEST_PAUSE), longest)
+            if not await partition._wait_revoked(pause):
+                self._pauses[partition.id] = pause
+                partition._guard.restart()
+        finally:
+            await partition._release()
+
+    async def _call(self, partition: Partition[Any]) -> None:
+        restarts = self._restart_after is not None
+        try:
+            await _handlers.call(self._work, partition)
+        except Exception as error:
+            if _handlers.is_loss_of(partition, error):
+                return
+            if not restarts or isinstance(error, _handlers.BadHandler):
+                raise
+            _log.exception(
+                "the work of %s has failed; it restarts after a pause", partition._subject
+            )
+            return
+        if not partition.is_revoked:
+            advice = "wait for `wait_revoked` in it, or set `restart_work`"
+            _log.warning(
+                "the work of %s has returned before a revocation; %s",
+                partition._subject,
+                "it restarts after a pause" if restarts else advice,
+            )

@@ -95,7 +95,7 @@ class Collection(Handle[M], Generic[T, M]):
     """Named entries of up to 64 KiB each. They stay until they are deleted.
 
     With ``fence=grant`` the store refuses a write once another process may hold that grant, and the
-    call raises `Lost`.
+    call raises `Lost`. The fence of a `Partition` is weaker: it holds while its node is a member.
     """
 
     def __init__(

@@ -20,7 +20,7 @@ from ._native import Bell, Operation
 Polled = Optional[tuple[Any, ...]]
 """A result in a tuple, an empty tuple at the end of an operation, or ``None`` after a timeout."""
 
-# `select.poll` takes milliseconds as a C int.
+# The hubs of green threads pass milliseconds on as a C int.
 _LONGEST_POLL = 86_400.0
 
 

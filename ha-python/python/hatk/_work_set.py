@@ -101,7 +101,7 @@ class WorkSet(Handle[M]):
         ``concurrency``, and its result is dropped.
 
         Ctrl-C or a cancellation stops the handlers in the same way, waits for them, and then gives
-        their items back.
+        their items back. A second Ctrl-C does not wait for threads.
         """
         _handlers.check(self, handler)
         runner = self._set.run(self._node, whole("a concurrency", concurrency))
@@ -230,12 +230,14 @@ async def _attempt(
     attempt: Attempt[Any], handler: _handlers.Handler, outcome: _native.Outcome
 ) -> None:
     try:
-        outcome.complete(_encode(await _handlers.call(handler, attempt)))
+        result = await _handlers.call(handler, attempt)
+        # A handler that was told to stop may have returned with half of its work done.
+        attempt.check()
+        outcome.complete(_encode(result))
     except _handlers.BadHandler:
         raise
     except (Exception, asyncio.CancelledError) as error:
-        # A handler can raise a `CancelledError` of something that it has awaited.
-        if _handlers.is_loss_of(attempt, error):
+        if _handlers.is_loss_of(attempt, error) or await _is_cancelled_with_runner(attempt, error):
             _log.warning("the handler of %s has stopped: %s", attempt._subject, attempt.loss)
             return
         if not isinstance(error, RetryLater):
@@ -243,6 +245,18 @@ async def _attempt(
                 "attempt %d at %s has failed", attempt.number, attempt._subject, exc_info=True
             )
         outcome.fail(failure_of(error))
+
+
+async def _is_cancelled_with_runner(attempt: Attempt[Any], error: BaseException) -> bool:
+    """``asyncio.run`` cancels all tasks at its end, which is no failure of their items.
+
+    A handler can also raise the ``CancelledError`` of something that it has awaited.
+    """
+    if not isinstance(error, asyncio.CancelledError) or not isinstance(attempt._mode, Async):
+        return False
+    # The task of the runner interrupts all attempts in this turn of the loop, if it is cancelled.
+    await asyncio.sleep(0)
+    return not attempt.is_valid
 
 
 def _encode(result: object) -> str:
