@@ -6,12 +6,14 @@ import logging
 import os
 import threading
 from typing import Any, Callable, TypeVar
+from urllib.parse import SplitResult, parse_qs
 
 import tooz
 from tooz import coordination
 from tooz.coordination import Characteristics
 
-from .._errors import Error
+from .._errors import InvalidInput
+from .._grant import Grant
 from .._node import Node
 from ._groups import Groups, capabilities_of, info_of
 from ._leaders import Candidacy, LeadershipLost, leader_of
@@ -29,7 +31,7 @@ class _Started:
 
     def __init__(self, options: Options, member_id: bytes) -> None:
         self.session = Session(options)
-        self.groups = Groups(self.session.node, member_id)
+        self.groups = Groups(self.session.patient, member_id)
         self.candidacies: dict[bytes, Candidacy] = {}
 
 
@@ -44,11 +46,11 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
         super().__init__(to_bytes(member_id), parsed_url, options)
         with translated():
             self._settings = Options.parse(parsed_url, options)
-        self.CHARACTERISTICS = _characteristics(parsed_url.scheme)
+        self.CHARACTERISTICS = _characteristics(parsed_url)
         self._state: _Started | None = None
         # By process, because another thread may have held the lock at a fork.
         self._connecting: dict[int, threading.Lock] = {}
-        self._held_locks: set[Lock] = set()
+        self._held_locks: set[Grant] = set()
         self._hooks_lost_leadership: dict[bytes, list[Callable[[LeadershipLost], object]]] = {}
 
     @property
@@ -57,10 +59,12 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
         return self._here().session.node
 
     def _start(self) -> None:
-        try:
-            self._state = _Started(self._settings, self._member_id)
-        except Error as error:
-            raise coordination.ToozConnectionError(str(error), cause=error) from error
+        with translated():
+            try:
+                self._state = _Started(self._settings, self._member_id)
+            except InvalidInput as error:
+                # The suite of tooz expects this of a URL that names no store.
+                raise coordination.ToozConnectionError(str(error), cause=error) from error
 
     def stop(self) -> None:
         if self._state is not None and self._state.session.pid != os.getpid():
@@ -73,8 +77,9 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
             return
         # All is released without waiting, so that an outage costs its time only once.
         state.session.node.stop()
-        for lock in self._held_locks.copy():
-            lock._release_in_background()
+        for grant in self._held_locks.copy():
+            grant._release_in_background()
+        self._held_locks.clear()
         for candidacy in state.candidacies.values():
             candidacy.abandon()
         state.session.close()
@@ -91,12 +96,15 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
                 self._start()
         return self._here()
 
+    def _patient(self) -> Node:
+        return self._here().session.patient
+
     def _submit(self, work: Callable[[Groups], T]) -> coordination.CoordAsyncResult[T]:
         state = self._here()
         return coordination.CoordinatorResult(state.session.submit(lambda: work(state.groups)))
 
     def get_lock(self, name: bytes) -> Lock:
-        return Lock(name, lambda: self.node, self._held_locks)
+        return Lock(name, self._patient, self._held_locks)
 
     # Groups.
 
@@ -164,7 +172,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
     # Leaders.
 
     def get_leader(self, group_id: bytes) -> coordination.CoordAsyncResult[Any]:
-        node = self.node
+        node = self._patient()
 
         def read(groups: Groups) -> bytes | None:
             groups.document(to_bytes(group_id))
@@ -179,7 +187,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
             with translated():
                 if hooks and group_id not in candidacies:
                     candidacies[group_id] = Candidacy(
-                        self.node, to_bytes(group_id), self._member_id
+                        self._patient(), to_bytes(group_id), self._member_id
                     )
                 is_elected = bool(hooks) and candidacies[group_id].stand()
             if is_elected:
@@ -231,7 +239,8 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
                     candidacy.resign()
 
 
-def _characteristics(scheme: str) -> tuple[Characteristics, ...]:
+def _characteristics(url: SplitResult) -> tuple[Characteristics, ...]:
+    scheme, failover = url.scheme, parse_qs(url.query.lower()).get("failover", ["async"])[-1]
     # No client times another one out, and none has to beat.
     found = [Characteristics.NON_TIMEOUT_BASED, Characteristics.DISTRIBUTED_ACROSS_THREADS]
     found.append(Characteristics.CAUSAL)
@@ -239,7 +248,8 @@ def _characteristics(scheme: str) -> tuple[Characteristics, ...]:
         found.append(Characteristics.DISTRIBUTED_ACROSS_PROCESSES)
     if scheme not in ("ha+memory", "ha+local"):
         found.append(Characteristics.DISTRIBUTED_ACROSS_HOSTS)
-    # Redis can forget its latest writes.
-    if not scheme.startswith("ha+redis"):
+    # Redis can forget its latest writes, and so can PostgreSQL if it promotes any standby.
+    is_asynchronous = scheme.startswith("ha+postgres") and failover == "async"
+    if not scheme.startswith("ha+redis") and not is_asynchronous:
         found += [Characteristics.SEQUENTIAL, Characteristics.LINEARIZABLE]
     return tuple(found)

@@ -10,6 +10,7 @@ from tooz import locking
 
 from .. import _errors
 from .._grant import Grant
+from .._green import current_thread
 from .._node import Node
 from ._session import ignore_outage, name_of, to_bytes, translated
 
@@ -21,39 +22,37 @@ class LockLost(tooz.ToozError):
 
 
 class Lock(locking.Lock):
-    """A lock of tooz. `token`, `loss` and `check` are additions."""
+    """A lock of tooz. `token`, `loss` and `check` are additions.
 
-    def __init__(self, name: Any, node: Callable[[], Node], held: set[Lock]) -> None:
+    Threads can share it. Each then sees its own grant, and a thread without one sees the oldest.
+    """
+
+    def __init__(self, name: Any, node: Callable[[], Node], held: set[Grant]) -> None:
         super().__init__(name)
         self._node = node
-        # The coordinator keeps each held lock, because tooz holds one also without a reference.
+        # The coordinator keeps each grant, because tooz holds a lock also without a reference.
         self._held = held
-        self._grants: list[Grant] = []
+        # The thread of each grant. There are several for readers, and after a loss.
+        self._grants: dict[Grant, int] = {}
 
     def acquire(self, blocking: Any = True, shared: bool = False, timeout: Any = None) -> bool:
         """Takes the lock. A number as ``blocking`` is the timeout."""
         if blocking is not True:
             timeout = float(blocking or 0)
+        self._drop_lost_grants()
         with translated():
             grant = self._acquire(shared, None if timeout is None else max(timeout, 0))
         if grant is None:
             return False
-        # What a parent process holds is not this one's to release.
-        for inherited in [held for held in self._grants if held.loss == "forked"]:
-            self._grants.remove(inherited)
-        self._grants.append(grant)
-        self._held.add(self)
+        self._grants[grant] = current_thread()
+        self._held.add(grant)
         return True
 
     def release(self) -> bool:
         """Lets go. Returns false if the lock was not held, or was lost meanwhile."""
-        try:
-            # The oldest, because threads that share this object release in their order.
-            grant = self._grants.pop(0)
-        except IndexError:
+        grant = self._grant()
+        if grant is None or not self._forget(grant):
             return False
-        if not self._grants:
-            self._held.discard(self)
         loss = grant.loss
         if loss is not None:
             _log.warning("the lock %r was lost while it was held: %s", self.name, loss)
@@ -64,7 +63,8 @@ class Lock(locking.Lock):
     @property
     def acquired(self) -> bool:
         """Whether it is held at this instant. That turns false before another holder gets it."""
-        return any(grant.is_valid for grant in self._grants[:1])
+        grant = self._grant()
+        return grant is not None and grant.is_valid
 
     def is_still_owner(self) -> bool:
         return self.acquired
@@ -72,23 +72,36 @@ class Lock(locking.Lock):
     @property
     def token(self) -> int | None:
         """The fencing token of the holder; ``None`` before `acquire` and after `release`."""
-        return next((grant.token for grant in self._grants[:1]), None)
+        grant = self._grant()
+        return None if grant is None else grant.token
 
     @property
     def loss(self) -> str | None:
         """Why the holder has lost the lock, such as ``expired``; ``None`` if it has not."""
-        return next((grant.loss for grant in self._grants[:1]), None)
+        grant = self._grant()
+        return None if grant is None else grant.loss
 
     def check(self) -> None:
         """Raises `LockLost` unless the lock is held."""
         if not self.acquired:
             raise LockLost(f"the lock {self.name!r} is not held: {self.loss or 'not acquired'}")
 
-    def _release_in_background(self) -> None:
-        grants, self._grants = self._grants, []
-        for grant in grants:
-            grant._release_in_background()
-        self._held.discard(self)
+    def _grant(self) -> Grant | None:
+        grants, caller = self._grants.copy(), current_thread()
+        own = (grant for grant, thread in grants.items() if thread == caller)
+        return next(own, None) or next(iter(grants), None)
+
+    def _forget(self, grant: Grant) -> bool:
+        self._held.discard(grant)
+        return self._grants.pop(grant, None) is not None
+
+    def _drop_lost_grants(self) -> None:
+        """Services acquire again without a release once ``acquired`` is false."""
+        for grant, thread in self._grants.copy().items():
+            loss = grant.loss
+            if loss in ("forked", "shutdown") or (loss and thread == current_thread()):
+                self._forget(grant)
+                grant._release_in_background()
 
     def _acquire(self, shared: bool, timeout: float | None) -> Grant | None:
         node = self._node()

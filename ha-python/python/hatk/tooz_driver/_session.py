@@ -19,7 +19,7 @@ from tooz import coordination
 
 from .. import _errors, _native
 from .._node import Node, connect
-from .._waiting import BLOCKING, Blocking, Polled
+from .._waiting import Blocking, Polled
 from ._options import Options
 
 T = TypeVar("T")
@@ -46,7 +46,7 @@ def translated() -> Iterator[None]:
     """Raises the errors of tooz. Services retry only ``ToozConnectionError``."""
     try:
         yield
-    except (_errors.Unavailable, _errors.Timeout, _errors.Denied) as error:
+    except (_errors.Unavailable, _errors.Timeout) as error:
         raise coordination.ToozConnectionError(str(error), cause=error) from error
     except _errors.Error as error:
         raise tooz.ToozError(str(error), cause=error) from error
@@ -79,7 +79,7 @@ class Session:
         self.pid = os.getpid()
         # Not the member id, which several live coordinators may share.
         name = f"{socket.gethostname()[:100]}-{self.pid}-{secrets.token_hex(4)}"
-        node = connect(
+        self.node = connect(
             options.url,
             namespace=options.namespace,
             node=name,
@@ -88,7 +88,9 @@ class Session:
             connect_timeout=options.patience,
             heartbeat=options.lock_timeout,
         ).open()
-        self.node: Node[Blocking] = Node(node._node, _Patient(node._node, options.patience))
+        native = self.node._node
+        self.patient: Node[Blocking] = Node(native, _Patient(native, options.patience))
+        """The same node for the calls of tooz, which fail in a long outage."""
         self._requests: queue.Queue[Callable[[], None] | None] = queue.Queue()
         self._is_closed = threading.Event()
         # Daemon threads of our own, because an executor refuses the `stop` of an `atexit` hook.
@@ -116,7 +118,7 @@ class Session:
         self._is_closed.set()
         self._requests.put(None)
         with contextlib.suppress(_errors.Timeout):
-            BLOCKING.run(Node(self.node._node, BLOCKING)._close(5))
+            self.node.close()
 
     def _serve(self) -> None:
         while request := self._requests.get():
