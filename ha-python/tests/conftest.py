@@ -81,3 +81,9 @@ def redis(server_of):
     """For outages and forks, which need a server."""
     with contextlib.closing(Cluster(server_of("redis"))) as cluster:
         yield cluster
+
+
+@pytest.fixture
+def postgres(server_of):
+    with contextlib.closing(Cluster(server_of("postgres"))) as cluster:
+        yield cluster

@@ -8,6 +8,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import tempfile
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -15,7 +16,9 @@ from pathlib import Path
 
 import hatk
 
-PROGRAMS = {"redis": "redis-server", "etcd": "etcd", "zk": "zookeeper"}
+PROGRAMS = {"redis": "redis-server", "etcd": "etcd", "zk": "zookeeper", "postgres": "postgres-15"}
+# The user and the group of PostgreSQL if the tests run as root.
+UNPRIVILEGED = 65_534
 
 
 class Missing(Exception):
@@ -55,18 +58,25 @@ def start(store: str, folder: Path, *arguments: str) -> Iterator[Server]:
     if program is None:
         raise Missing(f"{PROGRAMS[store]} is not in HA_TEST_TOOLS; run `cargo xtask ci setup`")
     port = free_port()
-    url, options = {"redis": _redis, "etcd": _etcd, "zk": _zookeeper}[store](port, folder)
-    with (folder / "log").open("wb") as log:
-        command = [program, *options, *arguments]
-        process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
-    try:
+    with contextlib.ExitStack() as stack:
+        if store == "postgres":
+            # Only SIGQUIT also ends its children, and frees its shared memory.
+            home, end = Path(stack.enter_context(tempfile.TemporaryDirectory())), signal.SIGQUIT
+            url, command = _postgres(Path(program), port, home)
+        else:
+            url, options = {"redis": _redis, "etcd": _etcd, "zk": _zookeeper}[store](port, folder)
+            command, end = [program, *options], signal.SIGKILL
+        with (folder / "log").open("wb") as log:
+            # The server also ends if this process is killed.
+            command = ["setpriv", f"--pdeathsig={end.name[3:]}", *command, *arguments]
+            process = stack.enter_context(
+                subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
+            )
+        stack.callback(process.send_signal, end)
         _until_listening(port, process, folder / "log")
         with contextlib.suppress(hatk.Denied):
             hatk.connect(url, connect_timeout=60).open().close()
         yield Server(url, port, process)
-    finally:
-        process.kill()
-        process.wait()
 
 
 def _until_listening(port: int, process: subprocess.Popen[bytes], log: Path) -> None:
@@ -109,3 +119,24 @@ def _zookeeper(port: int, folder: Path) -> tuple[str, list[str]]:
     file.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
     main = "org.apache.zookeeper.server.ZooKeeperServerMain"
     return f"zk://127.0.0.1:{port}", ["-Xmx256m", main, str(file)]
+
+
+def _postgres(wrapper: Path, port: int, home: Path) -> tuple[str, list[str]]:
+    """Returns the URL, and the arguments of ``setpriv``.
+
+    PostgreSQL refuses to run as root, and another user may not reach the tools. So it runs a copy.
+    """
+    shutil.copytree(
+        wrapper.parent / "../packages" / wrapper.name / "usr", home / "usr", symlinks=True
+    )
+    user = []
+    if os.geteuid() == 0:
+        user = ["--clear-groups", f"--reuid={UNPRIVILEGED}", f"--regid={UNPRIVILEGED}"]
+        subprocess.run(["chown", "-hR", str(UNPRIVILEGED), home], check=True)
+    [libraries], [programs] = home.glob("usr/lib/*-linux-*"), home.glob("usr/lib/postgresql/*/bin")
+    run = [*user, "env", f"--chdir={home}", f"LD_LIBRARY_PATH={libraries}"]
+    options = ["--username=app", "--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync"]
+    initdb = [*run, f"{programs}/initdb", "--pgdata=data", "--wal-segsize=1", *options]
+    subprocess.run(["setpriv", *initdb], check=True, stdout=subprocess.DEVNULL)
+    options = ["-D", "data", "-h", "127.0.0.1", "-p", str(port), "-k", "", "--jit=off"]
+    return f"postgres://app@127.0.0.1:{port}/postgres", [*run, f"{programs}/postgres", *options]

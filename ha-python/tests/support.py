@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import functools
 import os
+import signal
 import subprocess
 import sys
 import threading
@@ -17,7 +18,7 @@ import pytest
 
 PACKAGE = Path(__file__).parent.parent
 IS_FULL = os.environ.get("HA_TEST_ALL") == "1"
-STORES = ["local", "redis", "etcd", "zk"] if IS_FULL else ["local", "redis"]
+STORES = ["local", "redis", "etcd", "zk", "postgres"] if IS_FULL else ["local", "redis"]
 # A bound for what has to happen. No test depends on it being short.
 PATIENCE = 60
 
@@ -61,6 +62,29 @@ def in_thread(function, *args):
 
     threading.Thread(target=work, daemon=True).start()
     return future
+
+
+def tooz_url(cluster):
+    return f"ha+{cluster.url}{'&' if '?' in cluster.url else '?'}namespace={cluster.namespace}"
+
+
+def ctrl_c_after(seconds, call):
+    """Interrupts `call` as Ctrl-C does. `call` may return once `is_interrupted` is true."""
+    before = signal.signal(signal.SIGALRM, signal.default_int_handler)
+    try:
+        signal.setitimer(signal.ITIMER_REAL, seconds)
+        call()
+        # Python swallows an exception that a signal raises in a finalizer.
+        assert is_interrupted(), "the call has returned by itself"
+    except KeyboardInterrupt:
+        pass
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, before)
+
+
+def is_interrupted():
+    return signal.getitimer(signal.ITIMER_REAL)[0] == 0
 
 
 def queue_of(node, lock):

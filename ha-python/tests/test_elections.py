@@ -1,11 +1,12 @@
 import asyncio
 import contextlib
 import queue
+import threading
 
 import pytest
 
 import hatk
-from support import PATIENCE, in_thread, on_asyncio, until
+from support import PATIENCE, eventually, in_thread, on_asyncio, until
 
 
 def test_a_successor_has_a_larger_token_and_knows_its_predecessor(cluster):
@@ -86,3 +87,34 @@ def test_a_node_without_a_required_capability_cannot_stand(local):
     with pytest.raises(hatk.Unsupported, match="gpu"):
         local.open().election("timers", requires=["gpu"]).campaign()
     local.open(capabilities=["gpu"]).election("timers", requires=["gpu"]).campaign(PATIENCE)
+
+
+def test_any_handle_tells_whether_this_node_leads(local):
+    node = local.open()
+    asking, other = node.election("api"), local.open().election("api")
+    assert asking.leading() is None
+    with node.election("api") as term:
+        with asking.leading() as grant:
+            node.store["cursors"].put("api", b"1", fence=grant)
+        assert grant.token == term.token and term.is_valid and other.leading() is None
+    assert asking.leading() is None and not grant.is_valid
+
+
+@on_asyncio
+async def test_no_cancellation_resigns_before_the_thread_of_the_work_has_ended(local):
+    other, began, may_end = local.open(), threading.Event(), threading.Event()
+
+    def work(term):
+        began.set()
+        may_end.wait(PATIENCE)
+
+    async with local.connect("one") as node:
+        running = asyncio.create_task(node.election("timers").run(work))
+        await eventually(began.is_set)
+        for _ in range(3):
+            running.cancel()
+            await asyncio.sleep(0.02)
+        assert not running.done() and other.election("timers").leader().node == "one"
+        may_end.set()
+        await asyncio.wait([running])
+        assert running.cancelled() and other.inspect.election("timers")["leader"] is None

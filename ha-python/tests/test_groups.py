@@ -1,3 +1,5 @@
+import asyncio
+
 import pytest
 
 import hatk
@@ -56,3 +58,15 @@ def test_closing_a_stream_wakes_its_reader(local):
     reader = in_thread(list, changes)
     changes.close()
     assert reader.result(PATIENCE) == []
+
+
+@on_asyncio
+async def test_a_leave_is_seen_at_once_although_another_task_is_updating(local):
+    reader = local.open().group("api")
+    async with local.connect() as node:
+        membership = await node.group("api").join()
+        updating = asyncio.create_task(membership.update(ready=False))
+        await asyncio.sleep(0)
+        await membership.leave()
+        assert reader.members() == {}
+        await updating

@@ -1,4 +1,5 @@
 import asyncio
+import queue
 from datetime import timedelta
 
 import pytest
@@ -56,7 +57,66 @@ def test_a_cron_job_runs_at_its_times(local):
         assert run.due.microsecond == 0
 
 
-@pytest.mark.parametrize("schedule", [{}, {"every": 1, "cron": "@daily"}, {"cron": "61 * * * *"}])
+@pytest.mark.parametrize(
+    "schedule",
+    [{}, {"every": 1, "cron": "@daily"}, {"cron": "61 * * * *"}, {"every": 1, "deadline": 0}],
+)
 def test_a_bad_schedule_is_refused(local, schedule):
     with pytest.raises(hatk.InvalidInput):
         local.open().job("report", **schedule)
+
+
+@on_asyncio
+async def test_a_deadline_cancels_a_coroutine_and_the_job_goes_on(local):
+    runs = asyncio.Queue()
+
+    async def work(run):
+        try:
+            await asyncio.Event().wait()
+        finally:
+            runs.put_nowait((run.loss, run.previous))
+
+    async with local.connect() as node:
+        running = asyncio.create_task(node.job("report", every=0.05, deadline=0.2).run(work))
+        (loss, _), (_, previous) = await runs.get(), await runs.get()
+        assert (loss, previous.timed_out) == ("overdue", True)
+        assert previous.failure == "timeout after 200ms" and previous.began < previous.finished
+    await running
+
+
+def test_the_next_run_waits_for_a_thread_that_is_past_its_deadline(local):
+    one, other = (local.open().job("report", every=0.05, deadline=limit) for limit in (0.5, None))
+    with pytest.raises(hatk.Lost, match="deadline"), one.next(PATIENCE) as run:
+        assert run.wait_lost(PATIENCE) == "overdue"
+        with pytest.raises(hatk.Timeout):
+            other.next(0.2)
+    with other.next(PATIENCE) as run:
+        assert run.previous.timed_out
+
+
+def test_an_operator_runs_pauses_resumes_and_deletes_a_job(local):
+    node, operator, runs = local.open(), local.open("operator"), queue.Queue()
+    steer, job = operator.steer(PATIENCE), node.job("report", cron="0 0 29 2 *")
+    running = in_thread(job.run, lambda run: runs.put(run.requested_by))
+    until(lambda: operator.inspect.job("report"))
+    steer.run_job("report")
+    assert runs.get(timeout=PATIENCE) == "operator"
+    steer.pause_job("report")
+    with pytest.raises(hatk.Conflict, match="paused"):
+        steer.run_job("report")
+    steer.resume_job("report")
+    steer.run_job("report")
+    assert len(operator.inspect.job("report")["history"]) == 2
+    node.stop(PATIENCE)
+    running.result(PATIENCE)
+    node.close(PATIENCE)
+    steer.delete_job("report")
+    assert operator.inspect.job("report") is None
+
+
+def test_a_job_that_has_forgotten_its_last_run_is_due_again(local):
+    job = local.open().job("report", every=timedelta(days=3650))
+    job.begin_if_due().finish()
+    job.forget_last_run()
+    with job.begin_if_due() as run:
+        assert run.previous is None

@@ -99,7 +99,7 @@ async def test_an_outage_ends_the_body_and_the_node_goes_on_afterwards(redis):
 
 def test_a_frozen_holder_knows_of_its_loss_and_its_write_is_refused(redis):
     other = redis.open()
-    with python(program("holder"), redis.url, redis.namespace) as holder:
+    with python(program("holder"), redis.url, redis.namespace, 2) as holder:
         token = int(holder.stdout.readline())
         holder.send_signal(signal.SIGSTOP)
         with other.mutex("deploy", timeout=PATIENCE) as grant:
@@ -107,6 +107,16 @@ def test_a_frozen_holder_knows_of_its_loss_and_its_write_is_refused(redis):
             holder.send_signal(signal.SIGCONT)
             assert holder.stdout.read() == "write refused\nblock lost\n"
     assert other.store["cursors"].get("late") is None
+
+
+def test_an_operator_ends_a_frozen_node_before_its_ttl(redis):
+    operator = redis.open()
+    with python(program("holder"), redis.url, redis.namespace, 600) as holder:
+        holder.stdout.readline()
+        holder.send_signal(signal.SIGSTOP)
+        [process] = operator.inspect.node("holder")["processes"]
+        operator.steer(PATIENCE).end_dead_node("holder", process["session"])
+        operator.mutex("deploy").acquire(PATIENCE)
 
 
 def test_a_node_that_is_not_fed_gives_up_its_grants_until_it_is_fed(local):

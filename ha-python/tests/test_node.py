@@ -131,6 +131,14 @@ def test_an_operator_drains_and_pauses(local):
         steer.hand_over("unknown")
 
 
+def test_the_backlog_and_the_gauges_need_no_worker(local):
+    local.open().work_set("mails").add_all([hatk.Item("now"), hatk.Item("later", start="1h")])
+    inspect = local.open(observer=True).inspect
+    backlog = inspect.backlog("mails")
+    assert (backlog["ready"], backlog["delayed"], inspect.backlog("unknown")) == (1, 1, None)
+    assert 'work_set="mails",state="delayed"} 1\n' in inspect.gauges()
+
+
 def test_records_reach_logging_at_the_level_of_the_logger(local, caplog):
     with caplog.at_level(logging.INFO, "hatk"), local.open().election("logged"):
         until(lambda: "elected election=logged" in caplog.text)

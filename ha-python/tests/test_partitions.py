@@ -84,7 +84,8 @@ async def test_a_cancelled_run_keeps_a_partition_until_its_thread_has_ended(loca
         assert not running.done() and "a" in group.members()
         may_end.set()
         await asyncio.wait([running])
-        assert running.cancelled() and group.members() == {}
+        assert running.cancelled()
+        await eventually(lambda: group.members() == {})
 
 
 def test_an_exception_ends_all_work_and_reaches_the_caller(local):
@@ -105,3 +106,33 @@ def test_an_exception_ends_all_work_and_reaches_the_caller(local):
 def test_an_unknown_drain_policy_names_the_known_ones(local):
     with pytest.raises(hatk.InvalidInput, match="one of wait, evict"):
         local.open().partitions("sensors", 2, overdue="never")
+
+
+def test_work_that_ends_early_is_restarted_with_a_larger_token_and_alone(local, caplog):
+    node, tokens = local.open(), {0: [], 1: []}
+
+    def work(partition):
+        tokens[partition.id].append(partition.token)
+        if partition.id == 0 and len(tokens[0]) == 1:
+            raise OSError("no sensor")
+        if partition.id == 1 or len(tokens[0]) == 3:
+            partition.wait_revoked()
+
+    running = in_thread(node.partitions("sensors", 2, restart_work=0.01).run, work)
+    until(lambda: len(tokens[0]) == 3 and tokens[1])
+    node.stop(PATIENCE)
+    running.result(PATIENCE)
+    assert tokens[0] == sorted(set(tokens[0])) and len(tokens[1]) == 1
+    assert "OSError: no sensor" in caplog.text and "returned before a revocation" in caplog.text
+
+
+def test_partitions_are_deleted_only_once_they_have_no_member(local, caplog):
+    node, operator = local.open("a"), local.open()
+    running = in_thread(node.partitions("sensors", 2).run, lambda partition: None)
+    until(lambda: "or set `restart_work`" in caplog.text)
+    with pytest.raises(hatk.Conflict):
+        operator.steer(PATIENCE).delete_partitions("sensors")
+    node.close(PATIENCE)
+    running.result(PATIENCE)
+    operator.steer(PATIENCE).delete_partitions("sensors")
+    assert operator.inspect.partitions("sensors") is None

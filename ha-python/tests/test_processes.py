@@ -8,8 +8,10 @@ import socket
 import subprocess
 import urllib.request
 
+import gunicorn
 import pytest
 
+import hatk
 from support import (
     IS_FULL,
     PATIENCE,
@@ -19,6 +21,7 @@ from support import (
     program,
     python,
     queue_of,
+    tooz_url,
     until,
 )
 
@@ -46,11 +49,13 @@ def test_green_threads_take_turns_on_one_lock(redis, library, patching):
 
 @pytest.mark.parametrize("worker", ["sync", "gthread", "eventlet", "gevent"])
 def test_the_workers_of_gunicorn_use_a_coordinator_that_was_preloaded(redis, tmp_path, worker):
-    environment = {**os.environ, "TOOZ_URL": f"ha+{redis.url}&namespace={redis.namespace}"}
+    environment = {**os.environ, "TOOZ_URL": tooz_url(redis)}
     with socket.create_server(("127.0.0.1", 0)) as listener, (tmp_path / "log").open("w+") as log:
         address = f"http://127.0.0.1:{listener.getsockname()[1]}"
         options = [f"--bind=fd://{listener.fileno()}", f"--chdir={program('web').parent}"]
-        options += ["--preload", "--workers=2", f"--worker-class={worker}", "--no-control-socket"]
+        options += ["--preload", "--workers=2", f"--worker-class={worker}"]
+        # Later releases would open a socket in the home directory.
+        options += ["--no-control-socket"] if gunicorn.version_info >= (25, 1) else []
         options += ["--threads=4"] if worker == "gthread" else []
         process = {
             "env": environment,
@@ -68,7 +73,8 @@ def test_the_workers_of_gunicorn_use_a_coordinator_that_was_preloaded(redis, tmp
                 master.send_signal(signal.SIGTERM)
                 assert master.wait(PATIENCE) == 0
         log.seek(0)
-        assert "panic" not in (text := log.read()) and "hatk" not in text, text
+        # A traceback of the package would name its folder.
+        assert "panic" not in (text := log.read()) and hatk.__path__[0] not in text, text
 
 
 @pytest.fixture

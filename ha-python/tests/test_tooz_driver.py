@@ -1,5 +1,6 @@
 """What the driver promises beyond the suite of tooz."""
 
+import signal
 import subprocess
 import time
 from urllib.parse import urlsplit
@@ -8,13 +9,20 @@ import pytest
 import tooz
 from tooz import coordination
 
+import hatk
 from hatk.tooz_driver import LockLost
 from hatk.tooz_driver._options import Options
-from support import PATIENCE, in_thread, output_of, program, python, until
-
-
-def url_of(cluster):
-    return f"ha+{cluster.url}{'&' if '?' in cluster.url else '?'}namespace={cluster.namespace}"
+from support import (
+    PATIENCE,
+    ctrl_c_after,
+    in_thread,
+    output_of,
+    program,
+    python,
+    queue_of,
+    tooz_url,
+    until,
+)
 
 
 @pytest.fixture
@@ -23,7 +31,7 @@ def start():
 
     def start(cluster, member_id=b"member", **options):
         options = {"ttl": PATIENCE, "patience": PATIENCE, **options}
-        started.append(coordination.get_coordinator(url_of(cluster), member_id, **options))
+        started.append(coordination.get_coordinator(tooz_url(cluster), member_id, **options))
         started[-1].start(start_heart=True)
         return started[-1]
 
@@ -117,7 +125,7 @@ def test_a_waiter_outlasts_its_patience_while_the_store_is_there(local, start):
 
 @pytest.mark.parametrize("where", ["interpreter", "hub"])
 def test_a_process_that_hangs_gives_up_its_locks_after_lock_timeout(redis, start, where):
-    arguments = "-W", "ignore", program("hung"), url_of(redis), where
+    arguments = "-W", "ignore", program("hung"), tooz_url(redis), where
     with python(*arguments, stdin=subprocess.PIPE) as hung:
         assert hung.stdout.readline() == "held\n"
         with start(redis).get_lock(b"deploy")(PATIENCE):
@@ -149,7 +157,7 @@ time.sleep(600)
         coordinator.run_watchers()
         return sum(map(ring.belongs_to_self, range(200)))
 
-    with python("-c", script, url_of(local)) as victim:
+    with python("-c", script, tooz_url(local)) as victim:
         victim.stdout.readline()
         assert 0 < share() < 200
     until(lambda: share() == 200)
@@ -184,4 +192,107 @@ coordinator.start()
 coordinator.join_group_create(b"workers")
 atexit.register(coordinator.stop)
 """
-    assert output_of("-W", "ignore", "-c", script, url_of(local)) == ""
+    assert output_of("-W", "ignore", "-c", script, tooz_url(local)) == ""
+
+
+def take_away(cluster, kind, name, token):
+    return in_thread(cluster.open().steer(PATIENCE).let_go, kind, name, token)
+
+
+def test_a_thread_that_acquires_again_after_a_loss_holds_the_lock(local, start):
+    lock = start(local).get_lock(b"deploy")
+    lock.acquire()
+    token = lock.token
+    take_away(local, "lock", "tooz-lock:deploy", token)
+    until(lambda: not lock.acquired)
+    assert lock.acquire(PATIENCE) and lock.acquired and lock.token > token
+    assert lock.release() and not lock.release()
+    assert start(local).get_lock(b"deploy").acquire(blocking=False)
+
+
+def test_threads_that_share_a_lock_release_their_own_grants(local, start):
+    lock = start(local).get_lock(b"policy")
+    lock.acquire(shared=True)
+    token = lock.token
+
+    def read():
+        with lock(shared=True):
+            return lock.token
+
+    assert in_thread(read).result(PATIENCE) > token
+    assert lock.token == token and lock.release()
+
+
+def test_a_term_that_has_ended_between_two_rounds_is_not_announced(local, start):
+    leader, member, tokens = start(local, b"leader"), start(local), []
+    leader.create_group(b"workers").get()
+    leader.watch_elected_as_leader(b"workers", lambda _: None)
+    until(lambda: leader.run_watchers() or leader.leader_token(b"workers"))
+    member.watch_elected_as_leader(
+        b"workers", lambda _: tokens.append(member.leader_token(b"workers"))
+    )
+    member.run_watchers()
+    events = member.node.events()
+    leader.stop()
+    granted = next(event for event in events if event.kind == "granted")
+    take_away(local, "election", granted.details["name"], granted.details["token"])
+    next(event for event in events if event.kind == "ended")
+    until(lambda: member.run_watchers() or tokens)
+    assert tokens[0] > granted.details["token"]
+
+
+def test_a_frozen_holder_finds_its_lock_lost_once_another_one_has_it(redis, start):
+    script = """
+import logging, sys
+from tooz import coordination
+logging.disable()
+coordinator = coordination.get_coordinator(sys.argv[1], b"holder", ttl=2)
+coordinator.start()
+lock = coordinator.get_lock(b"deploy")
+print(lock.acquire())
+input()
+print(lock.acquired, lock.release())
+"""
+    with python("-W", "ignore", "-c", script, tooz_url(redis), stdin=subprocess.PIPE) as holder:
+        assert holder.stdout.readline() == "True\n"
+        holder.send_signal(signal.SIGSTOP)
+        with start(redis).get_lock(b"deploy")(PATIENCE):
+            holder.send_signal(signal.SIGCONT)
+            assert holder.communicate("\n")[0] == "False False\n"
+
+
+def test_ctrl_c_takes_a_waiter_out_of_the_queue(local, start):
+    holder, lock = start(local), start(local).get_lock(b"deploy")
+    with holder.get_lock(b"deploy"):
+        ctrl_c_after(0.05, lock.acquire)
+        until(lambda: queue_of(holder.node, "tooz-lock:deploy") == 1)
+    assert not lock.release()
+
+
+def test_the_recipes_of_the_node_wait_through_an_outage_beyond_the_patience(redis, start):
+    node = start(redis, ttl=2, patience=2).node
+    with redis.server.frozen():
+        until(lambda: node.health().session != "healthy")
+        with pytest.raises(hatk.Timeout):
+            node.work_set("mails").next(3)
+
+
+def test_a_refused_login_is_not_the_error_that_services_retry(server_of):
+    url = server_of("redis", "--requirepass", "right").url.replace("//", "//:s3cret@")
+    with pytest.raises(tooz.ToozError) as raised:
+        coordination.get_coordinator(f"ha+{url}", b"member").start()
+    assert type(raised.value) is tooz.ToozError and "s3cret" not in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("url", "is_linearizable"),
+    [
+        ("ha+etcd://127.0.0.1", True),
+        ("ha+redis://127.0.0.1", False),
+        ("ha+postgres://127.0.0.1/app", False),
+        ("ha+postgresql://127.0.0.1/app?failover=Sync", True),
+    ],
+)
+def test_only_a_store_that_forgets_no_write_is_called_linearizable(url, is_linearizable):
+    found = coordination.get_coordinator(url, b"member").CHARACTERISTICS
+    assert (coordination.Characteristics.LINEARIZABLE in found) == is_linearizable

@@ -3,9 +3,7 @@
 import json
 import os
 
-import pytest
-
-from support import missing, program, python
+from support import in_thread, missing, program, python, tooz_url
 
 # All tests that may be skipped, and why.
 SKIPS = {
@@ -18,25 +16,31 @@ SKIPS = {
 }
 
 
-@pytest.mark.parametrize("release", ["installed", "6.3.0"])
-def test_the_suite_of_tooz_passes(cluster, tmp_path, release):
-    separator = "&" if "?" in cluster.url else "?"
-    url = f"ha+{cluster.url}{separator}namespace={cluster.namespace}"
+def run_suite(url, release, file):
     environment = {**os.environ, "TOOZ_TEST_URL": url}
     if release != "installed":
         folder = os.environ.get("HA_TEST_OLD_TOOZ") or missing("HA_TEST_OLD_TOOZ is not set")
         environment["PYTHONPATH"] = os.pathsep.join([folder, os.environ.get("PYTHONPATH", "")])
-    with python("-W", "ignore", program("tooz_suite"), tmp_path / "outcome", env=environment) as suite:
+    with python("-W", "ignore", program("tooz_suite"), file, env=environment) as suite:
         suite.communicate()
-    outcome = json.loads((tmp_path / "outcome").read_text())
-    failed, skipped = outcome["failed"], outcome["skipped"]
-    print(
-        f"tooz {outcome['version']}: {outcome['run']} run, {len(failed)} failed, skipped {skipped}"
-    )
-    assert release in ("installed", outcome["version"]) and outcome["run"] > 80
-    if outcome["version"] == "6.3.0" and url.startswith("ha+local"):
-        # These fork, and SQLite cannot use in a child what its parent has open.
-        for kind in ("concurrency", "serial"):
-            assert "fork" in failed.pop(f"test_get_lock_{kind}_locking_two_lock_process")
-    assert not failed, "\n".join(failed.values())
-    assert set(skipped) <= set(SKIPS), skipped
+    return json.loads(file.read_text())
+
+
+def test_the_suite_of_tooz_passes(cluster, tmp_path):
+    # The suites mostly wait, so they run at once, each in its own namespace.
+    runs = {
+        release: in_thread(run_suite, tooz_url(cluster) + release, release, tmp_path / release)
+        for release in ("installed", "6.3.0")
+    }
+    for release, run in runs.items():
+        outcome = run.result()
+        version, failed, skipped = outcome["version"], outcome["failed"], outcome["skipped"]
+        print(f"tooz {version}: {outcome['run']} run, {len(failed)} failed, {len(skipped)} skipped")
+        print(*(f"  {name}: {SKIPS.get(name)}" for name in skipped), sep="\n")
+        assert release in ("installed", version) and outcome["run"] > 80
+        if version == "6.3.0" and cluster.url.startswith("local:"):
+            # These fork, and SQLite cannot use in a child what its parent has open.
+            for kind in ("concurrency", "serial"):
+                assert "fork" in failed.pop(f"test_get_lock_{kind}_locking_two_lock_process")
+        assert not failed, "\n".join(failed.values())
+        assert set(skipped) <= set(SKIPS), skipped

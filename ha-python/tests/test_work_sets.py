@@ -1,5 +1,6 @@
 import asyncio
 import contextlib
+import signal
 import threading
 from datetime import datetime, timedelta, timezone
 
@@ -243,3 +244,90 @@ def test_a_payload_that_cannot_be_stored_is_refused(local):
         with pytest.raises(error):
             work.add("one", payload)
     assert work.get("one") is None
+
+
+def test_an_item_is_not_completed_by_a_handler_that_returns_because_of_ctrl_c(local):
+    def handler(attempt):
+        signal.raise_signal(signal.SIGINT)
+        return attempt.wait_lost(PATIENCE)
+
+    work = local.open().work_set("mails")
+    work.add("one")
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            work.run(handler)
+    finally:
+        signal.signal(signal.SIGINT, before)
+    until(lambda: work.get("one").state != "claimed")
+    assert (work.get("one").state, work.get("one").failures) == ("ready", 0)
+
+
+@on_asyncio
+async def test_a_handler_does_not_begin_if_its_claim_has_ended_while_python_was_busy(local):
+    other, begun = local.open().work_set("mails"), []
+
+    async def handler(attempt):
+        begun.append(attempt.id)
+
+    async with local.connect() as node:
+        work = node.work_set("mails", deadline=0.05, max_abandons=1)
+        runner = asyncio.create_task(work.run(handler))
+        await asyncio.sleep(0)
+        # These calls block the event loop.
+        other.add("overdue")
+        assert other.wait_for("overdue", PATIENCE).state == "dead"
+    await runner
+    assert begun == []
+
+
+def test_the_end_of_the_event_loop_gives_items_back_without_a_failure(local):
+    async def main():
+        began = asyncio.Queue()
+
+        async def handler(attempt):
+            began.put_nowait(attempt.id)
+            await asyncio.Event().wait()
+
+        node = await local.connect()
+        runner = asyncio.create_task(node.work_set("mails").run(handler, concurrency=20))
+        return runner, [await began.get() for _ in range(20)]
+
+    work = local.open().work_set("mails")
+    work.add_all(hatk.Item(str(number)) for number in range(20))
+    _, ids = asyncio.run(main())
+    until(lambda: work.stats().ready == 20)
+    assert {work.get(id).failures for id in ids} == {0}
+
+
+def test_the_block_of_a_claim_completes_nothing_after_a_loss(local):
+    node, reader = local.open(), local.open().work_set("mails")
+    reader.add_all(map(hatk.Item, ["half", "whole"]))
+    claims = {claim.id: claim for claim in (node.work_set("mails").next() for _ in range(2))}
+    with pytest.raises(hatk.Lost), claims["half"], claims["whole"] as whole:
+        node.stop(PATIENCE)
+        assert whole.wait_lost(PATIENCE) == "shutdown"
+        whole.complete()
+    assert reader.next(PATIENCE).id == "half" and reader.get("whole").state == "done"
+
+
+@on_asyncio
+async def test_a_claim_fails_although_another_task_is_extending_it(local):
+    async with local.connect() as node:
+        work = node.work_set("mails")
+        await work.add("one")
+        claim = await work.next()
+        await asyncio.gather(claim.extend(PATIENCE), claim.fail("busy"))
+        assert (await work.get("one")).failures == 1
+
+
+def test_a_payload_that_python_cannot_read_buries_its_item_and_not_the_runner(local, monkeypatch):
+    node = local.open()
+    work = node.work_set("mails")
+    with monkeypatch.context() as another_language:
+        another_language.setattr("hatk._items.to_json", lambda _: "9" * 5000)
+        work.add("huge")
+    runner = in_thread(work.run, lambda attempt: attempt.payload)
+    assert "payload cannot be read" in work.wait_for("huge", PATIENCE).reason
+    node.stop(PATIENCE)
+    runner.result(PATIENCE)

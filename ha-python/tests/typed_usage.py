@@ -22,6 +22,7 @@ def blocking() -> None:
         for change in node.group("a").changes():
             assert_type(change, hatk.Change)
         assert_type(node.store["a"].get("b"), "hatk.Entry[bytes] | None")
+        assert_type(node.election("a").leading(), "hatk.Grant | None")
         node.work_set("a").run(handler, concurrency=2)
         node.work_set("a").add(1)  # type: ignore[arg-type]
 

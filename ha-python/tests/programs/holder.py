@@ -6,7 +6,8 @@ import sys
 import hatk
 
 logging.disable()
-with hatk.connect(sys.argv[1], namespace=sys.argv[2], ttl=2) as node:
+url, namespace, ttl = sys.argv[1:]
+with hatk.connect(url, namespace=namespace, node="holder", ttl=float(ttl)) as node:
     try:
         with node.mutex("deploy") as grant:
             print(grant.token)

@@ -20,8 +20,8 @@ if __name__ == "__main__":
     modules = ["tooz.tests.test_coordination", "tooz.tests.test_partitioner"]
     result = unittest.TestResult()
     tests = flattened(unittest.defaultTestLoader.loadTestsFromNames(modules))
-    # In 6.3.0, two classes name drivers of tooz itself instead of reading TOOZ_TEST_URL.
-    own = ("zake://", "ipc://")
+    # In 6.3.0, three classes test drivers of tooz itself instead of the one of TOOZ_TEST_URL.
+    own = ("zake://", "ipc://", "file:///tmp") if version("tooz") == "6.3.0" else ()
     unittest.TestSuite(test for test in tests if getattr(test, "url", "") not in own).run(result)
     outcome = {
         "version": version("tooz"),
