@@ -19,16 +19,21 @@ pub(crate) const FOLDER: &str = "ha-python";
 /// The release that StackStorm uses, and the one library of which it needs an older release too.
 const OLD_TOOZ: [&str; 2] = ["tooz==6.3.0", "oslo.utils==8.2.0"];
 const MATURIN: &str = "maturin==1.17.0";
-/// The one of `requires-python`, and of the feature of PyO3.
-const OLDEST_PYTHON: &str = "3.9";
+/// The further Pythons that the one wheel is tested on, each with its requirements. The first is
+/// that of `requires-python`, and of the feature of PyO3.
+const PYTHONS: [(&str, &str); 2] = [("3.9", "requirements-oldest.txt"), ("3.13", "requirements.txt")];
+const SERVERS: [&str; 2] = ["redis-server", "postgres-15"];
+const FURTHER_SERVERS: [&str; 2] = ["etcd", "zookeeper"];
 /// It takes as long as all other tests, which run beside it.
 const TOOZ_SUITE: &str = "tests/test_tooz_suite.py";
 
-/// Runs the tests on a file and on Redis. The full tier adds etcd, ZooKeeper and the long counts.
+/// Runs the tests on a file and on Redis, and a few on PostgreSQL. The full tier runs all of them on
+/// all stores, with the long counts.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    let servers: &[&str] =
-        if tier == Tier::Full { &["redis-server", "etcd", "zookeeper"] } else { &["redis-server"] };
-    setup::fetch(workspace, servers)?;
+    setup::fetch(workspace, &SERVERS)?;
+    if tier == Tier::Full {
+        setup::fetch(workspace, &FURTHER_SERVERS)?;
+    }
     let (environment, built) = beside(|| test_environment(workspace), || build_as_tests(workspace));
     let (environment, site) = (environment?, built.and_then(|()| lay_out(workspace, "debug"))?);
     let python = || {
@@ -36,17 +41,12 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         python.env("PYTHONPATH", &site).envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1")));
         python
     };
-    let run = |arguments: &[&str]| command::run(python().arg("-m").args(arguments));
-    let (suite, others) = beside(
-        || run(&["pytest", "--quiet", "-rA", TOOZ_SUITE]),
-        || run(&["pytest", "--quiet", "--ignore", TOOZ_SUITE]),
-    );
-    suite.and(others)?;
-    run(&["mypy.stubtest", "--concise", "hatk._native"])?;
+    run_tests(python)?;
+    command::run(python().args(["-m", "mypy.stubtest", "--concise", "hatk._native"]))?;
     Ok(Verdict::Passed)
 }
 
-/// Installs the package as users do: from a wheel, from git, and on the oldest Python.
+/// Installs the package as users do: from a wheel, from git, and on other Pythons.
 pub(crate) fn wheel_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     let outside = std::env::temp_dir().join(format!("hatk-wheel-{}", std::process::id()));
     let verdict = check_installations(workspace, &outside);
@@ -64,6 +64,13 @@ pub(crate) fn benchmark(workspace: &Workspace) -> Result<Command, Failure> {
     python.env("PYTHONPATH", std::env::join_paths(path).map_err(Failure::because("set PYTHONPATH"))?);
     python.arg("benches/locks.py");
     Ok(python)
+}
+
+fn run_tests(python: impl Fn() -> Command + Sync) -> Result<(), Failure> {
+    let pytest =
+        |arguments: &[&str]| command::run(python().args(["-m", "pytest", "--quiet"]).args(arguments));
+    let (suite, others) = beside(|| pytest(&["-rA", TOOZ_SUITE]), || pytest(&["--ignore", TOOZ_SUITE]));
+    suite.and(others)
 }
 
 fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
@@ -138,24 +145,41 @@ fn check_installations(workspace: &Workspace, outside: &Path) -> Result<Verdict,
     let wheel = fs::read_dir(outside.join("wheels")).ok().and_then(|mut wheels| wheels.next()?.ok());
     let wheel = wheel.ok_or_else(|| Failure::new("maturin has built no wheel"))?.path();
 
-    let git = format!("git+file://{}#subdirectory={FOLDER}", workspace.root().display());
-    for (name, source) in [("from-wheel", wheel.as_os_str()), ("from-git", git.as_ref())] {
-        let environment = Environment::create(python3, outside.join(name))?;
-        // The dependencies are compiled already.
-        command::run(environment.pip().arg(source).env("CARGO_TARGET_DIR", workspace.target()))?;
-        run_first_program(&package, &environment, outside)?;
-    }
+    let environment = Environment::create(python3, outside.join("from-wheel"))?;
+    command::run(environment.pip().arg(&wheel))?;
+    run_first_program(&package, &environment, outside)?;
 
-    let Some(oldest) = oldest_python(workspace)? else {
-        let why = format!("the tests on the oldest Python need python{OLDEST_PYTHON} or micromamba");
-        return if missing_is_a_failure() { Err(Failure::new(why)) } else { Ok(Verdict::Skipped(why)) };
-    };
-    setup::fetch(workspace, &["redis-server"])?;
+    let environment = Environment::create(python3, outside.join("from-git"))?;
+    let mut pip = environment.pip();
+    pip.arg(format!("git+file://{}#subdirectory={FOLDER}", workspace.root().display()));
+    // pip builds the last commit, which cargo must not take for the files of the checkout later. The
+    // optimised build is tested above.
+    pip.env("CARGO_TARGET_DIR", own(workspace, "from-git")).env("MATURIN_PEP517_ARGS", "--profile dev");
+    command::run(&mut pip)?;
+    run_first_program(&package, &environment, outside)?;
+
+    test_on_other_pythons(workspace, &wheel, outside)
+}
+
+fn test_on_other_pythons(workspace: &Workspace, wheel: &Path, outside: &Path) -> Result<Verdict, Failure> {
+    setup::fetch(workspace, &SERVERS)?;
     build_as_tests(workspace)?;
-    let environment = Environment::create(&oldest, outside.join("oldest"))?;
-    command::run(environment.pip().arg(&wheel).arg("-r").arg(package.join("tests/requirements-oldest.txt")))?;
-    command::run(python_for_tests(workspace, &environment).args(["-m", "pytest", "--quiet"]))?;
-    Ok(Verdict::Passed)
+    let mut verdict = Verdict::Passed;
+    for (version, requirements) in PYTHONS {
+        let Some(python) = python_of(workspace, version)? else {
+            let why = format!("the tests on Python {version} need python{version} or micromamba");
+            if missing_is_a_failure() {
+                return Err(Failure::new(why));
+            }
+            verdict = Verdict::Skipped(why);
+            continue;
+        };
+        let environment = Environment::create(&python, outside.join(version))?;
+        let requirements = workspace.root().join(FOLDER).join("tests").join(requirements);
+        command::run(environment.pip().arg(wheel).arg("-r").arg(requirements))?;
+        run_tests(|| python_for_tests(workspace, &environment))?;
+    }
+    Ok(verdict)
 }
 
 fn run_first_program(package: &Path, environment: &Environment, folder: &Path) -> Result<(), Failure> {
@@ -167,8 +191,9 @@ fn run_first_program(package: &Path, environment: &Environment, folder: &Path) -
     command::run(environment.tool("python").current_dir(folder).args(["-c", &program]))
 }
 
-fn oldest_python(workspace: &Workspace) -> Result<Option<PathBuf>, Failure> {
-    let (name, prefix) = (format!("python{OLDEST_PYTHON}"), own(workspace, "oldest"));
+fn python_of(workspace: &Workspace, version: &str) -> Result<Option<PathBuf>, Failure> {
+    let name = format!("python{version}");
+    let prefix = own(workspace, &name);
     let runs = |program: &Path| command::succeeds(Command::new(program).arg("--version"));
     if runs(Path::new(&name)) {
         return Ok(Some(name.into()));
@@ -177,7 +202,7 @@ fn oldest_python(workspace: &Workspace) -> Result<Option<PathBuf>, Failure> {
     if !runs(&fetched) && runs(Path::new("micromamba")) {
         let mut micromamba = Command::new("micromamba");
         micromamba.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]).arg(&prefix);
-        command::run(micromamba.arg(format!("python={OLDEST_PYTHON}")))?;
+        command::run(micromamba.arg(format!("python={version}")))?;
     }
     Ok(runs(&fetched).then_some(fetched))
 }
