@@ -47,12 +47,8 @@ class Candidacy:
         deadline, pause = time.monotonic() + _VACANCY, 0.0
         while self.term is None and time.monotonic() < deadline:
             with contextlib.suppress(Timeout):
-                term = self._terms.next(pause)
-                if term.is_valid:
-                    self.term = term
-                    return True
-                # It has begun and ended between two calls, so the service never hears of it.
-                ignore_outage(term.release)
+                self.term = self._terms.next(pause)
+                return True
             if self._node.health().recovering or self._is_led_by_another():
                 break
             pause = _LOOK
