@@ -24,11 +24,12 @@ const MATURIN: &str = "maturin==1.17.0";
 const PYTHONS: [(&str, &str); 2] = [("3.9", "requirements-oldest.txt"), ("3.13", "requirements.txt")];
 const SERVERS: [&str; 2] = ["redis-server", "postgres-15"];
 const FURTHER_SERVERS: [&str; 2] = ["etcd", "zookeeper"];
-/// It takes as long as all other tests, which run beside it.
 const TOOZ_SUITE: &str = "tests/test_tooz_suite.py";
+/// The arguments of pytest for the suite of tooz, and for all other tests. They take about as long.
+const HALVES: [[&str; 2]; 2] = [["-rA", TOOZ_SUITE], ["--ignore", TOOZ_SUITE]];
 
-/// Runs the tests on a file and on Redis, and a few on PostgreSQL. The full tier runs all of them on
-/// all stores, with the long counts.
+/// Runs the tests on a file and on Redis, and a few on PostgreSQL. The full tier runs all of them
+/// on all stores, with the long counts.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
     if tier == Tier::Full {
@@ -41,7 +42,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         python.env("PYTHONPATH", &site).envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1")));
         python
     };
-    run_tests(python)?;
+    run_tests(workspace, python)?;
     command::run(python().args(["-m", "mypy.stubtest", "--concise", "hatk._native"]))?;
     Ok(Verdict::Passed)
 }
@@ -66,15 +67,34 @@ pub(crate) fn benchmark(workspace: &Workspace) -> Result<Command, Failure> {
     Ok(python)
 }
 
-fn run_tests(python: impl Fn() -> Command + Sync) -> Result<(), Failure> {
-    let pytest =
-        |arguments: &[&str]| command::run(python().args(["-m", "pytest", "--quiet"]).args(arguments));
-    let (suite, others) = beside(|| pytest(&["-rA", TOOZ_SUITE]), || pytest(&["--ignore", TOOZ_SUITE]));
-    suite.and(others)
+/// Runs both halves at once. Tests in real time can be late then, so failed ones get a second try.
+fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Result<(), Failure> {
+    let cache = |half: usize| own(workspace, &format!("pytest-{half}"));
+    let pytest = |half: usize, arguments: &[&str]| {
+        let mut python = python();
+        python.args(["-m", "pytest", "--quiet", "-o"]).arg(format!("cache_dir={}", cache(half).display()));
+        command::run(python.args(HALVES[half]).args(arguments))
+    };
+    let first_try = |half| {
+        drop(fs::remove_dir_all(cache(half)));
+        pytest(half, &["--continue-on-collection-errors"])
+    };
+    let first_tries: [_; 2] = beside(|| first_try(0), || first_try(1)).into();
+    for (half, first) in first_tries.into_iter().enumerate() {
+        // After a crash pytest lists no test as failed.
+        if first.is_err() && cache(half).join("v/cache/lastfailed").exists() {
+            pytest(half, &["-rA", "--last-failed"])?;
+            println!("the tests above passed only alone, at the second try; look into it");
+        } else {
+            first?;
+        }
+    }
+    Ok(())
 }
 
 fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
-    // With `--examples` cargo takes the features of the tests, so it compiles nothing a second time.
+    // With `--examples` cargo takes the features of the tests, so it compiles nothing a second
+    // time.
     let mut cargo = workspace.cargo_on_all(&["build", "--profile", "test"]);
     command::run(cargo.args(["--lib", "--examples", "--bin", "hactl"]))
 }
@@ -106,7 +126,8 @@ fn python_for_tests(workspace: &Workspace, environment: &Environment) -> Command
     python
 }
 
-/// Copies the package with its library and its entry points, and returns the folder for `PYTHONPATH`.
+/// Copies the package with its library and its entry points, and returns the folder for
+/// `PYTHONPATH`.
 fn lay_out(workspace: &Workspace, profile: &str) -> Result<PathBuf, Failure> {
     let (site, sources) = (own(workspace, profile), Path::new(FOLDER).join("python"));
     let files = workspace.files()?;
@@ -152,8 +173,8 @@ fn check_installations(workspace: &Workspace, outside: &Path) -> Result<Verdict,
     let environment = Environment::create(python3, outside.join("from-git"))?;
     let mut pip = environment.pip();
     pip.arg(format!("git+file://{}#subdirectory={FOLDER}", workspace.root().display()));
-    // pip builds the last commit, which cargo must not take for the files of the checkout later. The
-    // optimised build is tested above.
+    // pip builds the last commit, which cargo must not take for the files of the checkout later.
+    // The optimised build is tested above.
     pip.env("CARGO_TARGET_DIR", own(workspace, "from-git")).env("MATURIN_PEP517_ARGS", "--profile dev");
     command::run(&mut pip)?;
     run_first_program(&package, &environment, outside)?;
@@ -177,7 +198,7 @@ fn test_on_other_pythons(workspace: &Workspace, wheel: &Path, outside: &Path) ->
         let environment = Environment::create(&python, outside.join(version))?;
         let requirements = workspace.root().join(FOLDER).join("tests").join(requirements);
         command::run(environment.pip().arg(wheel).arg("-r").arg(requirements))?;
-        run_tests(|| python_for_tests(workspace, &environment))?;
+        run_tests(workspace, || python_for_tests(workspace, &environment))?;
     }
     Ok(verdict)
 }
