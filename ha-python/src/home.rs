@@ -9,8 +9,8 @@ use crate::value::Result;
 
 /// A value that only the process which made it may use or drop.
 ///
-/// A fork has none of the other threads, and their locks stay locked. Python frees inherited objects
-/// at any time, so a fork forgets the value instead of dropping it.
+/// A fork has none of the other threads, and their locks stay locked. Python frees inherited
+/// objects at any time, so a fork forgets the value instead of dropping it.
 pub(crate) struct Home<T> {
     process: ForkGuard,
     /// `None` only during the drop.

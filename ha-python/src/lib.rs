@@ -1,9 +1,9 @@
 //! `hatk._native`, the part of the Python package that is written in Rust.
 //!
-//! No call blocks, and no thread of the toolkit touches Python. A call returns an `Operation`, which
-//! is a future of the toolkit. Python polls it, and in between waits for a `Bell`, which is a file
-//! descriptor. So Python waits by its own means: `poll`, asyncio, eventlet or gevent. Signals and
-//! cancellation work as they always do, and cancelling drops the future.
+//! No call blocks, and no thread of the toolkit touches Python. A call returns an `Operation`,
+//! which is a future of the toolkit. Python polls it, and in between waits for a `Bell`, which is a
+//! file descriptor. So Python waits by its own means: `poll`, asyncio, eventlet or gevent. Signals
+//! and cancellation work as they always do, and cancelling drops the future.
 //!
 //! The API that users see, with its docs and types, is in `python/hatk`.
 

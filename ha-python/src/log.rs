@@ -21,8 +21,8 @@ const WAITING_MAX: usize = 4_096;
 /// The lowest of Python's levels that is queued.
 static THRESHOLD: AtomicU8 = AtomicU8::new(30);
 
-/// The queues of this process and of those that it was forked from. A fork appends its own and takes
-/// no lock, because a thread of the parent may have held it.
+/// The queues of this process and of those that it was forked from. A fork appends its own and
+/// takes no lock, because a thread of the parent may have held it.
 static QUEUES: OnceLock<Box<Queue>> = OnceLock::new();
 
 struct Queue {

@@ -24,7 +24,8 @@ type Ending = Result<Json, ha::work_set::Failure>;
 /// Dropping it ends the runner, which gives its items back.
 #[pyclass(frozen, module = "hatk._native")]
 pub(crate) struct Runner {
-    /// The receiver of the attempts is apart, so that Python can stop reading while the handlers end.
+    /// The receiver of the attempts is apart, so that Python can stop reading while the handlers
+    /// end.
     attempts: Py<Operation>,
     stop: Home<Mutex<Option<oneshot::Sender<()>>>>,
 }

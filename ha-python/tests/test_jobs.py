@@ -85,11 +85,13 @@ async def test_a_deadline_cancels_a_coroutine_and_the_job_goes_on(local):
 
 
 def test_the_next_run_waits_for_a_thread_that_is_past_its_deadline(local):
-    one, other = (local.open().job("report", every=0.05, deadline=limit) for limit in (0.5, None))
-    with pytest.raises(hatk.Lost, match="deadline"), one.next(PATIENCE) as run:
-        assert run.wait_lost(PATIENCE) == "overdue"
-        with pytest.raises(hatk.Timeout):
-            other.next(0.2)
+    one, other = (local.open().job("report", every=0.05, deadline=limit) for limit in (0.05, None))
+    late = one.next(PATIENCE)
+    assert late.wait_lost(PATIENCE) == "overdue"
+    with pytest.raises(hatk.Timeout):
+        other.next(0.2)
+    with pytest.raises(hatk.Lost, match="deadline"):
+        late.finish()
     with other.next(PATIENCE) as run:
         assert run.previous.timed_out
 

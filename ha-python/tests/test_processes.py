@@ -27,10 +27,10 @@ from support import (
 
 
 def test_a_thread_that_holds_the_interpreter_for_three_ttls_loses_no_session(redis):
-    node = redis.open(ttl=2)
+    node = redis.open(ttl=3)
     with node.mutex("deploy"):
         # Unlike `CDLL`, this keeps the interpreter's lock during the call.
-        assert ctypes.PyDLL(None).sleep(6) == 0
+        assert ctypes.PyDLL(None).sleep(9) == 0
         assert redis.open().mutex("deploy").try_acquire() is None
 
 

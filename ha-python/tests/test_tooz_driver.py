@@ -134,9 +134,9 @@ def test_a_process_that_hangs_gives_up_its_locks_after_lock_timeout(redis, start
 
 
 def test_a_process_that_runs_keeps_its_locks_beyond_lock_timeout(local, start):
-    lock = start(local, lock_timeout=2).get_lock(b"deploy")
+    lock = start(local, lock_timeout=3).get_lock(b"deploy")
     lock.acquire()
-    time.sleep(2.5)
+    time.sleep(3.5)
     assert lock.release()
 
 

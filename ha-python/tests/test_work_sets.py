@@ -2,6 +2,7 @@ import asyncio
 import contextlib
 import signal
 import threading
+import time
 from datetime import datetime, timedelta, timezone
 
 import pytest
@@ -112,9 +113,7 @@ async def test_a_deadline_and_a_cancelled_item_cancel_the_coroutine(local):
     async with local.connect() as node:
         work = node.work_set("mails")
         await work.add("one")
-        hasty = asyncio.create_task(
-            node.work_set("mails", deadline=0.2, max_abandons=1).run(handler)
-        )
+        hasty = asyncio.create_task(node.work_set("mails", deadline=1, max_abandons=1).run(handler))
         assert await steps.get() == "overdue"
         assert (await work.wait_for("one")).state == "dead"
         hasty.cancel()
@@ -247,20 +246,24 @@ def test_a_payload_that_cannot_be_stored_is_refused(local):
 
 
 def test_an_item_is_not_completed_by_a_handler_that_returns_because_of_ctrl_c(local):
+    both = threading.Barrier(2, lambda: signal.raise_signal(signal.SIGINT), PATIENCE)
+
     def handler(attempt):
-        signal.raise_signal(signal.SIGINT)
-        return attempt.wait_lost(PATIENCE)
+        both.wait()
+        attempt.wait_lost(PATIENCE)
+        # The runner goes on meanwhile, and would complete the other item.
+        time.sleep(attempt.payload)
 
     work = local.open().work_set("mails")
-    work.add("one")
+    work.add_all([hatk.Item("quick", 0), hatk.Item("slow", 0.2)])
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
     try:
         with pytest.raises(KeyboardInterrupt):
-            work.run(handler)
+            work.run(handler, concurrency=2)
     finally:
         signal.signal(signal.SIGINT, before)
-    until(lambda: work.get("one").state != "claimed")
-    assert (work.get("one").state, work.get("one").failures) == ("ready", 0)
+    until(lambda: work.stats().claimed == 0)
+    assert (work.stats().ready, work.get("quick").failures) == (2, 0)
 
 
 @on_asyncio

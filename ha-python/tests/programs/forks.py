@@ -1,6 +1,7 @@
 """Forks again and again, while the process holds grants and another thread takes a lock."""
 
 import gc
+import logging
 import os
 import sys
 import threading
@@ -10,6 +11,8 @@ import hatk
 
 url, namespace, count = sys.argv[1], sys.argv[2], int(sys.argv[3])
 warnings.filterwarnings("ignore", ".*use of fork", DeprecationWarning)
+# The toolkit warns of old servers, and the test takes any such output for a failure.
+logging.getLogger("hatk").addHandler(logging.NullHandler())
 node = hatk.connect(url, namespace=namespace, ttl=60).open()
 events, lock = node.events(), node.mutex("free")
 inherited = [node.mutex("kept").acquire(), node.election("timers").campaign()]

@@ -1,6 +1,7 @@
 """Runs the suite that tooz ships on the store TOOZ_TEST_URL, and writes its outcome as JSON."""
 
 import json
+import logging
 import sys
 import unittest
 from importlib.metadata import version
@@ -17,6 +18,8 @@ def flattened(suite):
 
 
 if __name__ == "__main__":
+    # Each of the many coordinators would warn of an old server.
+    logging.disable(logging.WARNING)
     modules = ["tooz.tests.test_coordination", "tooz.tests.test_partitioner"]
     result = unittest.TestResult()
     tests = flattened(unittest.defaultTestLoader.loadTestsFromNames(modules))
