@@ -3,6 +3,8 @@
 import json
 import os
 
+import pytest
+
 from support import in_thread, missing, program, python, tooz_url
 
 # All tests that may be skipped, and why.
@@ -26,7 +28,8 @@ def run_suite(url, release, file):
     return json.loads(file.read_text())
 
 
-def test_the_suite_of_tooz_passes(cluster, tmp_path):
+@pytest.mark.parametrize("turn", range(int(os.environ.get("HA_TEST_TOOZ_ROUNDS", "1"))))
+def test_the_suite_of_tooz_passes(cluster, tmp_path, capsys, turn):
     # The suites mostly wait, so they run at once, each in its own namespace.
     runs = {
         release: in_thread(run_suite, tooz_url(cluster) + release, release, tmp_path / release)
@@ -35,8 +38,10 @@ def test_the_suite_of_tooz_passes(cluster, tmp_path):
     for release, run in runs.items():
         outcome = run.result()
         version, failed, skipped = outcome["version"], outcome["failed"], outcome["skipped"]
-        print(f"tooz {version}: {outcome['run']} run, {len(failed)} failed, {len(skipped)} skipped")
-        print(*(f"  {name}: {SKIPS.get(name)}" for name in skipped), sep="\n")
+        store = cluster.url.partition(":")[0]
+        with capsys.disabled():
+            print(f"\ntooz {version} on {store}: {outcome['run']} run, {len(failed)} failed")
+            print(*(f"  skipped {name}: {SKIPS.get(name)}" for name in skipped), sep="\n")
         assert release in ("installed", version) and outcome["run"] > 80
         if version == "6.3.0" and cluster.url.startswith("local:"):
             # These fork, and SQLite cannot use in a child what its parent has open.

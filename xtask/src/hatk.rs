@@ -24,9 +24,8 @@ const MATURIN: &str = "maturin==1.17.0";
 const PYTHONS: [(&str, &str); 2] = [("3.9", "requirements-oldest.txt"), ("3.13", "requirements.txt")];
 const SERVERS: [&str; 2] = ["redis-server", "postgres-15"];
 const FURTHER_SERVERS: [&str; 2] = ["etcd", "zookeeper"];
-const TOOZ_SUITE: &str = "tests/test_tooz_suite.py";
-/// The arguments of pytest for the suite of tooz, and for all other tests. They take about as long.
-const HALVES: [[&str; 2]; 2] = [["-rA", TOOZ_SUITE], ["--ignore", TOOZ_SUITE]];
+/// Filters of pytest for two halves of the tests, which take about as long.
+const HALVES: [&str; 2] = ["tooz", "not tooz"];
 
 /// Runs the tests on a file and on Redis, and a few on PostgreSQL. The full tier runs all of them
 /// on all stores, with the long counts.
@@ -73,7 +72,7 @@ fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Resu
     let pytest = |half: usize, arguments: &[&str]| {
         let mut python = python();
         python.args(["-m", "pytest", "--quiet", "-o"]).arg(format!("cache_dir={}", cache(half).display()));
-        command::run(python.args(HALVES[half]).args(arguments))
+        command::run(python.args(["-k", HALVES[half]]).args(arguments))
     };
     let first_try = |half| {
         drop(fs::remove_dir_all(cache(half)));
