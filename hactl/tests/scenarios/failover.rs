@@ -17,7 +17,7 @@ crate::scenarios! {
     a_command_that_forks_without_end_is_killed on FILE,
     the_judge_sees_two_services_when_a_frozen_node_is_declared_dead on ETCD,
     a_lost_lock_ends_hactl_with_120 on ETCD,
-    a_late_write_changes_nothing on BOTH,
+    a_late_write_changes_nothing on BOTH_AND_POSTGRES,
     a_standby_only_renews_its_session on ETCD,
 }
 

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 use ha_conformance::servers::{Folder, Process, Proxy, need};
@@ -26,6 +27,7 @@ pub(crate) const FILE: &[Store] = &[Store::File];
 pub(crate) const ETCD: &[Store] = &[Store::Etcd];
 pub(crate) const REDIS: &[Store] = &[Store::Redis];
 pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
+pub(crate) const BOTH_AND_POSTGRES: &[Store] = &[Store::File, Store::Etcd, Store::Postgres];
 pub(crate) const ALL: &[Store] = &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis];
 
 /// A service with a grandchild that has left its session. The whole tree shares one `flock`, so the
@@ -45,6 +47,7 @@ pub(crate) enum Store {
     Etcd,
     ZooKeeper,
     Redis,
+    Postgres,
 }
 
 impl fmt::Display for Store {
@@ -54,6 +57,7 @@ impl fmt::Display for Store {
             Self::Etcd => "etcd",
             Self::ZooKeeper => "zk",
             Self::Redis => "redis",
+            Self::Postgres => "postgres",
         })
     }
 }
@@ -114,6 +118,12 @@ impl Site {
                 let redis = need(Redis::builder().start());
                 let url = format!("redis://{}?first_use=grant", redis.server(0).address());
                 _other_server = Some(Box::new(redis));
+                Some(url)
+            }
+            Store::Postgres => {
+                let postgres = need(Postgres::start(Postgres::OLDEST, &[]));
+                let url = postgres.url();
+                _other_server = Some(Box::new(postgres));
                 Some(url)
             }
         };
