@@ -1,7 +1,8 @@
 //! How fast the recipes are on PostgreSQL, beside plain SQL on the same server in the same run.
 //!
 //! Each figure is the ratio of two medians over alternating rounds. The server keeps its data in
-//! memory, so a flush costs nothing. `HA_BENCH_FLUSH_MICROS=1000` makes each one take that long.
+//! memory, and each flush takes a millisecond, as on the disk of a virtual machine.
+//! `HA_BENCH_FLUSH_MICROS` sets another time. With 0 the figures compare only processor time.
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark prints, and fails by panicking")]
 #![expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
 
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ha_conformance::servers::postgres::Postgres;
-use ha_conformance::servers::testbed;
+use ha_conformance::servers::{Proxy, testbed};
 use ha_core::Coordinator;
 use ha_core::work_set::Item;
 use tokio::sync::mpsc;
@@ -24,6 +25,8 @@ use tokio_postgres::{Client, NoTls};
 use server::{client, connect, version};
 
 const ROUNDS: usize = 9;
+/// A round of this figure is one hand-over.
+const HAND_OVERS: usize = 51;
 
 const TABLES: &str = "create table lease (name int primary key, until timestamptz);
     create table job (id serial primary key, state int not null, payload text);
@@ -33,7 +36,8 @@ const TABLES: &str = "create table lease (name int primary key, until timestampt
 fn main() {
     let named: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     let is_wanted = |part: &str| named.is_empty() || named.iter().any(|name| name == part);
-    let flush = format!("commit_delay = {}", std::env::var("HA_BENCH_FLUSH_MICROS").unwrap_or("0".into()));
+    let micros = std::env::var("HA_BENCH_FLUSH_MICROS").unwrap_or("1000".into());
+    let flush = format!("commit_delay = {micros}");
     let server = match Postgres::start(version(), &[&flush, "commit_siblings = 0"]) {
         Ok(server) => server,
         Err(missing) => return println!("no figures of postgres: {missing}"),
@@ -55,6 +59,8 @@ fn main() {
         }
         if is_wanted("fence") {
             fence(url).await;
+            beside_writers(&server, "release_beside_writers", false).await;
+            beside_writers(&server, "expiry_beside_writers", true).await;
         }
     });
 }
@@ -64,17 +70,18 @@ async fn compare(
     name: &str,
     unit: &str,
     target: &str,
+    rounds: usize,
     mut ours: impl AsyncFnMut() -> f64,
     mut plain: impl AsyncFnMut() -> f64,
 ) {
     let mut values = [Vec::new(), Vec::new()];
-    for _ in 0..ROUNDS {
+    for _ in 0..rounds {
         values[0].push(ours().await);
         values[1].push(plain().await);
     }
     let [ours, plain] = values.map(|mut values| {
         values.sort_by(f64::total_cmp);
-        values[ROUNDS / 2]
+        values[rounds / 2]
     });
     println!("postgres_{name}: {ours:.2} {unit}, plain SQL {plain:.2}");
     println!("figure postgres_{name} {:.3} ratio target {target}", ours / plain);
@@ -127,7 +134,7 @@ async fn locks(url: &str, name: &str, processes: usize, tasks: usize, target: &s
         }
     };
     let ours = async || rate(tasks * each, (0..tasks).map(ours)).await;
-    compare(name, "pairs/s", target, ours, async || {
+    compare(name, "pairs/s", target, ROUNDS, ours, async || {
         rate(tasks * each, (0..).zip(clients.clone()).map(plain)).await
     })
     .await;
@@ -143,7 +150,7 @@ async fn hand_over(url: &str) {
         }
     });
     listener.batch_execute("listen turn").await.unwrap();
-    let pause = || tokio::time::sleep(Duration::from_millis(100));
+    let pause = || tokio::time::sleep(Duration::from_millis(50));
     let ours = async || {
         let (held, next) =
             (nodes[0].mutex("m").unwrap().acquire().await.unwrap(), nodes[1].mutex("m").unwrap());
@@ -159,7 +166,7 @@ async fn hand_over(url: &str) {
         writer.batch_execute("update turn set n = n + 1; notify turn").await.unwrap();
         (bells.recv().await.unwrap() - start).as_secs_f64() * 1e3
     };
-    compare("hand_over", "ms", "<= 2", ours, plain).await;
+    compare("hand_over", "ms", "<= 2", HAND_OVERS, ours, plain).await;
 }
 
 /// Eight workers claim `at_once` items and complete them, beside `SKIP LOCKED`.
@@ -188,7 +195,7 @@ async fn work_set(url: &str, name: &str, at_once: usize, count: usize) {
         clients[0].batch_execute(&fill).await.unwrap();
         rate(count, clients.iter().map(|client| skip_locked(Arc::clone(client), at_once))).await
     };
-    compare(name, "items/s", ">= 0.4", ours, plain).await;
+    compare(name, "items/s", ">= 0.4", ROUNDS, ours, plain).await;
 }
 
 async fn skip_locked(client: Arc<Client>, at_once: usize) {
@@ -212,15 +219,49 @@ async fn fence(url: &str) {
     const EACH: usize = 200;
     let (nodes, clients) = (nodes(url, "fence", 1).await, clients(url, 8).await);
     let held = nodes[0].mutex("m").unwrap().acquire().await.unwrap();
-    let write = async |first: String| {
-        let writers = clients.iter().map(|client| (Arc::clone(client), first.clone()));
-        let writers = writers.map(|(client, first)| async move {
-            for statement in ["begin", first.as_str(), "insert into own values (1)", "commit"].repeat(EACH) {
+    let write = async |check: Option<String>| {
+        let writers = clients.iter().map(|client| (Arc::clone(client), check.clone()));
+        let writers = writers.map(|(client, check)| async move {
+            let statements =
+                [Some("begin"), check.as_deref(), Some("insert into own values (1)"), Some("commit")];
+            for statement in statements.repeat(EACH).into_iter().flatten() {
                 client.batch_execute(statement).await.unwrap();
             }
         });
         rate(8 * EACH, writers).await
     };
-    let fenced = async || write(format!("select ha.check_fence('fence', '{}')", held.to_fence())).await;
-    compare("fenced_insert", "rows/s", ">= 0.5", fenced, async || write("select 1".into()).await).await;
+    let fenced = async || write(Some(format!("select ha.check_fence('fence', '{}')", held.to_fence()))).await;
+    compare("fenced_insert", "rows/s", ">= 0.5", ROUNDS, fenced, async || write(None).await).await;
+}
+
+/// How long after a release, or after the deadline of the holder, the next one has the lock while
+/// 32 clients write under its fence. The target is the slack of an expiry.
+async fn beside_writers(server: &Postgres, name: &str, expires: bool) {
+    let (url, proxy) = (&server.url(), Proxy::start(server.address()));
+    let holder = Coordinator::builder(connect(&format!("postgres://app@{}/app", proxy.address())));
+    let holder = holder.namespace(name).node("holder").ttl(Duration::from_secs(4)).connect().await.unwrap();
+    let (held, next) = (holder.mutex("m").unwrap().acquire().await.unwrap(), nodes(url, name, 1).await);
+    let write = format!("select ha.check_fence('{name}', '{}'); insert into own values (1)", held.to_fence());
+    let (judge, mut writers) = (client(url).await, JoinSet::new());
+    for client in clients(url, 32).await {
+        let write = write.clone();
+        writers.spawn(async move { while client.batch_execute(&write).await.is_ok() {} });
+    }
+    let next = next[0].mutex("m").unwrap();
+    let waiter = tokio::spawn(async move { (next.acquire().await.unwrap(), Instant::now()) });
+    if expires {
+        proxy.cut();
+    }
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    let mut start = Instant::now();
+    if expires {
+        let left = "select date_part('epoch', deadline - clock_timestamp()) from ha.session \
+                    where space = ha.place($1) and node = 'holder'";
+        start += Duration::from_secs_f64(judge.query_one(left, &[&name]).await.unwrap().get(0));
+    } else {
+        held.release().await.unwrap();
+    }
+    let late = waiter.await.unwrap().1 - start;
+    println!("figure postgres_{name} {:.3} s target <= 1", late.as_secs_f64());
+    writers.join_all().await;
 }
