@@ -3,7 +3,7 @@
 //! A process needs one connection for them, however many tasks it has, and they share one flush.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::iter::Peekable;
+use std::iter::repeat_n;
 use std::sync::Arc;
 
 use ha_core::backend::Attempt;
@@ -56,9 +56,6 @@ struct Floors {
     generation: u64,
     places: BTreeMap<Vec<u8>, i64>,
 }
-
-/// The entries of an answer, which come in the order of their pages.
-type Rows = Peekable<std::vec::IntoIter<Row>>;
 
 impl Batcher {
     pub(crate) fn start(session: &Arc<SessionInner>) -> Self {
@@ -165,14 +162,16 @@ impl Sender {
         };
         let steps: Vec<_> = requests.iter().flat_map(|request| &request.steps).collect();
         let scans: Vec<_> = requests.iter().flat_map(|request| &request.scans).collect();
-        call.writes = requests.iter().any(|request| request.operation > 0);
+        let txns = (1..).zip(requests).flat_map(|(txn, request)| repeat_n::<i32>(txn, request.steps.len()));
         call.work_sets = distinct(|request| &request.work_sets);
         call.with(bigint(epoch), Type::INT8)
             .with(distinct(|request| &request.recipes), Type::BYTEA_ARRAY)
+            .with(rounds(requests), Type::INT4_ARRAY)
             .with(column(requests, |request| request.operation), Type::INT8_ARRAY)
             .with(column(requests, |request| request.txn.is_granting()), Type::BOOL_ARRAY)
             .with(running(|request| request.steps.len()), Type::INT4_ARRAY)
             .with(running(|request| request.scans.len()), Type::INT4_ARRAY)
+            .with(txns.collect::<Vec<_>>(), Type::INT4_ARRAY)
             .with(column(&steps, |step| step.kind.cast_signed()), Type::CHAR_ARRAY)
             .with(column(&steps, |step| step.place.as_slice()), Type::BYTEA_ARRAY)
             .with(column(&steps, |step| step.key.name().as_str().as_bytes()), Type::BYTEA_ARRAY)
@@ -188,14 +187,15 @@ impl Sender {
 
     fn deliver(&mut self, batch: Vec<Queued>, answer: Answer) {
         let Answer { lineage, numbers, rows, .. } = answer;
-        let (mut rows, mut first_page) = (rows.into_iter().peekable(), 1);
-        for (queued, numbers) in batch.into_iter().zip(numbers.chunks_exact(2)) {
-            let (request, revision) = (&queued.request, keys::revision(numbers[0]));
-            let outcome = match usize::try_from(numbers[1]) {
+        let (mut rows, mut first_page) = (keys::by_tag(rows), 1);
+        let (revisions, verdicts) = numbers.split_at(batch.len());
+        for (queued, (revision, verdict)) in batch.into_iter().zip(revisions.iter().zip(verdicts)) {
+            let (request, revision) = (&queued.request, keys::revision(*revision));
+            let outcome = match usize::try_from(*verdict) {
                 Ok(0) => {
                     let pages = (first_page..).zip(request.txn.reads().iter().zip(&request.scans));
                     let reads = pages.map(|(tag, (read, scan))| {
-                        let listing = listing(&mut rows, tag, read, revision, lineage);
+                        let listing = listing(rows.remove(&tag).unwrap_or_default(), read, revision, lineage);
                         self.floors.learn(scan, &listing);
                         listing
                     });
@@ -216,10 +216,26 @@ impl Sender {
     }
 }
 
-/// Takes the entries of the page `tag` out of `rows`.
-fn listing(rows: &mut Rows, tag: i64, read: &ReadBack, revision: Revision, lineage: Lineage) -> Listing {
-    let of_page = std::iter::from_fn(|| rows.next_if(|row| row.tag == tag));
-    let mut entries: Vec<_> = of_page.map(|row| row.into_entry(&read.collection)).collect();
+/// Cuts a batch into rounds, in which no request writes a recipe that another one uses. Returns the
+/// number of the last request of each.
+fn rounds(requests: &[&Request]) -> Vec<i32> {
+    let (mut rounds, mut is_written) = (Vec::new(), BTreeMap::new());
+    for (number, request) in (1..).zip(requests) {
+        let writes = request.operation > 0;
+        let collides = |recipe| is_written.get(recipe).is_some_and(|written| *written || writes);
+        if request.recipes.iter().any(collides) {
+            is_written.clear();
+        } else {
+            rounds.pop();
+        }
+        rounds.push(number);
+        is_written.extend(request.recipes.iter().map(|recipe| (recipe, writes)));
+    }
+    rounds
+}
+
+fn listing(rows: Vec<Row>, read: &ReadBack, revision: Revision, lineage: Lineage) -> Listing {
+    let mut entries: Vec<_> = rows.into_iter().map(|row| row.into_entry(&read.collection)).collect();
     let has_more = entries.len() > read.page.limit();
     entries.truncate(read.page.limit());
     Listing::new(entries, has_more, revision, lineage)
@@ -266,5 +282,35 @@ impl Floors {
         let floor = oldest.map_or(listing.revision(), |entry| entry.created());
         let known = self.places.entry(scan.place.clone()).or_default();
         *known = bigint(floor.as_u64()).min(scan.high).max(*known);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ha_core::spi::{Collection, Name, Txn};
+
+    use super::*;
+    use crate::keys::Layout;
+
+    #[test]
+    fn a_round_ends_before_a_request_that_shares_a_recipe_with_a_write() {
+        let name = |text: &str| Name::parse(text).unwrap();
+        // Each letter is a recipe. A request in upper case writes.
+        let request = |recipes: &str| {
+            let key = |recipe: char| Collection::parse(&[&recipe.to_string()]).unwrap().key(name("k"));
+            let txn = recipes.to_lowercase().chars().map(key).fold(Txn::new(), Txn::absent);
+            let operation = recipes.starts_with(char::is_uppercase).into();
+            Request { operation, ..Request::new(&Layout::new(name("space")), txn).unwrap() }
+        };
+        for (batch, expected) in [
+            ("A B c c", &[4][..]),
+            ("A A", &[1, 2]),
+            ("A a a", &[1, 3]),
+            ("a B A", &[2, 3]),
+            ("AB cb A", &[1, 3]),
+        ] {
+            let requests: Vec<_> = batch.split(' ').map(request).collect();
+            assert_eq!(rounds(&requests.iter().collect::<Vec<_>>()), expected, "{batch}");
+        }
     }
 }

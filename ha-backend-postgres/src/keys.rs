@@ -3,6 +3,8 @@
 //! A *place* is the namespace and the segments of a collection, each followed by the byte FF. UTF-8
 //! never contains that byte, so nothing is escaped. Keys are `bytea`, so no collation applies.
 
+use std::collections::BTreeMap;
+
 use bytes::{Buf, Bytes};
 use ha_core::spi::{Collection, Entry, Name, Revision, SessionId, Stamp};
 
@@ -96,6 +98,13 @@ impl Row {
         );
         Entry::new(stamp, self.value, (self.owner != 0).then(|| session_id(self.owner)))
     }
+}
+
+/// Groups the entries of an answer. Those of one tag keep their order.
+pub(crate) fn by_tag(rows: Vec<Row>) -> BTreeMap<i64, Vec<Row>> {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    rows.into_iter().for_each(|row| groups.entry(row.tag).or_default().push(row));
+    groups
 }
 
 pub(crate) fn revision(stored: i64) -> Revision {

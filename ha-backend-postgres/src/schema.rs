@@ -19,6 +19,7 @@ const SQL: &str = concat!(
     include_str!("sql/sessions.sql"),
     include_str!("sql/entries.sql"),
     include_str!("sql/transactions.sql"),
+    include_str!("sql/items.sql"),
 );
 
 /// Processes that start together wait for each other here.

@@ -72,7 +72,8 @@ pub(crate) struct Call<'a> {
     arguments: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
     /// The history that the call is sent in.
     pub(crate) known: RollbackState,
-    /// Whether the answer has to be durable also where reads may be stale.
+    /// Whether the answer has to be durable also where reads may be stale. The server knows that
+    /// of a commit by itself.
     pub(crate) writes: bool,
     /// The work-sets whose outbox the server admits first.
     pub(crate) work_sets: Vec<&'a [u8]>,
@@ -189,7 +190,8 @@ impl SessionInner {
         lane: Lane,
         call: Call<'_>,
     ) -> Result<Answer, Error> {
-        let barrier: i32 = match self.config().failover {
+        let failover = self.config().failover;
+        let barrier: i32 = match failover {
             Failover::Async if !call.writes => 0,
             Failover::Async | Failover::None => 1,
             Failover::Sync => 2,
@@ -204,7 +206,7 @@ impl SessionInner {
             (&bigint(hold.as_micros()), Type::INT8),
             (&barrier, Type::INT4),
             (&self.namespace.lanes.wrapping_add(lane as i64), Type::INT8),
-            (&if is_member { call.work_sets.as_slice() } else { &[] }, Type::BYTEA_ARRAY),
+            (&call.work_sets, Type::BYTEA_ARRAY),
         ];
         let mut arguments = caller.to_vec();
         arguments
@@ -215,7 +217,7 @@ impl SessionInner {
             .answer(operation, call.timeout, connection.client.query_typed_one(&text, &arguments))
             .await?;
         // A cancelled wait for the standby ends in a success with a warning.
-        if barrier > 0 && connection.signals.has_warning.load(Ordering::SeqCst) {
+        if failover == Failover::Sync && connection.signals.has_warning.load(Ordering::SeqCst) {
             return Err(connection
                 .error(ErrorKind::Unavailable, operation)
                 .because("the server has warned that it did not wait for its standby; is that connected?"));

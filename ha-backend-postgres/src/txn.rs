@@ -33,7 +33,7 @@ pub(crate) struct Step {
     pub(crate) value: Bytes,
 }
 
-/// A page to read, as `ha.page` takes it.
+/// A page to read, as `ha.pages` takes it.
 #[derive(Debug)]
 pub(crate) struct Scan {
     pub(crate) sort: u8,

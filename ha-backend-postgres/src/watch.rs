@@ -220,14 +220,16 @@ impl Follower {
 
     /// A buffer that waits for its snapshot ignores the changes, which are older.
     fn deliver(&mut self, begun: &[i64], answer: Answer) {
-        let mut rows: BTreeMap<i64, Vec<Row>> = begun.iter().map(|id| (*id, Vec::new())).collect();
-        answer.rows.into_iter().for_each(|row| rows.entry(row.tag).or_default().push(row));
-        for (tag, rows) in rows {
-            let Some(watch) = self.watches.get_mut(&tag.saturating_abs()) else { continue };
-            if tag < 0 {
+        let mut changes = keys::by_tag(answer.rows);
+        let mut snapshots = changes.split_off(&0);
+        for (tag, rows) in changes {
+            if let Some(watch) = self.watches.get(&tag.saturating_neg()) {
                 watch.change(rows, answer.lineage);
-                continue;
             }
+        }
+        for (tag, id) in (1..).zip(begun) {
+            let Some(watch) = self.watches.get_mut(id) else { continue };
+            let rows = snapshots.remove(&tag).unwrap_or_default();
             watch.enter(answer.lineage);
             (watch.generation, watch.is_interrupted) = (Some(answer.lineage.generation()), false);
             let entries = rows.into_iter().map(|row| row.into_entry(&watch.collection));

@@ -182,9 +182,12 @@ begin
 end $$;
 
 -- Does what is due, and returns in a transaction that holds the lock of the namespace in `mode`.
-create procedure ha.enter(c ha.caller, mode text, inout state ha.state, inout bells bigint[])
-language plpgsql as $$
-declare base bytea;
+--
+-- It admits the outboxes of the caller's work-sets for a quarter of a second. If rows are left
+-- then, it still admits those with the `ids` that the call is going to read.
+create procedure ha.enter(c ha.caller, mode text, inout state ha.state, inout bells bigint[],
+    ids bytea[] default '{}') language plpgsql as $$
+declare base bytea; only_ids bytea[]; has_more bool;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
         commit;
@@ -201,11 +204,15 @@ begin
         state := ha.look(c);
     end if;
     foreach base in array c.work_sets loop
-        continue when not exists (select from ha.outbox where work_set = base);
-        bells := bells || ha.admit(c.space, base);
-        commit and chain;
-        perform ha.prepare(c.space, mode);
-        state := ha.look(c);
+        has_more := exists (select from ha.outbox where work_set = base and position > 0);
+        only_ids := null;
+        while has_more and state.generation is not null loop
+            select bells || rung, is_full into bells, has_more from ha.admit(c.space, base, only_ids);
+            commit and chain;
+            perform ha.prepare(c.space, mode);
+            state := ha.look(c);
+            only_ids := case when clock_timestamp() > statement_timestamp() + '250ms' then ids end;
+        end loop;
     end loop;
     if state.generation is null then
         raise serialization_failure using message = 'the store went back during the call';

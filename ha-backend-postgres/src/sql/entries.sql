@@ -8,134 +8,153 @@ returns bytea language sql immutable as $$
         || int2send(length(name)::int2) || name || value
 $$;
 
--- One page. `sort` is n: by name after `named`, 1: only `named`, o: oldest first, y: youngest first.
--- The caller knows that no entry is older than `low`, so the scan passes no dead rows there.
-create function ha.page(tag bigint, at_place bytea, sort "char", named bytea,
-    low bigint, high bigint, most int) returns bytea[] language plpgsql as $$
+-- Reads the pages with the numbers `wanted`, which are their tags. A sort is n: by name after the
+-- page's name, 1: only that name, o: oldest first, y: youngest first. The caller knows that no
+-- entry is older than the page's `low`, so the scan passes no dead rows there.
+create function ha.pages(wanted int[], places bytea[], sorts "char"[], names bytea[],
+    lows bigint[], highs bigint[], limits int[]) returns bytea[] language plpgsql as $$
+declare entries bytea[];
 begin
-    case sort
-    when 'y' then return array(
-        select ha.pack(tag, created, modified, owner, name, value) from ha.entry
-        where place = at_place and created > 0 and created between low and high
-        order by created desc, name desc limit most);
-    when 'o' then return array(
-        select ha.pack(tag, created, modified, owner, name, value) from ha.entry
-        where place = at_place and created > 0 and created >= low order by created, name limit most);
-    when 'n' then return array(
-        select ha.pack(tag, created, modified, owner, name, value) from ha.entry
-        where place = at_place and name > named order by name limit most);
-    when '1' then return array(
-        select ha.pack(tag, created, modified, owner, name, value) from ha.entry
-        where place = at_place and name = named);
-    end case;
+    if 'y' = any (sorts) then entries := array(
+        select e from unnest(wanted) page, lateral (
+            select ha.pack(page, created, modified, owner, name, value) e from ha.entry
+            where place = places[page] and created > 0 and created between lows[page] and highs[page]
+            order by created desc, name desc limit limits[page]) one
+        where sorts[page] = 'y');
+    end if;
+    if 'o' = any (sorts) then entries := entries || array(
+        select e from unnest(wanted) page, lateral (
+            select ha.pack(page, created, modified, owner, name, value) e from ha.entry
+            where place = places[page] and created > 0 and created >= lows[page]
+            order by created, name limit limits[page]) one
+        where sorts[page] = 'o');
+    end if;
+    if 'n' = any (sorts) then entries := entries || array(
+        select e from unnest(wanted) page, lateral (
+            select ha.pack(page, created, modified, owner, name, value) e from ha.entry
+            where place = places[page] and name > names[page] order by name limit limits[page]) one
+        where sorts[page] = 'n');
+    end if;
+    if '1' = any (sorts) then entries := entries || array(
+        select e from unnest(wanted) page, lateral (
+            select ha.pack(page, created, modified, owner, name, value) e from ha.entry
+            where place = places[page] and name = names[page] limit 1) one
+        where sorts[page] = '1');
+    end if;
+    return entries;
 end $$;
 
--- The steps of a transaction have these kinds. `stamps` has what the third column says.
+-- Writes the steps from `first` to `last`, each at the revision of its transaction. It skips those
+-- whose transaction has none. Returns the watchers to be rung.
+--
+-- A subquery finds each row. The plan of a join would suit the size that the table once had.
+create function ha.apply(session bigint, first int, last int, txns int[], revisions bigint[],
+    kinds "char"[], places bytea[], names bytea[], contents bytea[]) returns bigint[]
+language plpgsql as $$
+declare bells bigint[]; changed int[]; has_items bool;
+begin
+    if kinds[first:last] && '{U,D}' then
+        select array_agg(step), bool_or(places[step] like '%\377item\377'), count(pg_advisory_xact_lock(gate))
+        into changed, has_items
+        from (select step, ha.gate(places[step], names[step]) gate from generate_series(first, last) step
+              where kinds[step] in ('U', 'D') and revisions[txns[step]] is not null order by gate) gates;
+    end if;
+    if has_items then
+        perform ha.unmark(changed, places, names, contents);
+    end if;
+    if kinds[first:last] && '{O,C,U}' then
+        with put as (
+            insert into ha.entry
+            select places[step], names[step], revisions[txns[step]], revisions[txns[step]],
+                case when kinds[step] = 'O' then session end, contents[step]
+            from generate_series(first, last) step
+            where kinds[step] in ('O', 'C', 'U') and revisions[txns[step]] is not null
+            on conflict (place, name) do update set value = excluded.value, modified = excluded.modified
+            returning place, name, created, modified
+        ) select array(
+            select unnest(ha.tell(place, name, created, modified)) from put where exists (
+                select from ha.watch where place = put.place and name = any (array[put.name, '']) offset 0))
+        into bells;
+    end if;
+    if 'D' = any (kinds[first:last]) then
+        with gone as (
+            delete from ha.entry using (
+                select step, (select ctid from ha.entry where place = places[step] and name = names[step])
+                from unnest(changed) step where kinds[step] = 'D' offset 0) doomed (step, address)
+            where ctid = address returning place, name, created, revisions[txns[step]] revision
+        ) select bells || array(
+            select unnest(ha.tell(place, name, created, revision)) from gone where exists (
+                select from ha.watch where place = gone.place and name = any (array[gone.name, '']) offset 0))
+        into bells;
+    end if;
+    return bells;
+end $$;
+
+-- Decides a batch of transactions in rounds. No transaction writes a recipe that another one of its
+-- round uses, so each statement serves the whole round.
+--
+-- `rounds` has the last transaction of each. A transaction has an operation (0 if it only reads),
+-- and the number of its last step and of its last page. A step has its transaction, and one of these
+-- kinds. `stamps` has what the third column says.
 --
 --   a  absent       O  create, owned by the session
 --   p  present      C  create, persistent
 --   h  held         D  delete                          `created`
 --   u  unchanged    U  update                          `modified`
 --
--- Returns the first of the steps whose condition fails, counted from 1, or 0.
-create function ha.conflict(first int, last int, kinds "char"[], places bytea[], names bytea[],
-    stamps bigint[]) returns int language plpgsql as $$
-begin
-    return coalesce((
-        select step - first + 1 from generate_series(first, last) step
-        where not coalesce((
-            select case when kinds[step] = 'p' then true
-                        when kinds[step] in ('h', 'D') then created = stamps[step]
-                        when kinds[step] in ('u', 'U') then modified = stamps[step]
-                        else false end
-            from ha.entry where place = places[step] and name = names[step]
-        ), kinds[step] in ('a', 'O', 'C'))
-        limit 1), 0);
-end $$;
-
--- Writes the steps at the revision `changed`. Returns the watchers to be rung.
-create function ha.apply(session bigint, changed bigint, first int, last int, kinds "char"[],
-    places bytea[], names bytea[], contents bytea[]) returns bigint[] language plpgsql as $$
-declare bells bigint[]; born bigint; known_place bytea := ''; is_watched bool; has_marks bool;
-begin
-    if kinds[first:last] && '{U,D}' then
-        perform pg_advisory_xact_lock(gate) from (
-            select ha.gate(places[step], names[step]) gate from generate_series(first, last) step
-            where kinds[step] in ('U', 'D') order by 1) gates;
-    end if;
-    for step in first .. last loop
-        case kinds[step]
-        when 'O', 'C' then
-            born := changed;
-            insert into ha.entry values (places[step], names[step], born, born,
-                case when kinds[step] = 'O' then session end, contents[step]);
-        when 'U' then
-            update ha.entry set value = contents[step], modified = changed
-            where place = places[step] and name = names[step] returning created into born;
-        when 'D' then
-            delete from ha.entry where place = places[step] and name = names[step]
-            returning created into born;
-        else
-            continue;
-        end case;
-        if places[step] <> known_place then
-            known_place := places[step];
-            select exists (select from ha.watch where place = known_place),
-                exists (select from ha.completed where place = known_place) into is_watched, has_marks;
-        end if;
-        if is_watched then
-            bells := bells || ha.tell(known_place, names[step], born, changed);
-        end if;
-        -- The mark of `ha.complete` goes when its item is removed or done. The value of a done
-        -- item begins with the format 1 and the stage 1.
-        if has_marks and (kinds[step] = 'D' or substr(contents[step], 1, 2) = '\x0101') then
-            delete from ha.completed where place = known_place and name = names[step];
-        end if;
-    end loop;
-    return bells;
-end $$;
-
--- Decides a batch of transactions, one after the other. Each has an operation (0 if it only reads),
--- and the number of its last step and of its last page.
---
--- Each gets two numbers: its revision, and 0 if it is applied, -1 if the hold refuses it, or its
--- failed step. A batch of an old epoch or generation gets no numbers.
-create procedure ha.commit(c ha.caller, epoch bigint, recipes bytea[],
+-- The numbers are the revisions of the transactions, then their verdicts: 0 if it is applied, -1 if
+-- the hold refuses it, or its failed step. A batch of an old epoch or generation gets no numbers.
+create procedure ha.commit(c ha.caller, epoch bigint, recipes bytea[], rounds int[],
     operations bigint[], grants bool[], last_steps int[], last_pages int[],
-    kinds "char"[], places bytea[], names bytea[], stamps bigint[], contents bytea[],
+    txns int[], kinds "char"[], places bytea[], names bytea[], stamps bigint[], contents bytea[],
     page_places bytea[], sorts "char"[], page_names bytea[], lows bigint[], highs bigint[], limits int[],
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
-declare state ha.state; bells bigint[]; first int; verdict int; changed bigint;
+declare
+    state ha.state; bells bigint[]; first int := 1; last int; wanted int[];
+    verdicts bigint[]; revisions bigint[];
 begin
-    call ha.enter(c, 'shared', state, bells);
+    call ha.enter(c, 'shared', state, bells, page_names);
     if ha.is_lost(c, state) or state.epoch > epoch or state.generation <> c.generation then
         call ha.leave(c, state, bells, numbers);
         return;
     end if;
     perform pg_advisory_xact_lock(ha.hash(c.space), lock)
     from (select ha.recipe_lock(recipe) lock from unnest(recipes) recipe order by 1) locks;
-    for txn in 1 .. cardinality(operations) loop
-        first := coalesce(last_steps[txn - 1], 0) + 1;
-        verdict := case
-            when grants[txn] and state.hold_until > clock_timestamp() then -1
-            when first > last_steps[txn] then 0
-            else ha.conflict(first, last_steps[txn], kinds, places, names, stamps)
-        end;
-        if verdict = 0 and operations[txn] > 0 then
-            insert into ha.receipt values (c.session, operations[txn], nextval('ha.revision'))
-            returning revision into changed;
-            bells := bells
-                || ha.apply(c.session, changed, first, last_steps[txn], kinds, places, names, contents);
-        else
-            changed := (select last_value from ha.revision);
+    foreach last in array rounds loop
+        with decided as (
+            select *, case when verdict = 0 and operations[txn] > 0 then nextval('ha.revision') end revision
+            from (
+                select txn, case when grants[txn] and state.hold_until > clock_timestamp() then -1
+                else coalesce((
+                    select step - coalesce(last_steps[txn - 1], 0)
+                    from generate_series(coalesce(last_steps[txn - 1], 0) + 1, last_steps[txn]) step
+                    where not coalesce((
+                        select case when kinds[step] in ('h', 'D') then created = stamps[step]
+                                    when kinds[step] in ('u', 'U') then modified = stamps[step]
+                                    else kinds[step] = 'p' end
+                        from ha.entry where place = places[step] and name = names[step]
+                    ), kinds[step] in ('a', 'O', 'C'))
+                    limit 1), 0) end verdict
+                from generate_series(first, last) txn) judged
+        ), receipts as (
+            insert into ha.receipt select c.session, operations[txn], revision from decided where revision > 0
+        )
+        select verdicts || array_agg(verdict::bigint), revisions || array_agg(revision),
+            numbers || array_agg(coalesce(revision, (select last_value from ha.revision))),
+            array(select generate_series(coalesce(last_pages[txn - 1], 0) + 1, last_pages[txn])
+                  from decided where verdict = 0)
+        into verdicts, revisions, numbers, wanted from decided;
+        if 0 < any (revisions[first:last]) then
+            c.barrier := greatest(c.barrier, 1);
+            bells := bells || ha.apply(c.session, coalesce(last_steps[first - 1], 0) + 1, last_steps[last],
+                txns, revisions, kinds, places, names, contents);
         end if;
-        numbers := numbers || array[changed, verdict];
-        continue when verdict <> 0;
-        for page in coalesce(last_pages[txn - 1], 0) + 1 .. last_pages[txn] loop
-            entries := entries || ha.page(page, page_places[page], sorts[page], page_names[page],
-                lows[page], highs[page], limits[page]);
-        end loop;
+        if wanted <> '{}' then
+            entries := entries || ha.pages(wanted, page_places, sorts, page_names, lows, highs, limits);
+        end if;
+        first := last + 1;
     end loop;
+    numbers := numbers || verdicts;
     call ha.leave(c, state, bells, numbers);
 end $$;
 
@@ -144,6 +163,9 @@ create procedure ha.collections(c ha.caller, prefix bytea, start bytea, most int
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[]; rest bytea; segment bytea;
 begin
+    -- A work-set may have nothing but its outbox yet.
+    c.work_sets := array(select distinct work_set from ha.outbox
+        where work_set >= prefix and work_set < prefix || '\xff'::bytea and position > 0);
     call ha.enter(c, 'exclusive', state, bells);
     for turn in 1 .. most loop
         select substr(place, length(prefix) + 1) into rest from ha.entry
@@ -158,10 +180,10 @@ end $$;
 
 -- Ends and begins watches, and fetches the mail of the watcher `me`.
 --
--- The entries are the changes, then the snapshots of the begun watches. A change has the negative
--- id of its watch as its tag, and a removal has its negative revision as `modified`. The one number
--- is the `oldest` sender for the next call; the first call has none. A watcher that the store does
--- not know any more gets no number.
+-- The entries are the changes, then the snapshots. The tag of a change is the negative id of its
+-- watch, and that of a snapshot is its position in `begun`. A removal has its negative revision as
+-- `modified`. The one number is the `oldest` sender for the next call; the first call has none. A
+-- watcher that the store does not know any more gets no number.
 create procedure ha.follow(c ha.caller, me bigint, oldest bigint, ended bigint[],
     begun bigint[], recipes bytea[], places bytea[], names bytea[],
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
@@ -199,10 +221,11 @@ begin
         ha.pack(-m.watch, m.created, -m.revision, null, m.name, '')))
     into entries
     from (select distinct on (watch, name) * from fetched order by watch, name, revision desc) m;
-    for at in 1 .. cardinality(begun) loop
-        entries := entries || ha.page(begun[at], places[at],
-            (case names[at] when '' then 'n' else '1' end)::"char", names[at], 0, 0, null);
-    end loop;
+    if cardinality(begun) > 0 then
+        entries := entries || ha.pages(array(select generate_subscripts(begun, 1)), places,
+            array(select case name when '' then 'n' else '1' end from unnest(names) name)::"char"[],
+            names, null, null, null);
+    end if;
     if cardinality(begun) = 0 and entries is null then
         c.barrier := 0;
     end if;

@@ -107,10 +107,13 @@ create index on ha.mail (watcher, sender);
 create table ha.outbox (
     work_set bytea,
     position bigint generated always as identity,
-    id       bytea not null,
+    id       bytea,
     payload  bytea not null,
-    primary key (work_set, position)
-);
+    added    timestamptz not null default clock_timestamp(),
+    primary key (id, work_set, position)
+) with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
+-- As above, the condition keeps the planner from using this index to find an id.
+create index on ha.outbox (work_set, position) where position > 0;
 
 -- The open items whose effects a transaction of a user has committed.
 create table ha.completed (

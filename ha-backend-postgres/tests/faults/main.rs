@@ -7,6 +7,7 @@ mod failover;
 #[path = "../support/gateway.rs"]
 mod gateway;
 mod holders;
+mod items;
 #[path = "../../examples/once.rs"]
 #[expect(dead_code, reason = "its `main` reads the command line")]
 mod once;
@@ -32,6 +33,7 @@ fn main() -> ExitCode {
     }
     let tests = [
         transactions::TESTS,
+        items::TESTS,
         failover::TESTS,
         commits::TESTS,
         holders::TESTS,

@@ -29,13 +29,13 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions", run:
 const LEVELS: [&str; 3] = ["read committed", "repeatable read", "serializable"];
 
 /// A server with a table for the rows of users.
-fn shop() -> Postgres {
+pub(crate) fn shop() -> Postgres {
     let server = start(&[]);
     sql(&server, "set role app; create table effects (id text)");
     server
 }
 
-fn code<T: std::fmt::Debug>(outcome: Result<T, Error>) -> String {
+pub(crate) fn code<T: std::fmt::Debug>(outcome: Result<T, Error>) -> String {
     let error = outcome.unwrap_err();
     error.code().unwrap_or_else(|| panic!("{error:?}")).code().to_owned()
 }
@@ -49,7 +49,7 @@ fn fenced(level: &str, fence: &str) -> String {
 }
 
 /// Returns whether the work of `claim` was still to be done.
-async fn handle(database: &mut Client, claim: &Claim<u32>) -> Result<bool, Error> {
+pub(crate) async fn handle(database: &mut Client, claim: &Claim<u32>) -> Result<bool, Error> {
     let (work, fence) = (database.transaction().await?, claim.to_fence().to_string());
     let is_new = work.query_one("select ha.complete('faults', $1, '7')", &[&fence]).await?.get(0);
     if is_new {
@@ -58,7 +58,7 @@ async fn handle(database: &mut Client, claim: &Claim<u32>) -> Result<bool, Error
     work.commit().await.map(|()| is_new)
 }
 
-fn jobs(node: &Coordinator) -> WorkSet<u32> {
+pub(crate) fn jobs(node: &Coordinator) -> WorkSet<u32> {
     let (retry, retention) = (Retry::default().max_abandons(100), Retention::default().count(1_000_000));
     node.work_set("jobs").unwrap().retry(retry).retention(retention)
 }

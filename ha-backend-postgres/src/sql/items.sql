@@ -1,0 +1,163 @@
+
+-- Items in the transactions of users: `complete`, `result` and `add`. This file knows the stored
+-- form of a work-set.
+
+-- Reads a stored item: eight numbers, two texts, and the payload with its headers. The first text of
+-- a done item is the end of its retention, in hexadecimal milliseconds.
+create function ha.read_item(value bytea, out until text, out payload bytea) language plpgsql immutable as $$
+declare n bigint[] := '{0,0}';
+begin
+    for field in 1 .. 9 loop
+        n := ha.read_number(value, n[2]::int);
+    end loop;
+    until := lpad(nullif(encode(substr(value, n[2]::int + 1, n[1]::int), 'escape'), ''), 16, '0');
+    n := ha.read_number(value, (n[2] + n[1])::int);
+    payload := substr(value, (n[2] + n[1])::int + 1);
+end $$;
+
+-- Whether an item is done or cancelled: it begins with the format 1 and the stage 1.
+create function ha.has_ended(value bytea) returns bool language sql immutable as $$
+    select substr(value, 1, 2) = '\x0101'
+$$;
+
+-- The guards of a claim. The first one is that of its item.
+create function ha.claim_guards(namespace text, fence text) returns ha.guard[] language plpgsql stable as $$
+declare guards ha.guard[] := ha.guards(namespace, fence);
+begin
+    if (guards[1]).place not like '%\377work\377%\377item\377'::bytea or (guards[1]).modified is null then
+        raise invalid_parameter_value using message = 'this is not the fence of a claim',
+            hint = 'Other grants have check_fence. In a combined fence the claim comes first.';
+    end if;
+    return guards;
+end $$;
+
+-- The result with which a transaction has completed the item of this claim, or null.
+create function ha.result(namespace text, fence text) returns jsonb language plpgsql
+security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
+declare item ha.guard := (ha.claim_guards(namespace, fence))[1];
+begin
+    return (select result from ha.completed where place = item.place and name = item.name);
+end $$;
+
+-- Like check_fence, and marks the item at COMMIT. Returns false if it has that mark already.
+create function ha.complete(namespace text, fence text, result jsonb default 'null') returns bool
+language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
+declare guards ha.guard[] := ha.claim_guards(namespace, fence); gates bigint[] := ha.require(guards);
+begin
+    if octet_length(convert_to(result::text, 'UTF8')) > 32768 then
+        raise program_limit_exceeded using message = 'a result has at most 32768 bytes of JSON';
+    end if;
+    if exists (select from ha.completed where place = (guards[1]).place and name = (guards[1]).name) then
+        -- The caller is going to skip its work. If it writes anyway, the fence holds for that too.
+        insert into ha.pending values (guards, gates, null);
+        return false;
+    end if;
+    insert into ha.pending values (guards, gates, coalesce(result, 'null'));
+    return true;
+end $$;
+
+-- Deletes the marks of the items that `steps` are about to end, remove or replace. A removal has an
+-- empty content. A retry, a rescue and a redrive keep the payload, and so the mark.
+create function ha.unmark(steps int[], places bytea[], names bytea[], contents bytea[]) returns void
+language plpgsql as $$
+begin
+    delete from ha.completed where ctid = any (array(
+        select (
+            select ctid from ha.completed mark where place = places[step] and name = names[step]
+            and case when contents[step] = '' or ha.has_ended(contents[step]) then true else (
+                select (ha.read_item(e.value)).payload <> (ha.read_item(contents[step])).payload
+                from ha.entry e where e.place = mark.place and e.name = mark.name) end)
+        from unnest(steps) step));
+end $$;
+
+-- Adds an item if the transaction commits. It writes only the outbox, so it locks no work-set.
+create function ha.add(namespace text, work_set text, id text, payload jsonb) returns void
+language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+declare
+    -- The text of a jsonb never ends in white space. The core reserves that part of a payload.
+    json bytea := convert_to(coalesce(payload, 'null')::text, 'UTF8');
+    name text;
+begin
+    foreach name in array array[namespace, work_set, id] loop
+        if (octet_length(convert_to(name, 'UTF8')) between 1 and 200) is not true then
+            raise invalid_parameter_value using
+                message = 'a namespace, the name of a work-set and an id have 1 to 200 bytes each';
+        end if;
+    end loop;
+    if length(json) > 32768 then
+        raise program_limit_exceeded using message = 'a payload has at most 32768 bytes of JSON',
+            hint = 'Keep the data in a table, and put its key into the payload.';
+    end if;
+    insert into ha.outbox (work_set, id, payload)
+    values (ha.place(namespace, 'work', add.work_set), convert_to(add.id, 'UTF8'), json);
+end $$;
+
+-- Counts items that have become ready, of which `renewed` were done. A worker that takes this tally
+-- over compares only `created`, so it is replaced, not updated.
+create function ha.count_admitted(tallies bytea, changed bigint, ready bigint, renewed bigint)
+returns bigint[] language plpgsql as $$
+declare earlier bytea; n bigint[];
+begin
+    delete from ha.entry where place = tallies and name = 'sql' returning value into earlier;
+    -- The format, then ready, claimed, done and dead. The lowest bit of each is its sign.
+    if found then
+        n := ha.read_number(earlier, 1);
+        ready := ready + n[1] / 2;
+        renewed := renewed + ((ha.read_number(earlier, n[2]::int + 1))[1] + 1) / 2;
+    end if;
+    insert into ha.entry values (tallies, 'sql', changed, changed, null, '\x01'::bytea
+        || ha.number(2 * ready) || ha.number(0) || ha.number(greatest(2 * renewed - 1, 0)) || ha.number(0));
+    return ha.tell(tallies, 'sql', changed, changed);
+end $$;
+
+-- Turns rows of the outbox into open items and one list in `ready`, as the core would write them.
+-- It takes the first rows, or those with `only_ids`. A row is dropped if its id exists, unless that
+-- item has ended and its retention is over.
+create function ha.admit(space bytea, base bytea, only_ids bytea[], out rung bigint[], out is_full bool)
+language plpgsql as $$
+declare
+    items bytea := base || ha.place('item'); ready bytea := base || ha.place('ready');
+    clock text := lpad(to_hex(ha.micros(clock_timestamp() - to_timestamp(0)) / 1000), 16, '0');
+    changed bigint; born bigint; list bytea; new ha.outbox;
+    ids bytea := ''; taken int := 0; count int := 0; renewed int := 0; bytes int := 0;
+begin
+    perform pg_advisory_xact_lock(ha.hash(space), ha.recipe_lock(base));
+    changed := nextval('ha.revision');
+    for new in
+        (select * from ha.outbox where only_ids is null and work_set = base and position > 0
+         order by position limit 101)
+        union all
+        (select * from ha.outbox where work_set = base and id = any (only_ids)
+         order by id, position limit 101)
+    loop
+        is_full := taken = 100 or bytes + length(new.payload) > 512 * 1024;
+        exit when is_full;
+        taken := taken + 1;
+        delete from ha.outbox where (id, work_set, position) = (new.id, base, new.position);
+        -- The priority 0, the time in milliseconds, and a name that no worker has.
+        list := coalesce(list, convert_to(format('127-%s-sql.%s',
+            lpad(to_hex(ha.micros(new.added - to_timestamp(0)) / 1000), 12, '0'), to_hex(changed)), 'UTF8'));
+        insert into ha.entry as e values (items, new.id, changed, changed, null,
+            '\x0100000000000000'::bytea || ha.number(length(list)) || list || '\x00'::bytea || new.payload)
+        on conflict (place, name) do update set value = excluded.value, modified = changed
+        where case when ha.has_ended(e.value) then (ha.read_item(e.value)).until < clock collate "C" end
+        returning created into born;
+        continue when not found;
+        ids := ids || ha.number(length(new.id)) || new.id;
+        count := count + 1;
+        renewed := renewed + (born < changed)::int;
+        bytes := bytes + length(new.payload);
+        rung := rung || ha.tell(items, new.id, born, changed);
+    end loop;
+    if count = 0 then return; end if;
+    insert into ha.entry
+    values (ready, list, changed, changed, null,
+        '\x01'::bytea || ha.number(bytes) || ha.number(count) || ids);
+    rung := rung || ha.tell(ready, list, changed, changed)
+        || ha.count_admitted(base || ha.place('tally'), changed, count, renewed);
+end $$;
+
+-- Revisions begin at the time in microseconds, so they grow beyond those of a dropped schema.
+select setval('ha.revision', ha.micros(clock_timestamp() - to_timestamp(0)));
+select ha.certify('', to_timestamp(0), '0');
+revoke execute on all routines in schema ha from public;
