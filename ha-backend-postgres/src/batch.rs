@@ -19,6 +19,8 @@ use crate::txn::{Request, Scan};
 
 pub(crate) const COMMIT: &str = "commit";
 pub(crate) const LIST: &str = "list";
+/// What an operator sees of a batch whose commits write nothing.
+const CHECK: &str = "check";
 
 /// A batch is closed at this [weight](Request::weight). That bounds how long it holds its locks,
 /// and how many those are.
@@ -119,8 +121,8 @@ impl Sender {
                 queued.answer(Ok(Attempt::Again));
                 continue;
             }
-            if queued.operation == COMMIT {
-                call.operation = COMMIT;
+            if queued.operation == COMMIT && call.operation != COMMIT {
+                call.operation = if queued.request.operation > 0 { COMMIT } else { CHECK };
             }
             weight += queued.request.weight();
             batch.push(queued);

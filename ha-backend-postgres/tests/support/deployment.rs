@@ -111,7 +111,7 @@ impl Deployment for Database {
     fn route(&self, faults: &RequestFaults) -> Route {
         let faults = faults.clone();
         let gateway = Gateway::start(self.address(), move |operation| match operation {
-            "commit" => faults.next_commit(),
+            "commit" | "check" => faults.next_commit(),
             "renew the session" if faults.renewals_fail() => CommitFault::LoseRequest,
             _ => CommitFault::Pass,
         });

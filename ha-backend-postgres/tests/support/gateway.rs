@@ -2,6 +2,9 @@
 //!
 //! The protocol answers in order, so a loss takes the rest of its connection with it. A late call
 //! is passed on even if its sender has given the connection up.
+//!
+//! The sender of a write waits for a lost answer until its timeout. That of a `check` sees its
+//! connection break: cases lose more of those answers in a row than a call has timeouts.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -77,6 +80,7 @@ async fn calls(
         let operation = Some(&body).filter(|_| kind == Some(b'P')).and_then(|body| operation(body));
         match operation.map(|operation| decide(operation)) {
             Some(CommitFault::Delay(delay)) => tokio::time::sleep(delay).await,
+            Some(CommitFault::LoseReply) if operation == Some("check") => return Ok(()),
             Some(CommitFault::LoseReply) => is_mute.store(true, Ordering::SeqCst),
             Some(CommitFault::LoseRequest) => {
                 return tokio::io::copy(&mut from, &mut tokio::io::sink()).await.map(drop);
