@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::Result;
 use ha_core::{Scheme, StoreUrl};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
+use tokio::sync::{OwnedRwLockWriteGuard, RwLock};
 
 use crate::chaos_rig::site::{BOXES, Site};
 use crate::chaos_rig::store::with_hosts;
@@ -35,7 +36,9 @@ pub(super) struct Place {
 /// Forwarders that can hold up the beginning of each write.
 struct Route {
     url: String,
-    is_held: watch::Sender<bool>,
+    /// Each transaction holds this shared.
+    gate: Arc<RwLock<()>>,
+    hold: Mutex<Option<OwnedRwLockWriteGuard<()>>>,
 }
 
 impl Place {
@@ -73,12 +76,13 @@ impl Place {
         self.routes.get(name).map_or(self.location.as_str(), |route| route.url.as_str())
     }
 
-    /// Keeps the box `name` from beginning a write. For a file, that is the returned lock. For
-    /// PostgreSQL it lasts until [`pass_writes`](Self::pass_writes): that server would give a
-    /// released lock to a frozen waiter.
+    /// Waits for the writes of the box `name`, and keeps it from beginning another. For a file,
+    /// that is the returned lock. For PostgreSQL it lasts until [`pass_writes`](Self::pass_writes):
+    /// that server would give a released lock to a frozen waiter.
     pub(super) async fn hold_up_writes(&self, name: &str) -> Result<Option<rusqlite::Connection>> {
         if let Some(route) = self.routes.get(name) {
-            route.is_held.send_replace(true);
+            let hold = Arc::clone(&route.gate).write_owned().await;
+            *route.hold.lock().unwrap_or_else(PoisonError::into_inner) = Some(hold);
             return Ok(None);
         }
         let file = self.location.clone();
@@ -92,7 +96,7 @@ impl Place {
 
     pub(super) fn pass_writes(&self, name: &str) {
         if let Some(route) = self.routes.get(name) {
-            route.is_held.send_replace(false);
+            *route.hold.lock().unwrap_or_else(PoisonError::into_inner) = None;
         }
     }
 
@@ -121,47 +125,48 @@ impl Place {
 
 impl Route {
     async fn open(url: &str) -> Result<Self> {
-        let (parsed, is_held) = (StoreUrl::parse(url)?, watch::Sender::new(false));
+        let (parsed, gate) = (StoreUrl::parse(url)?, Arc::<RwLock<()>>::default());
         let servers: Vec<(String, u16)> =
             parsed.addresses().map(|(host, port)| (host.to_owned(), port)).collect();
         let mut hosts = Vec::new();
         for server in servers {
-            hosts.push(forward(server, is_held.subscribe()).await?.to_string());
+            hosts.push(forward(server, Arc::clone(&gate)).await?.to_string());
         }
-        Ok(Self { url: with_hosts(url, &hosts.join(",")), is_held })
+        Ok(Self { url: with_hosts(url, &hosts.join(",")), gate, hold: Mutex::default() })
     }
 }
 
 /// Forwards connections to `server`. Returns the address to connect to.
-async fn forward(server: (String, u16), is_held: watch::Receiver<bool>) -> Result<SocketAddr> {
+async fn forward(server: (String, u16), gate: Arc<RwLock<()>>) -> Result<SocketAddr> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let address = listener.local_addr()?;
     tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
-            tokio::spawn(carry(client, server.clone(), is_held.clone()));
+            tokio::spawn(carry(client, server.clone(), Arc::clone(&gate)));
         }
     });
     Ok(address)
 }
 
-async fn carry(
-    mut client: TcpStream,
-    server: (String, u16),
-    mut is_held: watch::Receiver<bool>,
-) -> Result<()> {
+async fn carry(mut client: TcpStream, server: (String, u16), gate: Arc<RwLock<()>>) -> Result<()> {
     let mut upstream = TcpStream::connect(server).await?;
     client.set_nodelay(true)?;
     upstream.set_nodelay(true)?;
     let ((mut from_client, mut to_client), (mut from_server, mut to_server)) =
         (client.split(), upstream.split());
     let requests = async {
-        let mut bytes = vec![0; 16 * 1024];
+        let (mut bytes, mut transaction) = (vec![0; 16 * 1024], None);
         while let count @ 1.. = from_client.read(&mut bytes).await? {
-            // A write begins with a message of its own: its kind, its length, and this text.
-            if bytes[..count].get(5..).is_some_and(|text| text.starts_with(b"BEGIN")) {
-                drop(is_held.wait_for(|is_held| !*is_held).await?);
+            // A write begins and ends with a message of its own: its kind, its length, and a text.
+            let says = |word: &[u8]| bytes[..count].get(5..).is_some_and(|text| text.starts_with(word));
+            if says(b"BEGIN") && transaction.is_none() {
+                transaction = Some(gate.read().await);
             }
             to_server.write_all(&bytes[..count]).await?;
+            // After a failure the client closes the connection.
+            if says(b"COMMIT") {
+                transaction = None;
+            }
         }
         anyhow::Ok(())
     };
