@@ -1,5 +1,6 @@
 //! Commits whose answers are lost, whose server crashes, or whose client freezes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
@@ -8,7 +9,7 @@ use std::time::Duration;
 use ha_conformance::CommitFault;
 use ha_conformance::servers::Test;
 use ha_conformance::servers::testbed::run;
-use ha_core::spi::{Page, Txn};
+use ha_core::spi::{Collection, Entry, Name, Page, Txn};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -19,6 +20,8 @@ use crate::site::{key, session, soon, start, take, things, through, until, write
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("commits", run:
     late_copies_of_a_grant_and_of_a_conflict_apply_nothing,
     a_batch_without_an_answer_is_applied_once_and_its_receipts_go,
+    each_transaction_of_a_batch_sees_the_earlier_ones_and_no_later_one,
+    a_warning_of_the_server_fails_no_renewal_that_needs_no_standby,
     a_crash_under_load_loses_no_answered_commit,
     a_client_that_freezes_while_it_sends_or_reads_holds_no_lock,
 );
@@ -70,6 +73,44 @@ async fn a_batch_without_an_answer_is_applied_once_and_its_receipts_go() {
     assert_eq!(sql(&server, "select count(*) from ha.receipt"), "0");
 }
 
+async fn each_transaction_of_a_batch_sees_the_earlier_ones_and_no_later_one() {
+    let server = start(&[]);
+    let (gateway, script) = scripted(server.address());
+    let (session, mut commits) = (session(&through(gateway.address)).await, JoinSet::new());
+    // The others queue behind the first call.
+    script.lock().unwrap().push(CommitFault::Delay(Duration::from_millis(500)));
+    for number in 0..60 {
+        let collection = Collection::parse(&["things", &(number % 5).to_string()]).unwrap();
+        // Two transactions want each name.
+        let txn = Txn::new().create(collection.key(Name::parse(&(number / 10).to_string()).unwrap()), "");
+        let (session, txn) = (Arc::clone(&session), txn.read_back(collection, Page::by_name(9)));
+        commits.spawn(async move { session.commit(txn).await.unwrap().committed() });
+    }
+    let mut applied: Vec<_> = commits.join_all().await.into_iter().flatten().collect();
+    applied.sort_by_key(|committed| committed.revision);
+    assert_eq!(applied.len(), 30);
+    let mut earlier = BTreeMap::<_, BTreeSet<_>>::new();
+    for committed in applied {
+        let own = committed.stamps[0].as_ref().unwrap();
+        let expected = earlier.entry(own.key().collection().clone()).or_default();
+        expected.insert(own.created());
+        let seen: BTreeSet<_> = committed.reads[0].entries().iter().map(Entry::created).collect();
+        assert_eq!(seen, *expected);
+    }
+}
+
+async fn a_warning_of_the_server_fails_no_renewal_that_needs_no_standby() {
+    let server = start(&[]);
+    let session = session(&format!("{}?failover=none", server.url())).await;
+    sql(
+        &server,
+        "create function warn() returns trigger language plpgsql \
+         as $$ begin raise warning 'the database must be vacuumed'; return null; end $$; \
+         create trigger warn after update on ha.session execute function warn()",
+    );
+    session.renew().await.unwrap();
+}
+
 async fn a_crash_under_load_loses_no_answered_commit() {
     // Only the barrier writes the WAL in time.
     let server = start(&["wal_writer_delay = 10s", "synchronous_commit = off"]);
@@ -117,7 +158,7 @@ async fn a_client_that_freezes_while_it_sends_or_reads_holds_no_lock() {
     let generation = other.renew().await.unwrap().lineage.generation();
     let call = format!(
         "call ha.commit(row(ha.place('faults'), null, {generation}, 0, 1, 1, 1, '{{}}'), 0, array[{place}], \
-         '{{0}}', '{{f}}', '{{0}}', '{{1}}', '{{}}', '{{}}', '{{}}', '{{}}', '{{}}', \
+         '{{1}}', '{{0}}', '{{f}}', '{{0}}', '{{1}}', '{{}}', '{{}}', '{{}}', '{{}}', '{{}}', '{{}}', \
          array[{place}], '{{n}}', '{{\"\"}}', '{{0}}', '{{0}}', '{{300}}', null, null)\0"
     );
     let message = |body: &[u8]| [&u32::try_from(body.len() + 4).unwrap().to_be_bytes(), body].concat();
