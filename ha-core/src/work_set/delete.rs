@@ -32,7 +32,8 @@ impl<T> WorkSet<T> {
     /// Deletes a work-set that has no work left, with its done items, its settings and its pause.
     /// Returns whether it existed.
     ///
-    /// The name can be used again at once. The ids of the done items are then new.
+    /// The name can be used again at once. The ids of the done items are then new. On ZooKeeper,
+    /// [`names`](crate::inspect::Inspector::names) can list it for another minute.
     ///
     /// # Guarantees
     /// No item is lost that waits, runs or is a dead letter, also if it is added during the call.

@@ -144,7 +144,11 @@ impl Defect {
     /// A search found these seeds. After a change of a recipe or of the simulator, a seed may no
     /// longer catch its defect. The search then runs again.
     pub(super) fn caught_before(self) -> Option<(Subject, u64)> {
-        let Self::Core(bug) = self else { return None };
+        let bug = match self {
+            Self::Core(bug) => bug,
+            Self::Store(StoreBug::OldPrimaryRenews) => return Some((Subject::Work, 12)),
+            _ => return None,
+        };
         match bug {
             Bug::WithdrawnWhileGranted | Bug::UnwantedLeadershipKept => Some((Subject::Election, 93)),
             Bug::ResignsWhatItSees => Some((Subject::Election, 1_529)),
@@ -153,19 +157,20 @@ impl Defect {
             Bug::DeadlineFromReply => Some((Subject::Election, 323)),
             Bug::WatchEndIgnored => Some((Subject::Election, 715)),
             Bug::UpdateOvertaken => Some((Subject::Group, 765)),
-            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 72)),
+            Bug::OrdersNotAwaited | Bug::SlowClockRepeatsRun => Some((Subject::Steering, 37)),
+            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 44)),
             Bug::DrainUnconfirmed => Some((Subject::Steering, 897)),
-            Bug::JobDeletionUnguarded => Some((Subject::Steering, 44)),
-            Bug::NamedMeansOpen | Bug::DueItemsLast => Some((Subject::Work, 45)),
-            Bug::TakenFromTheLiving => Some((Subject::Work, 49)),
-            Bug::DeadWorkersKept => Some((Subject::Work, 40)),
-            Bug::ForgottenClaimsKept => Some((Subject::Work, 13)),
-            Bug::HandlerOutlivesClaim | Bug::RunningItemReplaced | Bug::LimitedClaimsRace => {
-                Some((Subject::Workers, 0))
-            }
-            Bug::NewLimitMissed | Bug::LateUseHandedOut => Some((Subject::Workers, 1)),
-            Bug::CancellationUntold => Some((Subject::Workers, 3)),
-            Bug::DeletedBesideItems => Some((Subject::Workers, 8)),
+            Bug::JobDeletionUnguarded => Some((Subject::Steering, 11)),
+            Bug::NamedMeansOpen | Bug::DueItemsLast | Bug::TakenFromTheLiving => Some((Subject::Work, 45)),
+            Bug::DeadWorkersKept => Some((Subject::Work, 47)),
+            Bug::ForgottenClaimsKept => Some((Subject::Work, 28)),
+            Bug::HandlerOutlivesClaim
+            | Bug::RunningItemReplaced
+            | Bug::LimitedClaimsRace
+            | Bug::CancellationUntold => Some((Subject::Workers, 0)),
+            Bug::DeletedBesideItems | Bug::LateUseHandedOut => Some((Subject::Workers, 1)),
+            Bug::NewLimitMissed => Some((Subject::Workers, 9)),
+            Bug::ForgottenSlotsKept => Some((Subject::Work, 12)),
             Bug::DeletedAckUnseen => Some((Subject::Partitions, 50)),
             Bug::DeletedUnguarded => Some((Subject::Partitions, 1_079)),
             Bug::OldHistoryBelieved => Some((Subject::Mutex, 84)),
