@@ -159,7 +159,7 @@ impl Defect {
             Bug::UpdateOvertaken => Some((Subject::Group, 765)),
             Bug::OrdersNotAwaited | Bug::SlowClockRepeatsRun => Some((Subject::Steering, 37)),
             Bug::WithdrawnWishObeyed => Some((Subject::Steering, 44)),
-            Bug::DrainUnconfirmed => Some((Subject::Steering, 897)),
+            Bug::DrainUnconfirmed => Some((Subject::Steering, 561)),
             Bug::JobDeletionUnguarded => Some((Subject::Steering, 11)),
             Bug::NamedMeansOpen | Bug::DueItemsLast | Bug::TakenFromTheLiving => Some((Subject::Work, 45)),
             Bug::DeadWorkersKept => Some((Subject::Work, 47)),
