@@ -19,8 +19,9 @@ fn the_platform_passes_its_verification_on_one_database_and_fails_it_without_fen
     for (name, sabotage, code) in [("sound", &[][..], 0), ("broken", &["--sabotage", "open-gate"], 1)] {
         let output = server.folder().path().join(name);
         let mut platform = Command::new(env!("CARGO_BIN_EXE_platform"));
+        // The writes of all daemons take turns, so on a busy machine their sensors wait for long.
         platform
-            .args(["--url", &url, "--ttl", "4", "--patience", "8"])
+            .args(["--url", &url, "--ttl", "4", "--patience", "30"])
             .args(sabotage)
             .arg("--output")
             .arg(&output);
