@@ -77,7 +77,8 @@ impl Database {
             Access::Restricted => ("restricted", "&migrate=no&listen=no&failover=none&schema=user"),
             Access::Direct | Access::Pooled => ("app", ""),
         };
-        format!("postgres://{role}@{address}/app?sslmode=disable&timeout=2s{options}")
+        // A case loses up to 48 calls of one node, and each costs a timeout.
+        format!("postgres://{role}@{address}/app?sslmode=disable&timeout=1s&connect_timeout=2{options}")
     }
 
     fn administer(&self, statements: &str) {
