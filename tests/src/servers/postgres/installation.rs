@@ -17,7 +17,8 @@ use crate::servers::launch::watchdog::Watchdog;
 /// The user and the group that servers run as if the test runs as root.
 const UNPRIVILEGED: u32 = 65_534;
 
-const SETTINGS: &str = "max_connections = 500\nshared_buffers = 64MB\nmax_wal_size = 128MB\njit = off\n";
+const SETTINGS: &str =
+    "port = 5432\nmax_connections = 500\nshared_buffers = 64MB\nmax_wal_size = 128MB\njit = off\n";
 const CLIENTS: &str =
     "local all all trust\nhost all all 127.0.0.0/8 trust\nhost replication all 127.0.0.0/8 trust\n";
 
