@@ -103,8 +103,8 @@ impl<T> WorkSet<T> {
     /// Deletes items in any state. Returns for each id whether it existed.
     ///
     /// If a worker holds a claim of such an item, its next call on that claim answers
-    /// [`Stale`](Settled::Stale). Until then its grant stays valid. That holds also if the id is
-    /// added again and another worker claims it, with a larger token.
+    /// [`Stale`](super::Settled::Stale). Until then its grant stays valid. That holds also if the
+    /// id is added again and another worker claims it, with a larger token.
     ///
     /// # Errors
     /// As [`redrive`](Self::redrive).
