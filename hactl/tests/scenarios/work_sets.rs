@@ -60,7 +60,7 @@ fn a_cancellation_stops_the_command_and_the_worker_goes_on(site: &Site) {
     site.write("work", &format!("trap '{clean_up}' TERM; [ $HA_ITEM = next ] || {{ {WAITING}; }}"));
     site.ok("hactl work-set add w long 1");
     // The time to clean up ends with the validity that the claim had.
-    let _worker = site.start("a", "hactl --ttl 60s work-set run w --stop 30s -- sh work");
+    let _worker = site.start("a", "hactl --verbose --ttl 60s work-set run w --stop 30s -- sh work");
     site.wait_for_text("begun", "long");
     site.fails("hactl work-set add w long 2 --replace", 1, "an item that runs is not replaced");
     site.fails("hactl work-set postpone w long --after 1h", 1, "is already claimed");
