@@ -14,7 +14,7 @@ use ha_core::{Coordinator, ErrorKind};
 use tokio::task::JoinSet;
 
 use super::common::{
-    COMMITS, CUT, CUT_REPLIES, RECONCILIATION, assert_rate_kept, counted_node, script_commits,
+    COLLECTIONS, COMMITS, CUT, CUT_REPLIES, RECONCILIATION, assert_rate_kept, counted_node, script_commits,
 };
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, DAY, HOUR, Stopwatch, WallClock, name, poll_once};
@@ -29,7 +29,7 @@ crate::case::cases! {
     no_use_begins_in_the_hold_after_a_rollback { guarantee: "G270", needs: [RECONCILIATION] }
     bad_input_is_refused_and_uses_nothing { guarantee: "G270" }
     a_restart_gives_no_new_allowance { guarantee: "G271" }
-    the_uses_of_a_dead_process_outlast_its_session { guarantee: "G271" }
+    the_uses_of_a_dead_process_outlast_its_session { guarantee: "G271", needs: [COLLECTIONS] }
     callers_are_served_in_order_and_one_that_leaves_uses_nothing { guarantee: "G272" }
     a_busy_process_does_not_starve_another { guarantee: "G272" }
 }

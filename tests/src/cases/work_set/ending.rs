@@ -25,7 +25,7 @@ crate::case::cases! {
     a_deleted_work_set_leaves_nothing_and_its_name_can_be_used_again {
         guarantee: "G261", needs: [COLLECTIONS]
     }
-    a_work_set_with_work_or_with_workers_is_not_deleted { guarantee: "G261" }
+    a_work_set_with_work_or_with_workers_is_not_deleted { guarantee: "G261", needs: [COLLECTIONS] }
     an_item_that_is_added_during_a_deletion_is_not_lost { guarantee: "G261", needs: [SLOW] }
     more_entries_than_fit_into_a_request_are_deleted { guarantee: "G261" }
     a_deletion_outlasts_lost_answers { guarantee: "G261", needs: [COMMITS] }
