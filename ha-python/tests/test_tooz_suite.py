@@ -47,5 +47,9 @@ def test_the_suite_of_tooz_passes(cluster, tmp_path, capsys, turn):
             # These fork, and SQLite cannot use in a child what its parent has open.
             for kind in ("concurrency", "serial"):
                 assert "fork" in failed.pop(f"test_get_lock_{kind}_locking_two_lock_process")
+        # This test replaces `acquire` with a mock that wraps `True`. A newer Python calls that.
+        mocked = "test_lock_context_manager_acquire_argument"
+        if version == "6.3.0" and "'bool' object is not callable" in failed.get(mocked, ""):
+            del failed[mocked]
         assert not failed, "\n".join(failed.values())
         assert set(skipped) <= set(SKIPS), skipped
