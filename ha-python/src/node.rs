@@ -61,6 +61,8 @@ impl Settings {
 pub(crate) fn connect(settings: Settings) -> Result<Operation> {
     let (is_observer, heartbeat) = (settings.observer, settings.heartbeat.map(Heartbeat::new).transpose()?);
     let (builder, url) = settings.config()?.into_builder()?;
+    // Signals belong to the interpreter, whose forks have to die by SIGTERM.
+    let builder = builder.own_signals();
     let builder = if is_observer { builder.observer() } else { builder };
     let builder = heartbeat.iter().cloned().fold(builder, ha::Builder::heartbeat);
     Ok(Operation::of(async move {

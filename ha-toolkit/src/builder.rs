@@ -12,7 +12,7 @@ use crate::backends;
 
 /// Starts to configure a coordinator whose store a URL names.
 pub fn builder() -> Builder {
-    Builder { settings: Vec::new() }
+    Builder { settings: Vec::new(), has_own_signals: false }
 }
 
 type Setting = Box<dyn FnOnce(CoordinatorBuilder) -> CoordinatorBuilder + Send>;
@@ -25,6 +25,7 @@ type Setting = Box<dyn FnOnce(CoordinatorBuilder) -> CoordinatorBuilder + Send>;
 pub struct Builder {
     /// Kept as steps, so that every default stands in one place: in the core.
     settings: Vec<Setting>,
+    has_own_signals: bool,
 }
 
 impl Builder {
@@ -113,15 +114,29 @@ impl Builder {
         self.set(|builder| builder.runtime(runtime))
     }
 
+    /// Leaves SIGTERM and SIGINT alone during [`connect`](Self::connect), also in process 1.
+    ///
+    /// Call it if the program catches them before it connects, or if it forks without `exec`. A
+    /// fork would inherit the handler, and so survive SIGTERM.
+    pub fn own_signals(self) -> Self {
+        Self { has_own_signals: true, ..self }
+    }
+
     /// Opens the first session on the store at `url`, such as `memory:` or `memory:name`; [`StoreUrl`] lists what a URL can say.
     ///
     /// All coordinators of a process that name the same memory store share it; `memory:` alone is `memory:default`.
     /// Two versions of this crate in one program have separate memory stores.
     ///
+    /// The kernel drops a SIGTERM for process 1 of a container unless that has a handler. So there
+    /// this call catches SIGTERM and SIGINT, unless the program has its [own](Self::own_signals). A
+    /// signal before the first connection fails this attempt and each later one. A signal after it
+    /// ends the next call of [`Coordinator::terminated`].
+    ///
     /// # Errors
     /// `InvalidInput` for a malformed URL, an unknown scheme or option, a bad name or ttl; `Unsupported` for a scheme whose backend this
     /// build has not, and for what the backend cannot do; `Unavailable` when it cannot be reached in the connect timeout; `Denied`,
     /// `Incompatible` or `Corrupt` at once; `DuplicateNode` when a live process has the name of the node.
+    /// `Closed` in process 1 after SIGTERM or SIGINT.
     ///
     /// # Cancel safety
     /// Dropping the future leaves no session behind, or one that owns nothing and is closed in the background.
@@ -142,7 +157,13 @@ impl Builder {
             .settings
             .into_iter()
             .fold(Coordinator::builder(backend), |builder, setting| setting(builder));
-        builder.connect().await.map_err(|error| with_hint_at_blanks(error, url))
+        let connect = Box::pin(async { builder.connect().await.map_err(|it| with_hint_at_blanks(it, url)) });
+        if self.has_own_signals {
+            return connect.await;
+        }
+        #[cfg(unix)]
+        let connect = crate::process_1::unless_terminated(connect);
+        connect.await
     }
 
     fn set(

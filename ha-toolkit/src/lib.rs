@@ -63,6 +63,8 @@ pub mod events;
 pub mod fencing;
 pub mod guide;
 #[cfg(unix)]
+mod process_1;
+#[cfg(unix)]
 pub mod systemd;
 
 pub use builder::{Builder, builder};

@@ -188,7 +188,7 @@ impl Service {
         tokio::spawn(watch_database(database.clone(), has_database.clone()));
         let node = loop {
             let (builder, url) = settings.store.clone().into_builder()?;
-            match builder.heartbeat(alive.clone()).connect_to(&url).await {
+            match builder.own_signals().heartbeat(alive.clone()).connect_to(&url).await {
                 Err(error) if error.is_transient() || error.kind() == ha::ErrorKind::Timeout => {
                     tracing::warn!("cannot connect to the store, retrying: {error}");
                     sleep(BEAT_INTERVAL).await;
