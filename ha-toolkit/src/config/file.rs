@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
-use super::{Config, SETTINGS};
+use super::{Config, SETTINGS, SWITCH};
 
 const FIELDS: &[&str] = &{
     let mut fields = [""; SETTINGS.len()];
@@ -103,7 +103,7 @@ impl<'de> DeserializeSeed<'de> for Field {
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Said, D::Error> {
         // A text is asked for where one is meant: YAML then gives `node: 007` as it is written.
-        if self.is_list() {
+        if self.is_list() || self.0 == SWITCH {
             deserializer.deserialize_any(self)
         } else {
             deserializer.deserialize_option(self)
@@ -118,6 +118,7 @@ impl<'de> Visitor<'de> for Field {
         f.write_str(match self {
             field if field.is_list() => "a list of texts",
             field if field.is_duration() => "a number with its unit, in quotes, like \"10s\"",
+            Self(SWITCH) => "true or false",
             _ => "a text in quotes",
         })
     }
@@ -132,6 +133,13 @@ impl<'de> Visitor<'de> for Field {
 
     fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<Said, D::Error> {
         deserializer.deserialize_string(self)
+    }
+
+    fn visit_bool<E: Error>(self, is_on: bool) -> Result<Said, E> {
+        if self.0 != SWITCH {
+            return Err(E::invalid_type(serde::de::Unexpected::Bool(is_on), &self));
+        }
+        Ok(Said::Text(is_on.to_string()))
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<Said, E> {

@@ -2,13 +2,14 @@
 
 use ha_core::{Error, ErrorKind};
 
-use super::{Config, SETTINGS};
+use super::{Config, SETTINGS, SWITCH};
 
 impl Config {
     /// Lets flags replace what was set before, and returns the arguments that are not meant for it.
     ///
     /// Each field has a flag, such as `--url URL` or `--connect-timeout=5s`. The password has none,
     /// because every user of a machine can read command lines. All that follows `--` is returned.
+    /// `--exclusive-identity` stands alone, and `--exclusive-identity=false` undoes it.
     ///
     /// ```
     /// # fn main() -> Result<(), ha::Error> {
@@ -43,6 +44,7 @@ impl Config {
             if field == "password" {
                 return Err(refuse("other users could read it; use --password-file"));
             }
+            let value = value.or((field == SWITCH).then_some("true"));
             let next = || arguments.next().filter(|value| !value.starts_with("--"));
             let value = value.map(str::to_owned).or_else(next).ok_or_else(|| refuse("it needs a value"))?;
             self.set(field, &value).map_err(|reason| refuse(&reason))?;
@@ -69,6 +71,13 @@ mod tests {
         assert_eq!((config.node.as_deref(), config.namespace.as_deref()), (Some("new"), Some("kept")));
         assert_eq!((config.connect_timeout, config.ttl), (Some(Duration::from_secs(3)), None));
         assert_eq!(others, ["a", "--b=1", "--", "--ttl", "1s"]);
+    }
+
+    #[test]
+    fn a_switch_takes_no_argument_for_its_value() {
+        let (config, others) = read("--exclusive-identity a").unwrap();
+        assert!(config.exclusive_identity && others == ["a"]);
+        assert!(!read("--exclusive-identity --exclusive-identity=false").unwrap().0.exclusive_identity);
     }
 
     #[test]

@@ -34,6 +34,7 @@ use crate::builder::{Builder, builder};
 /// | `connect_timeout` | `HA_CONNECT_TIMEOUT` | how long to go on trying when the store cannot be reached |
 /// | `capabilities` | `HA_CAPABILITIES` | what this node can do, for elections that require it: a list, or a text with commas |
 /// | `require` | `HA_REQUIRE` | `threads`, `processes` or `hosts`: refuses a store whose grants hold between fewer parties |
+/// | `exclusive_identity` | `HA_EXCLUSIVE_IDENTITY` | `true` ends the session of the last process with this name at once, as a restarted container needs it. If that process still lives, both hold the same grants for up to a ttl: see [`CoordinatorBuilder::exclusive_identity`] |
 ///
 /// What is left out has the default of [`CoordinatorBuilder`]. Unknown fields of a file are refused. It can be read, not written,
 /// and its `Debug` shows neither the password nor one in the url.
@@ -73,12 +74,14 @@ pub struct Config {
     pub capabilities: Vec<String>,
     /// Between whom grants have to hold.
     pub require: Option<Scope>,
+    /// Whether a supervisor makes sure that no other live process has the name of this node.
+    pub exclusive_identity: bool,
     /// The namespace with what surrounds it in its setting, which a release may have taken for a part of it.
     namespace_as_written: Option<String>,
 }
 
 /// The settings, by their names in a file and in the environment.
-const SETTINGS: [(&str, &str); 9] = [
+const SETTINGS: [(&str, &str); 10] = [
     ("url", "HA_URL"),
     ("namespace", "HA_NAMESPACE"),
     ("node", "HA_NODE"),
@@ -89,7 +92,11 @@ const SETTINGS: [(&str, &str); 9] = [
     ("connect_timeout", "HA_CONNECT_TIMEOUT"),
     ("capabilities", "HA_CAPABILITIES"),
     ("require", "HA_REQUIRE"),
+    (SWITCH, "HA_EXCLUSIVE_IDENTITY"),
 ];
+
+/// The setting that is true or false.
+const SWITCH: &str = "exclusive_identity";
 
 /// A password file that is longer holds something else.
 const PASSWORD_FILE_BYTES: u64 = 64 * 1024;
@@ -164,6 +171,7 @@ impl Config {
             "capabilities" => {
                 self.capabilities = text.split(',').map(parse_name).collect::<Result<_, _>>()?;
             }
+            SWITCH => self.exclusive_identity = parse_switch(text)?,
             _ => self.require = Some(parse_scope(text)?),
         }
         Ok(())
@@ -212,6 +220,9 @@ impl Config {
         }
         if let Some(scope) = self.require {
             builder = builder.require(scope);
+        }
+        if self.exclusive_identity {
+            builder = builder.exclusive_identity();
         }
         let builder = self.capabilities.into_iter().fold(builder, Builder::capability);
         Ok((builder, url))
@@ -271,6 +282,14 @@ fn parse_scope(text: &str) -> Result<Scope, String> {
         "processes" => Ok(Scope::Processes),
         "hosts" => Ok(Scope::Hosts),
         _ => Err("it is one of threads, processes, hosts".into()),
+    }
+}
+
+fn parse_switch(text: &str) -> Result<bool, String> {
+    match setting::trimmed(text).to_ascii_lowercase().as_str() {
+        "true" | "yes" | "on" | "1" => Ok(true),
+        "false" | "no" | "off" | "0" => Ok(false),
+        _ => Err("it is true or false".into()),
     }
 }
 

@@ -35,9 +35,14 @@ fn a_file_and_the_environment_say_the_same_and_the_environment_wins() {
         ("HA_CONNECT_TIMEOUT", "1 min"),
         ("HA_CAPABILITIES", "timers, rules"),
         ("HA_REQUIRE", "Processes"),
+        ("HA_EXCLUSIVE_IDENTITY", "True\r\n"),
     ];
     assert!(variables.iter().map(|(name, _)| *name).eq(Config::variables()), "each is tried here");
+    assert!(!config.exclusive_identity);
     let config = with(config, &variables).unwrap();
+    assert!(
+        config.exclusive_identity && file(r#"{ "exclusive_identity": true }"#).unwrap().exclusive_identity
+    );
     assert_eq!(config.url.as_ref().unwrap().to_string(), "etcds://***@h3");
     assert_eq!((config.namespace.as_deref(), config.node.as_deref()), (Some("lab"), Some("box-2")));
     assert_eq!(config.ttl, Some(Duration::from_secs(120)));
@@ -78,6 +83,7 @@ fn what_cannot_be_used_is_an_error_that_names_its_variable() {
         ("HA_TTL", "ten s", "write it like 10s"),
         ("HA_CONNECT_TIMEOUT", "10", "write it like 10s"),
         ("HA_REQUIRE", "planets", "one of threads, processes, hosts"),
+        ("HA_EXCLUSIVE_IDENTITY", "maybe", "true or false"),
         ("HA_CAPABILITIES", "timers,,rules", "must not be empty"),
         ("HA_NAMESPACE", " \n", "must not be empty"),
         ("HA_PASSWORD", "\n", "empty"),

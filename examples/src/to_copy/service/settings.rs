@@ -21,7 +21,8 @@ pub(super) const HELP: &str = "\
   --log LEVEL           HA_LOG           error, warn, info or debug; default: info
 
 The store also takes --namespace, --ttl, --password-file, --connect-timeout, --capabilities and
---require. Exit codes: 0 stopped, 1 failed, 2 bad settings.";
+--require. With --exclusive-identity a restarted container takes its name over at once; if the old
+process still lives, both work for up to a ttl. Exit codes: 0 stopped, 1 failed, 2 bad settings.";
 
 /// The settings that have a flag and a variable, besides those of the store.
 const FLAGS: [&str; 6] = ["config", "database", "listen", "advertise", "stop-timeout", "log"];
