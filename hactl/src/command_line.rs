@@ -35,13 +35,18 @@ impl CommandLine {
 
     /// Fails unless the program is there and may be run, so that a typo holds nothing.
     pub(crate) fn check(&self) -> Result<()> {
+        self.check_in(Path::new(""), None)
+    }
+
+    /// The same for a command that starts in `folder`, and may have a `path` of its own.
+    pub(crate) fn check_in(&self, folder: &Path, path: Option<OsString>) -> Result<()> {
         self.warn_of_shell_syntax();
         let program = Path::new(&self.program);
         let places: Vec<PathBuf> = if self.program.as_bytes().contains(&b'/') {
-            vec![program.to_owned()]
+            vec![folder.join(program)]
         } else {
-            let path = std::env::var_os("PATH").unwrap_or_else(|| "/bin:/usr/bin".into());
-            std::env::split_paths(&path).map(|folder| folder.join(program)).collect()
+            let path = path.or_else(|| std::env::var_os("PATH")).unwrap_or_else(|| "/bin:/usr/bin".into());
+            std::env::split_paths(&path).map(|place| folder.join(place).join(program)).collect()
         };
         if places.iter().any(|file| file.is_file() && rustix::fs::access(file, Access::EXEC_OK).is_ok()) {
             return Ok(());

@@ -1,12 +1,13 @@
 //! What the commands that keep running share: signals, the session, the guard, and the way out.
 
 use std::future::pending;
+use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
-use futures_util::future::select_all;
+use futures_util::future::{OptionFuture, select_all};
 use ha::Coordinator;
 use rustix::process::{Resource, Rlimit, Signal};
 use tokio::signal::unix::{SignalKind, signal};
@@ -14,6 +15,7 @@ use tokio::sync::{broadcast, watch};
 
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::{Ended, Guard, Reason, Status};
+use crate::listen::{Board, Server};
 use crate::settings::{self, Role, Settings};
 use crate::{signals, systemd};
 
@@ -255,6 +257,7 @@ pub(crate) struct Daemon {
     pub(crate) settings: Settings,
     pub(crate) node: Coordinator,
     pub(crate) guard: Guard,
+    pub(crate) board: Board,
 }
 
 /// How a [`Daemon`] starts.
@@ -267,6 +270,7 @@ pub(crate) struct Startup {
     pub(crate) is_patient: bool,
     /// A single run ends with its terminal, but SIGHUP must not end a service that stands by.
     pub(crate) ends_on_hang_up: bool,
+    pub(crate) listen: Option<SocketAddr>,
 }
 
 impl Daemon {
@@ -277,6 +281,9 @@ impl Daemon {
         startup: Startup,
         work: impl AsyncFnOnce(&Self, &Control) -> Result<Exit>,
     ) -> Result<Exit> {
+        let board = Board::default();
+        let server =
+            OptionFuture::from(startup.listen.map(|it| Server::open(it, &board))).await.transpose()?;
         let guard = Guard::start(&settings, startup.pass_password)?;
         let control = Control::of_process(startup.ends_on_hang_up)?;
         let role = Role::Node { task: startup.task, guard: Some(guard.pid()) };
@@ -297,7 +304,9 @@ impl Daemon {
             // A standby is ready too. Otherwise its unit would never finish starting.
             systemd::ready();
             systemd::status("connected to the store");
-            let daemon = Self { settings: settings.clone(), node, guard: guard.clone() };
+            board.connected(&node);
+            let daemon =
+                Self { settings: settings.clone(), node, guard: guard.clone(), board: board.clone() };
             let ttl = daemon.node.granted_ttl().unwrap_or(Duration::MAX);
             let exit = beside(Box::pin(work(&daemon, &control)), exit_when_hung(ttl)).await;
             settings::leave(&daemon.node).await;
@@ -307,7 +316,12 @@ impl Daemon {
             guard.gone().await;
             control.kill();
         };
-        let chores = async { tokio::join!(mourn, systemd::feed_watchdog()) };
+        let withdraw = async {
+            control.stopped().await;
+            board.stopping();
+        };
+        let answer = OptionFuture::from(server.as_ref().map(Server::serve));
+        let chores = async { tokio::join!(mourn, withdraw, answer, systemd::feed_watchdog()) };
         let exit = beside(Box::pin(session), chores).await;
         let has_died = guard.is_gone();
         guard.dismiss().await;

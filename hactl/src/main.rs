@@ -6,6 +6,7 @@
 //! | `guard` | the processes that kill a command in time, also when `hactl` is dead or frozen |
 //! | `vip` | holds a virtual address |
 //! | `render` | writes files from the store, and reloads a service |
+//! | `listen` | answers probes and Prometheus over HTTP |
 //! | `operate` | the commands of operators |
 
 mod cli;
@@ -15,6 +16,7 @@ mod daemon;
 mod disk;
 mod failure;
 mod guard;
+mod listen;
 mod log;
 mod operate;
 mod output;
@@ -22,6 +24,7 @@ mod render;
 mod run;
 mod serve;
 mod settings;
+mod setup;
 mod signals;
 mod source;
 mod systemd;

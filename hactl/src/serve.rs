@@ -16,6 +16,7 @@ use crate::clock::{self, Backoff};
 use crate::daemon::{Control, Daemon, Exit, Startup};
 use crate::disk::Disk;
 use crate::failure::{Failure, Result};
+use crate::listen::Listen;
 use crate::settings::{self, File, Settings};
 use crate::{output, render, run, systemd};
 
@@ -30,6 +31,8 @@ pub(crate) struct Options {
     /// Leaves HA_PASSWORD in the environment of commands
     #[arg(long)]
     pass_password: bool,
+    #[command(flatten)]
+    listen: Listen,
 }
 
 /// One table of the file.
@@ -66,6 +69,7 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
         render.recover();
     }
     let startup = Startup {
+        listen: options.listen.listen.or(File::read(&file)?.serve.listen),
         task: options.name,
         pass_password: options.pass_password,
         is_patient: true,
@@ -150,7 +154,7 @@ async fn read_again(daemon: &Daemon, process: &Control, file: &Path) -> Result<V
     if is_unchecked && tasks.iter().any(Task::has_address) {
         return Err(Failure::usage("a virtual address needs a store that all hosts share"));
     }
-    tracing::info!("{} was read again; changes below [store] need a restart", file.display());
+    tracing::info!("{} was read again; changes below [store] and [serve] need a restart", file.display());
     Ok(tasks)
 }
 
@@ -175,13 +179,24 @@ impl Task {
 
     /// Does what systemd does for a single `hactl`: a task that ends starts again.
     async fn keep_running(self, daemon: &Daemon, control: Control) -> Table {
+        match &self.work {
+            Work::Run(options) => {
+                let record = run::Record::new(daemon, options);
+                self.repeat(&control, async || run::unit(daemon, options, &record, &control).await).await;
+            }
+            Work::Render(options) => {
+                let entry = render::entry(daemon, options);
+                self.repeat(&control, async || render::unit(daemon, options, &entry, &control).await).await;
+            }
+        }
+        self.table
+    }
+
+    async fn repeat(&self, control: &Control, work: impl AsyncFn() -> Result<Exit>) {
         let mut backoff = Backoff::default();
         while control.stop_signal().is_none() {
             let began = clock::now();
-            let ended = match &self.work {
-                Work::Run(options) => run::unit(daemon, options, &control).await,
-                Work::Render(options) => render::unit(daemon, options, &control).await,
-            };
+            let ended = Box::pin(work()).await;
             if control.stop_signal().is_some() {
                 break;
             }
@@ -192,7 +207,6 @@ impl Task {
             tracing::warn!("{} starts again in {pause:?}: {how}", self.place);
             control.unless_stopped(tokio::time::sleep(pause)).await;
         }
-        self.table
     }
 }
 
@@ -206,6 +220,9 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
                 return Err(Failure::usage(
                     "`pass_password` holds for all tables; give --pass-password to serve",
                 ));
+            }
+            if options.listen.listen.is_some() {
+                return Err(Failure::usage("`listen` holds for all tables; write it below [serve]"));
             }
             options.check_timing(ttl, per_mille)?;
             options.check().map(|()| Work::Run(Box::new(options.recurring())))

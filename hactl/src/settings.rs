@@ -1,17 +1,18 @@
 //! Where the store is and who this process is: from flags, variables and a file, in this order.
 
 use std::io::Read;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use ha::{Coordinator, ErrorKind, Scheme, StoreUrl, setting};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use crate::failure::{Cause, Failure, Result};
-use crate::systemd;
+use crate::{listen, systemd};
 
 const DEFAULT_FILE: &str = "/etc/hactl.toml";
 const DEFAULT_TTL: Duration = Duration::from_secs(10);
@@ -45,6 +46,11 @@ pub(crate) struct Flags {
     /// A file with the password of the user in the URL [variable: HA_PASSWORD_FILE]
     #[arg(long, global = true, value_name = "FILE")]
     password_file: Option<String>,
+    /// For a restarted container: ends the session of the last process with this node name at once.
+    /// If that process still lives, both run their commands for up to a ttl. Use it only where no
+    /// two containers can have one name, as in a StatefulSet [variable: HA_EXCLUSIVE_IDENTITY]
+    #[arg(long, global = true)]
+    exclusive_identity: bool,
     /// The file of settings; default: /etc/hactl.toml [variable: HA_CONFIG]
     #[arg(long, short, global = true, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -95,6 +101,7 @@ impl Flags {
                 .with_variables(|name| Ok((name == variable).then(|| value.clone())))
                 .map_err(|error| Failure::usage(format_args!("cannot use {flag}: {}", error.reason())))?;
         }
+        config.exclusive_identity |= self.exclusive_identity;
         Ok(config)
     }
 }
@@ -104,8 +111,24 @@ impl Flags {
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct File {
     store: ha::Config,
+    pub(crate) serve: Serving,
     pub(crate) run: Vec<toml::Table>,
     pub(crate) render: Vec<toml::Table>,
+}
+
+/// The table `[serve]`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Serving {
+    #[serde(deserialize_with = "listen_address")]
+    pub(crate) listen: Option<SocketAddr>,
+}
+
+/// A port may stand with or without quotes.
+fn listen_address<'de, D: Deserializer<'de>>(field: D) -> std::result::Result<Option<SocketAddr>, D::Error> {
+    let value = toml::Value::deserialize(field)?;
+    let address = listen::address(&value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+    address.map(Some).map_err(|reason| serde::de::Error::custom(format_args!("`listen`: {reason}")))
 }
 
 impl File {
@@ -122,7 +145,8 @@ impl File {
             )));
         }
         let text = String::from_utf8(bytes).map_err(|error| refuse(format!("{error}; save it as UTF-8")))?;
-        Self::parse(text.trim_start_matches('\u{feff}'))
+        // A text of several lines would keep its carriage returns, and pass them to a command.
+        Self::parse(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
             .map_err(|reason| Failure::usage(format_args!("{}, {reason}", path.display())))
     }
 
@@ -140,9 +164,10 @@ impl File {
                 ("run" | "render", DeValue::Table(_)) => {
                     return Err(format!("line {line}: write [[{name}]], with two brackets, above each task"));
                 }
-                ("store", DeValue::Array(_)) => {
-                    return Err(format!("line {line}: write [store], with one bracket"));
+                ("store" | "serve", DeValue::Array(_)) => {
+                    return Err(format!("line {line}: write [{name}], with one bracket"));
                 }
+                ("listen", _) => return Err(format!("line {line}: write `listen` below [serve]")),
                 ("run" | "render", _) => keep_fractions_as_written(value, text),
                 _ => {}
             }
@@ -246,6 +271,10 @@ impl Settings {
         for variable in ["HA_NODE"].into_iter().chain(systemd::VARIABLES) {
             command.env_remove(variable);
         }
+        // The assertion is about the name of this process, also if it stands in the file.
+        if self.config.exclusive_identity {
+            command.env("HA_EXCLUSIVE_IDENTITY", "false");
+        }
         if !with_password || self.flags.password_file.is_some() {
             command.env_remove("HA_PASSWORD");
         }
@@ -256,7 +285,10 @@ impl Settings {
     }
 
     pub(crate) async fn connect(&self, role: &Role) -> std::result::Result<Coordinator, ha::Error> {
-        let (builder, url) = self.config.clone().into_builder()?;
+        let mut config = self.config.clone();
+        // Only a process with a guard replaces another. `doctor` tries the names of live ones.
+        config.exclusive_identity &= matches!(role, Role::Node { guard: Some(_), .. });
+        let (builder, url) = config.into_builder()?;
         let builder = match role {
             // A name outside of the machine's, so that a drain of the machine does not wait for it.
             Role::Observer => {
@@ -267,7 +299,7 @@ impl Settings {
                 guard.iter().fold(builder, |builder, pid| builder.on_behalf_of(*pid))
             }
         };
-        builder.connect_to(&url).await
+        builder.own_signals().connect_to(&url).await
     }
 
     /// Connects, however long the store is away.

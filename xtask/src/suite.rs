@@ -73,7 +73,20 @@ pub(crate) const EXAMPLES: Suite = Suite {
     ]],
 };
 
-pub(crate) const HACTL: Suite = Suite { stage: "hactl", lanes: &[&[all("hactl_scenarios")]] };
+const fn scenarios_on(store: &'static str) -> Run {
+    Run { variable: Some(("HA_TEST_STORE", store)), ..only_in_full("hactl_scenarios") }
+}
+
+pub(crate) const HACTL: Suite = Suite {
+    stage: "hactl",
+    lanes: &[&[
+        all("hactl_scenarios"),
+        // Each scenario has a Java runtime of its own.
+        Run { threads: Some("4"), ..scenarios_on("zk") },
+        scenarios_on("redis"),
+        scenarios_on("postgres"),
+    ]],
+};
 
 pub(crate) const LOCAL: Suite = Suite {
     stage: "local",

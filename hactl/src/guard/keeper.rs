@@ -6,11 +6,15 @@ use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use nix::sys::signalfd::SignalFd;
-use rustix::process::{Pid, Signal, WaitStatus, getpid, kill_process_group, test_kill_process_group};
+use rustix::process::{
+    Pid, Signal, WaitStatus, getpid, kill_process, kill_process_group, test_kill_process_group,
+};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 
 use super::cgroup::Cgroup;
-use super::protocol::{Deadlines, Ended, Launch, Nanos, Order, Reason, Received, Report, Socket, Status};
+use super::protocol::{
+    Addressee, Deadlines, Ended, Launch, Nanos, Order, Reason, Received, Report, Socket, Status,
+};
 use super::shim::Steps;
 use super::terminal::Terminal;
 use super::tree::{self, Left, ignore};
@@ -26,6 +30,7 @@ const LOGGER_GRACE: Duration = Duration::from_secs(1);
 struct Keeper {
     /// The id of the command, and of its process group.
     command: Pid,
+    stopped: Addressee,
     deadlines: Deadlines,
     /// When a stop that `hactl` has ordered, or the grace for a logger, ends in a kill.
     dead_by: Nanos,
@@ -69,13 +74,15 @@ impl Keeper {
             enters_cgroup: has_cgroup,
             stop_signal: deadlines.signal,
             takes_terminal: terminal.as_ref().is_some_and(Terminal::is_lent),
+            place: launch.place,
         };
-        let mut shim = super::myself(super::SHIM);
-        shim.arg(serde_json::to_string(&steps)?).arg(launch.program).args(launch.arguments);
+        let mut shim = steps.command(&launch.program)?;
+        shim.args(launch.arguments);
         // Our copies of the streams close with `shim`, so that the reader of a pipe sees its end.
         let command = shim.envs(launch.environment).stdin(input).stdout(output).stderr(errors).spawn()?;
         Ok(Self {
             command: Pid::from_child(&command),
+            stopped: launch.stopped,
             deadlines,
             dead_by: clock::never().into(),
             reason: None,
@@ -160,9 +167,14 @@ impl Keeper {
     fn stop(&mut self, signal: i32, reason: Reason) {
         if self.reason.is_none() {
             self.reason = Some(reason);
-            // The background jobs of a shell script ignore SIGINT, so they get only the grace.
-            self.waits_for_group = signal != Signal::INT.as_raw();
-            self.signal(signal);
+            if self.stopped == Addressee::Command && signal != Signal::KILL.as_raw() {
+                // The id is still that of the command, because its end would have set a reason.
+                ignore(Signal::from_named_raw(signal).map_or(Ok(()), |it| kill_process(self.command, it)));
+            } else {
+                // The background jobs of a shell script ignore SIGINT, so they get only the grace.
+                self.waits_for_group = signal != Signal::INT.as_raw();
+                self.signal(signal);
+            }
             // A stopped command could not react.
             self.signal(Signal::CONT.as_raw());
         }

@@ -17,6 +17,7 @@
 
 mod cgroup;
 mod keeper;
+mod place;
 mod process;
 mod protocol;
 mod shim;
@@ -39,12 +40,14 @@ use tokio::io::Interest;
 use tokio::net::UnixDatagram;
 use tokio::sync::watch;
 
-pub(crate) use protocol::{Deadlines, Ended, Reason, Status};
+pub(crate) use place::{Identity, Place};
+pub(crate) use protocol::{Addressee, Deadlines, Ended, Reason, Status};
 
 use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
 use crate::settings::Settings;
+use crate::setup::Setup;
 use crate::{output, signals};
 use protocol::{Launch, Nanos, Order, Received, Report, Request, Socket};
 
@@ -53,13 +56,15 @@ const KEEPER: &str = "ha-keeper";
 const SHIM: &str = "ha-shim";
 
 /// What `hactl` tells a command. A nested one does not pass on what its own parent has told it.
-const TOLD: [&str; 13] = [
+const TOLD: [&str; 15] = [
     "HA_TOKEN",
     "HA_KIND",
     "HA_NAME",
     "HA_FENCE",
     "HA_PREDECESSOR",
     "HA_SLOT",
+    "HA_PARTITION",
+    "HA_PARTITIONS",
     "HA_ITEM",
     "HA_ATTEMPT",
     "HA_HEADERS",
@@ -107,6 +112,31 @@ fn myself(name: &str) -> Command {
     command
 }
 
+/// Whether `hactl` sets this variable for a command.
+pub(crate) fn is_told(variable: &str) -> bool {
+    TOLD.contains(&variable) || variable.starts_with(HEADER_PREFIX)
+}
+
+/// Prepares `line` for [`spawn_unguarded`], so that it runs in `place`.
+pub(crate) fn unguarded(line: &CommandLine, place: Place) -> io::Result<tokio::process::Command> {
+    let mut command = Command::new(&line.program);
+    if place.identity.is_some() {
+        let steps = shim::Steps {
+            keeper: rustix::process::getpid().as_raw_pid(),
+            latest: clock::never().into(),
+            enters_cgroup: false,
+            stop_signal: Signal::KILL.as_raw(),
+            takes_terminal: false,
+            place,
+        };
+        command = steps.command(&line.program)?;
+    } else if let Some(folder) = place.folder {
+        command.current_dir(folder);
+    }
+    command.args(&line.arguments);
+    Ok(command.into())
+}
+
 /// Starts a command that has no keeper, such as a reload, with no signal blocked.
 pub(crate) fn spawn_unguarded(command: &mut tokio::process::Command) -> io::Result<tokio::process::Child> {
     signals::unblocked(|| command.spawn())
@@ -144,31 +174,49 @@ struct Shared {
 /// A command to start.
 #[derive(Debug)]
 pub(crate) struct Start<'a> {
-    pub(crate) line: &'a CommandLine,
+    line: &'a CommandLine,
+    place: Place,
+    pub(crate) stopped: Addressee,
     pub(crate) environment: Vec<(String, OsString)>,
     /// Standard input, output and error.
-    pub(crate) streams: [OwnedFd; 3],
-    /// Whether it may take the terminal.
+    streams: [OwnedFd; 3],
+    /// Whether it may take the terminal, and gets the signals of `hactl`.
     pub(crate) interactive: bool,
 }
 
 impl<'a> Start<'a> {
+    pub(crate) fn new(line: &'a CommandLine, streams: [OwnedFd; 3]) -> Self {
+        let (place, stopped) = (Place::default(), Addressee::default());
+        Self { line, place, stopped, environment: Vec::new(), streams, interactive: false }
+    }
+
     /// A command with the streams and the terminal of `hactl`.
     pub(crate) fn main(line: &'a CommandLine) -> Result<Self> {
         let streams = [copy(io::stdin())?, copy(io::stdout())?, copy(io::stderr())?];
-        Ok(Self { line, environment: Vec::new(), streams, interactive: true })
+        Ok(Self { interactive: true, ..Self::new(line, streams) })
+    }
+
+    /// One of several commands that share the outputs of `hactl`. None of them gets its input.
+    pub(crate) fn one_of_many(line: &'a CommandLine) -> Result<Self> {
+        let streams = [nothing()?, copy(io::stdout())?, copy(io::stderr())?];
+        Ok(Self { interactive: true, ..Self::new(line, streams) })
     }
 
     /// A command without input, whose output goes to the log.
     pub(crate) fn background(line: &'a CommandLine) -> Result<Self> {
         let streams = [nothing()?, copy(io::stderr())?, copy(io::stderr())?];
-        Ok(Self { line, environment: Vec::new(), streams, interactive: false })
+        Ok(Self::new(line, streams))
     }
 
     /// A command without input, which writes both of its outputs to `output`.
     pub(crate) fn captured(line: &'a CommandLine, output: OwnedFd) -> Result<Self> {
         let streams = [nothing()?, copy(&output)?, output];
-        Ok(Self { line, environment: Vec::new(), streams, interactive: false })
+        Ok(Self::new(line, streams))
+    }
+
+    /// The same command with the user, group, variables and folder of its task.
+    pub(crate) fn with(self, setup: &Setup) -> Self {
+        Self { place: setup.place(), environment: setup.variables(), ..self }
     }
 }
 
@@ -244,6 +292,8 @@ impl Guard {
                 environment: start.environment,
                 // In a PID namespace the group can be 0, which rustix has no value for.
                 terminal_of: start.interactive.then(|| nix::unistd::getpgrp().as_raw()),
+                place: start.place,
+                stopped: start.stopped,
             };
             let launch = protocol::memory_file(&serde_json::to_vec(&launch)?)?;
             let [input, output, errors] = &start.streams;

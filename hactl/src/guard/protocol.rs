@@ -17,6 +17,7 @@ use rustix::process::Signal;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::place::Place;
 use crate::clock::Instant;
 
 /// From `hactl` to the guard.
@@ -36,6 +37,18 @@ pub(super) struct Launch {
     pub(super) environment: Vec<(String, OsString)>,
     /// The process group whose terminal the command may take.
     pub(super) terminal_of: Option<i32>,
+    pub(super) place: Place,
+    pub(super) stopped: Addressee,
+}
+
+/// Which processes get the stop signal.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Addressee {
+    /// The process group of the command.
+    #[default]
+    Group,
+    /// The command alone, which ends its children itself.
+    Command,
 }
 
 /// From `hactl` to a keeper, after the first [`Deadlines`].

@@ -10,10 +10,11 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 
 use nix::sys::signal::{SIGPIPE, SigSet};
-use rustix::process::{Signal, getppid, set_parent_process_death_signal};
+use rustix::process::{Pid, Signal, getppid, set_parent_process_death_signal};
 use serde::{Deserialize, Serialize};
 
 use super::cgroup::Cgroup;
+use super::place::Place;
 use super::protocol::Nanos;
 use super::terminal;
 use super::tree::ignore;
@@ -27,22 +28,36 @@ pub(super) struct Steps {
     pub(super) enters_cgroup: bool,
     pub(super) stop_signal: i32,
     pub(super) takes_terminal: bool,
+    pub(super) place: Place,
+}
+
+impl Steps {
+    /// The shim, which takes these steps and then becomes `program`.
+    pub(super) fn command(&self, program: &OsStr) -> io::Result<Command> {
+        let mut shim = super::myself(super::SHIM);
+        shim.arg(serde_json::to_string(self)?).arg(program);
+        Ok(shim)
+    }
 }
 
 pub(super) fn run() -> ExitCode {
     let mut words = std::env::args_os().skip(1);
     let steps = words.next().and_then(|text| serde_json::from_str::<Steps>(text.to_str()?).ok());
     let (Some(steps), Some(program)) = (steps, words.next()) else { return ExitCode::from(125) };
-    ignore(set_parent_process_death_signal(Some(Signal::KILL)));
-    // The keeper may have died before that.
-    let Some(keeper) = getppid().filter(|parent| parent.as_raw_pid() == steps.keeper) else {
-        return ExitCode::from(125);
-    };
+    let Some(keeper) = die_with(steps.keeper) else { return ExitCode::from(125) };
     if steps.enters_cgroup {
         Cgroup::enter(keeper);
     }
     if steps.takes_terminal {
         terminal::take();
+    }
+    if let Err(reason) = steps.place.enter() {
+        output::complain(format_args!("hactl: cannot run {program:?}: {reason}"));
+        return ExitCode::from(126);
+    }
+    // A change of the user has cleared the signal.
+    if die_with(steps.keeper).is_none() {
+        return ExitCode::from(125);
     }
     // Under `nohup` a command ignores SIGHUP, but it must not miss its stop signal.
     if steps.stop_signal == Signal::HUP.as_raw() {
@@ -59,6 +74,12 @@ pub(super) fn run() -> ExitCode {
     ignore(SigSet::from(SIGPIPE).thread_block());
     output::complain(format_args!("hactl: cannot run {program:?}: {error}"));
     ExitCode::from(if error.kind() == ErrorKind::NotFound { 127 } else { 126 })
+}
+
+/// Has this process killed when its parent dies. `None` if the parent is no longer `keeper`.
+fn die_with(keeper: i32) -> Option<Pid> {
+    ignore(set_parent_process_death_signal(Some(Signal::KILL)));
+    getppid().filter(|parent| parent.as_raw_pid() == keeper)
 }
 
 /// Names the cause where the kernel says "no such file" of a script that exists.

@@ -20,9 +20,11 @@ use crate::command_line::CommandLine;
 use crate::daemon::{Control, Daemon, Exit, Startup, beside, until};
 use crate::failure::{Failure, Result};
 use crate::guard::{self, Ended, Reason, Start, Status};
+use crate::listen::{Entry, Kind, Listen};
 use crate::log;
 use crate::run::{Stopping, Tenure, Timing};
 use crate::settings::{Settings, duration, name};
+use crate::setup::Setup;
 
 /// How much of the end of standard error is searched for the reason of a failure.
 const REASON_BYTES: usize = 4 * 1024;
@@ -57,6 +59,10 @@ pub(crate) struct Options {
     until_drained: bool,
     #[command(flatten)]
     stopping: Stopping,
+    #[command(flatten)]
+    setup: Setup,
+    #[command(flatten)]
+    listen: Listen,
     /// Leaves HA_PASSWORD in the environment of commands
     #[arg(long, help_heading = "The command")]
     pass_password: bool,
@@ -72,6 +78,7 @@ struct Worker<'a> {
     line: CommandLine,
     timing: Timing,
     work: WorkSet<JsonText>,
+    entry: Entry,
 }
 
 /// What becomes of an item.
@@ -87,15 +94,20 @@ enum Verdict {
 
 pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let line = CommandLine::of(&options.command).ok_or_else(|| Failure::usage("name a command behind --"))?;
-    line.check()?;
+    options.setup.check([&line])?;
     if let Some(code) = options.postpone_code.iter().find(|code| options.bury_code.contains(code)) {
         return Err(Failure::usage(format_args!(
             "{code} is a --bury-code and a --postpone-code; choose one"
         )));
     }
     let task = format!("{:.40}/{}", options.set, std::process::id());
-    let startup =
-        Startup { task, pass_password: options.pass_password, is_patient: false, ends_on_hang_up: true };
+    let startup = Startup {
+        task,
+        pass_password: options.pass_password,
+        is_patient: false,
+        ends_on_hang_up: true,
+        listen: options.listen.listen,
+    };
     Daemon::run(settings, startup, async |daemon, control| {
         if options.until_drained {
             work_set::warn_if_absent(&daemon.settings, &daemon.node, &options.set).await;
@@ -103,7 +115,9 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
         let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
         let (work, timing) =
             (daemon.node.work_set(&options.set)?.retry(retry), Timing::of(&daemon.node, &options.stopping)?);
-        let worker = Worker { daemon, options: &options, control, line, timing, work };
+        let entry = daemon.board.enter(&options.set, Kind::Changing, None);
+        entry.update(|task| task.is_healthy = true);
+        let worker = Worker { daemon, options: &options, control, line, timing, work, entry };
         let drained = async {
             if options.until_drained && worker.work.wait_drained().await.is_ok() {
                 control.stop(Signal::TERM);
@@ -122,6 +136,8 @@ impl Worker<'_> {
         while let Some(claims) = self.control.unless_stopped(self.work.next(1)).await {
             for claim in claims? {
                 let verdict = self.execute(&claim).await?;
+                let has_failed = matches!(verdict, Verdict::Failed(_) | Verdict::Buried(_));
+                self.entry.update(|task| task.failures += u64::from(has_failed));
                 if let Err(error) = settle(claim, verdict).await {
                     tracing::warn!("{error}");
                 }
@@ -145,7 +161,8 @@ impl Worker<'_> {
         let ((output, their_output), (errors, their_errors)) = (open_pipe()?, open_pipe()?);
         let payload = format!("{}\n", json_text::one_line(claim.item()));
         let streams = [guard::input(payload.as_bytes())?, their_output, their_errors];
-        let start = Start { line: &self.line, environment: Vec::new(), streams, interactive: false };
+        let start = Start::new(&self.line, streams).with(&self.options.setup);
+        self.entry.update(|task| task.starts += 1);
         let is_overdue = Cell::new(false);
         let stop = async {
             tokio::select! {

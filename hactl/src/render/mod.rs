@@ -23,8 +23,10 @@ use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};
 use crate::disk::Disk;
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::Start;
+use crate::listen::{Entry, Kind};
 use crate::run::{Tenure, Timing};
 use crate::settings::{self, Role, Settings};
+use crate::setup::Setup;
 use crate::source::{Alarm, Source};
 use crate::{serve, systemd};
 use file::Replacement;
@@ -40,10 +42,15 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     }
     if !options.command.is_empty() {
         let task = format!("render/{}", std::process::id());
-        let startup =
-            Startup { task, pass_password: options.pass_password, is_patient: true, ends_on_hang_up: false };
+        let startup = Startup {
+            task,
+            pass_password: options.pass_password,
+            is_patient: true,
+            ends_on_hang_up: false,
+            listen: None,
+        };
         return Box::pin(Daemon::run(settings, startup, async |daemon, control| {
-            unit(daemon, &options, control).await
+            unit(daemon, &options, &entry(daemon, &options), control).await
         }))
         .await;
     }
@@ -111,8 +118,19 @@ async fn once(services: impl Iterator<Item = Service<'_>>, control: &Control, is
     last.map_or(Ok(()), Err)
 }
 
+/// Puts the task on the board, under the name of its first file.
+pub(crate) fn entry(daemon: &Daemon, options: &Options) -> Entry {
+    let name = options.files.first().map(|pair| pair.file.display().to_string());
+    daemon.board.enter(&name.unwrap_or_default(), Kind::Service, None)
+}
+
 /// Renders in the session of `daemon`, and runs the command once all files are there.
-pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) -> Result<Exit> {
+pub(crate) async fn unit(
+    daemon: &Daemon,
+    options: &Options,
+    entry: &Entry,
+    control: &Control,
+) -> Result<Exit> {
     let (rendering, is_written) = (Control::new(), watch::Sender::new(false));
     let disk = Disk::new(&daemon.node, &rendering);
     let service = Service { settings: &daemon.settings, node: &daemon.node, options, disk };
@@ -128,7 +146,9 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
         let stop = async {
             control.stopped().await;
         };
-        Exit::like(tenure.run(&daemon.guard, Start::main(&line)?, control, stop).await?)
+        let start = Start::main(&line)?.with(&options.setup);
+        entry.update(|task| task.starts += 1);
+        Exit::like(tenure.run(&daemon.guard, start, control, stop).await?)
     };
     let command = async {
         let exit = command.await;
@@ -143,7 +163,18 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
         control.killed().await;
         rendering.kill();
     };
-    Box::pin(beside(async { tokio::join!(command, render).0 }, hurry)).await
+    let show = |is_serving| {
+        entry.update(|task| (task.is_healthy, task.terms) = (true, [(None, is_serving)].into()));
+    };
+    let report = async {
+        show(false);
+        until(&is_written, |is_written| *is_written).await;
+        show(true);
+    };
+    let work = async { tokio::join!(command, render).0 };
+    let exit = Box::pin(beside(work, async { tokio::join!(hurry, report) })).await;
+    show(false);
+    exit
 }
 
 #[derive(Debug)]
@@ -302,7 +333,11 @@ impl<'a> Renderer<'a> {
         match (options.reload(), self.command) {
             // A command that has not started yet reads the files when it does.
             (Some(_), Some(command)) if !command.has_listener() => Ok(()),
-            (Some(reload), _) => self.service.execute(&reload).await,
+            // `systemctl` needs the rights of `hactl`, not those of the service.
+            (Some(reload), _) if options.unit.is_some() => {
+                self.service.execute(&reload, &Setup::default()).await
+            }
+            (Some(reload), _) => self.service.execute(&reload, &options.setup).await,
             (None, command) => {
                 command.iter().for_each(|command| command.forward(options.signal.unwrap_or(Signal::HUP)));
                 Ok(())

@@ -17,6 +17,7 @@ use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
 use crate::run::Stopping;
 use crate::settings::{duration, name, named_number};
+use crate::setup::Setup;
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(group(ArgGroup::new("how").args(["reload", "unit", "signal"])))]
@@ -80,6 +81,8 @@ pub(crate) struct Options {
 
     #[command(flatten)]
     pub(super) stopping: Stopping,
+    #[command(flatten)]
+    pub(super) setup: Setup,
     /// Leaves HA_PASSWORD in the environment of commands
     #[arg(long, help_heading = "The command")]
     pub(super) pass_password: bool,
@@ -146,7 +149,8 @@ impl Options {
                 "--reload runs once for all files, so {FILE} stays as it is; write the path itself"
             );
         }
-        self.verify.iter().chain(&self.reload()).chain(&self.line()).try_for_each(CommandLine::check)
+        self.reload().iter().filter(|_| self.unit.is_some()).try_for_each(CommandLine::check)?;
+        self.setup.check(self.verify.iter().chain(&self.reload).chain(&self.line()))
     }
 
     /// Refuses two templates for one file, which would replace each other's text for ever.

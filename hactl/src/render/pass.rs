@@ -19,6 +19,7 @@ use crate::disk::Disk;
 use crate::failure::{Cause, Failure, Result};
 use crate::output;
 use crate::settings::Settings;
+use crate::setup::Setup;
 use crate::source::Source;
 
 /// The argument of `--verify` that stands for the new file.
@@ -157,7 +158,7 @@ impl Service<'_> {
         }
         match self.options.verify.as_ref().filter(|_| self.verifies_each().is_none() && !replaced.is_empty())
         {
-            Some(verify) => self.execute(verify).await,
+            Some(verify) => self.execute(verify, &self.options.setup).await,
             None => Ok(()),
         }
     }
@@ -189,10 +190,10 @@ impl Service<'_> {
         let (destination, new) = (change.destination.clone(), change.new.clone());
         let staged = self.disk.work(move || destination.stage(new.as_bytes(), with_extension)).await?;
         let Some(verify) = self.verifies_each() else { return Ok(staged) };
-        let path = staged.0.as_os_str();
-        if let Err(failure) =
-            self.execute(&verify.replacing(FILE_WITH_EXTENSION, path).replacing(FILE, path)).await
-        {
+        // The verification may start in another folder.
+        let path = std::path::absolute(&staged.0).unwrap_or_else(|_| staged.0.clone()).into_os_string();
+        let verify = verify.replacing(FILE_WITH_EXTENSION, &path).replacing(FILE, &path);
+        if let Err(failure) = self.execute(&verify, &self.options.setup).await {
             self.discard(staged).await;
             return Err(failure.at(format_args!("{} stays as it is", change.destination.path.display())));
         }
@@ -200,10 +201,12 @@ impl Service<'_> {
     }
 
     /// Runs a verification or a reload. It has no keeper, because a reload may leave a daemon behind.
-    pub(super) async fn execute(&self, line: &CommandLine) -> Result<()> {
-        let mut command = tokio::process::Command::new(&line.program);
-        command.args(&line.arguments).stdin(Stdio::null()).process_group(0);
+    pub(super) async fn execute(&self, line: &CommandLine, setup: &Setup) -> Result<()> {
+        let command = crate::guard::unguarded(line, setup.place());
+        let mut command = command.map_err(Failure::own(format!("run {:?}", line.program)))?;
+        command.stdin(Stdio::null()).process_group(0);
         self.settings.pass_on(command.as_std_mut(), self.options.pass_password);
+        command.envs(setup.variables());
         let log = std::io::stderr().as_fd().try_clone_to_owned();
         let child = log.and_then(|log| crate::guard::spawn_unguarded(command.stdout(log)));
         let mut child = Unfinished(child.map_err(Failure::own(format!("run {:?}", line.program)))?);

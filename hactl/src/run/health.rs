@@ -1,6 +1,7 @@
 //! Whether this node can serve: checks, probes, and the links of its addresses.
 
 use std::cell::Cell;
+use std::ffi::OsString;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -9,9 +10,10 @@ use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 
 use super::Unit;
+use super::tenure::Tenure;
 use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
-use crate::failure::{Cause, Failure, Result};
+use crate::failure::Failure;
 use crate::guard::{Deadlines, Start};
 use crate::systemd;
 use crate::vip::Address;
@@ -22,6 +24,24 @@ const WHILE_STARTING: Duration = Duration::from_millis(250);
 /// How much of the end of a check's output is kept.
 const OUTPUT_BYTES: usize = 2 * 1024;
 
+/// So many of its last lines go to the log when a failure counts.
+const LOGGED_LINES: usize = 10;
+
+/// A check or a probe.
+struct Check<'a> {
+    unit: &'a Unit<'a>,
+    line: &'a CommandLine,
+    /// What it is told beside the variables of its task.
+    told: &'a [(String, OsString)],
+}
+
+/// Why one run of a check has failed.
+struct Complaint {
+    /// How the check has ended, and its last line.
+    summary: String,
+    output: String,
+}
+
 /// Keeps the unit healthy while its check succeeds and each of its addresses has a link.
 pub(super) async fn follow(unit: &Unit<'_>) {
     let options = unit.options;
@@ -29,9 +49,12 @@ pub(super) async fn follow(unit: &Unit<'_>) {
     let links = vec![Cell::new(false); unit.addresses.len()];
     let note = |condition: &Cell<bool>, holds| {
         condition.set(holds);
-        unit.is_healthy.send_replace(check_succeeds.get() && links.iter().all(Cell::get));
+        let is_healthy = check_succeeds.get() && links.iter().all(Cell::get);
+        unit.is_healthy.send_replace(is_healthy);
+        unit.record.entry.update(|task| task.is_healthy = is_healthy);
     };
-    let check = options.check.iter().map(|check| follow_check(unit, check, |it| note(&check_succeeds, it)));
+    let check = options.check.iter().map(|line| Check { unit, line, told: &[] });
+    let check = check.map(|check| check.follow(|it| note(&check_succeeds, it)));
     // A link may be away for as long as a check may fail, so a short gap ends no command.
     let patience = options.check_every.saturating_mul(options.check_failures.get());
     let addresses = unit.addresses.iter().zip(&links);
@@ -44,89 +67,114 @@ pub(super) fn complaint(unit: &Unit<'_>) -> &'static str {
     if unit.addresses.iter().all(Address::has_link) { "the check fails" } else { "an address has no link" }
 }
 
-async fn follow_check(unit: &Unit<'_>, check: &CommandLine, succeeds: impl Fn(bool)) {
-    let mut failure = once(unit, check).await.err();
-    loop {
-        if let Some(failure) = failure {
-            tracing::warn!("the check `{}` fails ({failure}), so this node does not serve", Visible(check));
-            systemd::status(format_args!("the check fails: {failure}"));
-            succeeds(false);
-            until_success(unit, check, unit.options.check_every, drop).await;
-            tracing::info!("the check succeeds");
-        }
-        succeeds(true);
-        failure = Some(until_failure(unit, check).await);
-    }
-}
-
 /// Calls `passed` when the command passes its first probe, which it has to `by` then. Returns why it has failed.
 pub(super) async fn probe(
     unit: &Unit<'_>,
-    probe: &CommandLine,
+    line: &CommandLine,
+    tenure: &Tenure,
     by: Instant,
     passed: impl FnOnce(),
 ) -> String {
+    let probe = Check { unit, line, told: &tenure.environment };
     let (limit, pause) = (unit.options.probe_start, WHILE_STARTING.min(unit.options.check_every));
-    let mut last = String::new();
-    let success = until_success(unit, probe, pause, |failure| last = format!(" ({failure})"));
+    let mut last = None;
+    let success = probe.until_success(pause, |complaint| last = Some(complaint));
     if tokio::time::timeout(by.saturating_since(clock::now()), success).await.is_err() {
+        let last = last.map(|complaint| format!(" ({})", probe.show(complaint))).unwrap_or_default();
         return format!("the command has passed no probe in {limit:?}{last}; see --probe-start");
     }
     passed();
-    format!("the probe fails ({})", until_failure(unit, probe).await)
+    format!("the probe fails ({})", probe.show(probe.until_failure().await))
 }
 
-async fn until_success(
-    unit: &Unit<'_>,
-    check: &CommandLine,
-    pause: Duration,
-    mut failed: impl FnMut(String),
-) {
-    loop {
-        tokio::time::sleep(pause).await;
-        match once(unit, check).await {
-            Ok(()) => return,
-            Err(failure) => failed(failure),
+impl Check<'_> {
+    async fn follow(self, succeeds: impl Fn(bool)) {
+        let entry = &self.unit.record.entry;
+        let note = |Complaint { summary, output }| {
+            let failure = format!("the check fails ({summary})");
+            entry.update(|task| (task.failure, task.output) = (Some(failure), Some(output)));
+        };
+        let mut complaint = self.once().await.err();
+        loop {
+            if let Some(complaint) = complaint {
+                let (check, failure) = (Visible(self.line), self.show(complaint));
+                tracing::warn!("the check `{check}` fails ({failure}), so this node does not serve");
+                systemd::status(format_args!("the check fails: {failure}"));
+                entry.update(|task| task.failure = Some(format!("the check fails ({failure})")));
+                succeeds(false);
+                self.until_success(self.unit.options.check_every, note).await;
+                tracing::info!("the check succeeds");
+                entry.update(|task| (task.failure, task.output) = (None, None));
+            }
+            succeeds(true);
+            complaint = Some(self.until_failure().await);
         }
     }
-}
 
-async fn until_failure(unit: &Unit<'_>, check: &CommandLine) -> String {
-    let mut failures = 0;
-    loop {
-        tokio::time::sleep(unit.options.check_every).await;
-        match once(unit, check).await {
-            Ok(()) => failures = 0,
-            Err(failure) if failures + 1 >= unit.options.check_failures.get() => return failure,
-            Err(_) => failures += 1,
+    /// Shows the output of a failure that counts, and returns its summary.
+    fn show(&self, Complaint { summary, output }: Complaint) -> String {
+        let lines: Vec<&str> = lines(&output).collect();
+        // The summary has a single line already.
+        for line in lines.iter().skip(lines.len().saturating_sub(LOGGED_LINES)).filter(|_| lines.len() > 1) {
+            tracing::warn!("{:?} says: {}", self.line.program, Visible(line));
+        }
+        self.unit.record.entry.update(|task| task.output = Some(output));
+        summary
+    }
+
+    async fn until_success(&self, pause: Duration, mut failed: impl FnMut(Complaint)) {
+        loop {
+            tokio::time::sleep(pause).await;
+            match self.once().await {
+                Ok(()) => return,
+                Err(complaint) => failed(complaint),
+            }
         }
     }
+
+    async fn until_failure(&self) -> Complaint {
+        let (options, mut failures) = (self.unit.options, 0);
+        loop {
+            tokio::time::sleep(options.check_every).await;
+            match self.once().await {
+                Ok(()) => failures = 0,
+                Err(complaint) if failures + 1 >= options.check_failures.get() => return complaint,
+                Err(_) => failures += 1,
+            }
+        }
+    }
+
+    async fn once(&self) -> Result<(), Complaint> {
+        let open = || pipe::pipe().and_then(|(sender, receiver)| Ok((receiver, sender.into_blocking_fd()?)));
+        let (output, theirs) = open().map_err(Failure::own("open a pipe"))?;
+        // In a task of its own, a check that prints without end starves no deadline.
+        let output = tokio::spawn(tail(output));
+        let mut start = Start::captured(self.line, theirs)?.with(&self.unit.options.setup);
+        start.environment.extend_from_slice(self.told);
+        let deadlines = Deadlines::kill_at(clock::now() + self.unit.options.check_timeout);
+        let ended = self.unit.daemon.guard.spawn(start, deadlines)?.wait().await;
+        if ended.is_success() {
+            return Ok(());
+        }
+        // The check may have passed the pipe to a process that lives on, as ssh does to its master.
+        let output = tokio::time::timeout(Duration::from_millis(250), output).await;
+        let output = output.ok().and_then(Result::ok).unwrap_or_default();
+        for line in lines(&output) {
+            tracing::debug!("`{}` says: {}", Visible(self.line), Visible(line));
+        }
+        let said = lines(&output).next_back().map(|line| format!(": {}", Visible(format!("{line:.200}"))));
+        Err(Complaint { summary: format!("{ended}{}", said.unwrap_or_default()), output })
+    }
 }
 
-/// A failure says how the check has ended, and quotes its last line.
-async fn once(unit: &Unit<'_>, check: &CommandLine) -> std::result::Result<(), String> {
-    run(unit, check).await.map_err(|failure| failure.to_string())
+impl From<Failure> for Complaint {
+    fn from(failure: Failure) -> Self {
+        Self { summary: failure.to_string(), output: String::new() }
+    }
 }
 
-async fn run(unit: &Unit<'_>, check: &CommandLine) -> Result<()> {
-    let open = || pipe::pipe().and_then(|(sender, receiver)| Ok((receiver, sender.into_blocking_fd()?)));
-    let (output, theirs) = open().map_err(Failure::own("open a pipe"))?;
-    // In a task of its own, a check that prints without end starves no deadline.
-    let output = tokio::spawn(tail(output));
-    let deadlines = Deadlines::kill_at(clock::now() + unit.options.check_timeout);
-    let ended = unit.daemon.guard.spawn(Start::captured(check, theirs)?, deadlines)?.wait().await;
-    if ended.is_success() {
-        return Ok(());
-    }
-    // The check may have passed the pipe to a process that lives on, as ssh does to its master.
-    let output = tokio::time::timeout(Duration::from_millis(250), output).await;
-    let output = output.ok().and_then(std::result::Result::ok).unwrap_or_default();
-    let lines = || output.lines().map(str::trim).filter(|line| !line.is_empty());
-    for line in lines() {
-        tracing::debug!("`{}` says: {}", Visible(check), Visible(line));
-    }
-    let said = lines().next_back().map(|line| format!(": {}", Visible(format!("{line:.200}"))));
-    Err(Failure::new(Cause::No, format_args!("{ended}{}", said.unwrap_or_default())))
+fn lines(output: &str) -> impl DoubleEndedIterator<Item = &str> {
+    output.lines().map(str::trim).filter(|line| !line.is_empty())
 }
 
 async fn tail(mut pipe: pipe::Receiver) -> String {

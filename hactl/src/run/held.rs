@@ -48,8 +48,8 @@ pub(super) enum Answer {
 }
 
 impl Held {
-    /// Dropping the future leaves no place in a queue behind.
-    pub(super) async fn acquire(node: &Coordinator, options: &Options) -> Result<Answer> {
+    /// A candidate stands with `priority`. Dropping the future leaves no place in a queue behind.
+    pub(super) async fn acquire(node: &Coordinator, options: &Options, priority: i32) -> Result<Answer> {
         let job =
             options.schedule()?.zip(options.job_name()).map(|(schedule, name)| node.job(name, schedule));
         let (job, mut run) = (job.transpose()?, None);
@@ -58,7 +58,7 @@ impl Held {
             options.next_run().into_iter().for_each(|next| tracing::info!("{next}"));
             run = Some(job.next().await?);
         }
-        let thing = match Thing::acquire(node, options).await? {
+        let thing = match Thing::acquire(node, options, priority).await? {
             Asked::Nothing => None,
             Asked::Busy => return Ok(Answer::Busy),
             Asked::Granted(thing) => Some(thing),
@@ -144,10 +144,15 @@ enum Asked {
 }
 
 impl Thing {
-    async fn acquire(node: &Coordinator, options: &Options) -> std::result::Result<Asked, Error> {
+    async fn acquire(
+        node: &Coordinator,
+        options: &Options,
+        priority: i32,
+    ) -> std::result::Result<Asked, Error> {
         let (note, at_once) = (note(options), options.tries());
         let thing = if let Some(name) = &options.lead {
-            campaign(node, election(node, name, options)?.note(&note)?, at_once).await?.map(Self::Leadership)
+            let election = election(node, name, options)?.priority(priority).note(&note)?;
+            campaign(node, election, at_once).await?.map(Self::Leadership)
         } else if let [name] = &options.lock[..] {
             let lock = node.mutex(name)?.note(&note)?;
             if at_once { lock.try_acquire().await? } else { Some(lock.acquire().await?) }.map(Self::Mutex)
@@ -199,7 +204,7 @@ impl Thing {
 }
 
 fn election(node: &Coordinator, name: &str, options: &Options) -> std::result::Result<Election, Error> {
-    let election = node.election(name)?.priority(options.priority).preempt(!options.no_preempt);
+    let election = node.election(name)?.preempt(!options.no_preempt);
     let election = options.address.iter().fold(election, Election::address);
     options.requires.iter().try_fold(election, |election, capability| election.requires(capability))
 }

@@ -51,12 +51,13 @@ impl FromStr for Hook {
 pub(super) struct Hooks<'a> {
     unit: &'a Unit<'a>,
     tenure: &'a Tenure,
+    partition: Option<u32>,
     turn: Mutex<()>,
 }
 
 impl<'a> Hooks<'a> {
-    pub(super) fn new(unit: &'a Unit<'a>, tenure: &'a Tenure) -> Self {
-        Self { unit, tenure, turn: Mutex::new(()) }
+    pub(super) fn new(unit: &'a Unit<'a>, tenure: &'a Tenure, partition: Option<u32>) -> Self {
+        Self { unit, tenure, partition, turn: Mutex::new(()) }
     }
 
     /// Reports `event` and runs its hooks. False if one of them fails.
@@ -79,7 +80,7 @@ impl<'a> Hooks<'a> {
         for hook in self.unit.options.on.iter().filter(|hook| hook.event == event) {
             let run = async {
                 let timeout = tokio::time::sleep(self.unit.options.hook_timeout);
-                let start = Start::background(&hook.command)?;
+                let start = Start::background(&hook.command)?.with(&self.unit.options.setup);
                 tenure.run(&self.unit.daemon.guard, start, self.unit.control, timeout).await
             };
             let failure = match run.await {
@@ -119,7 +120,8 @@ impl<'a> Hooks<'a> {
         let Some(grant) = self.tenure.grants.first() else { return };
         let (name, token) = (grant.name(), grant.token());
         let colon = if reason.is_empty() { "" } else { ": " };
-        let line = format!("{event} {name:?} with token {token}{colon}{reason}");
+        let part = self.partition.map(|number| format!("partition {number} of ")).unwrap_or_default();
+        let line = format!("{event} {part}{name:?} with token {token}{colon}{reason}");
         systemd::status(&line);
         if self.unit.options.command.is_empty() {
             let object =

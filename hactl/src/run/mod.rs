@@ -1,9 +1,12 @@
 //! `hactl run`: waits for a grant, serves a term, releases, and waits again.
 
+mod failures;
 mod health;
 mod held;
 mod hooks;
 mod options;
+mod partitions;
+mod placement;
 mod tenure;
 mod term;
 
@@ -18,12 +21,14 @@ pub(crate) use options::{Options, Stopping, signal};
 pub(crate) use tenure::{Tenure, Timing};
 
 use crate::clock::{self, Backoff};
-use crate::daemon::{Control, Daemon, Exit, Startup, beside, until};
+use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};
 use crate::failure::{Cause, Failure, HELD_BACK, Result};
 use crate::guard::Ended;
+use crate::listen::{Entry, Kind};
 use crate::settings::Settings;
 use crate::systemd;
 use crate::vip::Address;
+use failures::Failures;
 use held::{Answer, Held};
 use term::End;
 
@@ -39,10 +44,30 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
     let startup = Startup {
         task,
         pass_password: options.pass_password,
-        is_patient: options.restart,
+        is_patient: options.restarts(),
         ends_on_hang_up: !is_lasting,
+        listen: options.listen.listen,
     };
-    Daemon::run(settings, startup, async |daemon, control| unit(daemon, &options, control).await).await
+    Daemon::run(settings, startup, async |daemon, control| {
+        unit(daemon, &options, &Record::new(daemon, &options), control).await
+    })
+    .await
+}
+
+/// What a task remembers while `serve` starts it again and again.
+#[derive(Debug)]
+pub(crate) struct Record {
+    failures: Failures,
+    entry: Entry,
+}
+
+impl Record {
+    pub(crate) fn new(daemon: &Daemon, options: &Options) -> Self {
+        let is_changing = options.partitions.is_some() || options.is_recurring();
+        let kind = if is_changing { Kind::Changing } else { Kind::Service };
+        let entry = daemon.board.enter(options.name().unwrap_or_default(), kind, options.lead.as_deref());
+        Self { failures: Failures::default(), entry }
+    }
 }
 
 /// With a file on each host, every host would hold the address.
@@ -51,21 +76,29 @@ pub(crate) fn require_hosts(settings: &mut Settings) {
 }
 
 /// Does what `options` say in the session of `daemon`.
-pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) -> Result<Exit> {
+pub(crate) async fn unit(
+    daemon: &Daemon,
+    options: &Options,
+    record: &Record,
+    control: &Control,
+) -> Result<Exit> {
     let timing = Timing::of(&daemon.node, &options.stopping)?;
     let addresses = options.vip.iter().map(|vip| Address::new(vip, &daemon.node));
     let unit = Unit {
         daemon,
         options,
+        record,
         control,
         timing,
         addresses: addresses.collect::<Result<_>>()?,
         is_healthy: watch::Sender::new(options.check.is_none() && !options.has_address()),
         is_serving: watch::Sender::new(false),
+        is_ending: watch::Sender::new(false),
     };
     let Some(memberships) = control.unless_stopped(unit.join()).await.transpose()? else {
         return Ok(unit.stopped(None));
     };
+    record.entry.update(|task| task.is_healthy = *unit.is_healthy.borrow());
     let background = async {
         tokio::join!(
             unit.report_readiness(&memberships),
@@ -73,7 +106,12 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
             join_all(unit.addresses.iter().map(Address::observe)),
         )
     };
-    beside(Box::pin(unit.terms()), background).await
+    let exit = match &options.partitions {
+        Some((name, count)) => beside(Box::pin(partitions::run(&unit, name, *count)), background).await,
+        None => beside(Box::pin(unit.terms()), background).await,
+    };
+    record.entry.update(|task| task.is_healthy = false);
+    exit
 }
 
 /// One `hactl run`, or one `[[run]]` table.
@@ -81,13 +119,17 @@ pub(crate) async fn unit(daemon: &Daemon, options: &Options, control: &Control) 
 struct Unit<'a> {
     daemon: &'a Daemon,
     options: &'a Options,
+    record: &'a Record,
     control: &'a Control,
     timing: Timing,
     addresses: Vec<Address>,
     /// What the check and the links of the addresses say.
     is_healthy: watch::Sender<bool>,
-    /// Whether a term is under way, and its command has passed the probe.
+    /// Whether a term is under way, and its command has passed the probe. With partitions, whether
+    /// this node takes any.
     is_serving: watch::Sender<bool>,
+    /// Ends the terms of all partitions. Unlike a stop, it lets `serve` start the task again.
+    is_ending: watch::Sender<bool>,
 }
 
 impl Unit<'_> {
@@ -102,7 +144,8 @@ impl Unit<'_> {
                 None => return Ok(self.stopped(None)),
             };
             let began = clock::now();
-            let (end, ended) = term::serve(self, &held.tenure(self.timing)).await;
+            let (end, ended) =
+                term::serve(self, &held.tenure(self.timing), None, &self.record.failures).await;
             held.release(&end, ended).await;
             if let Some(exit) = self.exit(&end, ended)? {
                 return Ok(exit);
@@ -139,6 +182,7 @@ impl Unit<'_> {
                 tracing::warn!("{message}");
                 Ok(None)
             }
+            End::Revoked => Ok(None),
             End::Lost(_) | End::Unfit(_) if options.is_service() && !options.exit_on_loss => Ok(None),
             End::Lost(_) | End::Unfit(_) => {
                 Err(Failure::new(Cause::Lost, format_args!("gave up {:?}: {end}", self.name())))
@@ -161,7 +205,7 @@ impl Unit<'_> {
             "its check has not succeeded on this node"
         } else if health.recovering {
             HELD_BACK
-        } else if health.drained && self.options.is_stopped_by_drain() {
+        } else if health.drained && self.options.is_lasting() {
             "this node is drained; see `hactl undrain`"
         } else {
             "`hactl status` shows who has it"
@@ -175,16 +219,20 @@ impl Unit<'_> {
     async fn acquire(&self) -> Result<Answer> {
         let (options, node) = (self.options, &self.daemon.node);
         if !options.holds_something() {
-            return Held::acquire(node, options).await;
+            return Held::acquire(node, options, options.priority).await;
         }
         let stand = async {
             loop {
                 until(&self.is_healthy, |healthy| *healthy).await;
                 systemd::status(format_args!("waiting for {:?}", self.name()));
+                // A candidate that is held back still leads if no other one stands.
+                let held_back = self.record.failures.held_back_until().filter(|_| options.lead.is_some());
+                let priority = if held_back.is_some() { i32::MIN } else { options.priority };
                 tokio::select! {
                     biased;
                     () = until(&self.is_healthy, |healthy| !healthy) => {}
-                    answer = Held::acquire(node, options) => return answer,
+                    answer = Held::acquire(node, options, priority) => return answer,
+                    () = first(held_back.map(clock::sleep_until)) => {}
                 }
             }
         };
@@ -209,15 +257,19 @@ impl Unit<'_> {
         ))
     }
 
-    async fn join(&self) -> Result<Vec<Membership>> {
+    /// How this node describes itself as a member, before it is ready.
+    fn profile(&self) -> Profile {
         let options = self.options;
         let mut profile = Profile::new().ready(false);
         profile = options.address.iter().fold(profile, Profile::address);
         profile = options.zone.iter().fold(profile, Profile::zone);
         profile = options.weight.into_iter().fold(profile, Profile::weight);
-        profile = options.label.iter().fold(profile, |profile, (name, value)| profile.label(name, value));
-        let join = async |name: &String| self.daemon.node.group(name)?.join(profile.clone()).await;
-        Ok(try_join_all(options.join.iter().map(join)).await?)
+        options.label.iter().fold(profile, |profile, (name, value)| profile.label(name, value))
+    }
+
+    async fn join(&self) -> Result<Vec<Membership>> {
+        let join = async |name: &String| self.daemon.node.group(name)?.join(self.profile()).await;
+        Ok(try_join_all(self.options.join.iter().map(join)).await?)
     }
 
     async fn report_readiness(&self, memberships: &[Membership]) {

@@ -14,14 +14,21 @@ use super::hooks::Hook;
 use super::tenure::Timing;
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
+use crate::guard::Addressee;
+use crate::listen::Listen;
 use crate::settings::{duration, name, named_number};
+use crate::setup::Setup;
 use crate::vip::{self, Vip};
+
+/// One node may have to run all partitions. So many fit the usual limit of 1,024 open files.
+const MOST_PARTITIONS: u32 = 128;
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(
-    group(ArgGroup::new("grant").args(["lead", "lock", "read", "write", "permit", "slot"])),
+    group(ArgGroup::new("grant").args(["lead", "lock", "read", "write", "permit", "slot", "partitions"])),
+    group(ArgGroup::new("member").args(["join", "partitions"]).multiple(true)),
     group(ArgGroup::new("schedule").args(["once_per", "every", "cron"]).requires("command")
-        .conflicts_with_all(["lead", "slot", "restart", "vip"])),
+        .conflicts_with_all(["lead", "slot", "partitions", "restart", "vip"])),
 )]
 pub(crate) struct Options {
     /// Runs the command only while this node leads the election
@@ -42,6 +49,10 @@ pub(crate) struct Options {
     /// Takes one of so many numbered slots
     #[arg(long, value_name = "NAME/COUNT", value_parser = slot, help_heading = "What to hold")]
     pub(super) slot: Option<(String, u32)>,
+    /// Shares so many partitions with other nodes, and runs the command for each one that it owns
+    #[arg(long, value_name = "NAME/COUNT", value_parser = partitions, help_heading = "What to hold")]
+    #[arg(requires = "command", conflicts_with_all = ["vip", "at_once", "wait", "exit_on_loss", "note"])]
+    pub(super) partitions: Option<(String, u32)>,
     /// Holds a virtual address too, such as 10.0.0.100@eth0; may be repeated
     #[arg(long, value_name = "ADDRESS[/LENGTH]@INTERFACE", help_heading = "What to hold")]
     #[arg(requires = "grant", conflicts_with_all = ["read", "permit", "slot"])]
@@ -101,13 +112,13 @@ pub(crate) struct Options {
     #[arg(long, value_parser = address, help_heading = "Membership")]
     pub(super) address: Option<String>,
     /// A label of this member; may be repeated
-    #[arg(long, requires = "join", value_name = "NAME=VALUE", value_parser = label, help_heading = "Membership")]
+    #[arg(long, requires = "member", value_name = "NAME=VALUE", value_parser = label, help_heading = "Membership")]
     pub(super) label: Vec<(String, String)>,
     /// What this member fails together with, such as a rack
-    #[arg(long, requires = "join", value_parser = trimmed, help_heading = "Membership")]
+    #[arg(long, requires = "member", value_parser = trimmed, help_heading = "Membership")]
     pub(super) zone: Option<String>,
-    /// The share of the work that this member should get
-    #[arg(long, requires = "join", help_heading = "Membership")]
+    /// The share of the work or of the partitions that this member should get; default: 1
+    #[arg(long, requires = "member", help_heading = "Membership")]
     pub(super) weight: Option<u32>,
 
     /// Stands, holds and is ready only while this succeeds
@@ -128,9 +139,19 @@ pub(crate) struct Options {
     /// So many failures in a row count
     #[arg(long, value_name = "COUNT", default_value = "2", help_heading = "Health")]
     pub(super) check_failures: std::num::NonZeroU32,
+    /// Gives way to other nodes when the command has failed so often in a row; 0: never
+    #[arg(long, value_name = "COUNT", default_value_t = 3, help_heading = "Health")]
+    pub(super) give_way_after: u32,
+    /// How long this node then lets all others go first
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10m", help_heading = "Health")]
+    pub(super) hold_back: Duration,
+    #[command(flatten)]
+    pub(crate) listen: Listen,
 
     #[command(flatten)]
     pub(crate) stopping: Stopping,
+    #[command(flatten)]
+    pub(super) setup: Setup,
     /// Starts the command again when it ends, with back-off, and waits again for what was lost
     #[arg(long, help_heading = "The command")]
     pub(super) restart: bool,
@@ -164,6 +185,9 @@ pub(crate) struct Stopping {
     /// The signal that asks the command to stop
     #[arg(long, value_name = "SIGNAL", value_parser = signal, default_value = "TERM", help_heading = "The command")]
     pub(crate) stop_signal: Signal,
+    /// Sends it to the process `group`, or to the `command` alone, which then ends its children
+    #[arg(long, value_name = "group|command", value_parser = addressee, default_value = "group", help_heading = "The command")]
+    pub(crate) stop_signal_to: Addressee,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -198,19 +222,14 @@ impl Options {
         }
         if self.name().is_none() {
             return Err(Failure::usage(
-                "nothing is to be held; add --lead, --lock, --read, --write, --permit, --slot, --job or --join",
+                "nothing is to be held; add --lead, --lock, --read, --write, --permit, --slot, --partitions, --job or --join",
             ));
         }
         if let Some(doubt) = self.address.as_deref().and_then(doubt_about_address) {
             tracing::warn!("--address {doubt}");
         }
         let hooks = self.on.iter().map(|hook| &hook.command);
-        self.line()
-            .iter()
-            .chain(&self.check)
-            .chain(&self.probe)
-            .chain(hooks)
-            .try_for_each(CommandLine::check)?;
+        self.setup.check(self.line().iter().chain(&self.check).chain(&self.probe).chain(hooks))?;
         self.vip.iter().try_for_each(Vip::check)
     }
 
@@ -234,7 +253,7 @@ impl Options {
 
     /// What it holds, or else its first group.
     pub(crate) fn name(&self) -> Option<&str> {
-        let lasting = self.lead.as_ref().or(self.slot.as_ref().map(|(name, _)| name));
+        let lasting = self.lead.as_ref().or(self.slot.as_ref().or(self.partitions.as_ref()).map(|it| &it.0));
         lasting.map(String::as_str).or(self.job_name()).or(self.join.first().map(String::as_str))
     }
 
@@ -244,12 +263,17 @@ impl Options {
     }
 
     pub(super) fn holds_something(&self) -> bool {
-        self.lead.is_some() || self.slot.is_some() || self.job_name().is_some()
+        self.is_lasting() || self.job_name().is_some()
     }
 
-    /// A drained node still gets locks.
-    pub(super) fn is_stopped_by_drain(&self) -> bool {
-        self.lead.is_some() || self.slot.is_some()
+    /// Whether it holds something that has no end of its own, and that a drain takes away.
+    pub(super) fn is_lasting(&self) -> bool {
+        self.lead.is_some() || self.slot.is_some() || self.partitions.is_some()
+    }
+
+    /// One partition whose command ends is no reason to give up the others.
+    pub(super) fn restarts(&self) -> bool {
+        self.restart || self.partitions.is_some()
     }
 
     pub(super) fn schedule(&self) -> Result<Option<Schedule>> {
@@ -273,11 +297,7 @@ impl Options {
 
     /// Whether it is a service that stays. The others are one run each, and may overlap on a machine.
     pub(crate) fn is_service(&self) -> bool {
-        self.lead.is_some()
-            || self.slot.is_some()
-            || self.is_recurring()
-            || self.restart
-            || !self.holds_something()
+        self.is_lasting() || self.is_recurring() || self.restart || !self.holds_something()
     }
 
     /// The form for `serve`, which no crontab starts.
@@ -288,6 +308,22 @@ impl Options {
 
 fn slot(text: &str) -> std::result::Result<(String, u32), String> {
     named_number(text, '/', "NAME/COUNT, such as workers/4")
+}
+
+fn partitions(text: &str) -> std::result::Result<(String, u32), String> {
+    let (name, count) = named_number(ha::setting::trimmed(text), '/', "NAME/COUNT, such as sensors/8")?;
+    if !(1..=MOST_PARTITIONS).contains(&count) {
+        return Err(format!("take a count from 1 to {MOST_PARTITIONS}; each partition is a process"));
+    }
+    Ok((name, count))
+}
+
+fn addressee(text: &str) -> std::result::Result<Addressee, String> {
+    match ha::setting::trimmed(text).to_ascii_lowercase().as_str() {
+        "group" => Ok(Addressee::Group),
+        "command" => Ok(Addressee::Command),
+        _ => Err("write `group` or `command`".to_owned()),
+    }
 }
 
 fn label(text: &str) -> std::result::Result<(String, String), String> {

@@ -17,7 +17,7 @@ use super::options::Stopping;
 use crate::clock::{self, Instant};
 use crate::daemon::{Control, first};
 use crate::failure::{Failure, Result};
-use crate::guard::{Child, Deadlines, Ended, Guard, Progress, Reason, Start};
+use crate::guard::{Addressee, Child, Deadlines, Ended, Guard, Progress, Reason, Start};
 
 /// When a command is ended, counted back from the end of validity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +28,7 @@ pub(crate) struct Timing {
     pub(crate) kill_before: Duration,
     grace: Duration,
     signal: Signal,
+    stopped: Addressee,
 }
 
 impl Timing {
@@ -47,7 +48,8 @@ impl Timing {
             )));
         }
         let stop_before = stop_before.max(kill_before);
-        Ok(Self { proven, stop_before, kill_before, grace: stopping.stop, signal: stopping.stop_signal })
+        let (signal, stopped) = (stopping.stop_signal, stopping.stop_signal_to);
+        Ok(Self { proven, stop_before, kill_before, grace: stopping.stop, signal, stopped })
     }
 
     /// How often a holder looks whether a renewal has moved the end of validity.
@@ -154,6 +156,7 @@ impl Tenure {
             return Ok(Ended { status: None, reason: Reason::Deadline });
         };
         start.environment.extend(self.environment.iter().cloned());
+        start.stopped = self.timing.stopped;
         let signals = start.interactive.then(|| control.signals());
         let child = guard.spawn(start, deadlines)?;
         Ok(self.supervise(child, control, signals, stop, finished).await)
@@ -214,7 +217,8 @@ mod tests {
 
     fn timing(seconds: u64, stop_lost: Option<u64>) -> Result<Timing> {
         let stop_lost = stop_lost.map(Duration::from_millis);
-        let stopping = Stopping { stop: Duration::ZERO, stop_lost, stop_signal: Signal::TERM };
+        let (stop_signal, stop_signal_to) = (Signal::TERM, Addressee::Group);
+        let stopping = Stopping { stop: Duration::ZERO, stop_lost, stop_signal, stop_signal_to };
         Timing::new(Duration::from_secs(seconds), &stopping)
     }
 

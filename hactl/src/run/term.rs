@@ -9,8 +9,10 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use ha::LossReason;
+use ha::partition::Partition;
 use tokio::sync::watch;
 
+use super::failures::Failures;
 use super::hooks::{Event, Hooks};
 use super::tenure::Tenure;
 use super::{Unit, health};
@@ -29,8 +31,10 @@ pub(super) enum End {
     Stopped,
     /// The run of a job has taken longer than this.
     Overdue(Duration),
+    /// The partition is to move.
+    Revoked,
     Lost(LossReason),
-    /// A check, a probe, a link or a hook has failed.
+    /// A check, a probe, a link or a hook has failed, or the command keeps failing.
     Unfit(String),
     Failed(Failure),
 }
@@ -41,6 +45,7 @@ impl fmt::Display for End {
             Self::Finished => f.write_str("the command has ended"),
             Self::Stopped => f.write_str("hactl was asked to stop"),
             Self::Overdue(limit) => write!(f, "timeout after {limit:?}"),
+            Self::Revoked => f.write_str("it moves to another node"),
             Self::Lost(reason) => reason.fmt(f),
             Self::Unfit(reason) => f.write_str(reason),
             Self::Failed(failure) => failure.fmt(f),
@@ -52,22 +57,36 @@ impl fmt::Display for End {
 struct Term<'a> {
     unit: &'a Unit<'a>,
     tenure: &'a Tenure,
+    partition: Option<&'a Partition>,
+    failures: &'a Failures,
     hooks: Hooks<'a>,
     /// The first cause counts.
     end: watch::Sender<Option<End>>,
     /// When a probe has to have passed. Restarts do not move it, so a crash loop gives way too.
     passed_by: Cell<Option<Instant>>,
+    /// Since when the command runs and has passed its probe.
+    serves_since: Cell<Option<Instant>>,
 }
 
 /// Returns why the term has ended, and how its last command did.
-pub(super) async fn serve(unit: &Unit<'_>, tenure: &Tenure) -> (End, Option<Ended>) {
+pub(super) async fn serve(
+    unit: &Unit<'_>,
+    tenure: &Tenure,
+    partition: Option<&Partition>,
+    failures: &Failures,
+) -> (End, Option<Ended>) {
+    let number = partition.map(Partition::id);
     let term = Term {
         unit,
         tenure,
-        hooks: Hooks::new(unit, tenure),
+        partition,
+        failures,
+        hooks: Hooks::new(unit, tenure, number),
         end: watch::Sender::new(None),
         passed_by: Cell::new(None),
+        serves_since: Cell::new(None),
     };
+    term.set_serving(false);
     let is_over = watch::Sender::new(false);
     let work = async {
         let addresses =
@@ -81,13 +100,46 @@ pub(super) async fn serve(unit: &Unit<'_>, tenure: &Tenure) -> (End, Option<Ende
     let end = term.end.borrow().clone().unwrap_or(End::Finished);
     let is_orderly = !matches!(end, End::Lost(LossReason::Expired)) && tenure.reserved_until().is_some();
     term.hooks.fire(if is_orderly { Event::Released } else { Event::Lost }, &end).await;
+    unit.record.entry.update(|task| _ = task.terms.remove(&number));
     (end, ended)
 }
 
 impl Term<'_> {
     fn end(&self, end: End) {
-        self.unit.is_serving.send_replace(false);
+        self.set_serving(false);
         self.end.send_modify(|first| *first = first.take().or(Some(end)));
+    }
+
+    /// Ends the term for a probe or a hook. That counts as a failure of the command.
+    fn fail(&self, reason: String) {
+        if self.end.borrow().is_none() {
+            self.end(End::Unfit(reason.clone()));
+            self.count_failure(reason);
+        }
+    }
+
+    /// True if the command has failed so often that this node has to give way.
+    fn count_failure(&self, reason: String) -> bool {
+        let options = self.unit.options;
+        // A mere member keeps no other node out, and the runs of a job stand alone.
+        let can_give_way = options.is_lasting() || (options.restart && options.holds_something());
+        let gives_way = can_give_way && self.failures.add(options.give_way_after, options.hold_back);
+        self.unit.record.entry.update(|task| {
+            task.failures += 1;
+            task.failure = Some(reason);
+            task.held_back_until = task.held_back_until.max(self.failures.held_back_until());
+        });
+        if gives_way {
+            let (what, span) = (self.what(), options.hold_back);
+            tracing::warn!(
+                "{what} keeps failing, so other nodes go first for {span:?}; see --give-way-after"
+            );
+        }
+        gives_way
+    }
+
+    fn what(&self) -> String {
+        self.partition.map_or_else(|| "the command".to_owned(), |it| format!("the command of partition {it}"))
     }
 
     async fn ended(&self) {
@@ -111,6 +163,8 @@ impl Term<'_> {
             biased;
             reason = self.tenure.lost() => End::Lost(reason),
             _ = self.unit.control.stopped() => End::Stopped,
+            () = until(&self.unit.is_ending, |is_ending| *is_ending) => End::Stopped,
+            () = first(self.partition.map(Partition::revoked)) => End::Revoked,
             () = self.tenure.late() => End::Lost(LossReason::Expired),
             () = tokio::time::sleep(limit), if options.timeout.is_some() => End::Overdue(limit),
             () = until(&self.unit.is_healthy, |healthy| !healthy), if options.holds_something() => {
@@ -122,7 +176,7 @@ impl Term<'_> {
     async fn work(&self) -> Option<Ended> {
         self.unless_ended(join_all(self.unit.addresses.iter().map(|address| address.is_up()))).await?;
         if !self.hooks.fire(Event::Granted, "").await {
-            self.end(End::Unfit("a hook for `granted` has failed".into()));
+            self.fail("a hook for `granted` has failed".into());
         }
         let Some(line) = self.unit.options.line() else {
             self.start_serving();
@@ -136,22 +190,35 @@ impl Term<'_> {
                 Ok(ended) => last = Some(ended),
                 Err(failure) => self.end(End::Failed(failure)),
             }
-            self.unit.is_serving.send_replace(false);
+            self.set_serving(false);
+            let failed = last.filter(|ended| self.has_failed(*ended));
+            let gives_way =
+                failed.is_some_and(|it| self.count_failure(format!("the command has ended ({it})")));
             let Some(ended) = last.filter(|_| self.end.borrow().is_none()) else { break };
             match ended.reason {
                 Reason::Deadline => self.end(End::Lost(LossReason::Expired)),
-                Reason::Itself | Reason::Abandoned if self.unit.options.restart => {
+                Reason::Itself | Reason::Abandoned if self.unit.options.restarts() && gives_way => {
+                    self.end(End::Unfit(format!("the command keeps failing ({ended})")));
+                }
+                Reason::Itself | Reason::Abandoned if self.unit.options.restarts() => {
                     if clock::now() > began + Backoff::LONGEST {
                         backoff.reset();
                     }
                     let pause = backoff.next();
-                    tracing::warn!("the command has ended ({ended}), and starts again in {pause:?}");
+                    tracing::warn!("{} has ended ({ended}), and starts again in {pause:?}", self.what());
                     self.unless_ended(tokio::time::sleep(pause)).await;
                 }
                 _ => self.end(End::Finished),
             }
         }
         last
+    }
+
+    /// A service that exits with 0 by itself has failed too.
+    fn has_failed(&self, ended: Ended) -> bool {
+        matches!(ended.reason, Reason::Itself | Reason::Abandoned)
+            && matches!(*self.end.borrow(), None | Some(End::Finished))
+            && (!ended.is_success() || self.unit.options.is_lasting())
     }
 
     async fn run(&self, line: &CommandLine) -> Result<Ended> {
@@ -163,14 +230,14 @@ impl Term<'_> {
                 self.passed_by.set(None);
                 self.start_serving();
             };
-            self.end(End::Unfit(health::probe(self.unit, probe, by, passed).await));
+            self.fail(health::probe(self.unit, probe, self.tenure, by, passed).await);
         };
         // What happens during the grace for a logger does not change how the command has ended.
         let has_finished = watch::Sender::new(false);
         let finished = || {
             has_finished.send_replace(true);
-            self.unit.is_serving.send_replace(false);
-            if !self.unit.options.restart {
+            self.set_serving(false);
+            if !self.unit.options.restarts() {
                 self.end(End::Finished);
             }
         };
@@ -182,11 +249,24 @@ impl Term<'_> {
             }
         };
         let (guard, control) = (&self.unit.daemon.guard, self.unit.control);
-        beside(self.tenure.run_and_tell(guard, Start::main(line)?, control, self.ended(), finished), probe)
-            .await
+        let start = if self.partition.is_some() { Start::one_of_many(line) } else { Start::main(line) };
+        let start = start?.with(&self.unit.options.setup);
+        self.unit.record.entry.update(|task| task.starts += 1);
+        beside(self.tenure.run_and_tell(guard, start, control, self.ended(), finished), probe).await
     }
 
     fn start_serving(&self) {
-        self.unit.is_serving.send_replace(self.end.borrow().is_none());
+        self.set_serving(self.end.borrow().is_none());
+    }
+
+    fn set_serving(&self, is_serving: bool) {
+        if let Some(since) = self.serves_since.replace(is_serving.then(clock::now)) {
+            self.failures.served(clock::now().saturating_since(since));
+        }
+        let number = self.partition.map(Partition::id);
+        self.unit.record.entry.update(|task| _ = task.terms.insert(number, is_serving));
+        if number.is_none() {
+            self.unit.is_serving.send_replace(is_serving);
+        }
     }
 }

@@ -36,10 +36,10 @@ const BOTH_FAMILIES: [IpAddr; 2] = [IpAddr::V4(V4), IpAddr::V6(V6)];
 const HOSTS: [&str; 2] = ["a", "b"];
 
 /// A namespace, which lives as long as its process.
-struct Host(Running);
+pub(crate) struct Host(Running);
 
 impl Host {
-    fn new(site: &Site, name: &str) -> Self {
+    pub(crate) fn new(site: &Site, name: &str) -> Self {
         let host = Self(site.start(&format!("net-{name}"), "unshare --net sleep 86400"));
         let own = fs::read_link("/proc/self/ns/net").unwrap();
         site.wait("a namespace", || fs::read_link(host.file("ns/net")).is_ok_and(|it| it != own));
@@ -47,11 +47,16 @@ impl Host {
         host
     }
 
+    /// What `ip` takes behind `netns`.
+    pub(crate) fn id(&self) -> u32 {
+        self.0.0.id()
+    }
+
     fn file(&self, name: &str) -> String {
         format!("/proc/{}/{name}", self.0.0.id())
     }
 
-    fn line(&self, line: &str) -> String {
+    pub(crate) fn line(&self, line: &str) -> String {
         format!("nsenter --net={} {line}", self.file("ns/net"))
     }
 
@@ -60,7 +65,7 @@ impl Host {
     }
 
     /// Runs `steps` as arguments of `ip`.
-    fn set_up(&self, site: &Site, steps: &[&str]) {
+    pub(crate) fn set_up(&self, site: &Site, steps: &[&str]) {
         site.write("steps", &(steps.join("\n") + "\n"));
         self.ip(site, "-batch steps");
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ha_conformance::servers::Direction;
 use rustix::process::Signal;
 
-use crate::site::{Running, Site, Store, TTL, child_named, figure, is_running, is_soak, now, rounds, send};
+use crate::site::{Running, Site, Store, child_named, figure, is_running, is_soak, now, rounds, send};
 
 crate::scenarios! {
     a_leader_that_is_cut_off_is_dead_before_the_next_one_starts on ETCD,
@@ -43,15 +43,16 @@ fn a_leader_that_is_cut_off_is_dead_before_the_next_one_starts(site: &Site) {
         proxy.heal();
     }
     assert!(site.read("journal").contains("stopping"), "the stop signal comes before SIGKILL");
-    figure(format_args!("from a cut to the next start, ttl {TTL:?}"), times);
+    figure(format_args!("from a cut to the next start, ttl {:?}", site.ttl()), times);
 }
 
 fn a_short_outage_changes_nothing(site: &Site) {
-    let way = (site.store == Store::Etcd).then(|| site.proxy());
+    let way = (site.store != Store::File).then(|| site.proxy());
     let url = way.as_ref().map_or(&site.url, |(_, url)| url);
     let hook = |event| format!("--on '{event}=sh -c \"echo $HA_EVENT >>hooks\"'");
     let hooks = ["granted", "suspect", "recovered", "lost", "released"].map(hook).join(" ");
-    let _node = site.candidate("a", &format!("--url {url} --ttl 10s {hooks}"));
+    let ttl = site.ttl() * 5 / 2;
+    let _node = site.candidate("a", &format!("--url {url} --ttl {ttl:?} {hooks}"));
     let start = site.wait_for_start(0);
     if let Some((proxy, _)) = &way {
         proxy.cut();
@@ -131,7 +132,7 @@ fn a_frozen_hactl_loses_its_command_and_stands_again(site: &Site) {
         times.push(began.elapsed());
         nodes[leader].0.resume();
     }
-    figure(format_args!("from a freeze to the next start, ttl {TTL:?}, on {}", site.store), times);
+    figure(format_args!("from a freeze to the next start, ttl {:?}, on {}", site.ttl(), site.store), times);
 }
 
 /// The guard and the keeper are frozen, so the command outlives `hactl`.

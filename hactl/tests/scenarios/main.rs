@@ -1,22 +1,28 @@
 //! `hactl` as operators use it: real processes, on a file and on etcd, with nginx and HAProxy.
 //!
 //! By default only the scenarios of [`SHORT`] run; `HA_TEST_ALL=1` or a filter chooses among all.
-//! With `HA_SOAK=1` the scenarios run their full counts and print their figures.
+//! With `HA_SOAK=1` the scenarios run their full counts and print their figures. With
+//! `HA_TEST_STORE=zk`, `redis` or `postgres`, those of etcd run on that store instead.
 #![expect(clippy::unwrap_used, reason = "a scenario fails by panicking")]
 #![expect(clippy::print_stdout, reason = "a soak prints its figures")]
 
 mod address;
 mod answers;
+mod containers;
 mod failover;
+mod giving_way;
 mod inherited;
 mod input;
 mod jobs;
+mod listen;
 mod metrics;
 mod old_worker;
 mod operator;
 mod parent;
+mod partitions;
 mod released;
 mod render;
+mod setup;
 mod site;
 mod templates;
 mod upgrade;
@@ -43,6 +49,13 @@ const SHORT: [&str; 6] = [
     "released::each_command_of_2ca5d23_answers_as_it_did::file",
 ];
 
+/// The scenarios that start or administer etcd themselves.
+const ONLY_ON_ETCD: [&str; 3] = [
+    "an_address_is_never_on_two_hosts_and_the_client_follows",
+    "doctor_knows_a_wrong_password_and_no_command_gets_the_right_one",
+    "no_partition_runs_twice_on_three_hosts",
+];
+
 /// A test that gets a store of its own, once for each kind in `stores`.
 struct Scenario {
     name: &'static str,
@@ -66,28 +79,38 @@ macro_rules! scenarios {
 use scenarios;
 
 fn main() -> ExitCode {
+    if let Some(exit) = containers::play_service() {
+        return exit;
+    }
     let modules = [
         ("address", address::SCENARIOS),
         ("answers", answers::SCENARIOS),
+        ("containers", containers::SCENARIOS),
         ("failover", failover::SCENARIOS),
+        ("giving_way", giving_way::SCENARIOS),
         ("inherited", inherited::SCENARIOS),
         ("input", input::SCENARIOS),
         ("jobs", jobs::SCENARIOS),
+        ("listen", listen::SCENARIOS),
         ("metrics", metrics::SCENARIOS),
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
+        ("partitions", partitions::SCENARIOS),
         ("released", released::SCENARIOS),
         ("render", render::SCENARIOS),
+        ("setup", setup::SCENARIOS),
         ("templates", templates::SCENARIOS),
         ("work_sets", work_sets::SCENARIOS),
     ];
-    let mut trials = upgrade::trials();
+    let other_store = other_store();
+    let mut trials = if other_store.is_some() { Vec::new() } else { upgrade::trials() };
     for (module, scenarios) in modules {
         for scenario in scenarios {
-            trials.extend(scenario.stores.iter().map(|store| scenario.trial(module, *store)));
+            trials
+                .extend(scenario.stores(other_store).into_iter().map(|store| scenario.trial(module, store)));
         }
     }
-    if ha_conformance::is_short_run() {
+    if ha_conformance::is_short_run() && other_store.is_none() {
         eprintln!("hactl: {} of {} scenarios; HA_TEST_ALL=1 runs all", SHORT.len(), trials.len());
         trials.retain(|trial| SHORT.contains(&trial.name()));
         assert_eq!(trials.len(), SHORT.len(), "a scenario of the short selection was renamed");
@@ -95,11 +118,34 @@ fn main() -> ExitCode {
     run_trials(THREADS, trials)
 }
 
+/// The store that takes the place of etcd.
+fn other_store() -> Option<Store> {
+    let name = std::env::var("HA_TEST_STORE").ok()?;
+    let store =
+        [Store::ZooKeeper, Store::Redis, Store::Postgres].into_iter().find(|it| it.to_string() == name);
+    assert!(store.is_some(), "HA_TEST_STORE is zk, redis or postgres");
+    store
+}
+
 impl Scenario {
+    fn stores(&self, other: Option<Store>) -> Vec<Store> {
+        let can_move = self.stores.contains(&Store::Etcd) && !ONLY_ON_ETCD.contains(&self.name);
+        other.map_or_else(|| self.stores.to_vec(), |other| can_move.then_some(other).into_iter().collect())
+    }
+
     fn trial(&'static self, module: &str, store: Store) -> Trial {
-        trial(format!("{module}::{}::{store}", self.name), &[], move || {
+        let name = format!("{module}::{}::{store}", self.name);
+        let run = move || {
             self.check_needs();
             (self.run)(&Site::new(store));
+        };
+        if !site::is_soak() {
+            return trial(name, &[], run);
+        }
+        // A hundred rounds take longer than a `trial` may. Each wait in them has its own bound.
+        Trial::test(name, move || {
+            run();
+            Ok(())
         })
     }
 

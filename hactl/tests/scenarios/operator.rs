@@ -226,7 +226,7 @@ fn doctor_names_each_fault_with_its_remedy(site: &Site) {
     site.fails("hactl --ttl 1m --node a doctor --lead e", 4, "its own --node");
     site.fails("hactl --node a run --lead e -- true", 123, "a/e");
     site.fails("hactl doctor --vip 192.0.2.1@no-such-link", 2, "ip link");
-    if site.store == Store::Etcd {
+    if site.store != Store::File {
         let (proxy, url) = site.proxy();
         proxy.delay(Duration::from_millis(200), Duration::ZERO);
         site.fails(&format!("hactl --url {url} --ttl 2s doctor"), 1, "take --ttl");

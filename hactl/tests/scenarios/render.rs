@@ -120,7 +120,7 @@ fn a_store_that_is_away_changes_no_file(site: &Site) {
     // The members lose their sessions in this outage, and come back one by one.
     etcd.kill();
     site.wait_for_text("lb.log", "all files stay as they are");
-    sleep(crate::site::TTL);
+    sleep(site.ttl());
     etcd.start();
     site.wait("both members", || site.ok("hactl status groups").matches(" ready").count() == 2);
     assert_eq!((site.read("out"), site.lines("reloads").len()), ("1\n2\n".into(), 1));

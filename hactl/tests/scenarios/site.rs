@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::fmt;
 use std::fs;
+use std::net::SocketAddr;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Output, Stdio};
@@ -18,7 +19,7 @@ use rustix::process::{Pid, Signal};
 use serde_json::Value;
 
 pub(crate) const HACTL: &str = env!("CARGO_BIN_EXE_hactl");
-pub(crate) const TTL: Duration = Duration::from_secs(4);
+const TTL: Duration = Duration::from_secs(4);
 
 /// How long anything may take. Scenarios check order and outcome, not speed.
 const PATIENCE: Duration = Duration::from_secs(90);
@@ -48,6 +49,16 @@ pub(crate) enum Store {
     ZooKeeper,
     Redis,
     Postgres,
+}
+
+impl Store {
+    fn url(self, server: SocketAddr) -> String {
+        match self {
+            Self::Redis => format!("redis://{server}?first_use=grant"),
+            Self::Postgres => format!("postgres://app@{server}/app"),
+            _ => format!("{self}://{server}"),
+        }
+    }
 }
 
 impl fmt::Display for Store {
@@ -80,6 +91,8 @@ pub(crate) struct Site {
     pub(crate) store: Store,
     pub(crate) etcd: Option<Etcd>,
     pub(crate) url: String,
+    /// Where the server of the store listens.
+    server: Option<SocketAddr>,
     /// The `hactl` of a release, and the nodes that run it.
     release: Option<(PathBuf, Half)>,
     /// For each half, whether one of its nodes has run a command.
@@ -102,35 +115,32 @@ pub(crate) struct Start {
 impl Site {
     pub(crate) fn new(store: Store) -> Self {
         let (mut etcd, mut _other_server) = (None, None::<Box<dyn Any + Send + Sync>>);
-        let server = match store {
+        let server: Option<SocketAddr> = match store {
             Store::File => None,
-            Store::Etcd => Some(format!(
-                "etcd://{}",
-                etcd.insert(need(Etcd::builder().start())).member(0).client_address()
-            )),
+            Store::Etcd => Some(etcd.insert(need(Etcd::builder().start())).member(0).client_address()),
             Store::ZooKeeper => {
                 let zookeeper = need(ZooKeeper::builder().start());
-                let url = format!("zk://{}", zookeeper.addresses().join(","));
+                let address = zookeeper.addresses()[0].parse().unwrap();
                 _other_server = Some(Box::new(zookeeper));
-                Some(url)
+                Some(address)
             }
             Store::Redis => {
                 let redis = need(Redis::builder().start());
-                let url = format!("redis://{}?first_use=grant", redis.server(0).address());
+                let address = redis.server(0).address();
                 _other_server = Some(Box::new(redis));
-                Some(url)
+                Some(address)
             }
             Store::Postgres => {
                 let postgres = need(Postgres::start(Postgres::OLDEST, &[]));
-                let url = postgres.url();
+                let address = postgres.address();
                 _other_server = Some(Box::new(postgres));
-                Some(url)
+                Some(address)
             }
         };
         let folder = Folder::new("hactl");
-        let url = server.unwrap_or_else(|| format!("local://{}/store.db", folder.path().display()));
-        let site =
-            Self { store, etcd, url, release: None, has_run: Default::default(), _other_server, folder };
+        let file = || format!("local://{}/store.db", folder.path().display());
+        let (url, has_run) = (server.map_or_else(file, |server| store.url(server)), Default::default());
+        let site = Self { store, etcd, url, server, release: None, has_run, _other_server, folder };
         site.write("service", SERVICE);
         site.write("hactl.toml", "");
         site
@@ -152,6 +162,11 @@ impl Site {
             Some((program, half)) if *half == Half::of(node) => program,
             _ => Path::new(HACTL),
         }
+    }
+
+    /// On ZooKeeper a renewal counts for half of the ttl.
+    pub(crate) fn ttl(&self) -> Duration {
+        if self.store == Store::ZooKeeper { 2 * TTL } else { TTL }
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -176,10 +191,10 @@ impl Site {
         self.wait(&format!("{text:?} in {name}"), || self.read(name).contains(text));
     }
 
-    /// A way to etcd that can be cut, and its URL.
+    /// A way to the server that can be cut, and its URL.
     pub(crate) fn proxy(&self) -> (Proxy, String) {
-        let proxy = Proxy::start(self.etcd.as_ref().unwrap().member(0).client_address());
-        let url = format!("etcd://{}", proxy.address());
+        let proxy = Proxy::start(self.server.unwrap());
+        let url = self.store.url(proxy.address());
         (proxy, url)
     }
 
@@ -194,7 +209,7 @@ impl Site {
             format!("PATH={programs}:{}", std::env::var("PATH").unwrap()),
             format!("HA_CONFIG={folder}/hactl.toml"),
             format!("HA_URL={}", self.url),
-            format!("HA_TTL={}s", TTL.as_secs()),
+            format!("HA_TTL={}s", self.ttl().as_secs()),
             "HA_CONNECT_TIMEOUT=30s".to_owned(),
             format!("HA_NODE={node}"),
         ];

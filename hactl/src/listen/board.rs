@@ -1,0 +1,242 @@
+//! What the tasks report about themselves, and the answers that follow from it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use ha::election::LeaderObserver;
+use ha::metrics::Kind::{Counter, Gauge};
+use ha::{Coordinator, probe};
+use serde_json::{Value, json};
+
+use super::recorder::{head, labels, lock};
+use crate::clock::{self, Instant};
+
+/// The reports of one process. Tasks write them also if no server reads them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Board(Arc<Mutex<Reports>>);
+
+#[derive(Debug, Default)]
+struct Reports {
+    has_server: bool,
+    /// `None` until the first connection.
+    node: Option<Coordinator>,
+    is_stopping: bool,
+    tasks: BTreeMap<String, Task>,
+}
+
+/// The place of one task on the board. Dropping it removes the task.
+#[derive(Debug)]
+pub(crate) struct Entry {
+    board: Board,
+    name: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// It is not ready while its command starts.
+    #[default]
+    Service,
+    /// Its commands come and go, as those of jobs and partitions do.
+    Changing,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Task {
+    kind: Kind,
+    election: Option<(String, LeaderObserver)>,
+    /// Whether it has begun, and its check succeeds.
+    pub(crate) is_healthy: bool,
+    /// For each term, by its partition: whether its command runs and has passed the probe.
+    pub(crate) terms: BTreeMap<Option<u32>, bool>,
+    pub(crate) held_back_until: Option<Instant>,
+    /// Why the check, the probe or the command has failed last.
+    pub(crate) failure: Option<String>,
+    /// The end of what that check or probe has printed.
+    pub(crate) output: Option<String>,
+    pub(crate) starts: u64,
+    pub(crate) failures: u64,
+}
+
+/// A metric that each task has.
+struct Metric {
+    name: &'static str,
+    description: &'static str,
+    value: fn(&Task) -> u64,
+}
+
+const METRICS: [Metric; 7] = [
+    Metric {
+        name: "hactl_task_ready",
+        description: "1 while the task counts as ready",
+        value: |task| task.is_ready().into(),
+    },
+    Metric {
+        name: "hactl_task_healthy",
+        description: "1 while the check of the task succeeds",
+        value: |task| task.is_healthy.into(),
+    },
+    Metric {
+        name: "hactl_task_held_back",
+        description: "1 while the task lets other nodes go first, because its command kept failing",
+        value: |task| task.is_held_back().into(),
+    },
+    Metric {
+        name: "hactl_task_terms",
+        description: "leaderships, locks, slots, runs or partitions that the task holds",
+        value: |task| task.terms.len() as u64,
+    },
+    Metric {
+        name: "hactl_task_serving",
+        description: "those of them whose command runs and has passed its probe",
+        value: |task| task.serving() as u64,
+    },
+    Metric {
+        name: "hactl_task_starts_total",
+        description: "commands that the task has started, without hooks and checks",
+        value: |task| task.starts,
+    },
+    Metric {
+        name: "hactl_task_failures_total",
+        description: "failures of its commands, probes and hooks for `granted`",
+        value: |task| task.failures,
+    },
+];
+
+impl Board {
+    pub(super) fn open(&self) {
+        lock(&self.0).has_server = true;
+    }
+
+    pub(crate) fn connected(&self, node: &Coordinator) {
+        lock(&self.0).node = Some(node.clone());
+    }
+
+    pub(crate) fn stopping(&self) {
+        lock(&self.0).is_stopping = true;
+    }
+
+    /// Adds a task. A second one of the same name gets a number.
+    pub(crate) fn enter(&self, name: &str, kind: Kind, election: Option<&str>) -> Entry {
+        let mut reports = lock(&self.0);
+        // Without a server, a standby needs no further watch.
+        let node = reports.node.as_ref().filter(|_| reports.has_server);
+        let election = election.and_then(|it| Some((it.to_owned(), node?.election(it).ok()?.observe())));
+        let mut names = [name.to_owned()].into_iter().chain((2_u32..).map(|it| format!("{name}#{it}")));
+        let name = names.find(|name| !reports.tasks.contains_key(name)).unwrap_or_default();
+        reports.tasks.insert(name.clone(), Task { kind, election, ..Task::default() });
+        Entry { board: self.clone(), name }
+    }
+
+    /// A standby is ready, or a rollout would wait for ever. An outage of the store changes
+    /// nothing, or it would take all nodes out of a load balancer at once.
+    pub(super) fn readiness(&self) -> (u16, Value) {
+        let reports = lock(&self.0);
+        let state = if reports.is_stopping {
+            "stopping"
+        } else if reports.tasks.is_empty() {
+            "connecting"
+        } else if reports.tasks.values().all(Task::is_ready) {
+            "ready"
+        } else {
+            "not-ready"
+        };
+        let tasks: Vec<Value> = reports.tasks.iter().map(|(name, task)| task.document(name)).collect();
+        (if state == "ready" { 200 } else { 503 }, json!({ "state": state, "tasks": tasks }))
+    }
+
+    pub(super) fn health(&self) -> (u16, Value) {
+        let answer = lock(&self.0).node.as_ref().map(probe::health);
+        answer.map_or_else(connecting, |answer| (answer.status(), json!(answer.body())))
+    }
+
+    /// Without a `name`, the process must stand in exactly one election.
+    pub(super) fn leader(&self, name: Option<&str>) -> (u16, Value) {
+        let reports = lock(&self.0);
+        let Some(node) = reports.node.as_ref().filter(|_| !reports.tasks.is_empty()) else {
+            return connecting();
+        };
+        let elections = reports.tasks.values().filter_map(|task| task.election.as_ref());
+        let elections: BTreeMap<&str, _> = elections.map(|(name, seen)| (name.as_str(), seen)).collect();
+        let only = elections.keys().next().copied().filter(|_| elections.len() == 1);
+        let Some(observer) = name.or(only).and_then(|name| elections.get(name)) else {
+            let names: Vec<_> = elections.keys().collect();
+            let error = "ask for /leader/ELECTION, with an election in which this process stands";
+            return (404, json!({ "error": error, "elections": names }));
+        };
+        let answer = probe::leader(node, observer);
+        (answer.status(), json!(answer.body()))
+    }
+
+    pub(super) fn metrics(&self) -> String {
+        let (reports, mut text) = (lock(&self.0), String::new());
+        text += &head("hactl_info", Gauge, "1, with the version as a label");
+        text += concat!("hactl_info{version=\"", env!("CARGO_PKG_VERSION"), "\"} 1\n");
+        let Some(node) = &reports.node else { return text };
+        for Metric { name, description, value } in METRICS {
+            text += &head(name, if name.ends_with("_total") { Counter } else { Gauge }, description);
+            for (task_name, task) in &reports.tasks {
+                let task_name = task_name.as_str();
+                let labels =
+                    labels([("namespace", node.namespace()), ("node", node.node()), ("task", task_name)]);
+                text += &format!("{name}{{{labels}}} {}\n", value(task));
+            }
+        }
+        text
+    }
+}
+
+fn connecting() -> (u16, Value) {
+    (503, json!({ "state": "connecting" }))
+}
+
+impl Entry {
+    pub(crate) fn update(&self, change: impl FnOnce(&mut Task)) {
+        if let Some(task) = lock(&self.board.0).tasks.get_mut(&self.name) {
+            change(task);
+        }
+    }
+}
+
+impl Drop for Entry {
+    fn drop(&mut self) {
+        lock(&self.board.0).tasks.remove(&self.name);
+    }
+}
+
+impl Task {
+    fn state(&self) -> &'static str {
+        if !self.is_healthy {
+            "unfit"
+        } else if self.serving() > 0 {
+            "running"
+        } else if self.is_held_back() {
+            "held-back"
+        } else if self.kind == Kind::Service && !self.terms.is_empty() {
+            "starting"
+        } else {
+            "standby"
+        }
+    }
+
+    fn is_ready(&self) -> bool {
+        matches!(self.state(), "running" | "standby")
+    }
+
+    fn is_held_back(&self) -> bool {
+        self.held_back_until.is_some_and(|until| clock::now() < until)
+    }
+
+    fn serving(&self) -> usize {
+        self.terms.values().filter(|is_serving| **is_serving).count()
+    }
+
+    fn document(&self, name: &str) -> Value {
+        json!({
+            "name": name,
+            "state": self.state(),
+            "partitions": self.terms.keys().flatten().collect::<Vec<_>>(),
+            "failure": self.failure,
+            "output": self.output,
+        })
+    }
+}

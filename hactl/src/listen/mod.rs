@@ -1,0 +1,166 @@
+//! `--listen`: answers probes, load balancers and Prometheus over HTTP.
+//!
+//! No answer asks the store. The server shares the thread that extends the deadlines of commands,
+//! so any answer shows that this thread turns.
+
+mod board;
+mod recorder;
+
+use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use hyper::header::{ALLOW, CONTENT_TYPE, HeaderValue};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::TokioIo;
+use serde_json::{Value, json};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinHandle;
+
+pub(crate) use board::{Board, Entry, Kind};
+
+use crate::failure::{Failure, Result};
+use crate::output;
+use recorder::Recorder;
+
+/// One more connection closes the oldest. So idle clients neither use up the descriptors that
+/// commands need, nor keep a probe out.
+const CONNECTIONS: usize = 64;
+
+/// How long a client may take for its request and the answer.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// The most that the head of a request may have.
+const REQUEST_BYTES: usize = 32 * 1024;
+
+const PATHS: [&str; 6] = ["/live", "/ready", "/health", "/leader", "/leader/ELECTION", "/metrics"];
+
+#[derive(Clone, Copy, Debug, Default, clap::Args)]
+pub(crate) struct Listen {
+    /// Answers /live, /ready, /health, /leader and /metrics over HTTP; a port alone is on 127.0.0.1
+    #[arg(long, value_name = "[ADDRESS:]PORT", value_parser = address, help_heading = "Health")]
+    pub(crate) listen: Option<SocketAddr>,
+}
+
+pub(crate) fn address(text: &str) -> std::result::Result<SocketAddr, String> {
+    let text = ha::setting::trimmed(text).to_ascii_lowercase();
+    let port = text.strip_prefix("localhost:").unwrap_or(&text).parse::<u16>();
+    port.map(|port| (Ipv4Addr::LOCALHOST, port).into()).or_else(|_| text.parse()).map_err(|_malformed| {
+        "write a port up to 65535, such as 9180, for this machine alone; \
+         or an IP address with it, such as 0.0.0.0:9180 or [::]:9180"
+            .to_owned()
+    })
+}
+
+#[derive(Debug)]
+pub(crate) struct Server {
+    listener: TcpListener,
+    answers: Answers,
+}
+
+#[derive(Clone, Debug)]
+struct Answers {
+    board: Board,
+    recorder: Recorder,
+}
+
+impl Server {
+    /// Opens the port. Call it before connecting, so that the metrics of the session are recorded.
+    pub(crate) async fn open(address: SocketAddr, board: &Board) -> Result<Self> {
+        let listener = TcpListener::bind(address).await.map_err(|error| {
+            let advice = match error.kind() {
+                ErrorKind::AddrInUse => "take another port; `ss -ltnp` shows which process has this one",
+                ErrorKind::PermissionDenied => "take a port above 1023",
+                _ => "take an address that `ip address` shows, or the port alone",
+            };
+            Failure::usage(format_args!("cannot listen on {address}: {error}; {advice}"))
+        })?;
+        tracing::info!("listening on http://{}", listener.local_addr().unwrap_or(address));
+        board.open();
+        Ok(Self { listener, answers: Answers { board: board.clone(), recorder: Recorder::install() } })
+    }
+
+    /// Answers for as long as it is polled.
+    pub(crate) async fn serve(&self) {
+        let mut open: VecDeque<JoinHandle<()>> = VecDeque::new();
+        loop {
+            let Ok((stream, _)) = self.listener.accept().await else {
+                // Without a free descriptor, the next attempt would fail at once too.
+                tokio::time::sleep(Duration::from_millis(100)).await;
+                continue;
+            };
+            open.retain(|connection| !connection.is_finished());
+            open.push_back(tokio::spawn(self.answers.clone().converse(stream)));
+            if open.len() > CONNECTIONS {
+                open.pop_front().iter().for_each(JoinHandle::abort);
+            }
+            // The new connection is served, and the oldest closed, before the next one comes in.
+            tokio::task::yield_now().await;
+        }
+    }
+}
+
+impl Answers {
+    async fn converse(self, stream: TcpStream) {
+        let service = service_fn(|request| std::future::ready(Ok::<_, Infallible>(self.answer(&request))));
+        let mut http = http1::Builder::new();
+        http.keep_alive(false).half_close(true).max_buf_size(REQUEST_BYTES);
+        drop(tokio::time::timeout(PATIENCE, http.serve_connection(TokioIo::new(stream), service)).await);
+    }
+
+    fn answer<B>(&self, request: &Request<B>) -> Response<String> {
+        // HAProxy checks with OPTIONS by default.
+        if ![Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method()) {
+            let mut refusal = document((405, json!({ "error": "hactl changes nothing over HTTP; use GET" })));
+            refusal.headers_mut().insert(ALLOW, HeaderValue::from_static("GET, HEAD, OPTIONS"));
+            return refusal;
+        }
+        let path = request.uri().path().trim_end_matches('/');
+        if let Some(election) = path.strip_prefix("/leader/") {
+            let election = percent_encoding::percent_decode_str(election).decode_utf8_lossy();
+            return document(self.board.leader(Some(&election)));
+        }
+        match path {
+            "/live" => document((200, json!({ "live": true }))),
+            "/ready" => document(self.board.readiness()),
+            "/health" => document(self.board.health()),
+            "/leader" => document(self.board.leader(None)),
+            "/metrics" => {
+                let text = self.recorder.render() + &self.board.metrics();
+                response(200, "text/plain; version=0.0.4; charset=utf-8", text)
+            }
+            _ => document((404, json!({ "error": "there is no such path", "paths": PATHS }))),
+        }
+    }
+}
+
+fn document((status, object): (u16, Value)) -> Response<String> {
+    response(status, "application/json", format!("{}\n", output::versioned(object)))
+}
+
+fn response(status: u16, form: &'static str, body: String) -> Response<String> {
+    let mut response = Response::new(body);
+    *response.status_mut() = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(form));
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_address_opens_the_port_to_other_machines() {
+        for text in ["9180", " 9180\r\n", "LocalHost:9180", "127.0.0.1:9180"] {
+            assert_eq!(address(text).unwrap().to_string(), "127.0.0.1:9180", "{text:?}");
+        }
+        assert!(["0.0.0.0:9180", "[::]:9180"].iter().all(|it| address(it).unwrap().ip().is_unspecified()));
+        for text in ["", ":9180", "65536", "box-1:9180", "10.0.0.1"] {
+            assert!(address(text).unwrap_err().contains("0.0.0.0:9180"), "{text}");
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! The user, group, variables and folder of a task's commands.
+
+use std::ffi::{CString, OsString};
+use std::path::{Path, PathBuf};
+
+use ha::setting::trimmed;
+use nix::unistd::{Gid, Group, Uid, User};
+use rustix::thread::CapabilitySet;
+
+use crate::command_line::CommandLine;
+use crate::failure::{Failure, Result};
+use crate::guard::{self, Identity, Place};
+
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(crate) struct Setup {
+    /// Runs the commands of this task as this user, with its groups; hactl has to be root
+    #[arg(long, value_parser = account, help_heading = "The command")]
+    user: Option<Account>,
+    /// Runs them with this group; default: that of the user
+    #[arg(long, value_parser = group, help_heading = "The command")]
+    group: Option<u32>,
+    /// Gives them a variable; may be repeated
+    // It is checked later, because the errors of clap would show a secret value.
+    #[arg(long, value_name = "NAME=VALUE", help_heading = "The command")]
+    env: Vec<String>,
+    /// Starts them in this folder
+    #[arg(long, visible_alias = "chdir", value_parser = folder, help_heading = "The command")]
+    folder: Option<PathBuf>,
+}
+
+#[derive(Clone, Debug)]
+struct Account {
+    id: u32,
+    /// `None` for a number that the machine does not list, as is usual in containers.
+    listed: Option<User>,
+    groups: Vec<u32>,
+}
+
+impl Setup {
+    /// Finds what is wrong with the setup, or with the `commands` that are to run in it.
+    pub(crate) fn check<'a>(&self, commands: impl IntoIterator<Item = &'a CommandLine>) -> Result<()> {
+        self.env.iter().try_for_each(|pair| check_variable(pair))?;
+        if let Some(Account { id, listed: None, .. }) = self.user.as_ref().filter(|_| self.group.is_none()) {
+            return Err(Failure::usage(format_args!(
+                "user {id} has no group, because this machine does not list it; add --group"
+            )));
+        }
+        if self.identity().is_some() && !may_change_identity() {
+            return Err(Failure::usage(
+                "--user and --group need root with CAP_SETUID, CAP_SETGID and CAP_KILL; \
+                 start hactl as root, or as that user and without these flags",
+            ));
+        }
+        if let Some(folder) = self.folder.as_ref().filter(|folder| !folder.is_dir()) {
+            return Err(Failure::usage(format_args!(
+                "--folder {folder:?} is no folder; create it, or name another one"
+            )));
+        }
+        let path = self.variables().into_iter().rfind(|(name, _)| name == "PATH").map(|(_, path)| path);
+        let folder = self.folder.as_deref().unwrap_or(Path::new(""));
+        commands.into_iter().try_for_each(|command| command.check_in(folder, path.clone()))
+    }
+
+    /// Of two variables with one name, the later one counts.
+    pub(crate) fn variables(&self) -> Vec<(String, OsString)> {
+        let mut variables: Vec<(&str, OsString)> = Vec::new();
+        if let Some(user) = self.user.as_ref().and_then(|account| account.listed.as_ref()) {
+            let name = OsString::from(&user.name);
+            variables.extend([("HOME", user.dir.clone().into()), ("USER", name.clone()), ("LOGNAME", name)]);
+        }
+        variables.extend(self.folder.iter().map(|folder| ("PWD", folder.into())));
+        let pairs = self.env.iter().filter_map(|pair| pair.split_once('='));
+        variables.extend(pairs.map(|(name, value)| (trimmed(name), value.into())));
+        variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    }
+
+    pub(crate) fn place(&self) -> Place {
+        Place { identity: self.identity(), folder: self.folder.clone() }
+    }
+
+    /// `None` if the commands can keep the identity of this process.
+    fn identity(&self) -> Option<Identity> {
+        let (own_user, own_group) = (Uid::effective().as_raw(), Gid::effective().as_raw());
+        let listed_group = || Some(self.user.as_ref()?.listed.as_ref()?.gid.as_raw());
+        let user = self.user.as_ref().map_or(own_user, |account| account.id);
+        let group = self.group.or_else(listed_group).unwrap_or(own_group);
+        let groups = self.user.iter().flat_map(|account| account.groups.clone()).collect();
+        ((user, group) != (own_user, own_group)).then_some(Identity { user, group, groups })
+    }
+}
+
+/// Without `CAP_KILL` no keeper could end the command. And only a process that was root loses its
+/// capabilities with the change.
+fn may_change_identity() -> bool {
+    let needed = CapabilitySet::SETUID | CapabilitySet::SETGID | CapabilitySet::KILL;
+    Uid::effective().is_root()
+        && rustix::thread::capabilities(None).is_ok_and(|sets| sets.effective.contains(needed))
+}
+
+/// The refusals show no value, which may be a secret.
+fn check_variable(pair: &str) -> Result<()> {
+    let is_name = |name: &str| {
+        !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || "_.-".contains(it))
+    };
+    let pair = pair.split_once('=').map(|(name, value)| (trimmed(name), value));
+    let Some((name, value)) = pair.filter(|(name, _)| is_name(name)) else {
+        return Err(Failure::usage("write --env as NAME=VALUE, with letters, digits and `_` in the name"));
+    };
+    if guard::is_told(name) {
+        return Err(Failure::usage(format_args!(
+            "--env {name}: hactl sets that variable; take another name"
+        )));
+    }
+    if value.contains('\0') {
+        return Err(Failure::usage(format_args!(
+            "--env {name}: no variable can hold a zero byte; remove it"
+        )));
+    }
+    Ok(())
+}
+
+type Parsed<T> = std::result::Result<T, String>;
+
+fn account(text: &str) -> Parsed<Account> {
+    let name = trimmed(text);
+    let look_up = |error| format!("cannot look the user up: {error}");
+    let listed = match id(name) {
+        Some(id) => User::from_uid(id.into()).map_err(look_up)?,
+        None if name.contains(':') => return Err("give the user alone, and the group by --group".into()),
+        None => User::from_name(name).map_err(look_up)?,
+    };
+    let id = listed.as_ref().map(|user| user.uid.as_raw()).or(id(name));
+    let id = id.ok_or("there is no such user; create it with `useradd --system`, or give a number")?;
+    let groups = match listed.as_ref().and_then(|user| Some((CString::new(&*user.name).ok()?, user.gid))) {
+        Some((name, group)) => nix::unistd::getgrouplist(&name, group).map_err(look_up)?,
+        None => Vec::new(),
+    };
+    Ok(Account { id, listed, groups: groups.into_iter().map(Gid::as_raw).collect() })
+}
+
+fn group(text: &str) -> Parsed<u32> {
+    let name = trimmed(text);
+    if let Some(id) = id(name) {
+        return Ok(id);
+    }
+    let listed = Group::from_name(name).map_err(|error| format!("cannot look the group up: {error}"))?;
+    let group =
+        listed.ok_or("there is no such group; create it with `groupadd --system`, or give a number")?;
+    Ok(group.gid.as_raw())
+}
+
+/// To the kernel, the largest number means "no change".
+fn id(text: &str) -> Option<u32> {
+    text.parse().ok().filter(|id| *id != u32::MAX)
+}
+
+fn folder(text: &str) -> Parsed<PathBuf> {
+    std::path::absolute(trimmed(text)).map_err(|error| format!("{error}; give the path of a folder"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_user_is_read_by_name_or_number_as_people_write_it() {
+        for text in ["root", " root\r\n", "\"root\"", "0"] {
+            assert_eq!(account(text).map(|account| account.id), Ok(0), "{text:?}");
+        }
+        for (text, remedy) in
+            [("no-such-user", "useradd"), ("root:root", "--group"), ("4294967295", "useradd")]
+        {
+            assert!(account(text).unwrap_err().contains(remedy), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_refused_variable_shows_no_value() {
+        for pair in ["s3cret", "=s3cret", "A B=s3cret", "HA_TOKEN=s3cret", "A=s3cret\0"] {
+            assert!(!check_variable(pair).unwrap_err().to_string().contains("s3cret"), "{pair}");
+        }
+        check_variable(" A = b=c").unwrap();
+    }
+}
