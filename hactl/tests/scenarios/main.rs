@@ -9,6 +9,7 @@
 mod address;
 mod answers;
 mod containers;
+mod deploy;
 mod failover;
 mod giving_way;
 mod inherited;
@@ -86,6 +87,7 @@ fn main() -> ExitCode {
         ("address", address::SCENARIOS),
         ("answers", answers::SCENARIOS),
         ("containers", containers::SCENARIOS),
+        ("deploy", deploy::SCENARIOS),
         ("failover", failover::SCENARIOS),
         ("giving_way", giving_way::SCENARIOS),
         ("inherited", inherited::SCENARIOS),
