@@ -31,15 +31,7 @@ impl Apt {
 
     /// With package lists of our own for other releases, such as `trixie`, from where this machine gets its own.
     pub(crate) fn of_releases(releases: &[&str], directory: &Path) -> Result<Self, Failure> {
-        let targets = command::capture(Command::new("apt-get").env("LC_ALL", "C").args([
-            "indextargets",
-            "--format",
-            "$(REPO_URI) $(CODENAME)",
-            "Created-By: Packages",
-        ]))?;
-        let Some(repository) = repository_in(&targets) else {
-            return Err(Failure::new("the sources of this machine name no Debian release"));
-        };
+        let (repository, _) = debian_of_the_machine()?;
         let state = directory.join(format!("apt-{}", releases.join("-")));
         create_directory(&state)?;
         let sources = state.join("releases.list");
@@ -145,12 +137,19 @@ fn depends_lines(text: &str) -> Vec<String> {
     text.lines().filter_map(name).collect()
 }
 
+/// Where this machine gets Debian itself from, and which release.
+pub(crate) fn debian_of_the_machine() -> Result<(String, String), Failure> {
+    let mut targets = Command::new("apt-get");
+    targets.env("LC_ALL", "C").args(["indextargets", "--format", "$(REPO_URI) $(CODENAME)"]);
+    let targets = command::capture(targets.arg("Created-By: Packages"))?;
+    let found = repository_in(&targets).map(|(repository, release)| (repository.into(), release.into()));
+    found.ok_or_else(|| Failure::new("the sources of this machine name no Debian release"))
+}
+
 /// Where the machine gets Debian itself from, among lines of a repository and the release that it is asked for.
-fn repository_in(targets: &str) -> Option<&str> {
+fn repository_in(targets: &str) -> Option<(&str, &str)> {
     let mut pairs = targets.lines().filter_map(|line| line.split_once(' '));
-    pairs
-        .find(|(repository, _)| repository.trim_end_matches('/').ends_with("/debian"))
-        .map(|(found, _)| found)
+    pairs.find(|(repository, _)| repository.trim_end_matches('/').ends_with("/debian"))
 }
 
 pub(crate) fn create_directory(path: &Path) -> Result<(), Failure> {
@@ -188,7 +187,7 @@ mod tests {
     fn another_release_comes_from_where_debian_itself_does() {
         let targets = "https://tools.example/apt/ stable\nhttp://mirror.example/debian-security/ bookworm-security\n\
                        http://mirror.example/debian/ bookworm\nhttp://mirror.example/debian/ bookworm-updates\n";
-        assert_eq!(repository_in(targets), Some("http://mirror.example/debian/"));
+        assert_eq!(repository_in(targets), Some(("http://mirror.example/debian/", "bookworm")));
         assert_eq!(repository_in("https://tools.example/apt/ stable\n"), None);
     }
 }

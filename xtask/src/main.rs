@@ -15,6 +15,7 @@ mod bench;
 mod changes;
 mod ci;
 mod command;
+mod deb;
 mod dependencies;
 mod docs;
 mod examples;
@@ -66,10 +67,14 @@ cargo xtask <command>
   bench [--check] peers
                       measures beside other libraries on the same server; needs node and npm for BullMQ
   package             packs the crates, and runs the platform and the program of the README from the packages alone
+  deb [--profile name | --binary file]
+                      builds the Debian package of hactl below target/deb, by default from a release build
+  soak deb [--profile name | --binary file]
+                      installs, upgrades and removes that package under systemd, in a new Debian; needs root
   soak burst          asks for 50,000 locks in one instant, on each backend
   soak crowd          looks at 10,000 locks with 50 waiters each, in bounded memory
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
-  release             what must pass before a release, beside ci: audit, package, soak upgrade, soak fuzz
+  release             what must pass before a release, beside ci: audit, package, soak deb, soak upgrade, soak fuzz
   soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
   soak upgrade [workers] [store ..]
                       runs the platform and hactl beside those of earlier releases: local, etcd, zk, redis;
@@ -105,8 +110,10 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         ["fix"] => fix::run(&Workspace::load()?),
         ["bench", arguments @ ..] => bench::run(&Workspace::load()?, arguments),
         ["package"] => package::run(&Workspace::load()?),
+        ["deb", arguments @ ..] => deb::run(&Workspace::load()?, arguments),
         ["audit", arguments @ ..] => release::audit(&Workspace::load()?, arguments),
         ["release"] => release::run(&Workspace::load()?),
+        ["soak", "deb", arguments @ ..] => deb::soak(&Workspace::load()?, arguments),
         ["soak", "fuzz"] => soak::fuzz(&Workspace::load()?, soak::FUZZ_SECONDS),
         ["soak", "fuzz", seconds] => {
             let seconds = seconds.parse().map_err(Failure::because("read the number of seconds"))?;

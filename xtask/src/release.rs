@@ -2,11 +2,12 @@
 
 use crate::failure::Failure;
 use crate::workspace::Workspace;
-use crate::{command, package, soak};
+use crate::{command, deb, package, soak};
 
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     audit(workspace, &[])?;
     package::run(workspace)?;
+    deb::soak(workspace, &[])?;
     soak::upgrade(workspace, soak::Part::All, &[])?;
     soak::fuzz(workspace, soak::FUZZ_SECONDS)?;
     println!("\npassed: release");

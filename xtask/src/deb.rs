@@ -1,0 +1,211 @@
+//! The Debian package of `hactl`, and its trial under a real systemd.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::apt::{self, Apt, create_directory};
+use crate::command;
+use crate::failure::Failure;
+use crate::workspace::Workspace;
+
+/// The beginnings of the names of the libraries in glibc and libgcc.
+const LIBRARIES: [&str; 7] =
+    ["ld-linux", "libc.so", "libdl.so", "libgcc_s.so", "libm.so", "libpthread.so", "librt.so"];
+
+/// The files and folders of the repository that the package has, and where.
+const FILES: [(&str, &str); 7] = [
+    ("hactl/README.md", "usr/share/doc/hactl/README.md"),
+    ("hactl/docs", "usr/share/doc/hactl/docs"),
+    ("hactl/debian/hactl.toml", "usr/share/doc/hactl/examples/hactl.toml"),
+    ("examples/deploy/stackstorm", "usr/share/doc/hactl/examples/stackstorm"),
+    ("examples/deploy/congress", "usr/share/doc/hactl/examples/congress"),
+    ("LICENSE-MIT", "usr/share/doc/hactl/LICENSE-MIT"),
+    ("hactl/debian/copyright", "usr/share/doc/hactl/copyright"),
+];
+
+const COMPLETIONS: [(&str, &str); 3] = [
+    ("bash", "usr/share/bash-completion/completions/hactl"),
+    ("fish", "usr/share/fish/vendor_completions.d/hactl.fish"),
+    ("zsh", "usr/share/zsh/vendor-completions/_hactl"),
+];
+
+/// Builds the package, and says where it is.
+pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
+    let package = pack(workspace, &binary(workspace, arguments)?, 1)?;
+    println!("\nbuilt {}", package.display());
+    Ok(())
+}
+
+/// Installs, upgrades and removes the package in a new Debian, while its units run.
+pub(crate) fn soak(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
+    if !command::succeeds(Command::new("unshare").args(["--mount", "--cgroup", "true"])) {
+        return Err(Failure::new("the soak of the package needs root, with the right to make namespaces"));
+    }
+    let binary = binary(workspace, arguments)?;
+    let packages = [pack(workspace, &binary, 1)?, pack(workspace, &binary, 2)?];
+    let mut soak = Command::new("sh");
+    soak.arg(workspace.root().join("xtask/deb/soak.sh")).arg(debian(workspace)?).args(packages);
+    command::run(&mut soak)
+}
+
+/// The program that `arguments` ask for: by default a release build.
+fn binary(workspace: &Workspace, arguments: &[&str]) -> Result<PathBuf, Failure> {
+    let profile = match arguments {
+        [] => "release",
+        ["--profile", profile] => profile,
+        ["--binary", file] => {
+            return fs::canonicalize(file).map_err(Failure::because(format!("find {file}")));
+        }
+        _ => return Err(Failure::new("give nothing for a release build, --profile NAME, or --binary FILE")),
+    };
+    let mut build = workspace.cargo(["build", "--locked", "--package", "hactl", "--profile", profile]);
+    let messages = command::capture(build.arg("--message-format=json-render-diagnostics"))?;
+    let executable = |line| Some(serde_json::from_str::<Value>(line).ok()?["executable"].as_str()?.into());
+    messages.lines().rev().find_map(executable).ok_or_else(|| Failure::new("cargo has built no hactl"))
+}
+
+fn pack(workspace: &Workspace, binary: &Path, revision: u32) -> Result<PathBuf, Failure> {
+    let (folder, source) = (workspace.target().join("deb"), workspace.root().join("hactl/debian"));
+    let version = command::capture(Command::new(binary).arg("--version"))?;
+    let version = debian_version(&version, revision);
+    let architecture = command::capture(Command::new("dpkg").arg("--print-architecture"))?;
+    let headers = command::capture(Command::new("objdump").env("LC_ALL", "C").arg("-p").arg(binary))?;
+    let depends = dependencies(&headers)?;
+
+    let tree = folder.join("tree");
+    remove(&tree)?;
+    fill(workspace, binary, &tree)?;
+    let size = command::capture(Command::new("du").args(["-sk", "--apparent-size"]).arg(&tree))?;
+    let maintainer = std::env::var("DEB_MAINTAINER").unwrap_or_else(|_| "hactl <hactl@localhost>".into());
+    let fields = [
+        ("@VERSION@", version.as_str()),
+        ("@ARCHITECTURE@", architecture.trim()),
+        ("@MAINTAINER@", &maintainer),
+        ("@SIZE@", size.split_whitespace().next().unwrap_or_default()),
+        ("@DEPENDS@", &depends),
+    ];
+    let control = fields.iter().fold(read(&source.join("control"))?, |text, it| text.replace(it.0, it.1));
+    write(&tree.join("DEBIAN/control"), &control)?;
+    let mut sums = Command::new("find");
+    sums.current_dir(&tree).args(["usr", "-type", "f", "-exec", "md5sum", "{}", "+"]);
+    write(&tree.join("DEBIAN/md5sums"), &command::capture(&mut sums)?)?;
+    // The modes must not depend on the umask.
+    command::run(Command::new("chmod").args(["-R", "u=rwX,go=rX,a-s"]).arg(&tree))?;
+    let mut install = Command::new("install");
+    install.args(["postinst", "prerm", "postrm"].map(|script| source.join(script))).arg(tree.join("DEBIAN"));
+    command::run(&mut install)?;
+
+    let package = folder.join(format!("hactl_{version}_{}.deb", architecture.trim()));
+    // Each release of dpkg reads gzip.
+    command::run(
+        Command::new("dpkg-deb").args(["--root-owner-group", "-Zgzip", "--build"]).args([&tree, &package]),
+    )?;
+    Ok(package)
+}
+
+/// Writes the files that the package installs.
+fn fill(workspace: &Workspace, binary: &Path, tree: &Path) -> Result<(), Failure> {
+    for folder in ["etc/hactl", "usr/bin", "usr/share/doc/hactl/examples"] {
+        create_directory(&tree.join(folder))?;
+    }
+    command::run(Command::new("install").arg("--strip").arg(binary).arg(tree.join("usr/bin/hactl")))?;
+    for (from, to) in FILES {
+        command::run(Command::new("cp").arg("-R").arg(workspace.root().join(from)).arg(tree.join(to)))?;
+    }
+    for unit in ["hactl.service", "hactl@.service"] {
+        let text = read(&workspace.root().join("hactl/systemd").join(unit))?;
+        write(
+            &tree.join("usr/lib/systemd/system").join(unit),
+            &text.replace("/usr/local/bin/", "/usr/bin/"),
+        )?;
+    }
+    for (shell, file) in COMPLETIONS {
+        write(&tree.join(file), &command::capture(Command::new(binary).args(["completions", shell]))?)?;
+    }
+    let pages = tree.join("usr/share/man/man1");
+    command::run(Command::new(binary).arg("man").arg(&pages))?;
+    command::run(Command::new("gzip").args(["-9", "--no-name", "--recursive"]).arg(pages))
+}
+
+/// From the output of `hactl --version`. With `~`, a pre-release sorts before its release.
+fn debian_version(said: &str, revision: u32) -> String {
+    format!("{}-{revision}", said.split_whitespace().last().unwrap_or_default().replace('-', "~"))
+}
+
+/// The field `Depends`, from the output of `objdump -p`. It allows only glibc and libgcc.
+fn dependencies(headers: &str) -> Result<String, Failure> {
+    let mut needed = headers.lines().filter_map(|line| line.trim().strip_prefix("NEEDED")).map(str::trim);
+    if let Some(library) = needed.find(|it| !LIBRARIES.iter().any(|known| it.starts_with(known))) {
+        return Err(Failure::new(format!(
+            "this hactl needs {library}, and the package may need only glibc and libgcc; \
+             build it with the default features"
+        )));
+    }
+    let version = |word: &str| -> Option<Vec<u32>> {
+        word.strip_prefix("GLIBC_")?.split('.').map(|number| number.parse().ok()).collect()
+    };
+    let newest = headers.split_whitespace().filter_map(version).max().unwrap_or_else(|| vec![2]);
+    let newest: Vec<String> = newest.iter().map(u32::to_string).collect();
+    Ok(format!("libc6 (>= {}), libgcc-s1", newest.join(".")))
+}
+
+/// The smallest Debian with systemd, in the release of this machine. It is made once.
+fn debian(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    let (folder, (repository, release)) = (workspace.target().join("deb"), apt::debian_of_the_machine()?);
+    let (root, unfinished) = (folder.join(format!("root-{release}")), folder.join("root-unfinished"));
+    if root.exists() {
+        return Ok(root);
+    }
+    let tool = folder.join("debootstrap");
+    Apt::with_own_lists(&workspace.target().join("tools"))?.unpack(&tool, &["debootstrap"], &[])?;
+    remove(&unfinished)?;
+    // In a namespace, no mount outlives an attempt that fails.
+    let mut debootstrap = Command::new("unshare");
+    debootstrap.env("DEBOOTSTRAP_DIR", tool.join("usr/share/debootstrap"));
+    debootstrap.arg("--mount").arg(tool.join("usr/sbin/debootstrap"));
+    debootstrap.args(["--variant=minbase", "--include=systemd", &release]).arg(&unfinished).arg(repository);
+    command::run(&mut debootstrap)?;
+    fs::rename(&unfinished, &root).map_err(Failure::because(format!("create {}", root.display())))?;
+    Ok(root)
+}
+
+fn read(path: &Path) -> Result<String, Failure> {
+    fs::read_to_string(path).map_err(Failure::because(format!("read {}", path.display())))
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    path.parent().map_or(Ok(()), create_directory)?;
+    fs::write(path, text).map_err(Failure::because(format!("write {}", path.display())))
+}
+
+fn remove(folder: &Path) -> Result<(), Failure> {
+    if !folder.exists() {
+        return Ok(());
+    }
+    fs::remove_dir_all(folder).map_err(Failure::because(format!("remove {}", folder.display())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_package_needs_the_newest_glibc_that_the_program_names() {
+        let headers =
+            "  NEEDED  libc.so.6\n  0x0 0x00 07 GLIBC_2.34\n  GLIBC_2.4\n  GLIBC_2.2.5\n  GLIBC_PRIVATE\n";
+        assert_eq!(dependencies(headers).unwrap(), "libc6 (>= 2.34), libgcc-s1");
+    }
+
+    #[test]
+    fn a_further_library_is_refused() {
+        assert!(dependencies("  NEEDED  libcrypto.so.3\n").unwrap_err().to_string().contains("libcrypto"));
+    }
+
+    #[test]
+    fn a_pre_release_sorts_before_its_release() {
+        assert_eq!(debian_version("hactl 1.0.0-rc.1\n", 2), "1.0.0~rc.1-2");
+    }
+}
