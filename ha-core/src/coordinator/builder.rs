@@ -22,6 +22,10 @@ impl CoordinatorBuilder {
         Self { options: Options::new(backend) }
     }
 
+    pub(super) fn on_own_thread(options: Options) -> Self {
+        Self { options: Options { runtime: None, ..options } }
+    }
+
     /// Keeps the platform apart from others in the same store. Default: `default`.
     pub fn namespace(mut self, namespace: impl Into<String>) -> Self {
         self.options.namespace = namespace.into();

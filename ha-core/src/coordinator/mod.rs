@@ -236,6 +236,15 @@ impl Coordinator {
         Steering::new(self.shared(), self.0.connection.writer().cloned())
     }
 
+    /// For an observer that has to write for a moment: a builder of a node with the same store,
+    /// namespace, ttl and connect timeout. Returns `None` if this coordinator can write itself.
+    ///
+    /// The new node has a thread of its own, and does not end with this coordinator.
+    #[must_use]
+    pub fn writer(&self) -> Option<CoordinatorBuilder> {
+        self.0.connection.writer().cloned().map(CoordinatorBuilder::on_own_thread)
+    }
+
     /// The collections of the service itself. An observer reads and watches them.
     #[must_use]
     pub fn store(&self) -> Store {

@@ -168,6 +168,16 @@ impl Inspector {
         reading.report_on(Kind::Node, &name, found).await
     }
 
+    /// The process that has exactly the name `node`, without what it holds. It takes two requests.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn process(&self, node: &str) -> Result<Report<Option<ProcessInfo>>, Error> {
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("node", node)?);
+        let found = reading.process(&name).await?;
+        reading.report_on(Kind::Node, &name, found).await
+    }
+
     /// The counts and workers of a work-set. Naming the workers takes a request for each node.
     ///
     /// # Errors

@@ -64,6 +64,7 @@ async fn an_observer_finds_everything_and_all_that_a_node_has(cx: Context) {
     }
     assert_eq!(names(&inspector, Kind::Node).await, ["a"]);
     let node = inspector.node("a").await.unwrap().found.unwrap();
+    assert_eq!(Vec::from_iter(inspector.process("a").await.unwrap().found), node.processes);
     let roles: Vec<Role> = node.holdings.into_iter().map(|holding| holding.role).collect();
     let member = || Role::Member { available: true };
     let expected = [
@@ -95,6 +96,7 @@ async fn an_unknown_name_is_not_there(cx: Context) {
     assert_eq!(inspector.slots("x").await.unwrap().found, None);
     assert_eq!(inspector.job("x").await.unwrap().found, None);
     assert_eq!(inspector.node("x").await.unwrap().found, None);
+    assert_eq!(inspector.process("x").await.unwrap().found, None);
     refused(inspector.lock("").await, ErrorKind::InvalidInput);
 }
 
