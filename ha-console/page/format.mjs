@@ -1,0 +1,108 @@
+// Numbers, times and names as people read them.
+
+export const SECOND = 1_000;
+export const MINUTE = 60 * SECOND;
+export const HOUR = 60 * MINUTE;
+
+const NUMBERS = new Intl.NumberFormat("en");
+
+/** @param {number} count */
+export function number(count) {
+  return NUMBERS.format(count);
+}
+
+/**
+ * @param {number} count
+ * @param {string} noun
+ */
+export function counted(count, noun) {
+  return `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** @param {number} millis */
+export function span(millis) {
+  const seconds = Math.max(0, Math.floor(millis / SECOND));
+  const [minutes, hours, days] = [60, 3_600, 86_400].map((unit) => Math.floor(seconds / unit));
+  if (days > 0) return both(days, "d", hours % 24, "h");
+  if (hours > 0) return both(hours, "h", minutes % 60, "min");
+  return minutes > 0 ? both(minutes, "min", minutes < 10 ? seconds % 60 : 0, "s") : `${seconds}\u00a0s`;
+}
+
+/** @type {(large: number, unit: string, small: number, smallUnit: string) => string} */
+const both = (large, unit, small, smallUnit) =>
+  `${large}\u00a0${unit}${small > 0 ? `\u00a0${small}\u00a0${smallUnit}` : ""}`;
+
+/** @param {number} value */
+const twoDigits = (value) => String(value).padStart(2, "0");
+
+/** The time of day, in the zone of the browser. @param {number} time */
+export function clock(time) {
+  const date = new Date(time);
+  return [date.getHours(), date.getMinutes(), date.getSeconds()].map(twoDigits).join(":");
+}
+
+/** @param {number} time */
+export function dateAndClock(time) {
+  const date = new Date(time);
+  return `${date.getFullYear()}-${twoDigits(date.getMonth() + 1)}-${twoDigits(date.getDate())} ${clock(time)}`;
+}
+
+/** @param {number} perSecond */
+export function rate(perSecond) {
+  return `${perSecond >= 10 || perSecond === 0 ? number(Math.round(perSecond)) : perSecond.toFixed(1)}/s`;
+}
+
+/**
+ * Writes numbers as ranges, such as `0–3, 7`, and leaves out those beyond the first few ranges.
+ * @param {readonly number[]} numbers
+ */
+export function ranges(numbers, most = 8) {
+  /** @type {[number, number][]} */
+  const runs = [];
+  for (const value of Uint32Array.from(numbers).toSorted()) {
+    const last = runs.at(-1);
+    if (last && last[1] + 1 === value) last[1] = value;
+    else if (runs.push([value, value]) > most) break;
+  }
+  const texts = runs.slice(0, most).map(([first, last]) => (first === last ? first : `${first}–${last}`));
+  return texts.join(", ") + (runs.length > most ? ", …" : "");
+}
+
+/**
+ * Sorts `box-2` before `box-10`. `Intl.Collator` would take too long for 10,000 names.
+ * @param {Iterable<string>} names
+ */
+export function sorted(names) {
+  const keyed = Array.from(names, (name) => [
+    name.replace(/\d+/g, (digits) => digits.padStart(12, "0")),
+    name,
+  ]);
+  return keyed.toSorted(([one], [other]) => (one < other ? -1 : 1)).map(([, name]) => name);
+}
+
+/** The machine of a node named `MACHINE/TASK`. @param {string} node */
+export function machineOf(node) {
+  return node.split("/", 1)[0] || node;
+}
+
+/**
+ * Whether `node` is `machine` itself, or one of its processes.
+ * @param {string} node
+ * @param {string} machine
+ */
+export function isOf(node, machine) {
+  return node === machine || node.startsWith(`${machine}/`);
+}
+
+/**
+ * Returns a test for texts that have all words of `query`, in any letter case.
+ * @param {string} query
+ * @returns {(text: string) => boolean}
+ */
+export function matcher(query) {
+  const words = query.toLowerCase().split(/\s+/).filter(Boolean);
+  return (text) => {
+    const lower = text.toLowerCase();
+    return words.every((word) => lower.includes(word));
+  };
+}

@@ -1,0 +1,284 @@
+// What the page knows of the platform. It follows the stream of the console, and asks for items.
+
+/** @import { Change, Gap, Kind, Message, Reports, WorkSet } from "./types.mjs" */
+
+import { MINUTE, SECOND, isOf, sorted } from "./format.mjs";
+
+/** The console sends a frame each second. After this long without one, it counts as gone. */
+const SILENCE = 4 * SECOND;
+/** A browser has six connections to a host, so a tab that stays hidden gives its stream up. */
+const HIDDEN_FOR = 30 * SECOND;
+export const SAMPLED_FOR = 5 * MINUTE;
+
+/** One connection's picture of the platform. */
+class Picture {
+  /** @type {{[K in Kind]: Map<string, Reports[K]>}} */
+  things = {
+    node: new Map(),
+    election: new Map(),
+    lock: new Map(),
+    partitions: new Map(),
+    "work-set": new Map(),
+    job: new Map(),
+    group: new Map(),
+    slots: new Map(),
+  };
+  /** The errors of records that cannot be read. @type {Map<string, [Kind, string, string]>} */
+  unreadable = new Map();
+  /** Oldest first. @type {Change[]} */
+  changes = [];
+  /** @type {Gap[]} */
+  gaps = [];
+  /** @type {Map<Kind, string[]>} */
+  #names = new Map();
+
+  /** @param {Message} message */
+  constructor(message) {
+    this.last = message;
+  }
+
+  /** @param {Message} message */
+  apply(message) {
+    this.last = message;
+    const { things, events, horizons } = message.frame;
+    for (const [kind, name, report] of things) this.#put(kind, name, report);
+    for (const event of events) {
+      if ("why" in event) this.gaps.push(event);
+      else this.changes.push(event);
+    }
+    /** @param {Change | Gap} event */
+    const isKept = (event) => event.at >= horizons[isAlwaysWatched(event.kind) ? 0 : 1];
+    this.changes = this.changes.filter(isKept);
+    this.gaps = this.gaps.filter(isKept);
+    if (events.length > 0) this.changes.sort((one, other) => one.at - other.at);
+  }
+
+  /** The sorted names of a kind. @param {Kind} kind */
+  names(kind) {
+    const names = this.#names.get(kind) ?? sorted(this.things[kind].keys());
+    this.#names.set(kind, names);
+    return names;
+  }
+
+  /**
+   * @param {Kind} kind
+   * @param {string} name
+   * @param {object | null} report
+   */
+  #put(kind, name, report) {
+    /** @type {Map<string, object>} */
+    const things = this.things[kind];
+    const before = things.size;
+    this.unreadable.delete(`${kind} ${name}`);
+    if (report && "unreadable" in report) {
+      this.unreadable.set(`${kind} ${name}`, [kind, name, String(report.unreadable)]);
+    }
+    if (report && !("unreadable" in report)) things.set(name, report);
+    else things.delete(name);
+    if (things.size !== before) this.#names.delete(kind);
+  }
+}
+
+/** The views run only once there is a picture. @type {Picture} */
+export let platform;
+
+export const connection = { isOpen: false, hasFailed: false, heardAt: 0 };
+
+/** @typedef {{at: number, ready: number, ended: number, total: number}} Sample */
+/** @type {Map<string, Sample[]>} */
+export const samples = new Map();
+
+/** @type {EventSource | undefined} */
+let source;
+/** @type {() => void} */
+let notify;
+let hiddenAt = 0;
+
+/** Follows the console for good. @param {() => void} onChange */
+export function follow(onChange) {
+  notify = onChange;
+  document.addEventListener("visibilitychange", () => {
+    hiddenAt = performance.now();
+    if (!document.hidden) supervise();
+  });
+  setInterval(supervise, SECOND);
+  connect();
+}
+
+function supervise() {
+  const isResting = document.hidden && performance.now() - hiddenAt > HIDDEN_FOR;
+  if (source && isResting) disconnect(false);
+  else if (source && performance.now() - connection.heardAt > SILENCE) disconnect(true);
+  else if (!source && !isResting) connect();
+  notify();
+}
+
+function connect() {
+  /** The old picture stays until the new one is whole. @type {Picture | undefined} */
+  let fresh;
+  connection.heardAt = performance.now();
+  source = new EventSource(new URL("api/events", import.meta.url));
+  source.addEventListener("error", () => disconnect(true));
+  source.addEventListener("message", (event) => {
+    /** @type {Message} */
+    const message = JSON.parse(event.data);
+    connection.heardAt = performance.now();
+    fresh ??= new Picture(message);
+    fresh.apply(message);
+    if (fresh !== platform && !message.frame.is_complete) return;
+    platform = fresh;
+    Object.assign(connection, { isOpen: true, hasFailed: false });
+    sampleWorkSets();
+    notify();
+  });
+}
+
+/** @param {boolean} hasFailed */
+function disconnect(hasFailed) {
+  source?.close();
+  source = undefined;
+  reported = "";
+  samples.clear();
+  Object.assign(connection, { isOpen: false, hasFailed });
+  notify();
+}
+
+/** @param {Kind} kind */
+export function isAlwaysWatched(kind) {
+  return kind === "node" || kind === "election";
+}
+
+/** The time on the clock of the console. It stands still while the console is gone. */
+export function now() {
+  return platform.last.now;
+}
+
+/**
+ * Whether the page knows how a kind is now.
+ * @param {Kind} kind
+ * @returns {"live" | "loading" | "unknown"}
+ */
+export function knowledge(kind) {
+  const { state } = platform.last.frame.coverage[kind];
+  if (!connection.isOpen || state === "away") return "unknown";
+  return state === "live" ? "live" : "loading";
+}
+
+/** The time at which what the page shows of a kind was true. Ages count up to it. @param {Kind} kind */
+export function asOf(kind) {
+  return knowledge(kind) === "unknown" ? platform.last.frame.coverage[kind].read_at : now();
+}
+
+/** The command that drains a node, by its own name or by that of its machine. @param {string} node */
+export function drainOf(node) {
+  const drains = platform.last.frame.commands.filter(
+    ({ action, name }) => action === "drain" && isOf(node, name),
+  );
+  return drains.toSorted((one, other) => one.name.length - other.name.length).at(0);
+}
+
+function sampleWorkSets() {
+  const workSets = knowledge("work-set") === "live" ? platform.things["work-set"] : new Map();
+  for (const name of samples.keys()) if (!workSets.has(name)) samples.delete(name);
+  for (const [name, { ready, ended, total }] of /** @type {Map<string, WorkSet>} */ (workSets)) {
+    const series = samples.get(name) ?? [];
+    samples.set(name, series);
+    if (now() - (series.at(-1)?.at ?? 0) >= SECOND) series.push({ at: now(), ready, ended, total });
+    while (now() - series[0].at > SAMPLED_FOR) series.shift();
+  }
+}
+
+/**
+ * Posts to the console, and returns its answer.
+ * @param {string} path
+ * @param {object} body
+ * @param {string} [token]
+ * @returns {Promise<{status: number, body: any}>} The status is 0 without an answer.
+ */
+export async function post(path, body, token) {
+  const headers = { "content-type": "application/json", ...(token && { authorization: `Bearer ${token}` }) };
+  const request = {
+    method: "POST",
+    headers,
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(2 * MINUTE),
+  };
+  try {
+    const response = await fetch(new URL(`api/${path}`, import.meta.url), request);
+    const error = `the console answers with status ${response.status}`;
+    return { status: response.status, body: await response.json().catch(() => ({ error })) };
+  } catch {
+    return { status: 0, body: { error: "the console gives no answer" } };
+  }
+}
+
+/** @type {Map<string, [Kind, string]>} */
+const onScreen = new Map();
+let reported = "";
+
+/**
+ * Notes that the view that is being drawn shows this thing. The console reads those most often.
+ * @param {Kind} kind
+ * @param {string} name
+ */
+export function look(kind, name) {
+  onScreen.set(`${kind} ${name}`, [kind, name]);
+}
+
+/** @typedef {{value?: any, error?: string, dueAt: number, isUsed: boolean}} Lookup */
+/** @type {Map<string, Lookup>} */
+const lookups = new Map();
+
+/**
+ * Returns the latest answer to a query. The page asks again for as long as a view shows it.
+ * @param {"work-set" | "items" | "item"} path
+ * @param {object} query
+ * @param {number} pause Between an answer and the next request.
+ * @returns {{value?: any, error?: string}}
+ */
+export function lookUp(path, query, pause = 1.5 * SECOND) {
+  const key = JSON.stringify([path, query]);
+  const lookup = lookups.get(key) ?? { dueAt: 0, isUsed: true };
+  lookups.set(key, lookup);
+  lookup.isUsed = true;
+  if (lookup.dueAt <= performance.now() && knowledge("work-set") !== "unknown") {
+    void refresh(lookup, post(path, query), pause);
+  }
+  return lookup;
+}
+
+/**
+ * @param {Lookup} lookup
+ * @param {ReturnType<typeof post>} request
+ * @param {number} pause
+ */
+async function refresh(lookup, request, pause) {
+  const began = performance.now();
+  lookup.dueAt = Infinity;
+  const { status, body } = await request;
+  Object.assign(lookup, status === 200 ? { value: body, error: undefined } : { error: body.error });
+  // A store that is slow to answer gets longer pauses.
+  lookup.dueAt = performance.now() + Math.max(pause, 4 * (performance.now() - began));
+  notify();
+}
+
+/** Asks anew for all items on the screen, because an action has changed some. */
+export function lookAgain() {
+  for (const lookup of lookups.values()) if (lookup.dueAt < Infinity) lookup.dueAt = 0;
+  notify();
+}
+
+/** Tells the console what the view has looked at, and forgets the queries that it has not made. */
+export function endOfView() {
+  const things = [...onScreen.values()];
+  const report = JSON.stringify(things);
+  onScreen.clear();
+  if (connection.isOpen && report !== reported) {
+    reported = report;
+    void post("look", { browser: platform.last.browser, things });
+  }
+  for (const [key, lookup] of lookups) {
+    if (!lookup.isUsed) lookups.delete(key);
+    lookup.isUsed = false;
+  }
+}

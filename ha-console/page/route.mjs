@@ -1,0 +1,61 @@
+// The address of each view: `#/locks`, `#/locks/deploy`, `#/work-sets/mails?item=order-17`.
+
+/** @import { Kind } from "./types.mjs" */
+
+/** @type {Record<Kind, {path: string, one: string, title: string}>} */
+export const KINDS = {
+  node: { path: "nodes", one: "node", title: "Nodes" },
+  election: { path: "elections", one: "election", title: "Elections" },
+  lock: { path: "locks", one: "lock", title: "Locks" },
+  partitions: { path: "partitions", one: "partitions", title: "Partitions" },
+  "work-set": { path: "work-sets", one: "work-set", title: "Work-sets" },
+  job: { path: "jobs", one: "job", title: "Jobs" },
+  group: { path: "groups", one: "group", title: "Groups" },
+  slots: { path: "slots", one: "slots", title: "Slots" },
+};
+
+export const ALL_KINDS = /** @type {Kind[]} */ (Object.keys(KINDS));
+
+/** The view that the address bar names. */
+export function route() {
+  const [, path = "", name = "", query = ""] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
+  return { path, name: decode(name), query: new URLSearchParams(query) };
+}
+
+/** @param {string} text */
+function decode(text) {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    // An address that was typed can have a lone percent sign.
+    return text;
+  }
+}
+
+/**
+ * @param {Kind} kind
+ * @param {string} [name]
+ * @param {Record<string, string>} [query]
+ */
+export function href(kind, name, query) {
+  const path = name === undefined ? "" : `/${encodeURIComponent(name).replaceAll("%2F", "/")}`;
+  return `#/${KINDS[kind].path}${path}${query ? `?${new URLSearchParams(query)}` : ""}`;
+}
+
+/** A parameter of the present view, or an empty string. @param {string} name */
+export function parameter(name) {
+  return route().query.get(name) ?? "";
+}
+
+/**
+ * The address of the present view with other parameters. An empty value removes one.
+ * @param {Record<string, string | number>} changes
+ */
+export function withParameters(changes) {
+  const { query } = route();
+  for (const [name, value] of Object.entries(changes)) {
+    if (value === "") query.delete(name);
+    else query.set(name, String(value));
+  }
+  return `${location.hash.split("?", 1)[0] || "#/"}${query.size > 0 ? `?${query}` : ""}`;
+}

@@ -1,0 +1,201 @@
+/* oxlint-disable unicorn/no-empty-file -- it has only types */
+// The JSON that the console sends, for the type checker. No browser loads this file.
+// `src/thing.rs`, `src/history.rs` and `src/stream.rs` write it. Times are milliseconds since 1970.
+
+/** @typedef {number | string} Token A string if it is too large for a number. */
+
+/**
+ * @typedef {object} Holder
+ * @property {string} node
+ * @property {Token} token
+ * @property {number | null} since
+ * @property {string | null} note
+ */
+
+/**
+ * @typedef {object} Process
+ * @property {string} session
+ * @property {number | null} since
+ * @property {number} ttl_ms
+ * @property {number | null} pid
+ */
+
+/**
+ * @typedef {object} Candidate
+ * @property {string} node
+ * @property {number} priority
+ * @property {number | null} since
+ * @property {string | null} [outranked_by]
+ */
+
+/**
+ * @typedef {object} Election
+ * @property {Holder | null} leader
+ * @property {string | null} address
+ * @property {Candidate[]} candidates
+ * @property {"first" | {released?: {node: string}, vanished?: {node: string}} | null} last_term
+ */
+
+/** @typedef {Holder & {share: "whole" | "read" | {permits: number}}} QueueEntry */
+
+/**
+ * @typedef {object} Lock
+ * @property {"mutex" | "rw-lock" | {semaphore: number}} kind
+ * @property {QueueEntry[]} holders
+ * @property {QueueEntry[]} waiters
+ */
+
+/**
+ * @typedef {object} Member
+ * @property {string} node
+ * @property {string | null} address
+ * @property {string | null} zone
+ * @property {string[]} roles
+ * @property {Record<string, string>} labels
+ * @property {boolean} ready
+ * @property {string} state
+ * @property {string} status
+ */
+
+/** @typedef {{members: Member[], drained: string[]}} Group */
+/** @typedef {{holders: Record<string, Holder>}} Slots */
+/** @typedef {{node: string, assigned: number[], revoking: number[], standby: number[]}} Owner */
+
+/**
+ * @typedef {object} Partitions
+ * @property {number} count
+ * @property {Holder | null} assignor
+ * @property {Member[]} members
+ * @property {Owner[]} owners
+ * @property {number} unassigned
+ */
+
+/**
+ * @typedef {object} WorkSet
+ * @property {number} ready
+ * @property {number} delayed
+ * @property {number} uncounted
+ * @property {number} claimed
+ * @property {number} done
+ * @property {number} dead
+ * @property {number} ended Done and dead.
+ * @property {number} total
+ * @property {number | null} since When the oldest ready item became due.
+ * @property {number} workers
+ * @property {boolean} paused
+ */
+
+/**
+ * @typedef {object} Run
+ * @property {number} due
+ * @property {string} node
+ * @property {Token} token
+ * @property {number} began
+ * @property {number | null} finished
+ * @property {string} [failure]
+ * @property {boolean} [timed_out]
+ * @property {string} [requested_by]
+ */
+
+/**
+ * @typedef {object} Job
+ * @property {Run | null} last_run
+ * @property {Holder | null} holder
+ * @property {Candidate[]} candidates
+ * @property {boolean} running
+ * @property {Run[]} history
+ * @property {number | null} last_success
+ * @property {string | null} schedule
+ * @property {number | null} next_due
+ * @property {boolean} paused
+ * @property {{by: string, since: number} | null} pause
+ * @property {{by: string, since: number} | null} request
+ */
+
+/**
+ * @typedef {{node: Process, election: Election, lock: Lock, partitions: Partitions,
+ *   "work-set": WorkSet, job: Job, group: Group, slots: Slots}} Reports
+ * @typedef {keyof Reports} Kind
+ */
+
+/**
+ * @typedef {object} Change An event of the timeline.
+ * @property {number} at When the console saw it.
+ * @property {Kind} kind
+ * @property {"got" | "lost" | "released" | "ended"} verb
+ * @property {string} node
+ * @property {string | null} from The previous holder.
+ * @property {string[]} names One, or the first few of several locks.
+ * @property {number} count
+ * @property {number[]} parts The numbers of partitions or slots.
+ * @property {string} token
+ */
+
+/** @typedef {{kind: Kind, since: number, at: number, why: "away" | "unwatched"}} Gap */
+
+/**
+ * @typedef {object} Coverage
+ * @property {"unwatched" | "loading" | "live" | "away"} state
+ * @property {number} read_at
+ * @property {string | null} problem
+ */
+
+/**
+ * @typedef {object} Command
+ * @property {string | {"hand-over": string}} action
+ * @property {Kind} kind
+ * @property {string} name
+ * @property {string} by
+ * @property {number} since
+ */
+
+/**
+ * @typedef {object} Frame
+ * @property {[Kind, string, object | null][]} things
+ * @property {(Change | Gap)[]} events
+ * @property {[number, number]} horizons For nodes and elections, and for all other kinds.
+ * @property {Record<Kind, Coverage>} coverage
+ * @property {Command[]} commands
+ * @property {boolean} is_complete
+ */
+
+/**
+ * @typedef {object} Message
+ * @property {number} browser
+ * @property {number} now
+ * @property {string} namespace
+ * @property {string} backend
+ * @property {boolean} is_recovering
+ * @property {boolean} allows_changes
+ * @property {Frame} frame
+ */
+
+/**
+ * @typedef {object} Item
+ * @property {string} id
+ * @property {string} state
+ * @property {{node: string | null} | null} worker
+ * @property {number} attempts
+ * @property {number} priority
+ * @property {number | null} due
+ * @property {number | null} ended
+ * @property {string | null} reason
+ */
+
+/**
+ * @typedef {object} ItemDetails
+ * @property {string} state
+ * @property {number} priority
+ * @property {number | null} due
+ * @property {number} attempts
+ * @property {number} failures
+ * @property {number} abandonments
+ * @property {string} reason
+ * @property {{payload: string | null, result: string | null, headers: Record<string, string>} | null} content
+ */
+
+/**
+ * @typedef {object} WorkSetDetails
+ * @property {{node: string | null}[]} workers
+ * @property {{max_running: number | null, rate_limit: string | null, dead_retention_ms: number | null} | null} settings
+ */

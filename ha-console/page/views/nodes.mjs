@@ -1,0 +1,231 @@
+// Nodes, and machines as all nodes named `MACHINE/…`.
+
+/** @import { Child } from "../dom.mjs" */
+/** @import { Holding } from "../holdings.mjs" */
+/** @import { Column, Tone } from "../parts.mjs" */
+/** @import { Item, Kind } from "../types.mjs" */
+
+import { actionButton } from "../actions.mjs";
+import { h } from "../dom.mjs";
+import { departures } from "../findings.mjs";
+import { SECOND, counted, isOf, machineOf, matcher, number, sorted, span } from "../format.mjs";
+import { holdings } from "../holdings.mjs";
+import { drainOf, knowledge, lookUp, platform } from "../live.mjs";
+import {
+  NONE,
+  age,
+  card,
+  facts,
+  faint,
+  filterField,
+  heading,
+  link,
+  stateBadge,
+  table,
+  token,
+  unless,
+  watched,
+} from "../parts.mjs";
+import { ALL_KINDS, KINDS, href, parameter } from "../route.mjs";
+import { eventsCard } from "./timeline.mjs";
+
+/** @type {[Kind, string][]} */
+const NOUNS = [
+  ["election", "election"],
+  ["job", "job"],
+  ["partitions", "partition"],
+  ["slots", "slot"],
+  ["lock", "lock"],
+  ["group", "group"],
+];
+
+export function list() {
+  const drained = platform.last.frame.commands
+    .filter(({ action }) => action === "drain")
+    .map(({ name }) => name);
+  const absent = drained.filter((name) => !platform.names("node").some((node) => isOf(node, name)));
+  const names = sorted(new Set([...platform.names("node"), ...departures().keys(), ...absent]));
+  const none = names.length > 0 ? "Nothing matches." : unless("node", "No node is connected.");
+  return [
+    heading("Nodes", {
+      beside: faint(number(platform.things.node.size)),
+      actions: filterField("Filter nodes"),
+    }),
+    h("section.card", null, nodeTable(names.filter(matcher(parameter("q"))), none)),
+  ];
+}
+
+/**
+ * @param {string[]} names
+ * @param {string} none
+ */
+function nodeTable(names, none) {
+  /** @type {Map<string, Holding[]>} */
+  const byNode = new Map(names.map((name) => [name, []]));
+  for (const holding of holdings((node) => byNode.has(node))) byNode.get(holding.node)?.push(holding);
+  /** @type {(name: string, waits: boolean) => Child} */
+  const having = (name, waits) =>
+    summary(byNode.get(name)?.filter((holding) => holding.waits === waits) ?? []);
+  /** @type {Column<string>[]} */
+  const columns = [
+    ["Node", (name) => watched("node", name)],
+    ["State", (name) => stateBadge("node", stateOf(name, platform.things.node.has(name)))],
+    ["Holds", (name) => having(name, false)],
+    ["Waits for", (name) => having(name, true), "extra"],
+    ["Connected for", (name) => age("node", platform.things.node.get(name)?.since), "number extra"],
+  ];
+  return table(names, columns, { none, key: String });
+}
+
+/** Names a single thing of a kind, and counts several. @param {Holding[]} held */
+function summary(held) {
+  const phrases = NOUNS.flatMap(([kind, noun]) => {
+    const own = held.filter((holding) => holding.kind === kind && holding.count > 0);
+    const count = own.reduce((total, holding) => total + holding.count, 0);
+    if (count === 0) return [];
+    return [
+      own.length === 1 && kind !== "partitions"
+        ? [faint(noun, " "), link(kind, own[0].name)]
+        : counted(count, noun),
+    ];
+  });
+  return phrases.length > 0 ? phrases.map((phrase, index) => [index > 0 && faint(" · "), phrase]) : NONE;
+}
+
+/** @type {(name: string, isConnected: boolean) => [Tone, string]} */
+function stateOf(name, isConnected) {
+  if (drainOf(name)) return ["info", isConnected ? "drained" : "drained, away"];
+  if (isConnected) return ["good", "connected"];
+  return knowledge("node") === "loading" ? ["idle", "reading"] : ["warn", "not connected"];
+}
+
+/** @param {string} name */
+export function detail(name) {
+  const isMeant = (/** @type {string} */ node) => isOf(node, name);
+  const [processes, held] = [platform.names("node").filter(isMeant), holdings(isMeant)];
+  const [process, machine] = [platform.things.node.get(name), machineOf(name)];
+  const isMachine = processes.some((node) => node !== name);
+  const above = [h("a", { href: href("node") }, "Nodes"), machine !== name && [" / ", link("node", machine)]];
+  const beside = stateBadge("node", stateOf(name, processes.length > 0));
+  return [
+    heading(name, { above, beside, actions: drainButton(name, processes.length, held) }),
+    process &&
+      facts([
+        ["Connected for", age("node", process.since)],
+        ["Ttl", process.ttl_ms < 10 * SECOND ? `${process.ttl_ms / SECOND} s` : span(process.ttl_ms)],
+        ["Process id", process.pid ?? NONE],
+        ["Session", token(process.session)],
+      ]),
+    isMachine && card("Processes", nodeTable(processes, "")),
+    card(
+      "Holds",
+      holdingTable(
+        held.filter(({ waits }) => !waits),
+        "holds",
+        isMachine,
+      ),
+    ),
+    card(
+      "Waits for",
+      holdingTable(
+        held.filter(({ waits }) => waits),
+        "waits",
+        isMachine,
+      ),
+    ),
+    claims(isMeant),
+    eventsCard(
+      platform.changes.filter(({ node, from }) => isMeant(node) || (from !== null && isMeant(from))),
+    ),
+  ];
+}
+
+/**
+ * @param {Holding[]} held
+ * @param {string} page
+ * @param {boolean} isMachine
+ */
+function holdingTable(held, page, isMachine) {
+  /** @type {Column<Holding>[]} */
+  const columns = [
+    ["Kind", ({ kind }) => faint(KINDS[kind].one), "narrow"],
+    ["Name", ({ kind, name }) => watched(kind, name)],
+    ["Role", ({ role }) => role],
+    ["For", ({ kind, since }) => age(kind, since), "number extra"],
+  ];
+  if (isMachine) columns.push(["Node", ({ node }) => link("node", node), "extra"]);
+  const none = unless(ALL_KINDS.find((kind) => knowledge(kind) !== "live") ?? "node", "Nothing.");
+  return table(held, columns, { none, page, size: 20 });
+}
+
+/**
+ * The items that the node works on. Each work-set costs a query, so only the first few are asked.
+ * @param {(node: string) => boolean} isMeant
+ */
+function claims(isMeant) {
+  const busy = [...platform.things["work-set"]]
+    .filter(([, { claimed }]) => claimed > 0)
+    .map(([name]) => name);
+  const answers = busy
+    .slice(0, 8)
+    .map((name) => ({ name, ...lookUp("items", { name, state: "claimed", limit: 500 }, 3 * SECOND) }));
+  const rows = answers.flatMap(({ name, value }) => {
+    const items = /** @type {Item[]} */ (value?.items ?? []);
+    return items.filter(({ worker }) => worker?.node && isMeant(worker.node)).map(({ id }) => ({ name, id }));
+  });
+  const isPartial = busy.length > answers.length || answers.some(({ value, error }) => error || value?.next);
+  /** @type {Column<{name: string, id: string}>[]} */
+  const columns = [
+    ["Work-set", ({ name }) => link("work-set", name)],
+    ["Item", ({ name, id }) => h("a.name", { href: href("work-set", name, { item: id }) }, id)],
+  ];
+  const content = table(rows, columns, {
+    none: "None among the claims that were read.",
+    page: "claims",
+    size: 10,
+  });
+  return (
+    (rows.length > 0 || isPartial) &&
+    card("Works on", content, isPartial && faint("not all claims were read"))
+  );
+}
+
+/**
+ * @param {string} name
+ * @param {number} processes
+ * @param {Holding[]} held
+ */
+function drainButton(name, processes, held) {
+  const drained = drainOf(name)?.name;
+  if (drained !== undefined) {
+    return actionButton("node", {
+      verb: "Undrain",
+      title: `Undrain ${drained}`,
+      effects: [`${drained} stands in its elections again, and gets jobs, slots, partitions and items.`],
+      done: `${drained} takes work again`,
+      request: { action: "undrain", name: drained },
+    });
+  }
+  const led = held.filter(({ kind, waits }) => kind === "election" && !waits).map((holding) => holding.name);
+  const hasSuccessor = (/** @type {string} */ election) =>
+    platform.things.election.get(election)?.candidates.some(({ node }) => !isOf(node, name));
+  const orphaned = led.filter((election) => !hasSuccessor(election));
+  const effects = [
+    `${name} (${counted(processes, "node")}) gives up its leaderships, jobs, slots and partitions, and gets no new ones.`,
+    led.length > 0 && `It leads ${led.join(", ")} now.`,
+    orphaned.length > 0 && `No other node stands in ${orphaned.join(", ")}, so there will be no leader.`,
+    "It finishes the items and the runs that it has begun, and keeps its locks.",
+    "The drain stays until you undo it, also across restarts.",
+  ];
+  return (
+    processes > 0 &&
+    actionButton("node", {
+      verb: "Drain",
+      title: `Drain ${name}`,
+      effects: effects.filter((effect) => effect !== false),
+      done: `${name} has no work left, and can be shut down`,
+      request: { action: "drain", name },
+      isDrastic: true,
+    })
+  );
+}

@@ -1,0 +1,194 @@
+// The first view. It answers "is all well?".
+
+/** @import { Finding } from "../findings.mjs" */
+/** @import { Column } from "../parts.mjs" */
+/** @import { Change, Kind } from "../types.mjs" */
+
+import { attemptsCard } from "../actions.mjs";
+import { h } from "../dom.mjs";
+import { MINUTE, SECOND, clock, counted, machineOf, number, sorted } from "../format.mjs";
+import { drawLanes, earliest, legend } from "../lanes.mjs";
+import { knowledge, platform } from "../live.mjs";
+import { age, card, empty, faint, link, paged, stateBadge, table, unless, watched } from "../parts.mjs";
+import { ALL_KINDS, KINDS, href } from "../route.mjs";
+import { sentence, toneOf } from "./timeline.mjs";
+
+/** How many rows each part of this view has at most. */
+const ROWS = 6;
+/** Nodes that come or go within this time do so together. */
+const TOGETHER = 5 * SECOND;
+
+/** @param {Finding[]} found */
+export function overview(found) {
+  const isStale = knowledge("node") === "unknown" || knowledge("election") === "unknown";
+  return [
+    verdict(found),
+    h("div.tiles", null, tiles(found)),
+    h("div.view", { class: isStale && "stale" }, machines(), h("div.columns", null, leaders(), latest())),
+    attemptsCard(),
+  ];
+}
+
+/**
+ * The page says that all is well only if it knows every kind.
+ * @param {Finding[]} found
+ * @returns {[tone: string, title: string]}
+ */
+function judge(found) {
+  const states = new Set(ALL_KINDS.map(knowledge));
+  const problems = found.filter(({ tone }) => tone === "bad" || tone === "warn").length;
+  if (states.has("unknown")) return ["unknown", "The state is unknown"];
+  if (problems > 0)
+    return [found[0].tone, `${counted(problems, "thing")} ${problems === 1 ? "needs" : "need"} attention`];
+  if (states.has("loading")) return ["unknown", "Reading the store…"];
+  if (platform.last.is_recovering) return ["warn", "The store grants nothing yet"];
+  return platform.things.node.size > 0 ? ["good", "All is well"] : ["idle", "No node is connected"];
+}
+
+/** @param {Finding[]} found */
+function verdict(found) {
+  const [tone, title] = judge(found);
+  const sign =
+    { good: "M9 17l5 5l9 -11", unknown: "M12 12.5a4 4 0 1 1 6 3.5c-1.4 .8 -2 1.4 -2 3M16 23.5v0" }[tone] ??
+    "M16 9v9M16 23v0";
+  const icon = h(
+    "svg",
+    { width: 32, height: 32, "aria-hidden": "true" },
+    h("circle", { cx: 16, cy: 16, r: 16 }),
+    h("path", { d: sign }),
+  );
+  const { rows, pager } = paged(found, "findings", ROWS);
+  const items = rows.map(({ tone: own, kind, name, text }) =>
+    h(
+      "li",
+      { key: `${kind} ${name}` },
+      h("span.dot", { class: own }),
+      h("span", null, faint(KINDS[kind].one, " "), watched(kind, name), " ", text),
+    ),
+  );
+  const list = items.length > 0 && h("ul.findings", null, items);
+  return h(
+    "section.card.verdict",
+    { class: tone, "aria-label": "Health" },
+    h("header", null, icon, h("h1", null, title)),
+    list,
+    pager,
+  );
+}
+
+/** @type {<T>(things: Map<string, T>, count: (report: T) => number | boolean) => number} */
+function sum(things, count) {
+  let total = 0;
+  for (const report of things.values()) total += Number(count(report));
+  return total;
+}
+
+/** @param {Finding[]} found */
+function tiles(found) {
+  const { node, election, lock, partitions, job, "work-set": workSets } = platform.things;
+  /** @type {[Kind, number, string][]} */
+  const figures = [
+    ["node", node.size, `on ${counted(new Set(Array.from(node.keys(), machineOf)).size, "machine")}`],
+    ["election", election.size, `${number(sum(election, (it) => it.leader !== null))} with a leader`],
+    ["lock", lock.size, `${number(sum(lock, (it) => it.waiters.length))} waiting`],
+    [
+      "partitions",
+      sum(partitions, (it) => it.count),
+      `${number(sum(partitions, (it) => it.unassigned))} unassigned`,
+    ],
+    [
+      "work-set",
+      workSets.size,
+      `${number(sum(workSets, (it) => it.ready))} ready, ${number(sum(workSets, (it) => it.dead))} dead`,
+    ],
+    ["job", job.size, `${number(sum(job, (it) => it.running))} running`],
+  ];
+  return figures.map(([kind, figure, note]) => {
+    const [value, below] = {
+      live: [number(figure), note],
+      loading: ["…", "reading"],
+      unknown: ["?", "unknown"],
+    }[knowledge(kind)];
+    const tone = found.find((finding) => finding.kind === kind)?.tone ?? "good";
+    const title = h(
+      "span",
+      null,
+      h("span.dot", { class: knowledge(kind) === "live" ? tone : "unknown" }),
+      KINDS[kind].title,
+    );
+    return h("a.tile", { href: href(kind) }, title, h("strong", null, value), faint(below));
+  });
+}
+
+/** The timeline with a lane for each machine. Those with the latest events come first. */
+function machines() {
+  const since = earliest(15 * MINUTE);
+  const changes = platform.changes.filter(({ at }) => at >= since);
+  const eventful = changes.filter(({ kind }) => kind === "node" || kind === "election").toReversed();
+  const all = [...new Set([...eventful.map(({ node }) => node), ...platform.names("node")].map(machineOf))];
+  const lanes = sorted(all.slice(0, ROWS));
+  if (lanes.length === 0) return false;
+  const chart = h(
+    "div.chart",
+    null,
+    drawLanes({ lanes, laneOf: machineOf, since, changes, height: 42 }),
+    legend(),
+  );
+  const some = all.length > ROWS && faint(`${ROWS} of ${number(all.length)} machines · `);
+  return card("Machines", chart, [some, h("a", { href: "#/timeline" }, "Whole timeline")]);
+}
+
+/** @param {string} name */
+const leaderOf = (name) => platform.things.election.get(name)?.leader;
+
+/** @param {string} name */
+function leader(name) {
+  const node = leaderOf(name)?.node;
+  return node === undefined ? stateBadge("election", ["warn", "no leader"]) : link("node", node);
+}
+
+function leaders() {
+  /** @type {Column<string>[]} */
+  const columns = [
+    ["Election", (name) => watched("election", name)],
+    ["Leader", leader],
+    ["For", (name) => age("election", leaderOf(name)?.since), "number"],
+  ];
+  const none = unless("election", "This namespace has no elections.");
+  return card(
+    "Leaders",
+    table(platform.names("election"), columns, { none, key: String, page: "leaders", size: ROWS }),
+  );
+}
+
+/**
+ * Locks, runs and members come and go all the time, so they stay out of this list. The nodes of a
+ * machine that come or go together are one line.
+ */
+function latest() {
+  /** @type {Map<unknown, Change[]>} */
+  const lines = new Map();
+  for (const change of platform.changes.toReversed()) {
+    const { kind, verb, node, at } = change;
+    if (kind !== "node" && kind !== "election" && (kind !== "partitions" || verb !== "got")) continue;
+    const key = kind === "node" ? `${verb} ${machineOf(node)}` : change;
+    const line = lines.get(key);
+    if (line && line[0].at - at < TOGETHER) line.push(change);
+    else if (line || lines.size === ROWS) break;
+    else lines.set(key, [change]);
+  }
+  const items = Array.from(lines.values(), ([change, ...others]) => {
+    const verb = change.verb === "got" ? "connected" : "left";
+    const together = [`${others.length + 1} nodes of `, link("node", machineOf(change.node)), ` ${verb}`];
+    const text = h("span", null, others.length > 0 ? together : sentence(change));
+    return h(
+      "li",
+      null,
+      h("time.faint", null, clock(change.at)),
+      h("span.dot", { class: toneOf(change) }),
+      text,
+    );
+  });
+  const calm = `No node, leader or partition has changed since ${clock(platform.last.frame.horizons[0])}.`;
+  return card("Latest changes", items.length > 0 ? h("ul.findings", null, items) : empty(calm));
+}

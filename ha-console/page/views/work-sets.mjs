@@ -1,0 +1,188 @@
+// Work-sets, with their rates and ages.
+
+/** @import { Sample } from "../live.mjs" */
+/** @import { Column } from "../parts.mjs" */
+/** @import { WorkSet, WorkSetDetails } from "../types.mjs" */
+
+import { actionButton } from "../actions.mjs";
+import { h } from "../dom.mjs";
+import { judgeWorkSet } from "../findings.mjs";
+import { SECOND, counted, number, rate, span } from "../format.mjs";
+import { lookUp, now, samples } from "../live.mjs";
+import {
+  NONE,
+  age,
+  card,
+  detailView,
+  empty,
+  facts,
+  faint,
+  listView,
+  nodeLinks,
+  stateBadge,
+} from "../parts.mjs";
+import { parameter } from "../route.mjs";
+import { itemView, itemsCard } from "./items.mjs";
+
+/** A rate is the mean of this time. */
+const RATE_OVER = 15 * SECOND;
+
+export function list() {
+  /** @type {Column<WorkSet>[]} */
+  const columns = [
+    ["State", (workSet) => stateBadge("work-set", judgeWorkSet(workSet))],
+    ["Ready", (workSet) => atLeast(workSet, workSet.ready), "number"],
+    ["Oldest", ({ since }) => age("work-set", since), "number extra"],
+    ["Running", ({ claimed }) => number(claimed), "number extra"],
+    ["Delayed", (workSet) => atLeast(workSet, workSet.delayed), "number extra"],
+    ["Dead", ({ dead }) => (dead > 0 ? h("strong.problem", null, number(dead)) : "0"), "number"],
+    ["Added", (_, name) => rateText(name, "total"), "number extra"],
+    ["Ended", (_, name) => rateText(name, "ended"), "number extra"],
+    ["Workers", ({ workers }) => number(workers), "number extra"],
+  ];
+  return listView("work-set", columns);
+}
+
+/** @type {(workSet: WorkSet, count: number) => string} */
+function atLeast({ uncounted }, count) {
+  return `${number(count)}${uncounted > 0 ? "+" : ""}`;
+}
+
+/**
+ * The growth of a sum in each second, up to the sample at `last`.
+ *
+ * The store counts the done items that it still remembers. A step in which that count falls has
+ * deleted or redriven some, and says nothing about a rate.
+ * @param {Sample[]} series
+ * @param {"total" | "ended"} sum
+ */
+function rateAt(series, sum, last = series.length - 1) {
+  let [grown, time] = [0, 0];
+  for (let index = last; index > 0 && series[last].at - series[index].at < RATE_OVER; index -= 1) {
+    const [before, after] = [series[index - 1], series[index]];
+    if (after.ended < before.ended || after.total < before.total) continue;
+    grown += after[sum] - before[sum];
+    time += after.at - before.at;
+  }
+  return time > 0 ? (grown * SECOND) / time : undefined;
+}
+
+/** @type {(name: string, sum: "total" | "ended") => import("../dom.mjs").Child} */
+function rateText(name, sum) {
+  const perSecond = rateAt(samples.get(name) ?? [], sum);
+  return perSecond === undefined ? faint("?") : rate(perSecond);
+}
+
+/** @param {string} name */
+export function detail(name) {
+  if (parameter("item")) return itemView(name, parameter("item"));
+  return detailView("work-set", name, (workSet) => {
+    const series = samples.get(name) ?? [];
+    const rates = (/** @type {"total" | "ended"} */ sum) =>
+      series.map((_, index) => rateAt(series, sum, index) ?? rateAt(series, sum, 1) ?? 0);
+    const content = [
+      h(
+        "div.trends",
+        null,
+        trend(
+          "Ready",
+          atLeast(workSet, workSet.ready),
+          series,
+          series.map(({ ready }) => ready),
+        ),
+        trend("Added", rateText(name, "total"), series, rates("total")),
+        trend("Ended", rateText(name, "ended"), series, rates("ended")),
+      ),
+      facts([
+        ["Oldest ready item", age("work-set", workSet.since)],
+        ["Running", number(workSet.claimed)],
+        ["Delayed", atLeast(workSet, workSet.delayed)],
+        ["Dead letters", number(workSet.dead)],
+        ["Done and remembered", number(workSet.done)],
+        ["Workers", number(workSet.workers)],
+      ]),
+      itemsCard(name, workSet),
+      card("Settings and nodes", settings(name)),
+    ];
+    return { state: judgeWorkSet(workSet), actions: pauseButton(name, workSet), content };
+  });
+}
+
+/**
+ * A figure with its course since the page was opened.
+ * @param {string} title
+ * @param {import("../dom.mjs").Child} figure
+ * @param {Sample[]} series
+ * @param {number[]} values
+ */
+function trend(title, figure, series, values) {
+  const [length, top] = [Math.max(SECOND, now() - (series[0]?.at ?? now())), Math.max(1, ...values)];
+  const points = series.map(
+    ({ at }, index) => `${(100 * (at - series[0].at)) / length} ${38 - (34 * values[index]) / top}`,
+  );
+  const line = points.length > 1 ? `M${points.join("L")}H100` : "";
+  const paths = line && [h("path.area", { d: `${line}V40H0z` }), h("path.line", { d: line })];
+  const chart = h(
+    "svg",
+    { viewBox: "0 0 100 40", preserveAspectRatio: "none", "aria-hidden": "true" },
+    paths,
+  );
+  return h(
+    "section.tile.trend",
+    { "aria-label": title },
+    h("span", null, title, faint(`last ${span(length)}`)),
+    h("strong", null, figure),
+    chart,
+  );
+}
+
+/** @param {string} name */
+function settings(name) {
+  /** @type {{value?: WorkSetDetails | null, error?: string}} */
+  const { value, error } = lookUp("work-set", { name }, 5 * SECOND);
+  if (error || !value) return empty(error ? `Unknown: ${error}.` : "Reading…");
+  const stored = value.settings;
+  return facts([
+    stored === null && ["Settings", h("strong.problem", null, "unreadable, so no worker claims")],
+    ["Most running", stored?.max_running ?? NONE],
+    ["Rate limit", stored?.rate_limit ?? NONE],
+    [
+      "Dead letters are kept",
+      stored?.dead_retention_ms ? `for ${span(stored.dead_retention_ms)}` : "for good",
+    ],
+    [
+      "Nodes that add or claim",
+      nodeLinks(
+        value.workers.flatMap(({ node }) => (node === null ? [] : [{ node }])),
+        6,
+      ),
+    ],
+  ]);
+}
+
+/**
+ * @param {string} name
+ * @param {WorkSet} workSet
+ */
+function pauseButton(name, { paused, workers, ready }) {
+  if (paused) {
+    return actionButton("work-set", {
+      verb: "Resume",
+      title: `Resume ${name}`,
+      effects: [`The workers claim again. They find ${counted(ready, "ready item")}.`],
+      done: `The workers of ${name} may claim again`,
+      request: { action: "resume", name },
+    });
+  }
+  return actionButton("work-set", {
+    verb: "Pause",
+    title: `Pause ${name}`,
+    effects: [
+      `No worker claims an item until you resume. The work-set has ${counted(workers, "worker")}.`,
+      "Items that run go on to their end, and new ones can still be added.",
+    ],
+    done: `Every worker of ${name} has stopped claiming`,
+    request: { action: "pause", name },
+    isDrastic: true,
+  });
+}

@@ -1,0 +1,225 @@
+//! The changes that a user with the token can make.
+//!
+//! Each ends as one of the three answers of `steer`: done, refused with nothing changed, or
+//! unknown.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::{FromRequestParts, State};
+use axum::http::request::Parts;
+use axum::http::{StatusCode, header};
+use ha_core::inspect::ItemState;
+use ha_core::steer::Answer;
+use ha_core::work_set::{Cancelled, WorkSet};
+use ha_core::{Coordinator, Effect, Error};
+use serde::{Deserialize, Serialize};
+
+use crate::shared::{Refusal, Shared, within};
+
+/// How long a change of items may take. `steer` waits as long for its commands.
+const PATIENCE: Duration = Duration::from_secs(30);
+/// How many dead letters one step redrives.
+const BATCH: usize = 200;
+/// The start of the name under which `steer` opens its sessions. Sixteen hex digits follow.
+const OPERATOR: &str = "operator-";
+
+#[derive(Debug, Deserialize)]
+#[serde(tag = "action", rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) enum Action {
+    Transfer { name: String, to: String },
+    Drain { name: String },
+    Undrain { name: String },
+    Pause { name: String },
+    Resume { name: String },
+    Redrive { name: String, id: String },
+    RedriveAll { name: String },
+    Cancel { name: String, id: String },
+    RunJob { name: String },
+    PauseJob { name: String },
+    ResumeJob { name: String },
+}
+
+/// What has become of an action.
+#[derive(Debug, Serialize)]
+#[serde(tag = "answer", content = "detail", rename_all = "kebab-case")]
+pub(crate) enum Outcome {
+    Done(Option<String>),
+    Refused(String),
+    Unknown(String),
+}
+
+/// Proves that the request has the token. A browser never adds that header by itself, as it would
+/// a cookie.
+#[derive(Debug)]
+pub(crate) struct LoggedIn;
+
+impl FromRequestParts<Arc<Shared>> for LoggedIn {
+    type Rejection = Refusal;
+
+    async fn from_request_parts(request: &mut Parts, shared: &Arc<Shared>) -> Result<Self, Refusal> {
+        let Some(login) = &shared.access.login else {
+            let reason = "this console only looks; start it with --allow-changes";
+            return Err(Refusal(StatusCode::FORBIDDEN, reason.to_owned()));
+        };
+        let given = request.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+        if given.and_then(|given| given.strip_prefix("Bearer ")).is_some_and(|token| login.accepts(token)) {
+            return Ok(Self);
+        }
+        tracing::warn!("the console has refused a request without the right token");
+        Err(Refusal(StatusCode::UNAUTHORIZED, "this is not the token of the console".to_owned()))
+    }
+}
+
+pub(crate) async fn log_in(_: LoggedIn) -> StatusCode {
+    StatusCode::NO_CONTENT
+}
+
+pub(crate) async fn perform(
+    _: LoggedIn,
+    State(shared): State<Arc<Shared>>,
+    Json(action): Json<Action>,
+) -> Json<Outcome> {
+    // In a task of its own, the action goes on and is logged although its page is closed.
+    let task = tokio::spawn(async move {
+        tracing::info!(?action, "the console begins an action");
+        let outcome = Box::pin(action.run(&shared.coordinator)).await.unwrap_or_else(Outcome::from);
+        tracing::info!(?action, ?outcome, "the console has ended an action");
+        outcome
+    });
+    Json(task.await.unwrap_or_else(|error| Outcome::Unknown(error.to_string())))
+}
+
+/// Whether `node` is the passing session of one command. The page does not show those.
+pub(crate) fn is_operator(node: &str) -> bool {
+    let id = node.strip_prefix(OPERATOR).unwrap_or_default();
+    id.len() == 16 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+impl Action {
+    async fn run(&self, coordinator: &Coordinator) -> Result<Outcome, Error> {
+        let steer = coordinator.steer();
+        let answer = match self {
+            Self::Transfer { name, to } => transfer(coordinator, name, to).await,
+            Self::Drain { name } => steer.drain(name).await,
+            Self::Undrain { name } => steer.undrain(name).await,
+            Self::Pause { name } => steer.pause(name).await,
+            Self::Resume { name } => steer.resume(name).await,
+            Self::RunJob { name } => steer.run_job(name).await,
+            Self::PauseJob { name } => steer.pause_job(name).await,
+            Self::ResumeJob { name } => steer.resume_job(name).await,
+            Self::Redrive { name, id } => return edit(coordinator, name, Edit::Redrive(id)).await,
+            Self::RedriveAll { name } => return edit(coordinator, name, Edit::RedriveAll).await,
+            Self::Cancel { name, id } => return edit(coordinator, name, Edit::Cancel(id)).await,
+        };
+        Ok(match answer? {
+            Answer::Done => Outcome::Done(None),
+            Answer::Refused(reason) => Outcome::Refused(reason),
+            Answer::Unknown(reason) => Outcome::Unknown(reason),
+            other => Outcome::Unknown(other.to_string()),
+        })
+    }
+}
+
+/// Refuses a transfer that a higher priority would undo, because it only stops the service twice.
+async fn transfer(coordinator: &Coordinator, name: &str, to: &str) -> Result<Answer, Error> {
+    if let Some(election) = within(PATIENCE, coordinator.inspect().election(name)).await?.found
+        && let Some(successor) = election.candidates.iter().find(|candidate| candidate.node == to)
+        && let Some((rival, _)) = election.outranking(successor)
+    {
+        return Ok(Answer::Refused(format!(
+            "{rival:?} has a higher priority than {to:?}, and would take over at once; drain it instead"
+        )));
+    }
+    coordinator.steer().hand_over(name, Some(to)).await
+}
+
+/// A change of items. It needs a node, where `steer` opens its own.
+#[derive(Clone, Copy)]
+enum Edit<'a> {
+    Redrive(&'a str),
+    RedriveAll,
+    Cancel(&'a str),
+}
+
+async fn edit(coordinator: &Coordinator, name: &str, edit: Edit<'_>) -> Result<Outcome, Error> {
+    // A node that edits a work-set would create it.
+    if within(PATIENCE, coordinator.inspect().backlog(name)).await?.found.is_none() {
+        return Ok(Outcome::Refused(format!("work-set {name:?} is not there")));
+    }
+    let Some(builder) = coordinator.writer() else { return edit.apply(coordinator, name).await };
+    let node = format!("{OPERATOR}{:016x}", coordinator.runtime().random());
+    let writer = Box::pin(builder.node(node).connect()).await?;
+    let outcome = edit.apply(&writer, name).await;
+    // A session that cannot be closed ends by its ttl.
+    drop(writer.shutdown(Duration::from_secs(1)).await);
+    outcome
+}
+
+impl Edit<'_> {
+    async fn apply(self, node: &Coordinator, name: &str) -> Result<Outcome, Error> {
+        let work_set = node.work_set::<()>(name)?;
+        let change = async {
+            match self {
+                Self::Redrive(id) => redrive(&work_set, id).await,
+                Self::RedriveAll => redrive_all(node, &work_set).await,
+                Self::Cancel(id) => cancel(&work_set, id).await,
+            }
+        };
+        let late = || Outcome::Unknown(format!("it did not end in {PATIENCE:?}; a part may be done"));
+        tokio::time::timeout(PATIENCE, Box::pin(change)).await.unwrap_or_else(|_elapsed| Ok(late()))
+    }
+}
+
+async fn redrive(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {
+    let was_dead = work_set.redrive([id]).await?.contains(&true);
+    Ok(if was_dead { Outcome::Done(None) } else { Outcome::Refused(format!("{id:?} is no dead letter now")) })
+}
+
+/// Goes through the ids once, so it ends although redriven items die again.
+async fn redrive_all(node: &Coordinator, work_set: &WorkSet<()>) -> Result<Outcome, Error> {
+    let (mut count, mut after) = (0, None);
+    loop {
+        match redrive_batch(node, work_set, &mut after).await {
+            Ok(redriven) => count += redriven,
+            Err(error) if count == 0 => return Err(error),
+            Err(error) => return Ok(Outcome::Unknown(format!("{count} were redriven, and then: {error}"))),
+        }
+        if after.is_none() {
+            return Ok(Outcome::Done(Some(format!("redriven: {count}"))));
+        }
+    }
+}
+
+/// Redrives the dead letters behind `after`, and moves it on. Returns their number.
+async fn redrive_batch(
+    node: &Coordinator,
+    work_set: &WorkSet<()>,
+    after: &mut Option<String>,
+) -> Result<usize, Error> {
+    let inspect = node.inspect();
+    let page = inspect.items(work_set.name(), Some(ItemState::Dead), after.as_deref(), BATCH).await?.found;
+    *after = page.next;
+    let ids: Vec<&str> = page.items.iter().map(|item| item.id.as_str()).collect();
+    if ids.is_empty() {
+        return Ok(0);
+    }
+    Ok(work_set.redrive(ids).await?.into_iter().filter(|was_dead| *was_dead).count())
+}
+
+async fn cancel(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {
+    Ok(match work_set.cancel(id).await? {
+        Cancelled::WhileWaiting => Outcome::Done(Some("no worker held it".to_owned())),
+        Cancelled::WhileRunning => Outcome::Done(Some("a worker held it, so a part may be done".to_owned())),
+        Cancelled::NoSuchItem => Outcome::Refused(format!("item {id:?} is not there")),
+        _ => Outcome::Refused(format!("item {id:?} has ended already")),
+    })
+}
+
+impl From<Error> for Outcome {
+    fn from(error: Error) -> Self {
+        let reason = error.to_string();
+        if error.effect() == Effect::Unknown { Self::Unknown(reason) } else { Self::Refused(reason) }
+    }
+}

@@ -1,0 +1,88 @@
+//! The settings of a console, and its routes.
+
+use std::sync::Arc;
+
+use axum::routing::{get, post};
+use axum::{Router, middleware};
+use ha_core::Coordinator;
+
+use crate::login::Login;
+use crate::shared::{Access, Shared};
+use crate::{actions, assets, guard, items, reader, stream};
+
+/// Builds the router of a console. By default the page only looks, and shows no payloads.
+///
+/// # Guarantees
+/// * All browsers share the one session of the coordinator. Without a browser, the console reads
+///   only nodes, elections and the commands of operators.
+/// * A request is refused unless its `Host` is loopback or [allowed](Self::allow_host). A request
+///   from a page of another origin is refused too.
+/// * A change needs [`allow_changes`](Self::allow_changes), and the token of that login.
+/// * No payload, header or result of an item leaves the process without
+///   [`show_payloads`](Self::show_payloads).
+///
+/// # Not promised
+/// Looking needs no login. Every client that reaches the port sees names, notes and the reasons of
+/// failures. The console speaks no TLS.
+#[derive(Debug)]
+#[must_use = "a console does nothing until `into_router`"]
+pub struct Console {
+    coordinator: Coordinator,
+    access: Access,
+}
+
+impl Console {
+    /// A console for the namespace of `coordinator`.
+    ///
+    /// Give it an [observer](ha_core::CoordinatorBuilder::observer) of its own. The node of a
+    /// service works too, but then the reads of the console queue with those of the service.
+    pub fn new(coordinator: Coordinator) -> Self {
+        Self { coordinator, access: Access::default() }
+    }
+
+    /// Lets a user with the token of `login` transfer, drain, pause, redrive, cancel and run jobs.
+    ///
+    /// An observer opens a session for each change, so it needs the right to write.
+    pub fn allow_changes(mut self, login: Login) -> Self {
+        self.access.login = Some(login);
+        self
+    }
+
+    /// Shows the payloads, headers and results of items, to every user who can see the page.
+    pub fn show_payloads(mut self) -> Self {
+        self.access.shows_payloads = true;
+        self
+    }
+
+    /// Also answers under this name or address, such as `ops.example.com` or `10.0.0.5`.
+    ///
+    /// Write it as it stands in the address bar, with the port if a proxy rewrites `Host`. A scheme
+    /// and a path are ignored.
+    pub fn allow_host(mut self, host: &str) -> Self {
+        self.access.hosts.push(guard::authority_of(host));
+        self
+    }
+
+    /// Begins to watch, and returns the routes. Mount them with [`Router::nest_service`].
+    ///
+    /// The console stops when the router and all its connections are dropped, or when the
+    /// coordinator shuts down. A graceful shutdown of the server waits for the streams of open
+    /// pages, so shut the coordinator down first.
+    ///
+    /// # Panics
+    /// Outside of a tokio runtime.
+    pub fn into_router(self) -> Router {
+        let shared = Arc::new(Shared::new(self.coordinator, self.access));
+        reader::start_all(&shared);
+        let api = Router::new()
+            .route("/api/events", get(stream::events))
+            .route("/api/look", post(stream::look))
+            .route("/api/work-set", post(items::work_set))
+            .route("/api/items", post(items::page))
+            .route("/api/item", post(items::one))
+            .route("/api/login", post(actions::log_in))
+            .route("/api/actions", post(actions::perform));
+        let guard = middleware::from_fn_with_state(Arc::clone(&shared), guard::check);
+        api.with_state(shared).merge(assets::router()).layer(guard)
+    }
+}

@@ -1,0 +1,139 @@
+//! Reads the items and the workers of a work-set when a page asks. They are too many to mirror.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::State;
+use ha_core::Error;
+use ha_core::inspect::{ItemInfo, ItemState};
+use ha_core::work_set::{Seen, Status};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+
+use crate::shared::{Refusal, Shared, within};
+use crate::thing::exact;
+
+/// How long a request may take, its wait for a turn included.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// How many items a page has, unless the request asks for another number.
+const PAGE: usize = 25;
+/// Most states have no index. A search for them looks at so many times so many items, and then
+/// says where it has stopped.
+const SEARCH_PAGES: usize = 5;
+const SEARCH_PAGE: usize = 500;
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct WorkSetQuery {
+    name: String,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct PageQuery {
+    name: String,
+    state: Wanted,
+    after: Option<String>,
+    limit: Option<usize>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct ItemQuery {
+    name: String,
+    id: String,
+}
+
+/// [`ItemState`], as a request names it.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Wanted {
+    Ready,
+    Delayed,
+    Claimed,
+    Done,
+    Dead,
+    Cancelled,
+}
+
+/// The workers and the settings.
+pub(crate) async fn work_set(
+    State(shared): State<Arc<Shared>>,
+    Json(query): Json<WorkSetQuery>,
+) -> Result<Json<Value>, Refusal> {
+    let report = look_up(&shared, shared.coordinator.inspect().work_set(&query.name)).await?;
+    Ok(Json(exact(&report.found)))
+}
+
+pub(crate) async fn page(
+    State(shared): State<Arc<Shared>>,
+    Json(query): Json<PageQuery>,
+) -> Result<Json<Value>, Refusal> {
+    Ok(Json(look_up(&shared, search(&shared, query)).await?))
+}
+
+pub(crate) async fn one(
+    State(shared): State<Arc<Shared>>,
+    Json(query): Json<ItemQuery>,
+) -> Result<Json<Value>, Refusal> {
+    let work_set = shared.coordinator.work_set::<Box<RawValue>>(&query.name)?;
+    let item = look_up(&shared, work_set.get(&query.id)).await?;
+    Ok(Json(item.map_or(Value::Null, |item| describe(&item, shared.access.shows_payloads))))
+}
+
+async fn look_up<T>(shared: &Shared, read: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+    let in_turn = async {
+        let _turn = shared.lookups.acquire().await;
+        read.await
+    };
+    within(PATIENCE, Box::pin(in_turn)).await
+}
+
+async fn search(shared: &Shared, query: PageQuery) -> Result<Value, Error> {
+    let most = query.limit.unwrap_or(PAGE).clamp(1, SEARCH_PAGE);
+    let (state, limit) = match query.state {
+        Wanted::Claimed => (ItemState::Claimed, most),
+        Wanted::Dead => (ItemState::Dead, most),
+        Wanted::Ready => (ItemState::Ready, SEARCH_PAGE),
+        Wanted::Delayed => (ItemState::Delayed, SEARCH_PAGE),
+        Wanted::Done => (ItemState::Done, SEARCH_PAGE),
+        Wanted::Cancelled => (ItemState::Cancelled, SEARCH_PAGE),
+    };
+    let inspect = shared.coordinator.inspect();
+    let (mut items, mut next) = (Vec::<ItemInfo>::new(), query.after);
+    for _ in 0..SEARCH_PAGES {
+        let page = inspect.items(&query.name, Some(state), next.as_deref(), limit).await?.found;
+        items.extend(page.items);
+        next = page.next;
+        if next.is_none() || items.len() >= most {
+            break;
+        }
+    }
+    if items.len() > most {
+        items.truncate(most);
+        next = items.last().map(|item| item.id.clone());
+    }
+    Ok(json!({ "items": exact(&items), "next": next }))
+}
+
+/// Payloads go out as text, because JavaScript would round their numbers.
+fn describe(item: &Seen<Box<RawValue>>, shows_payloads: bool) -> Value {
+    let (state, result) = match item.status() {
+        Status::Claimed => ("claimed", None),
+        Status::Done(result) => ("done", Some(String::from_utf8_lossy(result.json()).into_owned())),
+        Status::Dead(_) => ("dead", None),
+        Status::Cancelled => ("cancelled", None),
+        _ => ("ready", None),
+    };
+    let content = shows_payloads.then(|| {
+        let payload = item.payload().map_or_else(
+            |error| Some(error.to_string()),
+            |payload| payload.map(|payload| payload.get().to_owned()),
+        );
+        json!({ "payload": payload, "headers": item.headers(), "result": result })
+    });
+    json!({
+        "state": state, "priority": item.priority(), "due": item.due(), "attempts": item.attempts(),
+        "failures": item.failures(), "abandonments": item.abandonments(), "reason": item.reason(),
+        "content": content,
+    })
+}

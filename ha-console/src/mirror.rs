@@ -1,0 +1,283 @@
+//! What the readers know of the store, and what each browser still lacks of it.
+//!
+//! A browser has a set of the names that it lacks, and no queue of messages. So a slow browser
+//! skips states, and delays no other one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use ha_core::inspect::Kind;
+use ha_core::steer::Command;
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use crate::history::{Changes, Cursor, Gap, History, is_always_watched};
+
+/// The kinds that the console shows.
+pub(crate) const KINDS: [Kind; 8] = [
+    Kind::Node,
+    Kind::Election,
+    Kind::Lock,
+    Kind::Partitions,
+    Kind::WorkSet,
+    Kind::Job,
+    Kind::Group,
+    Kind::Slots,
+];
+
+/// A frame ends after this many bytes of things, so that a page parses it within milliseconds.
+const FRAME_BYTES: usize = 128 * 1024;
+const FRAME_EVENTS: usize = 500;
+/// A browser that lacks this many more names than there are things has stopped reading.
+const BEHIND_MAX: usize = 50_000;
+/// How many things of one page are read in every round.
+const ON_SCREEN_MAX: usize = 200;
+/// For how many milliseconds the console reads on after the last browser, which may be reloading.
+const LINGER: u64 = 5_000;
+/// A longer time between two rounds is a gap, in milliseconds. This process did not run then.
+const SILENCE_MAX: u64 = 10_000;
+
+type Key = (Kind, Arc<str>);
+
+#[derive(Debug)]
+pub(crate) struct Mirror {
+    things: BTreeMap<Key, Box<RawValue>>,
+    coverage: BTreeMap<Kind, Coverage>,
+    commands: Vec<Command>,
+    history: History,
+    browsers: BTreeMap<u64, Browser>,
+    browsers_so_far: u64,
+    last_browser_left: Option<u64>,
+}
+
+/// How well the console knows one kind.
+#[derive(Debug, Serialize)]
+struct Coverage {
+    state: State,
+    /// The end of the last round that succeeded, or the start of the console.
+    read_at: u64,
+    /// Why the last round failed.
+    problem: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum State {
+    Unwatched,
+    /// Some things have not been read since the start, or since the last gap.
+    Loading,
+    Live,
+    Away,
+}
+
+#[derive(Debug)]
+struct Browser {
+    lacks: BTreeSet<Key>,
+    cursor: Cursor,
+    on_screen: Vec<(Kind, String)>,
+}
+
+/// What one round of a reader has found.
+#[derive(Debug)]
+pub(crate) struct Round {
+    pub(crate) kind: Kind,
+    /// `None` for a thing that is gone.
+    pub(crate) things: Vec<(Arc<str>, Option<Box<RawValue>>)>,
+    pub(crate) changes: Changes,
+    pub(crate) is_loading: bool,
+}
+
+/// One message to a browser.
+#[derive(Debug, Serialize)]
+pub(crate) struct Frame<'a> {
+    things: Vec<(Kind, String, Option<&'a RawValue>)>,
+    events: Vec<&'a RawValue>,
+    horizons: [u64; 2],
+    coverage: &'a BTreeMap<Kind, Coverage>,
+    commands: &'a [Command],
+    /// Whether the browser lacks nothing after this frame.
+    pub(crate) is_complete: bool,
+}
+
+// For the readers.
+impl Mirror {
+    pub(crate) fn new(now: u64) -> Self {
+        let coverage = |kind| {
+            let state = if is_always_watched(kind) { State::Loading } else { State::Unwatched };
+            (kind, Coverage { state, read_at: now, problem: None })
+        };
+        Self {
+            things: BTreeMap::new(),
+            coverage: KINDS.map(coverage).into(),
+            commands: Vec::new(),
+            history: History::new(now),
+            browsers: BTreeMap::new(),
+            browsers_so_far: 0,
+            last_browser_left: None,
+        }
+    }
+
+    pub(crate) fn has_audience(&self, now: u64) -> bool {
+        !self.browsers.is_empty() || self.last_browser_left.is_some_and(|left| now.abs_diff(left) < LINGER)
+    }
+
+    /// The things of this kind that any browser shows now.
+    pub(crate) fn on_screen(&self, kind: Kind) -> BTreeSet<String> {
+        let all = self.browsers.values().flat_map(|browser| &browser.on_screen);
+        all.filter(|(own, _)| *own == kind).map(|(_, name)| name.clone()).collect()
+    }
+
+    pub(crate) fn apply(&mut self, now: u64, round: Round) {
+        let Round { kind, things, changes, is_loading } = round;
+        self.close_gap(kind, now);
+        let state = if is_loading { State::Loading } else { State::Live };
+        self.coverage.insert(kind, Coverage { state, read_at: now, problem: None });
+        things.into_iter().for_each(|(name, json)| self.put((kind, name), json));
+        self.history.record(now, changes);
+        let most = self.things.len() + BEHIND_MAX;
+        self.browsers.retain(|_, browser| browser.lacks.len() <= most);
+    }
+
+    pub(crate) fn set_commands(&mut self, commands: Vec<Command>) {
+        self.commands = commands;
+    }
+
+    /// Keeps the things of `kind` as the last that is known.
+    pub(crate) fn fail(&mut self, kind: Kind, problem: String) {
+        if let Some(coverage) = self.coverage.get_mut(&kind) {
+            (coverage.state, coverage.problem) = (State::Away, Some(problem));
+        }
+    }
+
+    pub(crate) fn unwatch(&mut self, kind: Kind) {
+        let keys: Vec<Key> = self.things.keys().filter(|(own, _)| *own == kind).cloned().collect();
+        keys.into_iter().for_each(|key| self.put(key, None));
+        if let Some(coverage) = self.coverage.get_mut(&kind) {
+            (coverage.state, coverage.problem) = (State::Unwatched, None);
+        }
+    }
+
+    fn close_gap(&mut self, kind: Kind, now: u64) {
+        let Some(&Coverage { state, read_at, .. }) = self.coverage.get(&kind) else { return };
+        match state {
+            State::Unwatched => self.history.record_gap(kind, read_at, now, Gap::Unwatched),
+            State::Loading | State::Live if now.saturating_sub(read_at) <= SILENCE_MAX => {}
+            _ => self.history.record_gap(kind, read_at, now, Gap::Away),
+        }
+    }
+
+    fn put(&mut self, key: Key, json: Option<Box<RawValue>>) {
+        if self.things.get(&key).map(|known| known.get()) == json.as_deref().map(RawValue::get) {
+            return;
+        }
+        for browser in self.browsers.values_mut() {
+            browser.lacks.insert(key.clone());
+        }
+        match json {
+            Some(json) => self.things.insert(key, json),
+            None => self.things.remove(&key),
+        };
+    }
+}
+
+// For the browsers.
+impl Mirror {
+    /// Adds a browser that lacks everything. Returns its id.
+    pub(crate) fn join(&mut self) -> u64 {
+        let lacks = self.things.keys().cloned().collect();
+        self.browsers_so_far += 1;
+        let browser = Browser { lacks, cursor: Cursor::default(), on_screen: Vec::new() };
+        self.browsers.insert(self.browsers_so_far, browser);
+        self.browsers_so_far
+    }
+
+    pub(crate) fn leave(&mut self, id: u64, now: u64) {
+        self.browsers.remove(&id);
+        self.last_browser_left = Some(now);
+    }
+
+    pub(crate) fn look(&mut self, id: u64, mut things: Vec<(Kind, String)>) {
+        things.truncate(ON_SCREEN_MAX);
+        if let Some(browser) = self.browsers.get_mut(&id) {
+            browser.on_screen = things;
+        }
+    }
+
+    /// Takes the next frame of a browser. Returns `None` for one that has fallen too far behind.
+    pub(crate) fn next_frame(&mut self, id: u64) -> Option<Frame<'_>> {
+        let browser = self.browsers.get_mut(&id)?;
+        let (mut things, mut bytes) = (Vec::new(), 0);
+        while bytes < FRAME_BYTES
+            && let Some(key) = browser.lacks.pop_first()
+        {
+            let json = self.things.get(&key).map(|json| &**json);
+            bytes += key.1.len() + json.map_or(0, |json| json.get().len());
+            things.push((key.0, key.1.to_string(), json));
+        }
+        let events = self.history.read(&mut browser.cursor, FRAME_EVENTS);
+        Some(Frame {
+            things,
+            events,
+            horizons: self.history.horizons(),
+            coverage: &self.coverage,
+            commands: &self.commands,
+            is_complete: browser.lacks.is_empty() && self.history.is_read(browser.cursor),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::value::to_raw_value;
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn round(things: impl IntoIterator<Item = (String, Option<u32>)>) -> Round {
+        let things = things.into_iter();
+        let things = things.map(|(name, value)| (name.into(), value.map(|it| to_raw_value(&it).unwrap())));
+        Round {
+            kind: Kind::Node,
+            things: things.collect(),
+            changes: Changes::new(Kind::Node),
+            is_loading: false,
+        }
+    }
+
+    fn frame(mirror: &mut Mirror, id: u64) -> Value {
+        serde_json::from_str(&serde_json::to_string(&mirror.next_frame(id)).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn a_browser_gets_only_the_latest_state_of_what_has_changed() {
+        let mut mirror = Mirror::new(0);
+        mirror.apply(1, round([("a".into(), Some(1)), ("b".into(), Some(1)), ("c".into(), Some(1))]));
+        let id = mirror.join();
+        assert_eq!(frame(&mut mirror, id)["things"].as_array().unwrap().len(), 3);
+        mirror.apply(2, round([("a".into(), Some(1)), ("b".into(), Some(2)), ("c".into(), None)]));
+        mirror.apply(3, round([("b".into(), Some(3))]));
+        assert_eq!(frame(&mut mirror, id)["things"], json!([["node", "b", 3], ["node", "c", null]]));
+    }
+
+    #[test]
+    fn a_browser_that_has_stopped_reading_is_dropped() {
+        let mut mirror = Mirror::new(0);
+        let id = mirror.join();
+        let names = || (0..=BEHIND_MAX).map(|number| number.to_string());
+        mirror.apply(1, round(names().map(|name| (name, Some(1)))));
+        assert!(mirror.has_audience(1));
+        mirror.apply(2, round(names().map(|name| (name, None))));
+        assert!(mirror.next_frame(id).is_none());
+    }
+
+    #[test]
+    fn a_time_in_which_this_process_did_not_run_is_a_gap() {
+        let mut mirror = Mirror::new(0);
+        let id = mirror.join();
+        for now in [1_000, 2_000, 60_000] {
+            mirror.apply(now, round([]));
+        }
+        let gap = json!({ "at": 60_000, "kind": "node", "since": 2_000, "why": "away" });
+        assert_eq!(frame(&mut mirror, id)["events"], json!([gap]));
+    }
+}

@@ -1,0 +1,229 @@
+//! Keeps the mirror current. Each kind has a task, so that many locks do not delay the nodes.
+//!
+//! A store has no watch on a whole namespace, and reading 10,000 locks takes 20,000 requests. So a
+//! round lists all names, which shows what has come and gone, and then reads a bounded choice:
+//!
+//! 1. what a browser shows, and each election whose watch reports another leader;
+//! 2. what has not been read since it appeared, or since the last gap;
+//! 3. locks with waiters, in turn;
+//! 4. all others, in turn.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use ha_core::Error;
+use ha_core::election::{LeaderObserver, Observation};
+use ha_core::inspect::Kind;
+use ha_core::steer::Action;
+
+use crate::actions::is_operator;
+use crate::history::{Changes, LastHolders, is_always_watched};
+use crate::mirror::{KINDS, Round};
+use crate::shared::{Shared, within};
+use crate::thing::{self, Facts, Thing};
+
+/// The pause between two rounds. With it, a change shows within two seconds.
+const PAUSE: Duration = Duration::from_millis(400);
+const PAUSE_WITHOUT_BROWSER: Duration = Duration::from_secs(1);
+const PAUSE_WHILE_LOADING: Duration = Duration::from_millis(20);
+/// After this time without an answer, the page shows the kind as unknown.
+const PATIENCE: Duration = Duration::from_secs(3);
+/// How many things one reader has under way.
+const AT_ONCE: usize = 16;
+/// How many things of the first two classes a round reads, each.
+const URGENT_MAX: usize = 400;
+
+/// Starts a task for each kind. The tasks end when `shared` is dropped or closing.
+pub(crate) fn start_all(shared: &Arc<Shared>) {
+    for kind in KINDS {
+        tokio::spawn(run(Arc::downgrade(shared), Reader::new(kind)));
+    }
+}
+
+async fn run(console: Weak<Shared>, mut reader: Reader) {
+    while let Some(shared) = console.upgrade().filter(|shared| !shared.is_closing()) {
+        let mut news = shared.news.subscribe();
+        let has_audience = shared.mirror().has_audience(shared.now());
+        if !has_audience && !is_always_watched(reader.kind) {
+            if reader.has_begun {
+                shared.mirror().unwatch(reader.kind);
+                reader = Reader::new(reader.kind);
+            }
+            drop(shared);
+            drop(news.changed().await);
+            continue;
+        }
+        let pause = reader.step(&shared, has_audience).await;
+        shared.news.send_replace(());
+        drop(shared);
+        tokio::time::sleep(pause).await;
+    }
+}
+
+struct Reader {
+    kind: Kind,
+    entries: BTreeMap<Arc<str>, Entry>,
+    rounds: u64,
+    has_begun: bool,
+    is_loading: bool,
+}
+
+/// A name that the store lists.
+#[derive(Default)]
+struct Entry {
+    /// `None` until the first read of a thing that was there before the reader. That read is no
+    /// change, and so no event.
+    facts: Option<Facts>,
+    last_holders: LastHolders,
+    /// The round of the last read. `None` if there was none since the last gap.
+    read_in: Option<u64>,
+    /// Whether loading waits for its read. It waits for no name that came later, so that it ends
+    /// also on a platform that makes new names all the time.
+    is_awaited: bool,
+    observer: Option<LeaderObserver>,
+}
+
+impl Reader {
+    fn new(kind: Kind) -> Self {
+        Self { kind, entries: BTreeMap::new(), rounds: 0, has_begun: false, is_loading: true }
+    }
+
+    /// Makes one round, and returns the pause before the next.
+    async fn step(&mut self, shared: &Shared, has_audience: bool) -> Duration {
+        self.has_begun = true;
+        match self.round(shared, has_audience).await {
+            Ok(round) => shared.mirror().apply(shared.now(), round),
+            Err(error) => {
+                tracing::debug!(kind = %self.kind, %error, "the console cannot read the store");
+                shared.mirror().fail(self.kind, error.to_string());
+                for entry in self.entries.values_mut() {
+                    (entry.read_in, entry.is_awaited) = (None, true);
+                }
+                self.is_loading = true;
+                return PAUSE_WITHOUT_BROWSER;
+            }
+        }
+        if self.is_loading {
+            return PAUSE_WHILE_LOADING;
+        }
+        if has_audience { PAUSE } else { PAUSE_WITHOUT_BROWSER }
+    }
+
+    /// A round that fails changes no facts, so the next one finds all that it would have found.
+    async fn round(&mut self, shared: &Shared, has_audience: bool) -> Result<Round, Error> {
+        let (kind, coordinator) = (self.kind, &shared.coordinator);
+        let names = self.list(shared).await?;
+        self.admit(shared, &names);
+        let on_screen = shared.mirror().on_screen(kind);
+        let chosen = self.choose(&names, &on_screen, self.turns(has_audience));
+        let reads: Vec<_> = chosen
+            .into_iter()
+            .map(|name| async move {
+                let found = within(PATIENCE, Box::pin(thing::read(coordinator, kind, &name))).await?;
+                Ok::<_, Error>((name, found))
+            })
+            .collect();
+        let mut found: Vec<_> = stream::iter(reads).buffer_unordered(AT_ONCE).try_collect().await?;
+        if kind == Kind::Node {
+            let mut commands = within(PATIENCE, coordinator.inspect().commands()).await?.found;
+            commands.retain(|command| command.action != Action::Confirm);
+            shared.mirror().set_commands(commands);
+        }
+        let gone = self.entries.keys().filter(|name| !names.contains(&***name));
+        found.extend(gone.map(|name| (Arc::clone(name), None)));
+        Ok(self.conclude(&names, found))
+    }
+
+    async fn list(&self, shared: &Shared) -> Result<BTreeSet<String>, Error> {
+        let (mut pages, mut names) = (shared.coordinator.inspect().names(self.kind), BTreeSet::new());
+        while let Some(page) = within(PATIENCE, pages.next()).await? {
+            names.extend(page.found);
+        }
+        if self.kind == Kind::Node {
+            names.retain(|name| !is_operator(name));
+        }
+        Ok(names)
+    }
+
+    /// Adds an entry for each new name.
+    fn admit(&mut self, shared: &Shared, names: &BTreeSet<String>) {
+        for name in names {
+            if self.entries.contains_key(name.as_str()) {
+                continue;
+            }
+            let election = (self.kind == Kind::Election).then(|| shared.coordinator.election(name));
+            let observer = election.and_then(Result::ok).map(|election| election.observe());
+            let is_awaited = self.rounds == 0;
+            let facts = (!is_awaited).then(Facts::default);
+            let entry = Entry { facts, is_awaited, observer, ..Entry::default() };
+            self.entries.insert(name.as_str().into(), entry);
+        }
+        self.rounds += 1;
+    }
+
+    /// How many things a round reads only because it is their turn.
+    fn turns(&self, has_audience: bool) -> usize {
+        match self.kind {
+            _ if !has_audience => 20,
+            // ZooKeeper lists a dead node for another minute, so only a read shows its death.
+            Kind::Node => 100,
+            // Each takes up to twenty requests, or has a record for each node.
+            Kind::WorkSet | Kind::Partitions | Kind::Job | Kind::Group => 10,
+            _ => 40,
+        }
+    }
+
+    /// Chooses by the classes at the top of this file. In each class the oldest reads come first.
+    fn choose(&self, names: &BTreeSet<String>, on_screen: &BTreeSet<String>, turns: usize) -> Vec<Arc<str>> {
+        let mut classes: [Vec<_>; 4] = Default::default();
+        for (name, entry) in self.entries.iter().filter(|(name, _)| names.contains(&***name)) {
+            let class = match &entry.facts {
+                _ if on_screen.contains(&**name) || entry.has_another_leader() => 0,
+                _ if entry.read_in.is_none() => 1,
+                Some(facts) if facts.is_contended => 2,
+                _ => 3,
+            };
+            classes[class].push(((entry.read_in, !entry.is_awaited), name));
+        }
+        let mut chosen = Vec::new();
+        for (mut class, most) in classes.into_iter().zip([URGENT_MAX, URGENT_MAX, turns, turns]) {
+            class.sort_by_key(|(age, _)| *age);
+            chosen.extend(class.into_iter().take(most).map(|(_, name)| Arc::clone(name)));
+        }
+        chosen
+    }
+
+    fn conclude(&mut self, names: &BTreeSet<String>, found: Vec<(Arc<str>, Option<Thing>)>) -> Round {
+        let (mut things, mut changes) = (Vec::new(), Changes::new(self.kind));
+        for (name, thing) in found {
+            let Some(entry) = self.entries.get_mut(&name) else { continue };
+            let (json, facts) = thing.map(|thing| (thing.json, thing.facts)).unzip();
+            let facts = facts.unwrap_or_default();
+            if let Some(old) = &entry.facts {
+                changes.compare(&name, old, &facts, &mut entry.last_holders);
+            }
+            (entry.facts, entry.read_in, entry.is_awaited) = (Some(facts), Some(self.rounds), false);
+            if !names.contains(&*name) {
+                self.entries.remove(&name);
+            }
+            things.push((name, json));
+        }
+        self.is_loading &= self.entries.values().any(|entry| entry.is_awaited);
+        Round { kind: self.kind, things, changes, is_loading: self.is_loading }
+    }
+}
+
+impl Entry {
+    /// Whether the watch of an election shows another term than its last read.
+    fn has_another_leader(&self) -> bool {
+        let (Some(observer), Some(facts)) = (&self.observer, &self.facts) else { return false };
+        let term = facts.grants.first().map(|grant| grant.token);
+        match observer.current() {
+            Observation::Leader(leader) => term != Some(leader.term.as_u64()),
+            Observation::Vacant => term.is_some(),
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The state that the readers and the handlers of one console share.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use axum::Json;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use ha_core::{Coordinator, Error, ErrorKind};
+use serde_json::json;
+use tokio::sync::{Semaphore, watch};
+
+use crate::login::Login;
+use crate::mirror::Mirror;
+
+/// How many requests for items are at the store at once, for all browsers together.
+const LOOKUPS_AT_ONCE: usize = 2;
+
+/// What the operator allows.
+#[derive(Debug, Default)]
+pub(crate) struct Access {
+    /// `None` forbids all changes.
+    pub(crate) login: Option<Login>,
+    pub(crate) shows_payloads: bool,
+    /// Names beside loopback, in lowercase, and perhaps with a port.
+    pub(crate) hosts: Vec<String>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Shared {
+    pub(crate) coordinator: Coordinator,
+    pub(crate) access: Access,
+    pub(crate) lookups: Semaphore,
+    /// Rings after each round of a reader, and when a browser comes.
+    pub(crate) news: watch::Sender<()>,
+    mirror: Mutex<Mirror>,
+}
+
+impl Shared {
+    pub(crate) fn new(coordinator: Coordinator, access: Access) -> Self {
+        let mirror = Mutex::new(Mirror::new(now(&coordinator)));
+        let lookups = Semaphore::new(LOOKUPS_AT_ONCE);
+        Self { coordinator, access, lookups, news: watch::Sender::new(()), mirror }
+    }
+
+    pub(crate) fn mirror(&self) -> MutexGuard<'_, Mirror> {
+        self.mirror.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The wall clock, in milliseconds since 1970.
+    pub(crate) fn now(&self) -> u64 {
+        now(&self.coordinator)
+    }
+
+    pub(crate) fn is_closing(&self) -> bool {
+        self.coordinator.health().closing
+    }
+}
+
+fn now(coordinator: &Coordinator) -> u64 {
+    u64::try_from(coordinator.runtime().wall_clock().as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Waits for a read, but at most for `patience`.
+pub(crate) async fn within<T>(
+    patience: Duration,
+    read: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    tokio::time::timeout(patience, read).await.unwrap_or_else(|_elapsed| {
+        Err(Error::new(ErrorKind::Unavailable, "read the store")
+            .because(format_args!("it gave no answer in {patience:?}")))
+    })
+}
+
+/// The answer to a request that is not served: a status, and a sentence for the user.
+#[derive(Debug)]
+pub(crate) struct Refusal(pub(crate) StatusCode, pub(crate) String);
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Self {
+        let is_invalid = error.kind() == ErrorKind::InvalidInput;
+        let status = if is_invalid { StatusCode::BAD_REQUEST } else { StatusCode::SERVICE_UNAVAILABLE };
+        Self(status, error.to_string())
+    }
+}
+
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        (self.0, Json(json!({ "error": self.1 }))).into_response()
+    }
+}

@@ -1,0 +1,194 @@
+//! Reads one node, election, lock, … through `inspect`, in the form that the page gets.
+//!
+//! `page/types.mjs` describes the same JSON for the scripts.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use ha_core::election::Predecessor;
+use ha_core::inspect::{
+    Backlog, ElectionInfo, GroupInfo, Holder, JobInfo, Kind, LockInfo, PartitionsInfo, ProcessInfo, Share,
+    SlotsInfo,
+};
+use ha_core::work_set::Stats;
+use ha_core::{Coordinator, Error, ErrorKind, Timestamp};
+use serde::Serialize;
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value, json};
+
+/// The largest integer that JavaScript reads exactly.
+const EXACT_MAX: u64 = (1 << 53) - 1;
+
+/// What one read has found.
+#[derive(Debug)]
+pub(crate) struct Thing {
+    pub(crate) json: Box<RawValue>,
+    pub(crate) facts: Facts,
+}
+
+/// What the timeline and the order of reads depend on.
+#[derive(Debug, Default)]
+pub(crate) struct Facts {
+    pub(crate) grants: BTreeSet<Grant>,
+    /// How the last term of an election ended.
+    pub(crate) last_term: Option<Predecessor>,
+    /// Whether a node waits for it, so that it can change hands at any moment.
+    pub(crate) is_contended: bool,
+}
+
+/// Something that a node has. Its session counts as a grant too, and so does the run of a job.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Grant {
+    pub(crate) node: Arc<str>,
+    pub(crate) part: Part,
+    /// Tells successive grants of one node apart.
+    pub(crate) token: u64,
+}
+
+/// The part of a thing that a grant is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Part {
+    Whole,
+    /// A partition or a slot.
+    Numbered(u32),
+    /// Others can have the same at the same time, so it is not handed over.
+    Shared,
+}
+
+/// Reads a thing. Returns `None` if it is not there.
+pub(crate) async fn read(coordinator: &Coordinator, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
+    match read_report(coordinator, kind, name).await {
+        // One bad record must not hide all other things of its kind.
+        Err(error) if matches!(error.kind(), ErrorKind::Corrupt | ErrorKind::TypeMismatch) => {
+            Ok(Some(Thing::new(&json!({ "unreadable": error.to_string() }), Facts::default())))
+        }
+        // The toolkit keeps this name for itself.
+        Err(error) if error.kind() == ErrorKind::InvalidInput => Ok(None),
+        read => read,
+    }
+}
+
+async fn read_report(coordinator: &Coordinator, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
+    let inspect = coordinator.inspect();
+    Ok(match kind {
+        Kind::Node => inspect.process(name).await?.found.as_ref().map(node),
+        Kind::Election => inspect.election(name).await?.found.as_ref().map(election),
+        Kind::Lock => inspect.lock(name).await?.found.as_ref().map(lock),
+        Kind::Partitions => inspect.partitions(name).await?.found.as_ref().map(partitions),
+        Kind::Job => inspect.job(name).await?.found.as_ref().map(job),
+        Kind::Group => inspect.group(name).await?.found.as_ref().map(group),
+        Kind::Slots => inspect.slots(name).await?.found.as_ref().map(slots),
+        // `Inspector::work_set` has the counts too, but takes a request for each node.
+        Kind::WorkSet => match inspect.backlog(name).await?.found {
+            Some(backlog) => Some(work_set(backlog, coordinator.work_set::<()>(name)?.stats().await?)),
+            None => None,
+        },
+        _ => None,
+    })
+}
+
+fn node(process: &ProcessInfo) -> Thing {
+    let token = process.since.map_or(0, Timestamp::as_millis);
+    Thing::new(process, Facts::of([Grant { node: process.node.as_str().into(), part: Part::Shared, token }]))
+}
+
+fn election(info: &ElectionInfo) -> Thing {
+    let mut json = json!(info);
+    for (index, candidate) in info.candidates.iter().enumerate() {
+        json["candidates"][index]["outranked_by"] = info.outranking(candidate).map(|(node, _)| node).into();
+    }
+    let facts = Facts::of(info.leader.iter().map(|leader| Grant::of(leader, Part::Whole)));
+    Thing::new(&json, Facts { last_term: info.last_term.clone(), ..facts })
+}
+
+fn lock(info: &LockInfo) -> Thing {
+    let part = |share: &Share| if *share == Share::Whole { Part::Whole } else { Part::Shared };
+    let facts = Facts::of(info.holders.iter().map(|it| Grant::of(&it.holder, part(&it.share))));
+    Thing::new(info, Facts { is_contended: !info.waiters.is_empty(), ..facts })
+}
+
+/// Leaves out the tokens, which would be most of the bytes.
+fn partitions(info: &PartitionsInfo) -> Thing {
+    let (mut owners, mut grants) = (Vec::new(), Vec::new());
+    for owner in &info.owners {
+        let assigned: Vec<u32> = owner.assigned.iter().map(|(partition, _)| *partition).collect();
+        let node: Arc<str> = owner.node.as_str().into();
+        let grant = |number: &u32| Grant { node: Arc::clone(&node), part: Part::Numbered(*number), token: 0 };
+        grants.extend(assigned.iter().chain(&owner.revoking).map(grant));
+        owners.push(json!({
+            "node": owner.node, "assigned": assigned, "revoking": owner.revoking, "standby": owner.standby,
+        }));
+    }
+    let json = json!({
+        "count": info.count, "assignor": info.assignor, "members": info.members, "owners": owners,
+        "unassigned": info.unassigned.len(),
+    });
+    Thing::new(&json, Facts::of(grants))
+}
+
+fn job(info: &JobInfo) -> Thing {
+    let runs = info.history.iter();
+    let runs = runs.map(|run| Grant {
+        node: run.node.as_str().into(),
+        part: Part::Shared,
+        token: run.token.as_u64(),
+    });
+    Thing::new(info, Facts::of(runs))
+}
+
+fn group(info: &GroupInfo) -> Thing {
+    let stays = info.members.iter().map(|member| Grant {
+        node: member.node.as_str().into(),
+        part: Part::Shared,
+        token: member.incarnation.as_u64(),
+    });
+    Thing::new(info, Facts::of(stays))
+}
+
+fn slots(info: &SlotsInfo) -> Thing {
+    let holders = info.holders.iter().map(|(slot, holder)| Grant::of(holder, Part::Numbered(*slot)));
+    Thing::new(info, Facts::of(holders))
+}
+
+fn work_set(backlog: Backlog, counts: Stats) -> Thing {
+    let mut json = json!(backlog);
+    json["done"] = counts.done.into();
+    // The rates come from these sums, so they must be of one instant.
+    json["ended"] = (counts.done + counts.dead).into();
+    json["total"] = (counts.ready + counts.claimed + counts.done + counts.dead).into();
+    Thing::new(&json, Facts::default())
+}
+
+impl Thing {
+    fn new(report: &impl Serialize, facts: Facts) -> Self {
+        Self { json: to_raw_value(&exact(report)).unwrap_or_default(), facts }
+    }
+}
+
+impl Facts {
+    pub(crate) fn of(grants: impl IntoIterator<Item = Grant>) -> Self {
+        Self { grants: grants.into_iter().collect(), ..Self::default() }
+    }
+}
+
+impl Grant {
+    fn of(holder: &Holder, part: Part) -> Self {
+        Self { node: holder.node.as_str().into(), part, token: holder.token.as_u64() }
+    }
+}
+
+/// The JSON of `report`, with each number that JavaScript would round as a string.
+pub(crate) fn exact(report: &impl Serialize) -> Value {
+    let mut json = json!(report);
+    quote_large_numbers(&mut json);
+    json
+}
+
+fn quote_large_numbers(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(quote_large_numbers),
+        Value::Object(fields) => fields.values_mut().for_each(quote_large_numbers),
+        Value::Number(number) if number.as_u64() > Some(EXACT_MAX) => *value = number.to_string().into(),
+        _ => {}
+    }
+}
