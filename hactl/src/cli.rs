@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use crate::daemon::{Exit, beside};
 use crate::failure::{Cause, Failure, Result};
 use crate::settings::{Flags, LogForm, Settings};
-use crate::{guard, log, operate, output, render, run, serve, signals};
+use crate::{console, guard, log, operate, output, render, run, serve, signals};
 
 /// How long the exit waits for file work that a stop has abandoned. On a dead disk it never ends.
 const ABANDONED_WORK: Duration = Duration::from_secs(1);
@@ -38,6 +38,8 @@ enum Command {
     Render(Box<render::Options>),
     /// Does all `[[run]]` and `[[render]]` tables of the file of settings, in one session
     Serve(serve::Options),
+    /// Serves a live web page of the platform
+    Console(console::Options),
     #[command(flatten)]
     Operate(operate::Command),
     /// Prints the completions for a shell
@@ -122,6 +124,7 @@ impl Command {
             Self::Run(options) => run::run(Settings::load(flags)?, *options).await,
             Self::Render(options) => render::run(Settings::load(flags)?, *options).await,
             Self::Serve(options) => serve::run(Settings::load(flags)?, options).await,
+            Self::Console(options) => console::run(Settings::load(flags)?, options).await,
             Self::Operate(command) => command.run(Settings::load(flags)?).await,
             Self::Completions { shell } => {
                 let mut script = Vec::new();
@@ -140,7 +143,7 @@ impl Command {
         match self {
             Self::Run(options) => options.is_service(),
             Self::Render(options) => options.keeps_running(),
-            Self::Serve(_) | Self::Operate(operate::Command::Doctor(_)) => true,
+            Self::Serve(_) | Self::Console(_) | Self::Operate(operate::Command::Doctor(_)) => true,
             _ => false,
         }
     }

@@ -12,6 +12,7 @@
 mod cli;
 mod clock;
 mod command_line;
+mod console;
 mod daemon;
 mod disk;
 mod failure;

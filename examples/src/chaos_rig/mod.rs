@@ -9,11 +9,13 @@
 //! Each event goes to the `timeline`, and each write to the output files that `records` defines.
 //! Afterwards [`verify()`] judges the run by those files alone. Its time bounds excuse the `stalls`
 //! of the whole machine, but its other checks do not. `narrator` prints the events, and `report`
-//! prints the verdict.
+//! prints the verdict. With `--console`, `console` shows the run in a browser.
 
 mod beside;
 mod boxes;
 mod clock;
+#[cfg_attr(not(feature = "console"), path = "no_console.rs")]
+mod console;
 mod failure;
 mod inputs;
 mod narrator;
@@ -37,6 +39,7 @@ use std::sync::Arc;
 use ha_core::runtime::{Runtime, TokioRuntime};
 
 use clock::Clock;
+use console::Served;
 use inputs::Inputs;
 use narrator::Narrator;
 use process::Programs;
@@ -54,17 +57,29 @@ pub use verify::{Check, TakeOver, Verdict, verify};
 
 /// Runs the platform and verifies its output files. Prints the events and the verdict on `output`.
 ///
+/// With [`Options::console`] it first waits for a browser, and at the end for Ctrl-C.
+///
 /// # Errors
 /// When the platform cannot be run. A failure of its nodes is not an error, but shows in the
 /// verdict.
-pub fn run(options: &Options, colour: bool, output: Box<dyn Write + Send>) -> Result<Verdict, Failure> {
+pub fn run(options: &Options, colour: bool, mut output: Box<dyn Write + Send>) -> Result<Verdict, Failure> {
     let inputs = Inputs::read(&options.data)?;
     let folder = output_folder(options)?;
     let failed = |error| Failure::new(format!("cannot start a tokio runtime: {error}"));
     let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
-    let timeline = tokio.block_on(play(options, inputs, &folder, colour, output))?;
+    let invite = |url: &str| timeline::show(&mut output, &report::invitation(url, options.json));
+    let console = options.console.then(|| tokio.block_on(Served::wait_for_browser(invite)));
+    let mut console = console.transpose()?;
+    let timeline = tokio.block_on(play(options, inputs, &folder, colour, output, console.as_mut()))?;
     let verdict = verify(&folder);
     timeline.print(&if options.json { report::json(&verdict) } else { report::text(&verdict, colour) });
+    if console.is_some() {
+        if !options.json {
+            timeline.print("\nthe console still shows the timeline of this run; Ctrl-C ends it");
+        }
+        // If the signal cannot be caught, the program ends now.
+        drop(tokio.block_on(tokio::signal::ctrl_c()));
+    }
     Ok(verdict)
 }
 
@@ -80,6 +95,7 @@ async fn play(
     folder: &Path,
     colour: bool,
     output: Box<dyn Write + Send>,
+    console: Option<&mut Served>,
 ) -> Result<Timeline, Failure> {
     let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::current()?);
     let clock = Clock::start(Arc::clone(&runtime));
@@ -112,6 +128,9 @@ async fn play(
         patience: options.patience,
         sabotage: options.sabotage,
     };
+    if let Some(console) = console {
+        console.show(&site).await?;
+    }
     if options.beside.is_some() {
         scenario::run(beside::Mixed::new(&site)?, site).await?;
     } else {

@@ -15,6 +15,9 @@ pub(super) const NODE: &str = "--node";
 /// The argument that makes this program run as a tracker of `--beside`.
 pub(super) const TRACKER: &str = "--tracker";
 
+/// The scenario rests for a ttl after each fault. With this one, a person can follow it.
+const TTL_TO_WATCH: Duration = Duration::from_secs(5);
+
 /// The text of `--help`.
 pub const HELP: &str = "\
 A chaos rig: runs a small automation platform, breaks its nodes, and verifies the result.
@@ -26,13 +29,15 @@ At the end the output files alone are verified. Exit code: 0 passed, 1 verificat
 
 Usage: platform [OPTIONS]
 
+  --console         show the run in a browser (build with --features console); waits for the browser,
+                    and at the end for Ctrl-C
   --json            show events as JSON lines, then the verdict as a JSON object
   --url URL         the store: local:///folder/ha.db, etcd://127.0.0.1:2379 (build with --features etcd),
                     redis://127.0.0.1:6379, redis+sentinel://127.0.0.1:26379/main
                     (build with --features redis), postgres://user@127.0.0.1/database, which then has
                     the records too (build with --features postgres), or
                     zk://127.0.0.1:2181/platform (build with --features zk); default: a temporary file
-  --ttl SECONDS     how long the others wait for a dead node: 0.5 to 10, default 2
+  --ttl SECONDS     how long the others wait for a dead node: 0.5 to 10, default 2, or 5 with --console
   --patience SECONDS
                     extra time for each take-over, for a busy machine or a store that loses servers:
                     0 to 60, default 0
@@ -77,6 +82,8 @@ pub enum Command {
 pub struct Options {
     /// Whether to show events and the verdict as JSON.
     pub json: bool,
+    /// Whether to serve the console beside the run. It needs the feature `console`.
+    pub console: bool,
     /// The URL of the store, or `None` for a temporary file.
     pub url: Option<String>,
     /// How long the others wait for a dead node.
@@ -111,6 +118,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             json: false,
+            console: false,
             url: None,
             ttl: Duration::from_secs(2),
             patience: Duration::ZERO,
@@ -128,7 +136,7 @@ impl Default for Options {
 /// When an option is unknown, or its value is missing or invalid.
 pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Failure> {
     let mut options = Options::default();
-    let mut verify = None;
+    let (mut verify, mut ttl) = (None, None);
     let mut arguments = arguments.into_iter();
     while let Some(option) = arguments.next() {
         let mut value = || {
@@ -137,8 +145,9 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Fai
         };
         match option.as_str() {
             "--json" => options.json = true,
+            "--console" => options.console = true,
             "--url" => options.url = Some(value()?),
-            "--ttl" => options.ttl = seconds("--ttl", &value()?, 0.5..=10.0)?,
+            "--ttl" => ttl = Some(seconds("--ttl", &value()?, 0.5..=10.0)?),
             "--patience" => options.patience = seconds("--patience", &value()?, 0.0..=60.0)?,
             "--data" => options.data = value()?.into(),
             "--output" => options.output = Some(value()?.into()),
@@ -154,6 +163,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Fai
             other => return Err(Failure::new(format!("unknown option {other:?}; see --help"))),
         }
     }
+    options.ttl = ttl.unwrap_or(if options.console { TTL_TO_WATCH } else { options.ttl });
     Ok(match verify {
         Some(folder) => Command::Verify { folder, json: options.json },
         None => Command::Run(options),
@@ -204,6 +214,14 @@ mod tests {
         let verify = Command::Verify { folder: "x".into(), json: true };
         assert_eq!(parse_words("--json --verify x"), Ok(verify));
         assert_eq!(parse_words("--ttl 1 --help"), Ok(Command::Help));
+    }
+
+    #[test]
+    fn the_console_slows_the_run_down_unless_a_ttl_is_given() {
+        for (words, seconds) in [("--console", 5), ("--ttl 1 --console", 1)] {
+            let Ok(Command::Run(options)) = parse_words(words) else { panic!("not a run") };
+            assert_eq!((options.console, options.ttl), (true, Duration::from_secs(seconds)));
+        }
     }
 
     #[test]

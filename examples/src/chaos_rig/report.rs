@@ -32,6 +32,14 @@ pub(super) fn opening(options: &Options, inputs: &Inputs, folder: &Path) -> Stri
     )
 }
 
+/// Tells the user where the console is.
+pub(super) fn invitation(url: &str, json: bool) -> String {
+    if json {
+        return json!({ "console": url }).to_string();
+    }
+    format!("open {url} in a browser; the run begins then")
+}
+
 /// Formats the verdict as JSON.
 pub(super) fn json(verdict: &Verdict) -> String {
     let millis = |duration: Duration| duration.as_secs_f64() * 1_000.0;

@@ -223,6 +223,6 @@ pub(super) fn send_to_rig(message: &impl Serialize) {
 }
 
 /// Prints a line. A closed pipe, as with `| head`, does not stop the run.
-fn show(output: &mut impl Write, text: &str) {
+pub(super) fn show(output: &mut impl Write, text: &str) {
     drop(writeln!(output, "{text}").and_then(|()| output.flush()));
 }

@@ -1,0 +1,62 @@
+//! `--console`: serves the page of `ha-console` beside a run.
+
+use std::net::{Ipv4Addr, TcpListener};
+
+use ha_console::Console;
+use ha_core::runtime::{IoThread, Runtime};
+use tokio::io::Interest;
+use tokio::io::unix::AsyncFd;
+
+use super::failure::Failure;
+use super::site::{CONSOLE, Site};
+use super::store::Store;
+
+/// The port of `hactl console`. If it is in use, the system chooses another.
+const PORT: u16 = 7070;
+
+/// A console that runs until this is dropped.
+pub(super) struct Served {
+    /// `None` once it is served.
+    listener: Option<TcpListener>,
+    /// The scenario measures milliseconds, so the console does not share its thread.
+    thread: IoThread,
+    /// Keeps a temporary store beyond the end of the run.
+    store: Option<Store>,
+}
+
+impl Served {
+    /// Passes the URL to `announce`, and waits until a browser connects. The clock of the run must
+    /// start after that.
+    pub(super) async fn wait_for_browser(announce: impl FnOnce(&str)) -> Result<Self, Failure> {
+        let listen = async {
+            let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
+            let listener = bind(PORT).or_else(|_in_use| bind(0))?;
+            listener.set_nonblocking(true)?;
+            announce(&format!("http://{}/", listener.local_addr()?));
+            // The connection stays in the queue of the listener until the console runs.
+            let listener = AsyncFd::with_interest(listener, Interest::READABLE)?;
+            drop(listener.readable().await?);
+            std::io::Result::Ok(listener.into_inner())
+        };
+        let failed = |error| Failure::new(format!("cannot listen for the console: {error}"));
+        Ok(Self { listener: Some(listen.await.map_err(failed)?), thread: IoThread::start()?, store: None })
+    }
+
+    /// Shows the platform of `site`.
+    pub(super) async fn show(&mut self, site: &Site) -> Result<(), Failure> {
+        let Some(listener) = self.listener.take() else { return Ok(()) };
+        let console = Console::new(site.connect(CONSOLE, ha::Builder::observer).await?).show_payloads();
+        let serve = async move {
+            let listener = tokio::net::TcpListener::from_std(listener)?;
+            axum::serve(listener, console.into_router()).await
+        };
+        let task = async move {
+            if let Err(error) = serve.await {
+                tracing::error!(%error, "the console has stopped");
+            }
+        };
+        self.thread.runtime().spawn("console", Box::pin(task));
+        self.store = Some(site.store.clone());
+        Ok(())
+    }
+}

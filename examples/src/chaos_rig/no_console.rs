@@ -1,0 +1,18 @@
+//! Takes the place of `console.rs` in a build without the feature `console`.
+
+use std::future::{Ready, ready};
+
+use super::failure::Failure;
+use super::site::Site;
+
+pub(super) enum Served {}
+
+impl Served {
+    pub(super) fn wait_for_browser(_announce: impl FnOnce(&str)) -> Ready<Result<Self, Failure>> {
+        ready(Err(Failure::new("--console: this build has no console; build it with --features console")))
+    }
+
+    pub(super) fn show(&mut self, _site: &Site) -> Ready<Result<(), Failure>> {
+        match *self {}
+    }
+}

@@ -1,0 +1,137 @@
+//! `hactl console`: serves the page of `ha-console`.
+
+use std::io::Read;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::path::{Path, PathBuf};
+
+use ha_console::{Console, Login};
+use serde_json::json;
+use tokio::net::TcpListener;
+
+use crate::daemon::{Control, Exit, beside};
+use crate::failure::{Failure, Result};
+use crate::settings::{self, Role, Settings};
+use crate::{output, systemd};
+
+const DEFAULT_PORT: u16 = 7070;
+/// The limit refuses an endless file, such as a device.
+const TOKEN_BYTES: usize = 1024;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// A port on loopback, or an address with a port; looking needs no login
+    #[arg(long, value_name = "ADDRESS", value_parser = address, default_value = "127.0.0.1:7070")]
+    listen: SocketAddr,
+    /// A further name under which browsers reach the console; repeatable
+    #[arg(long = "host", value_name = "NAME")]
+    hosts: Vec<String>,
+    /// Lets users with the token transfer, drain, pause, redrive, cancel and run jobs
+    #[arg(long)]
+    allow_changes: bool,
+    /// A file with that token; default: a new one, printed as a link
+    #[arg(long, value_name = "FILE", requires = "allow_changes")]
+    token_file: Option<PathBuf>,
+    /// Shows the payloads, headers and results of items
+    #[arg(long)]
+    show_payloads: bool,
+}
+
+pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
+    let login = options.login()?;
+    let listener = TcpListener::bind(options.listen).await.map_err(|error| {
+        Failure::own(format!("listen on {}", options.listen))(format!("{error}; choose another --listen"))
+    })?;
+    let address = listener.local_addr().map_err(Failure::own("read the own address"))?;
+    let control = Control::of_process(true)?;
+    // The wait for the store has no end, and a boot must not depend on it.
+    systemd::ready();
+    let serve = async {
+        let Some(node) = control.unless_stopped(settings.connect_patiently(&Role::Observer)).await else {
+            return Ok(Exit::SUCCESS);
+        };
+        let node = node?;
+        options.announce(&settings, address, login.as_ref())?;
+        let router = options.console(node.clone(), login).into_router();
+        let served = control.unless_stopped(axum::serve(listener, router).into_future()).await;
+        settings::leave(&node).await;
+        served.transpose().map(|_| Exit::SUCCESS).map_err(Failure::own("serve the console"))
+    };
+    beside(Box::pin(serve), systemd::feed_watchdog()).await
+}
+
+impl Options {
+    fn login(&self) -> Result<Option<Login>> {
+        match &self.token_file {
+            Some(file) => read_token(file).map(Some),
+            None => Ok(self.allow_changes.then(Login::random).transpose()?),
+        }
+    }
+
+    fn console(&self, node: ha::Coordinator, login: Option<Login>) -> Console {
+        let own = Some(self.listen.ip()).filter(|ip| !ip.is_unspecified()).map(|ip| ip.to_string());
+        let console = self.hosts.iter().chain(&own).fold(Console::new(node), |it, host| it.allow_host(host));
+        let console = login.into_iter().fold(console, Console::allow_changes);
+        if self.show_payloads { console.show_payloads() } else { console }
+    }
+
+    /// Prints the link. A token from a file stays out of it, and so out of logs.
+    fn announce(&self, settings: &Settings, mut address: SocketAddr, login: Option<&Login>) -> Result<()> {
+        if !address.ip().is_loopback() {
+            tracing::warn!("every client that reaches {address} can look, and the console speaks no TLS");
+        }
+        if address.ip().is_unspecified() {
+            address.set_ip(Ipv4Addr::LOCALHOST.into());
+        }
+        let new = login.filter(|_| self.token_file.is_none());
+        let fragment = new.map(|login| format!("#login={}", login.token())).unwrap_or_default();
+        let url = format!("http://{address}/{fragment}");
+        systemd::status(format_args!("serving on {address}"));
+        output::show(settings.flags.json, json!({ "url": url }), &url)
+    }
+}
+
+fn read_token(file: &Path) -> Result<Login> {
+    let refuse = |reason: &dyn std::fmt::Display| {
+        Failure::usage(format_args!("cannot use --token-file {}: {reason}", file.display()))
+    };
+    let mut text = String::new();
+    let read =
+        std::fs::File::open(file).and_then(|it| it.take(TOKEN_BYTES as u64 + 1).read_to_string(&mut text));
+    if read.map_err(|error| refuse(&error))? > TOKEN_BYTES {
+        return Err(refuse(&format_args!("it has more than {TOKEN_BYTES} bytes")));
+    }
+    Login::new(&text).map_err(|error| refuse(&error.reason()))
+}
+
+/// Reads `8080`, `:8080`, `10.0.0.5`, `localhost:8080` and `[::1]:8080`.
+fn address(text: &str) -> std::result::Result<SocketAddr, String> {
+    let text = ha::setting::trimmed(text);
+    if let Ok(port) = text.strip_prefix(':').unwrap_or(text).parse::<u16>() {
+        return Ok((Ipv4Addr::LOCALHOST, port).into());
+    }
+    if let Ok(ip) = text.parse::<IpAddr>() {
+        return Ok((ip, DEFAULT_PORT).into());
+    }
+    let found = text.to_socket_addrs().ok().and_then(|mut addresses| addresses.next());
+    found.ok_or_else(|| "write a port, or an address and a port, such as 127.0.0.1:7070".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::address;
+
+    #[test]
+    fn a_port_alone_is_on_loopback() {
+        for (text, expected) in [
+            ("8080", "127.0.0.1:8080"),
+            (" :8080\n", "127.0.0.1:8080"),
+            ("0.0.0.0", "0.0.0.0:7070"),
+            ("[::1]:80", "[::1]:80"),
+        ] {
+            assert_eq!(address(text).unwrap().to_string(), expected);
+        }
+        for text in ["", "70000", "127.0.0.1:http"] {
+            assert!(address(text).is_err(), "{text}");
+        }
+    }
+}
