@@ -9,13 +9,13 @@ use std::process::{Command, Stdio};
 
 use crate::failure::Failure;
 use crate::workspace::Workspace;
-use crate::{command, hatk, javascript};
+use crate::{command, console, hatk, javascript};
 
 /// What the benchmarks need. `metrics` is left out, as it is by default: it would be measured too.
 const FEATURES: &str =
     "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// These would turn on more features.
-const WITHOUT_BENCHMARKS: [&str; 4] = ["ha-examples", "ha-python", "hactl", "xtask"];
+const WITHOUT_BENCHMARKS: [&str; 5] = ["ha-console", "ha-examples", "ha-python", "hactl", "xtask"];
 
 /// The benchmark that is written in Python.
 const PYTHON: &str = "python";
@@ -37,7 +37,9 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
         named => named.unwrap_or((&"*", &[])),
     };
     let mut figures = Vec::new();
-    if *name != PYTHON {
+    if *name == "console" {
+        figures.extend(measure(&mut console::benchmark(workspace, parts)?)?);
+    } else if *name != PYTHON {
         let mut cargo = if *name == "peers" { of_peers(workspace)? } else { named(workspace, name) };
         figures.extend(measure(cargo.arg("--").args(parts))?);
     }

@@ -90,6 +90,8 @@ impl<'a> Changes<'a> {
             .any(|part| part == "tests" || part.to_string_lossy().ends_with("_test"));
         if crate::python::is_python(file) && package.name == crate::hatk::FOLDER {
             self.add_stages(package);
+        } else if inside.starts_with("tests") && package.name == crate::console::FOLDER {
+            self.add_stages(package);
         } else if inside.starts_with("tests") {
             self.add_test(package, file);
         } else if is_unit_test {
@@ -138,6 +140,7 @@ impl<'a> Changes<'a> {
         let suites = SUITES.iter().filter(|suite| suite.runs(Tier::Ci).any(|run| is_own(run.program)));
         self.beyond.extend(suites.map(|suite| suite.stage));
         self.beyond.extend((package.name == crate::hatk::FOLDER).then_some("hatk"));
+        self.beyond.extend((package.name == crate::console::FOLDER).then_some("console"));
     }
 }
 

@@ -5,8 +5,8 @@ use crate::stage::{self, Stage, Tier, Verdict};
 use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{
-    alerts, dependencies, docs, examples, hatk, javascript, kerberos, lints, python, quick, released, setup,
-    sim, soak, tidy,
+    alerts, console, dependencies, docs, examples, hatk, javascript, kerberos, lints, python, quick,
+    released, setup, sim, soak, tidy,
 };
 
 const STAGES: &[Stage] = &[
@@ -20,13 +20,14 @@ const STAGES: &[Stage] = &[
     Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
     Stage::new("api", |workspace, _| docs::check_api(workspace)).beside_others(),
     Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),
-    Stage::new("javascript", |workspace, _| javascript::run(workspace)).beside_others().only_in_full(),
+    Stage::new("javascript", |workspace, _| javascript::run(workspace)).beside_others(),
     Stage::new("fuzz", soak::fuzz_stage).beside_others(),
     Stage::new("sim", sim::stage).beside_others(),
     Stage::new("setup", |workspace, _| setup::run(workspace)),
     Stage::new("alerts", |workspace, _| alerts::run(workspace)),
     Stage::new("examples", |workspace, tier| suite::EXAMPLES.run(workspace, tier)),
     Stage::new("hactl", |workspace, tier| suite::HACTL.run(workspace, tier)),
+    Stage::new("console", console::stage),
     Stage::new("local", |workspace, tier| suite::LOCAL.run(workspace, tier)),
     Stage::new("launchers", |workspace, tier| suite::LAUNCHERS.run(workspace, tier)).only_in_full(),
     Stage::new("etcd", |workspace, tier| suite::ETCD.run(workspace, tier)),

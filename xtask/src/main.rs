@@ -15,6 +15,7 @@ mod bench;
 mod changes;
 mod ci;
 mod command;
+mod console;
 mod deb;
 mod dependencies;
 mod docs;
@@ -63,7 +64,7 @@ cargo xtask <command>
   fetch tool ..       unpacks servers below target/tools, such as etcd, redis-server or zookeeper
   fix                 applies what clippy and rustfmt can mend by themselves
   bench [--check] [name [part ..]]
-                      measures all, or one such as `fleet`, `redis` or `python`; with --check, a missed target is a failure
+                      measures all, or one such as `fleet`, `redis`, `python` or `console`; with --check, a missed target is a failure
   bench [--check] peers
                       measures beside other libraries on the same server; needs node and npm for BullMQ
   package             packs the crates, and runs the platform and the program of the README from the packages alone

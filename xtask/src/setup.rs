@@ -436,11 +436,15 @@ fn get(workspace: &Workspace, tool: &Tool) -> Result<(), Failure> {
 
 /// Writes a launcher of the unpacked `program` that finds the unpacked libraries, and nobody else does.
 fn write_launcher(launcher: &Path, root: &Path, program: Program) -> Result<(), Failure> {
+    write_script(launcher, &script(root, program))
+}
+
+pub(crate) fn write_script(launcher: &Path, text: &str) -> Result<(), Failure> {
     if let Some(directory) = launcher.parent() {
         create_directory(directory)?;
     }
     let attempt = format!("write {}", launcher.display());
-    fs::write(launcher, script(root, program)).map_err(Failure::because(&attempt))?;
+    fs::write(launcher, text).map_err(Failure::because(&attempt))?;
     fs::set_permissions(launcher, fs::Permissions::from_mode(0o755)).map_err(Failure::because(&attempt))
 }
 

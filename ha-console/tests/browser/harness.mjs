@@ -1,0 +1,201 @@
+// Starts Chromium and the program of scenes. `xtask/src/console.rs` sets the variables.
+
+/** @import { Locator, Page } from "playwright-core" */
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** How long a test waits for what takes a second on an idle machine. */
+export const PATIENCE = 30_000 * Number(process.env.HA_TEST_PATIENCE ?? 2);
+
+/** @param {string} name */
+function variable(name) {
+  const value = process.env[name];
+  assert.ok(value, `${name} is not set; run this with \`cargo xtask ci console\``);
+  return value;
+}
+
+/**
+ * Starts a program of the workspace, and waits for its first line.
+ * @param {string} name
+ * @param {string[]} args
+ */
+export async function start(name, ...args) {
+  const child = spawn(join(variable("HA_TEST_PROGRAMS"), name), args, { stdio: ["pipe", "pipe", "inherit"] });
+  const exited = once(child, "exit");
+  /** @type {string[]} */
+  const lines = [];
+  createInterface(child.stdout).on("line", (line) => lines.push(line));
+  await until(`the first line of ${name}`, () => lines.length > 0 || child.exitCode !== null);
+  assert.ok(lines.length > 0, `${name} has ended with ${child.exitCode}`);
+  return { child, lines, exited };
+}
+
+/**
+ * @param {string} what
+ * @param {() => unknown} holds
+ */
+export async function until(what, holds, patience = PATIENCE) {
+  const deadline = performance.now() + patience;
+  while (!(await holds())) {
+    assert.ok(performance.now() < deadline, `waited in vain for ${what}`);
+    await sleep(25);
+  }
+}
+
+/**
+ * Waits until an element has a text.
+ * @param {Locator} within
+ * @param {string | RegExp} text
+ */
+export async function shows(within, text) {
+  try {
+    await within.filter({ hasText: text }).first().waitFor();
+  } catch (cause) {
+    throw new Error(`expected ${text} in: ${await within.allInnerTexts()}`, { cause });
+  }
+}
+
+/**
+ * @param {string} url
+ * @param {object} body
+ * @returns {Promise<any>}
+ */
+async function post(url, body) {
+  const headers = { "content-type": "application/json" };
+  const response = await fetch(url, { method: "POST", headers, body: JSON.stringify(body) });
+  const text = await response.text();
+  assert.ok(response.ok, `${JSON.stringify(body).slice(0, 200)}: ${text}`);
+  return JSON.parse(text);
+}
+
+/** A platform of `tests/scenes`, which has the steps and the tasks. */
+export class Scene {
+  /**
+   * @param {string} control
+   * @param {{url: string, store: string | null}} started
+   */
+  constructor(control, { url, store }) {
+    this.control = control;
+    this.url = url;
+    this.store = store;
+  }
+
+  /** @type {(step: string, fields?: object) => Promise<any>} */
+  play = (step, fields) => post(this.control, { do: step, ...fields });
+
+  /** @type {(node: string, task: string, name: string, fields?: object) => Promise<unknown>} */
+  begin = (node, task, name, fields) => this.play("begin", { node, name, task: { is: task, ...fields } });
+
+  end = () => fetch(this.control, { method: "DELETE" });
+}
+
+/** Starts both programs. `close` ends them. */
+export async function openStage() {
+  /** @type {typeof import("playwright-core")} */
+  const { chromium } = createRequire(join(variable("HA_TEST_NPM"), "index.js"))("playwright-core");
+  // Chromium looks up no name, so it reaches nothing but loopback.
+  const args = [
+    "--disable-gpu",
+    "--disable-quic",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+  ];
+  const browser = await chromium.launch({ executablePath: variable("HA_TEST_CHROMIUM"), args });
+  const scenes = await start("examples/console_scenes");
+  const [address] = scenes.lines;
+  return {
+    browser,
+    /** @param {object} [setup] */
+    async scene(setup = {}) {
+      const started = await post(address, setup);
+      return new Scene(`${address}/${started.number}`, started);
+    },
+    /**
+     * Opens a page. `faults` collects its errors, and its requests to other origins.
+     * @param {string} url
+     * @param {import("playwright-core").BrowserContextOptions} [options]
+     */
+    async open(url, options) {
+      const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, ...options });
+      page.setDefaultTimeout(PATIENCE);
+      /** @type {string[]} */
+      const faults = [];
+      page.on("pageerror", (error) => faults.push(String(error.stack)));
+      page.on("dialog", (dialog) => faults.push(`a script has opened a dialog: ${dialog.message()}`));
+      page.on("console", (line) => {
+        if (line.type() === "error" && !line.text().startsWith("Failed to load")) faults.push(line.text());
+      });
+      page.on("request", (request) => {
+        if (new URL(request.url()).origin !== new URL(url).origin) faults.push(`asked for ${request.url()}`);
+      });
+      if (process.env.HA_TEST_PAGE_FROM_DISK) await loadFromDisk(page);
+      await page.goto(url);
+      return { page, faults };
+    },
+    async close() {
+      scenes.child.stdin.end();
+      await Promise.all([browser.close(), scenes.exited]);
+    },
+  };
+}
+
+/** Lets a change of scripts or styles be tried without a build. @param {Page} page */
+async function loadFromDisk(page) {
+  await page.route(/\.mjs$|\?style$/, async (route) => {
+    const file = /(views\/)?[\w-]+\.mjs$/.exec(route.request().url())?.[0] ?? "style.css";
+    const body = await readFile(new URL(`../../page/${file}`, import.meta.url));
+    await route.fulfill({ body, contentType: file.endsWith(".css") ? "text/css" : "text/javascript" });
+  });
+}
+
+/**
+ * Saves a screenshot for people to look at.
+ * @param {Page} page
+ * @param {string} name
+ */
+export async function picture(page, name) {
+  await page.screenshot({ path: join(variable("HA_TEST_PICTURES"), `${name}.png`), fullPage: true });
+}
+
+/** @type {(page: Page, name: string) => Locator} */
+export const region = (page, name) => page.getByRole("region", { name, exact: true });
+
+/** The row that has a link of this name. @type {(within: Page | Locator, name: string) => Locator} */
+export function row(within, name) {
+  const page = "goto" in within ? within : within.page();
+  return within.getByRole("row").filter({ has: page.getByRole("link", { name, exact: true }) });
+}
+
+/**
+ * Clicks an entry of the navigation, and then the links with these names.
+ * @param {Page} page
+ * @param {string} view
+ * @param {string[]} names
+ */
+export async function visit(page, view, ...names) {
+  await page.getByRole("navigation", { name: "Views" }).getByRole("link", { name: view }).click();
+  for (const name of names)
+    await page.getByRole("main").getByRole("link", { name, exact: true }).first().click();
+}
+
+/**
+ * Clicks the button of an action, confirms it, and closes its answer.
+ * @param {Page} page
+ * @param {string} title
+ * @param {RegExp} promise What the dialog has to say beforehand.
+ * @param {RegExp} answer
+ */
+export async function act(page, title, promise, answer) {
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: title, exact: true }).click();
+  await shows(dialog, promise);
+  await dialog.getByRole("button").last().click();
+  await shows(dialog.getByRole("status"), answer);
+  await dialog.getByRole("button", { name: "Close" }).click();
+}

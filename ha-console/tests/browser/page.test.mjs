@@ -1,0 +1,383 @@
+// The page as an operator uses it: by clicks and keys, in headless Chromium.
+
+/** @import { Page } from "playwright-core" */
+/** @import { Scene } from "./harness.mjs" */
+
+import assert from "node:assert/strict";
+import { after, describe, it } from "node:test";
+
+import { act, openStage, picture, region, row, shows, until, visit } from "./harness.mjs";
+
+const TOKEN = "0123456789abcdef";
+const VIEWS = [
+  "Overview",
+  "Timeline",
+  "Nodes",
+  "Elections",
+  "Locks",
+  "Partitions",
+  "Work-sets",
+  "Jobs",
+  "Groups",
+  "Slots",
+];
+
+const stage = await openStage();
+after(() => stage.close());
+
+/**
+ * A test with a platform and a page of its own. It fails on any error of a script.
+ * @param {string} name
+ * @param {{token?: string, payloads?: boolean, below?: string}} setup With a token it is logged in.
+ * @param {(page: Page, scene: Scene) => Promise<void>} body
+ */
+function test(name, setup, body) {
+  it(name, async () => {
+    const scene = await stage.scene(setup);
+    const { page, faults } = await stage.open(scene.url + (setup.token ? `#login=${setup.token}` : ""));
+    try {
+      await shows(page.getByRole("status", { name: "Connection" }), "Live");
+      await body(page, scene);
+    } finally {
+      await page.context().close();
+      await scene.end();
+      assert.deepEqual(faults, []);
+    }
+  });
+}
+
+/**
+ * Lets the nodes begin a task in this order. Each waits until the page shows the one before.
+ * @param {Page} page
+ * @param {Scene} scene
+ * @param {[task: string, name: string, fields?: object]} task
+ * @param {string[]} nodes
+ */
+async function inTurn(page, scene, task, nodes) {
+  for (const node of nodes) {
+    await scene.begin(node, ...task);
+    await shows(page.getByRole("main"), node);
+  }
+}
+
+/** @type {(page: Page, scene: Scene, path: string) => Promise<unknown>} */
+const goTo = (page, scene, path) => page.goto(`${scene.url}#/${path}`);
+
+/** @type {(payloads: Record<string, unknown>, seconds?: number) => object} */
+const items = (payloads, seconds = 0) =>
+  Object.fromEntries(Object.entries(payloads).map(([id, payload]) => [id, [payload, seconds, {}]]));
+
+/** A platform with some of everything. @param {Scene} scene */
+async function shop(scene) {
+  for (const box of ["box-1", "box-2", "box-3"]) {
+    await scene.begin(`${box}/api`, "lead", "scheduler");
+    await scene.begin(`${box}/api`, "lock", "deploy", { note: "release 17" });
+    await scene.begin(`${box}/api`, "member", "api", { labels: { version: "17" } });
+    await scene.begin(`${box}/api`, "slot", "licences", { of: 4 });
+    await scene.begin(`${box}/worker`, "own", "sensors", { of: 64 });
+    await scene.begin(`${box}/worker`, "permit", "backups", { of: 2 });
+    await scene.begin(`${box}/worker`, "work", "mails", { millis: 20 });
+    await scene.begin(`${box}/worker`, "job", "invoices", { seconds: 2 });
+  }
+}
+
+describe("the page", { concurrency: 3 }, () => {
+  test("says that all is well, and what happened when a machine died", {}, async (page, scene) => {
+    await shows(region(page, "Health"), "No node is connected");
+    await goTo(page, scene, "elections/timers");
+    await inTurn(page, scene, ["lead", "timers"], ["box-1/api", "box-2/api"]);
+    await visit(page, "Overview");
+    await shows(region(page, "Health"), "All is well");
+
+    await scene.play("kill", { node: "box-1/api" });
+    await shows(region(page, "Health"), /1 thing needs attention.*box-1 left/);
+    await shows(row(region(page, "Leaders"), "timers"), "box-2/api");
+    await visit(page, "Elections", "timers");
+    await shows(row(region(page, "Terms"), "box-1/api"), "vanished");
+    await shows(row(region(page, "Terms"), "box-2/api"), "goes on");
+
+    await visit(page, "Timeline");
+    await shows(region(page, "Events"), /box-2\/api took the lead of timers in term \d+, from box-1\/api/);
+    const chart = page.getByRole("group", { name: "Timeline" });
+    assert.equal(await chart.locator(".lane").count(), 2);
+    for (const node of ["box-1/api", "box-2/api"])
+      await shows(chart.locator(`[data-lane="${node}"] .term`), "leads timers");
+    for (const mark of [".loss", ".hand-over"]) assert.ok(await chart.locator(mark).getAttribute("d"), mark);
+    const cross = await chart.locator(".loss").boundingBox();
+    assert.ok(cross);
+    await page.mouse.click(cross.x + cross.width / 2, cross.y + cross.height / 2);
+    await shows(region(page, "Events"), /Show all.*box-1\/api left/);
+
+    await scene.play("kill", { node: "box-2/api" });
+    await visit(page, "Overview");
+    await shows(region(page, "Health"), "timers has no leader: box-2/api has vanished");
+  });
+
+  test("shows the queue of a lock, and what each node holds and waits for", {}, async (page, scene) => {
+    await goTo(page, scene, "locks/deploy");
+    await shows(page.getByRole("main"), "No node holds this lock");
+    await inTurn(page, scene, ["lock", "deploy", { note: "release 17" }], ["node-c", "node-b", "node-a"]);
+    await shows(region(page, "Holders"), /node-c.*release 17/);
+    await shows(region(page, "Queue"), /1node-b.*2node-a/);
+    await region(page, "Queue").getByRole("link", { name: "node-a" }).click();
+    await shows(region(page, "Waits for"), "number 2 in line, behind node-c");
+
+    await scene.play("stop", { node: "node-c", name: "deploy" });
+    await shows(region(page, "Waits for"), "next in line, behind node-b");
+    await visit(page, "Nodes", "node-b");
+    await shows(row(region(page, "Holds"), "deploy"), "holds: release 17");
+    await shows(region(page, "Events"), "node-b got the lock deploy, from node-c");
+  });
+
+  test("marks the partitions that have moved on its map", {}, async (page, scene) => {
+    await goTo(page, scene, "partitions/sensors");
+    await scene.begin("box-1", "own", "sensors", { of: 12 });
+    await shows(row(region(page, "Owners"), "box-1"), "0–11");
+    const [map, caption] = [
+      page.getByRole("img", { name: "Map of 12" }),
+      page.getByRole("status", { name: "Chosen" }),
+    ];
+    const pixels = () => map.evaluate((/** @type {HTMLCanvasElement} */ canvas) => canvas.toDataURL());
+    const before = await pixels();
+
+    await scene.begin("box-2", "own", "sensors", { of: 12 });
+    await shows(page.getByRole("main"), "Moved in the last minute6");
+    await shows(region(page, "Moves"), /box-2 got \d+ partitions? of sensors .*, from box-1/);
+    assert.notEqual(await pixels(), before);
+    await map.click({ position: { x: 10, y: 10 } });
+    const captions = [];
+    for (let partition = 0; partition < 12; partition += 1) {
+      await shows(caption, `Partition ${partition} is on`);
+      captions.push(await caption.innerText());
+      await page.keyboard.press("ArrowRight");
+    }
+    assert.equal(captions.filter((text) => text.includes("is on box-2; it came from box-1")).length, 6);
+  });
+
+  test(
+    "shows why a queue is stuck, and redrives, cancels and pauses",
+    { token: TOKEN },
+    async (page, scene) => {
+      const add = (/** @type {object} */ added) =>
+        scene.play("add", { node: "api", name: "mails", items: added });
+      await add(
+        items({
+          "order-1": { fail: "550 no such mailbox" },
+          "order-2": { fail: "timeout" },
+          "order-3": { hang: true },
+        }),
+      );
+      await shows(region(page, "Health"), "mails has 3 open items and no worker");
+      await visit(page, "Work-sets", "mails");
+      await shows(page.getByRole("main"), /Oldest ready item\d+\ss/);
+      await shows(region(page, "Ended"), "0/s");
+
+      await scene.begin("worker", "work", "mails", { millis: 10 });
+      await shows(row(region(page, "Items"), "order-1"), "550 no such mailbox");
+      await shows(region(page, "Ended"), /[1-9]\d*(\.\d)?\/s/);
+      await picture(page, "work-set");
+      await act(page, "Redrive order-1", /as if it had never failed/, /Done/);
+      await row(page, "order-1").waitFor({ state: "detached" });
+      await act(page, "Redrive all dead letters of mails", /Every dead letter/, /Done.*redriven: 1/);
+
+      await visit(page, "Nodes", "worker", "order-3");
+      await shows(region(page, "Payload"), "Hidden");
+      await act(page, "Cancel order-3", /cannot be undone/, /Done.*a worker held it/);
+      await shows(page.getByRole("main"), "order-3cancelled");
+
+      await visit(page, "Work-sets", "mails");
+      await act(page, "Pause mails", /No worker claims/, /Done/);
+      await add(items({ "order-4": {} }));
+      await visit(page, "Overview");
+      await shows(region(page, "Health"), "mails is paused, with 1 ready item");
+      await visit(page, "Work-sets", "mails");
+      await act(page, "Resume mails", /1 ready item/, /Done/);
+      await page.getByRole("link", { name: "Done" }).click();
+      await shows(region(page, "Items"), /order-1.*order-2.*order-4/);
+    },
+  );
+
+  test("shows why a job has failed, and runs and pauses it", { token: TOKEN }, async (page, scene) => {
+    await scene.begin("box-1", "job", "nightly", { seconds: 365 * 86_400, failure: "disk full" });
+    await visit(page, "Jobs", "nightly");
+    await shows(page.getByRole("main"), /Next runin \d+/);
+    await act(page, "Run nightly now", /besides those of the schedule/, /Done/);
+    await shows(region(page, "Last runs"), /failed disk full.*box-1request/);
+    await visit(page, "Overview");
+    await shows(region(page, "Health"), "nightly has failed on box-1: disk full");
+    await shows(region(page, "Your actions"), /Run nightly nowDone/);
+
+    await visit(page, "Jobs", "nightly");
+    await act(page, "Pause nightly", /No run begins/, /Done/);
+    await shows(page.getByRole("main"), "after the pause");
+    await act(page, "Resume nightly", /Runs begin again/, /Done/);
+    await page.getByRole("button", { name: "Run nightly now" }).waitFor();
+  });
+
+  test(
+    "transfers and drains after a login, and says what became of it",
+    { token: TOKEN },
+    async (page, scene) => {
+      assert.ok(!page.url().includes(TOKEN));
+      await page.getByRole("button", { name: "Log out" }).click();
+      await goTo(page, scene, "elections/timers");
+      await inTurn(page, scene, ["lead", "timers"], ["box-1/api", "box-2/api"]);
+      const dialog = page.getByRole("dialog");
+      await page.getByRole("button", { name: "Transfer timers to box-2/api" }).click();
+      for (const [token, answer] of [
+        ["0123456789abcdeF", "not the token"],
+        [` ${TOKEN} `, "box-1/api ends its work"],
+      ]) {
+        await dialog.getByLabel("Token").fill(token);
+        await page.keyboard.press("Enter");
+        await shows(dialog, answer);
+      }
+      await picture(page, "action");
+      await page.keyboard.press("Escape");
+      await act(page, "Transfer timers to box-2/api", /steps down/, /Done.*box-2\/api leads timers/);
+      await shows(row(region(page, "Terms"), "box-1/api"), "stepped down");
+
+      await visit(page, "Nodes", "box-2/api", "box-2");
+      await act(page, "Drain box-2", /It leads timers now/, /Done.*no work left/);
+      await visit(page, "Overview");
+      await shows(row(region(page, "Leaders"), "timers"), "box-1/api");
+      await region(page, "Health").getByRole("link", { name: "box-2" }).click();
+      await act(page, "Undrain box-2", /stands in its elections again/, /Done/);
+
+      await goTo(page, scene, "elections/ranked");
+      await inTurn(page, scene, ["lead", "ranked", { priority: 9 }], ["high"]);
+      await inTurn(page, scene, ["lead", "ranked", { priority: 1 }], ["low"]);
+      await act(page, "Transfer ranked to low", /higher priority/, /Refused.*Nothing has changed/);
+      await page.route("**/api/actions", (route) => route.abort());
+      await act(page, "Transfer ranked to low", /higher priority/, /Outcome unknown/);
+    },
+  );
+
+  test("shows the unknown as unknown, and marks the gap", { token: TOKEN }, async (page, scene) => {
+    await goTo(page, scene, "elections/timers");
+    await inTurn(page, scene, ["lead", "timers"], ["box-1", "box-2"]);
+    await scene.play("cut");
+    await shows(page.getByRole("alert"), "cannot read the store");
+    await shows(page.getByRole("main"), "was: has a leader");
+    assert.ok(await page.getByRole("button", { name: "Transfer timers to box-2" }).isDisabled());
+    await visit(page, "Locks");
+    await shows(page.getByRole("main"), "Unknown.");
+    await visit(page, "Overview");
+    await shows(region(page, "Health"), "The state is unknown");
+    await picture(page, "unknown");
+
+    await scene.play("kill", { node: "box-1" });
+    await scene.play("heal");
+    await shows(row(region(page, "Leaders"), "timers"), "box-2");
+    await visit(page, "Timeline");
+    await shows(region(page, "Events"), /Gap of .* the console could not see the store/);
+    await shows(page.locator(".lanes .gap"), "could not see the store");
+
+    await scene.end();
+    await shows(page.getByRole("alert"), "The console gives no answer");
+    await shows(page.getByRole("status", { name: "Connection" }), "Unknown");
+  });
+
+  test("shows stored text as text, everywhere", { token: TOKEN, payloads: true }, async (page, scene) => {
+    const markup = `<img src=x onerror=alert(1)><b>"'&amp;?#%41`;
+    const [text, shown] = [`${markup}\u202e\u001b`, `${markup}\\u{202e}\\u{1b}`];
+    await scene.begin(text, "lead", text, { note: text });
+    await scene.begin(text, "lock", text, { note: text });
+    await scene.begin(text, "own", text, { of: 2 });
+    await scene.begin(text, "slot", text, { of: 2 });
+    await scene.begin(text, "member", text, { labels: { [text]: text } });
+    await scene.begin(text, "job", text, { seconds: 1, failure: markup });
+    await scene.play("add", {
+      node: text,
+      name: text,
+      items: { [text]: [{ fail: markup }, 0, { header: text }] },
+    });
+    await scene.begin(text, "work", text, { millis: 0 });
+    const isText = async (within = page.getByRole("main")) => {
+      await shows(within, shown);
+      assert.equal(await page.locator("b, img:not(.brand img), body script").count(), 0);
+      assert.ok(!(await page.locator("body").innerText()).includes("\u202e"));
+    };
+    for (const view of VIEWS) {
+      await visit(page, view);
+      await isText();
+      if (VIEWS.indexOf(view) < 2) continue;
+      await visit(page, view, shown);
+      await isText(page.getByRole("heading", { level: 1 }));
+    }
+    await visit(page, "Work-sets", shown);
+    await region(page, "Items").getByRole("link", { name: shown }).click();
+    await shows(region(page, "Payload"), `"fail": ${JSON.stringify(markup)}`);
+    await isText(region(page, "Headers"));
+    await page.getByRole("button", { name: "Redrive" }).click();
+    await isText(page.getByRole("dialog"));
+    await page.keyboard.press("Escape");
+    await page.keyboard.press("/");
+    await page.keyboard.type("onerror");
+    await isText(page.getByRole("dialog"));
+  });
+
+  test(
+    "works by keys alone, below a path of a service, and offers no change",
+    { below: "/ops/ha" },
+    async (page, scene) => {
+      await shop(scene);
+      await scene.play("hold", {
+        node: "box-1/api",
+        names: Array.from({ length: 120 }, (_, at) => `tenant/${at}`),
+      });
+      const press = async (/** @type {string[]} */ ...keys) => {
+        for (const key of keys) await page.keyboard.press(key);
+      };
+      const title = page.getByRole("heading", { level: 1 });
+      await press("g", "l");
+      await shows(page.getByRole("main"), "1–50 of 122");
+      await press("f");
+      await page.keyboard.type("TENANT/11");
+      await until("the filter", async () => (await page.locator("tbody tr").count()) === 11);
+      await press("Escape", "j", "j", "j", "k", "Enter");
+      await shows(title, "tenant/110");
+
+      await press("/");
+      await page.keyboard.type("box-2");
+      await press("ArrowDown", "Enter");
+      await shows(title, "box-2/api");
+      await page.goto(page.url().replace("/ha#", "/ha/#"));
+      await shows(title, "box-2/api");
+      assert.equal(await page.getByRole("main").getByRole("button").count(), 0);
+
+      const background = () =>
+        page.locator("body").evaluate((body) => getComputedStyle(body).backgroundColor);
+      const light = await background();
+      await page.emulateMedia({ colorScheme: "dark" });
+      assert.notEqual(await background(), light);
+      await press("t");
+      await page.reload();
+      await shows(title, "box-2/api");
+      assert.equal(await background(), light);
+      await press("?");
+      await shows(page.getByRole("dialog"), "filter this list");
+    },
+  );
+
+  test("fits the width of a phone", { token: TOKEN }, async (page, scene) => {
+    await shop(scene);
+    await scene.play("hold", { node: `box-1/${"n".repeat(120)}`, names: ["l".repeat(200)] });
+    await page.setViewportSize({ width: 360, height: 740 });
+    const details = [
+      ["Nodes", "box-1/api"],
+      ["Elections", "scheduler"],
+      ["Locks", "deploy"],
+      ["Partitions", "sensors"],
+      ["Work-sets", "mails"],
+      ["Jobs", "invoices"],
+    ];
+    for (const [view, ...names] of [...details, ...VIEWS.map((name) => [name])]) {
+      await visit(page, view, ...names);
+      await shows(page.getByRole("heading", { level: 1 }), view === "Overview" ? /./ : (names[0] ?? view));
+      const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+      assert.ok(overflow <= 0, `${view} ${names} is ${overflow} pixels too wide`);
+      if (view === "Overview") await picture(page, "phone");
+    }
+  });
+});
