@@ -56,13 +56,19 @@ impl Setup {
                 "--folder {folder:?} is no folder; create it, or name another one"
             )));
         }
-        let path = self.variables().into_iter().rfind(|(name, _)| name == "PATH").map(|(_, path)| path);
+        let path = self.pairs().into_iter().rfind(|(name, _)| *name == "PATH").map(|(_, path)| path);
         let folder = self.folder.as_deref().unwrap_or(Path::new(""));
         commands.into_iter().try_for_each(|command| command.check_in(folder, path.clone()))
     }
 
-    /// Of two variables with one name, the later one counts.
+    /// The variables for a process that is started with this [`place`](Self::place).
     pub(crate) fn variables(&self) -> Vec<(String, OsString)> {
+        let place = self.place();
+        self.pairs().into_iter().map(|(name, value)| (place.hide(name), value)).collect()
+    }
+
+    /// Of two variables with one name, the later one counts.
+    fn pairs(&self) -> Vec<(&str, OsString)> {
         let mut variables: Vec<(&str, OsString)> = Vec::new();
         if let Some(user) = self.user.as_ref().and_then(|account| account.listed.as_ref()) {
             let name = OsString::from(&user.name);
@@ -71,7 +77,7 @@ impl Setup {
         variables.extend(self.folder.iter().map(|folder| ("PWD", folder.into())));
         let pairs = self.env.iter().filter_map(|pair| pair.split_once('='));
         variables.extend(pairs.map(|(name, value)| (trimmed(name), value.into())));
-        variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+        variables
     }
 
     pub(crate) fn place(&self) -> Place {

@@ -1,9 +1,13 @@
 //! Who a command is, and where it starts.
 
 use std::path::PathBuf;
+use std::process::Command;
 
 use nix::unistd::{Gid, setgid, setgroups, setuid};
 use serde::{Deserialize, Serialize};
+
+/// Stands before the name of a variable that the shim must not heed.
+const HIDDEN: &str = "HA_HIDDEN_";
 
 /// By default, a command is the user of `hactl`, in its folder.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -21,6 +25,21 @@ pub(crate) struct Identity {
 }
 
 impl Place {
+    /// The name under which a variable of the task passes the shim. A shim that changes the user
+    /// starts as root, so it must load no library from that user's `LD_LIBRARY_PATH`.
+    pub(crate) fn hide(&self, variable: &str) -> String {
+        format!("{}{variable}", if self.identity.is_some() { HIDDEN } else { "" })
+    }
+
+    /// Gives `command` the hidden variables of this process under their real names.
+    pub(super) fn reveal(&self, command: &mut Command) {
+        for (hidden, value) in std::env::vars_os().filter(|_| self.identity.is_some()) {
+            if let Some(name) = hidden.to_str().and_then(|hidden| hidden.strip_prefix(HIDDEN)) {
+                command.env_remove(&hidden).env(name, value);
+            }
+        }
+    }
+
     /// Moves this process there. The folder comes last, so the rights of the new user count for it.
     pub(super) fn enter(&self) -> Result<(), String> {
         if let Some(Identity { user, group, groups }) = &self.identity {

@@ -65,11 +65,13 @@ pub(super) fn run() -> ExitCode {
     }
     // The keeper blocks all signals, and a mask is inherited.
     ignore(SigSet::all().thread_unblock());
+    let mut command = Command::new(&program);
+    steps.place.reveal(command.args(words));
     // This process may have been frozen since the keeper looked.
     if clock::now() >= steps.latest.into() {
         return ExitCode::from(125);
     }
-    let error = explain(&program, Command::new(&program).args(words).exec());
+    let error = explain(&program, command.exec());
     // The attempt has restored SIGPIPE, and a closed log must not change the exit code.
     ignore(SigSet::from(SIGPIPE).thread_block());
     output::complain(format_args!("hactl: cannot run {program:?}: {error}"));

@@ -5,10 +5,11 @@ use std::os::unix::fs::PermissionsExt;
 
 use rustix::process::Signal;
 
-use crate::site::{Site, is_running, send};
+use crate::site::{Site, is_running, send, text};
 
 crate::scenarios! {
     each_command_of_a_task_has_its_user_group_variables_and_folder on FILE needs ["root"],
+    the_variables_of_another_user_reach_no_process_of_root on FILE needs ["root"],
     a_command_of_another_user_dies_with_its_keeper on FILE needs ["root"],
     a_user_that_could_not_be_killed_is_refused on FILE needs ["root", "setpriv"],
     the_fields_read_the_same_in_a_file_as_people_save_it on FILE,
@@ -52,6 +53,19 @@ fn each_command_of_a_task_has_its_user_group_variables_and_folder(site: &Site) {
     }
     site.ok("mkdir -m 700 closed");
     site.fails("hactl run --lock l --user nobody --folder closed -- true", 126, "see --folder and --user");
+}
+
+/// The loader of each program that gets `LD_PRELOAD` complains of the missing library.
+fn the_variables_of_another_user_reach_no_process_of_root(site: &Site) {
+    let setup = "--user nobody --folder / --env LD_PRELOAD=/no/such.so";
+    site.write("t", "text");
+    for line in [format!("run --lock l {setup} -- env"), format!("render --once t:out {setup} --reload env")]
+    {
+        let output = site.run(&format!("hactl {line}"));
+        let said = text(&[output.stdout, output.stderr].concat());
+        assert_eq!(said.matches("cannot be preloaded").count(), 1, "{said}");
+        assert_eq!(said.matches("LD_PRELOAD=").count(), 1, "{said}");
+    }
 }
 
 /// A change of the user clears the signal that a process gets at the death of its parent.
