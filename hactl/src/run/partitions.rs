@@ -13,7 +13,8 @@ use std::time::Duration;
 
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use ha::group::{Group, Member, Profile, View};
+use ha::Token;
+use ha::group::{Group, Member, Membership, Profile, View};
 use ha::partition::{DrainPolicy, OwnedPartition, Ownership};
 use tokio::sync::Notify;
 
@@ -96,7 +97,9 @@ impl Owner<'_> {
                     ending.send_replace(true);
                 }
                 owned = ownership.next(), if is_open => match owned {
-                    Some(owned) => terms.push(self.serve(owned)),
+                    Some(owned) => {
+                        terms.push(self.serve(owned, ownership.membership().and_then(Membership::incarnation)));
+                    }
                     None => {
                         exit = exit.and(Err(Failure::new(Cause::Own, "the session was shut down")));
                         ending.send_replace(true);
@@ -112,12 +115,18 @@ impl Owner<'_> {
     }
 
     /// Runs the command of one grant. The partition is dropped only after its command is dead.
-    async fn serve(&self, owned: OwnedPartition) -> Result<()> {
+    async fn serve(&self, owned: OwnedPartition, incarnation: Option<Token>) -> Result<()> {
         // A service in Rust can raise the count for all members.
         let Some(history) = self.histories.get(owned.id() as usize) else { return Ok(()) };
         let may_begin = async {
-            // In a new session, this node may have become the younger member.
-            drop(self.group.wait_until(|view| self.is_first_with_count(view)).await);
+            // A node that has joined again may be the younger member now. The grant can come before
+            // the view that shows this.
+            let own = |view: &View| view.get(self.unit.daemon.node.node()).map(|member| member.incarnation);
+            drop(
+                self.group
+                    .wait_until(|view| own(view) >= incarnation && self.is_first_with_count(view))
+                    .await,
+            );
             until(&self.unit.is_healthy, |healthy| *healthy).await;
         };
         if self.while_owned(&owned, may_begin).await.is_none() {

@@ -18,6 +18,7 @@ crate::scenarios! {
     a_partition_that_keeps_failing_moves_alone on FILE,
     a_partition_that_fails_everywhere_stops_no_other on FILE,
     nodes_with_different_counts_never_run_together on BOTH,
+    a_node_that_joins_again_waits_for_the_other_count on ETCD,
     serve_follows_an_edited_count on FILE,
     the_judge_sees_a_partition_that_runs_twice on FILE,
 }
@@ -231,6 +232,21 @@ fn nodes_with_different_counts_never_run_together(site: &Site) {
     wait_for_shares(site, [0, 0, 1]);
     let nodes: String = site.lines("journal").iter().map(|line| line.split(' ').nth(1).unwrap()).collect();
     assert_eq!(nodes, "aaaabbbbbbc");
+}
+
+fn a_node_that_joins_again_waits_for_the_other_count(site: &Site) {
+    let mut a = member(site, "a", "--partitions p/2");
+    wait_for_shares(site, [2, 0, 0]);
+    let mut b = member(site, "b", "--partitions p/3");
+    site.wait_for_text("b.log", "and 3 here");
+    a.0.stop();
+    wait_for_shares(site, [0, 3, 0]);
+    a.0.resume();
+    site.wait_for_text("a.log", "and 2 here");
+    b.signal(Signal::TERM);
+    wait_for_shares(site, [2, 0, 0]);
+    let starts = site.lines("journal").into_iter().filter_map(|it| it.strip_prefix("runs ")?.chars().next());
+    assert_eq!(starts.collect::<String>(), "aabbbaa");
 }
 
 fn serve_follows_an_edited_count(site: &Site) {
