@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use crate::site::{Running, Site, send};
+use crate::site::{Running, Site, child_named, send};
 
 crate::scenarios! {
     a_service_that_is_process_1_loses_no_sigterm_while_it_connects on ETCD needs ["root"],
     a_restarted_container_takes_its_name_over_only_if_it_is_told_to on ETCD needs ["root"],
+    in_a_shared_pid_namespace_a_restart_needs_no_flag on ETCD needs ["root"],
     the_assertion_reaches_neither_a_command_nor_doctor on FILE,
 }
 
@@ -39,7 +40,7 @@ pub(crate) fn play_service() -> Option<ExitCode> {
     Some(ExitCode::from(u8::from(ended.is_err())))
 }
 
-fn process_1(container: &Running) -> u32 {
+fn first_process(container: &Running) -> u32 {
     let id = container.0.id();
     std::fs::read_to_string(format!("/proc/{id}/task/{id}/children")).unwrap().trim().parse().unwrap()
 }
@@ -50,7 +51,7 @@ fn a_service_that_is_process_1_loses_no_sigterm_while_it_connects(site: &Site) {
         site.start(name, &format!("{SERVICE}={name} {variables} {CONTAINER} {}", program.display()))
     };
     let end = |name: &str, mut service: Running| {
-        send(process_1(&service), Signal::TERM);
+        send(first_process(&service), Signal::TERM);
         site.write(name, "");
         (service.code(site), site.read(&format!("{name}.log")).contains("has got SIGTERM"))
     };
@@ -75,8 +76,8 @@ fn a_restarted_container_takes_its_name_over_only_if_it_is_told_to(site: &Site) 
     // While a namespace is open, no later one gets its id. That would prove the death.
     let mut namespaces = Vec::new();
     let mut kill = |mut container: Running| {
-        namespaces.push(std::fs::File::open(format!("/proc/{}/ns/pid", process_1(&container))).unwrap());
-        send(process_1(&container), Signal::KILL);
+        namespaces.push(std::fs::File::open(format!("/proc/{}/ns/pid", first_process(&container))).unwrap());
+        send(first_process(&container), Signal::KILL);
         container.code(site);
     };
     let wait_for_starts = |count| site.wait("the start", || site.starts().len() == count);
@@ -93,6 +94,22 @@ fn a_restarted_container_takes_its_name_over_only_if_it_is_told_to(site: &Site) 
         kill(restart);
     }
     assert!(site.ok("hactl run --help").contains("both run their commands"));
+}
+
+/// As with `shareProcessNamespace`: process 1 only reaps, and each container has its own `/proc`.
+fn in_a_shared_pid_namespace_a_restart_needs_no_flag(site: &Site) {
+    let pod = site.start("pod", &format!("{CONTAINER} sh -c 'echo >paused; sleep 3600 & wait'"));
+    site.wait_for_text("paused", "\n");
+    let enter = format!("nsenter --target {} --pid unshare --mount-proc", first_process(&pod));
+    for count in [1, 2] {
+        let mut container = site.start("a", &format!("{enter} hactl --ttl 5m run --lead e -- sh service a"));
+        site.wait("the start", || site.starts().len() == count);
+        let hactl = first_process(&container);
+        let guard = child_named(hactl, "ha-guard");
+        send(hactl, Signal::KILL);
+        container.code(site);
+        site.wait("the end of the guard", || !std::fs::exists(format!("/proc/{guard}")).unwrap());
+    }
 }
 
 fn the_assertion_reaches_neither_a_command_nor_doctor(site: &Site) {
