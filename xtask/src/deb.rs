@@ -34,7 +34,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
 
 /// Builds the package, and says where it is.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
-    let package = pack(workspace, &binary(workspace, arguments)?, 1)?;
+    let package = pack(workspace, &binary(workspace, arguments)?, 1, &workspace.target().join("deb"))?;
     println!("\nbuilt {}", package.display());
     Ok(())
 }
@@ -45,7 +45,9 @@ pub(crate) fn soak(workspace: &Workspace, arguments: &[&str]) -> Result<(), Fail
         return Err(Failure::new("the soak of the package needs root, with the right to make namespaces"));
     }
     let binary = binary(workspace, arguments)?;
-    let packages = [pack(workspace, &binary, 1)?, pack(workspace, &binary, 2)?];
+    // In a folder of their own, these packages are not taken for the one to hand out.
+    let folder = workspace.target().join("deb/soak");
+    let packages = [pack(workspace, &binary, 1, &folder)?, pack(workspace, &binary, 2, &folder)?];
     let mut soak = Command::new("sh");
     soak.arg(workspace.root().join("xtask/deb/soak.sh")).arg(debian(workspace)?).args(packages);
     command::run(&mut soak)
@@ -67,8 +69,8 @@ fn binary(workspace: &Workspace, arguments: &[&str]) -> Result<PathBuf, Failure>
     messages.lines().rev().find_map(executable).ok_or_else(|| Failure::new("cargo has built no hactl"))
 }
 
-fn pack(workspace: &Workspace, binary: &Path, revision: u32) -> Result<PathBuf, Failure> {
-    let (folder, source) = (workspace.target().join("deb"), workspace.root().join("hactl/debian"));
+fn pack(workspace: &Workspace, binary: &Path, revision: u32, folder: &Path) -> Result<PathBuf, Failure> {
+    let source = workspace.root().join("hactl/debian");
     let version = command::capture(Command::new(binary).arg("--version"))?;
     let version = debian_version(&version, revision);
     let architecture = command::capture(Command::new("dpkg").arg("--print-architecture"))?;
