@@ -51,7 +51,8 @@ const SHORT: [&str; 6] = [
 ];
 
 /// The scenarios that start or administer etcd themselves.
-const ONLY_ON_ETCD: [&str; 3] = [
+const ONLY_ON_ETCD: [&str; 4] = [
+    "a_store_that_is_away_changes_no_file",
     "an_address_is_never_on_two_hosts_and_the_client_follows",
     "doctor_knows_a_wrong_password_and_no_command_gets_the_right_one",
     "no_partition_runs_twice_on_three_hosts",
