@@ -98,7 +98,8 @@ impl Owner<'_> {
                 }
                 owned = ownership.next(), if is_open => match owned {
                     Some(owned) => {
-                        terms.push(self.serve(owned, ownership.membership().and_then(Membership::incarnation)));
+                        let incarnation = ownership.membership().and_then(Membership::incarnation);
+                        terms.push(self.serve(owned, incarnation));
                     }
                     None => {
                         exit = exit.and(Err(Failure::new(Cause::Own, "the session was shut down")));
