@@ -233,11 +233,14 @@ fn a_standby_only_renews_its_session(site: &Site) {
     let processes = [standby.0.id(), standby.guard()];
     let activity =
         || (proxy.passed(Direction::ToServer), processes.map(|pid| status(pid, "voluntary_ctxt_switches:")));
-    site.wait("three seconds in which it neither sends nor wakes", || {
-        let before = activity();
-        sleep(Duration::from_secs(3));
-        activity() == before
-    });
+    // The client of ZooKeeper pings an idle server, and a watch on PostgreSQL asks once a second.
+    if !matches!(site.store, Store::ZooKeeper | Store::Postgres) {
+        site.wait("three seconds in which it neither sends nor wakes", || {
+            let before = activity();
+            sleep(Duration::from_secs(3));
+            activity() == before
+        });
+    }
     let own_memory: u64 = processes.iter().map(|pid| status(*pid, "RssAnon:")).sum();
     assert!(own_memory < 15 * 1024, "{own_memory} KiB");
     if is_soak() {
