@@ -9,6 +9,7 @@
 //! | `listen` | answers probes and Prometheus over HTTP |
 //! | `operate` | the commands of operators |
 
+mod capture;
 mod cli;
 mod clock;
 mod command_line;

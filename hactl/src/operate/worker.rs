@@ -4,20 +4,18 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::num::NonZeroU16;
-use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use ha::work_set::{Claim, Headers, Retry, WorkSet};
 use rustix::process::Signal;
-use tokio::io::AsyncReadExt;
-use tokio::net::unix::pipe;
 use tokio::sync::watch;
 
 use super::json_text::{self, JsonText};
 use super::work_set;
+use crate::capture::{self, REASON_BYTES, open_pipe, pass_on, tail};
 use crate::command_line::CommandLine;
-use crate::daemon::{Control, Daemon, Exit, Startup, beside, until};
+use crate::daemon::{Control, Daemon, Exit, Startup, beside};
 use crate::failure::{Failure, Result};
 use crate::guard::{self, Ended, Reason, Start, Status};
 use crate::listen::{Entry, Kind, Listen};
@@ -25,9 +23,6 @@ use crate::log;
 use crate::run::{Stopping, Tenure, Timing};
 use crate::settings::{Settings, duration, name};
 use crate::setup::Setup;
-
-/// How much of the end of standard error is searched for the reason of a failure.
-const REASON_BYTES: usize = 4 * 1024;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -204,9 +199,7 @@ impl Worker<'_> {
         if ended.is_success() {
             return Verdict::Done(result(id, output).unwrap_or_else(json_text::null));
         }
-        let errors = escape_invalid(errors);
-        let said = errors.lines().map(str::trim).rfind(|line| !line.is_empty());
-        let reason = said.map_or_else(|| ended.to_string(), |line| format!("{line:.200} ({ended})"));
+        let reason = capture::reason(errors, ended);
         match ended.status {
             Some(Status::Exited(code)) if self.options.bury_code.contains(&code) => Verdict::Buried(reason),
             Some(Status::Exited(code)) if self.options.postpone_code.contains(&code) => {
@@ -266,11 +259,6 @@ fn result(id: &str, output: &[u8]) -> Option<JsonText> {
     Some(json_text::one_line(&json))
 }
 
-/// Shows the bytes that are no UTF-8 as `\xe9` and the like.
-fn escape_invalid(bytes: &[u8]) -> String {
-    bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
-}
-
 async fn settle(claim: Claim<JsonText>, verdict: Verdict) -> std::result::Result<(), ha::Error> {
     let id = claim.id().to_owned();
     let settled = match verdict {
@@ -309,32 +297,6 @@ async fn settle(claim: Claim<JsonText>, verdict: Verdict) -> std::result::Result
         tracing::warn!("this attempt does not count: item {id:?} was cancelled, or its claim was lost");
     }
     Ok(())
-}
-
-/// Our end, and that of the command.
-fn open_pipe() -> Result<(pipe::Receiver, OwnedFd)> {
-    let open = || pipe::pipe().and_then(|(sender, receiver)| Ok((receiver, sender.into_blocking_fd()?)));
-    open().map_err(Failure::own("open a pipe"))
-}
-
-/// Copies `text` to the log. A slow reader holds up the command, but not the verdict on its item.
-async fn pass_on(text: &[u8], has_ended: &watch::Sender<bool>) {
-    log::pass_on(text.to_vec());
-    tokio::select! {
-        () = until(has_ended, |has_ended| *has_ended) => {}
-        () = log::caught_up() => {}
-    }
-}
-
-/// Reads to the end, shows each piece to `visit`, and keeps the last `most` bytes.
-async fn tail(mut pipe: pipe::Receiver, most: usize, visit: impl AsyncFn(&[u8])) -> Vec<u8> {
-    let (mut kept, mut buffer) = (Vec::new(), vec![0; 4 * 1024]);
-    while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
-        visit(&buffer[..length]).await;
-        kept.extend(&buffer[..length]);
-        kept.drain(..kept.len().saturating_sub(most));
-    }
-    kept
 }
 
 #[cfg(test)]
