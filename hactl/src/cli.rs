@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use crate::daemon::{Exit, beside};
 use crate::failure::{Cause, Failure, Result};
 use crate::settings::{Flags, LogForm, Settings};
-use crate::{console, guard, log, operate, output, render, run, serve, signals};
+use crate::{console, guard, log, operate, output, render, rollout, run, serve, signals};
 
 /// How long the exit waits for file work that a stop has abandoned. On a dead disk it never ends.
 const ABANDONED_WORK: Duration = Duration::from_secs(1);
@@ -36,7 +36,9 @@ enum Command {
     Run(Box<run::Options>),
     /// Writes files from members, leaders and the store, and reloads a service
     Render(Box<render::Options>),
-    /// Does all `[[run]]` and `[[render]]` tables of the file of settings, in one session
+    /// Installs each version of a roll-out by a command, in the turn of this node
+    Install(Box<rollout::install::Options>),
+    /// Does all `[[run]]`, `[[render]]` and `[[install]]` tables of the file of settings, in one session
     Serve(serve::Options),
     /// Serves a live web page of the platform
     Console(console::Options),
@@ -123,6 +125,7 @@ impl Command {
         match self {
             Self::Run(options) => run::run(Settings::load(flags)?, *options).await,
             Self::Render(options) => render::run(Settings::load(flags)?, *options).await,
+            Self::Install(options) => rollout::install::run(Settings::load(flags)?, *options).await,
             Self::Serve(options) => serve::run(Settings::load(flags)?, options).await,
             Self::Console(options) => console::run(Settings::load(flags)?, options).await,
             Self::Operate(command) => command.run(Settings::load(flags)?).await,
@@ -144,6 +147,7 @@ impl Command {
             Self::Run(options) => options.is_service(),
             Self::Render(options) => options.keeps_running(),
             Self::Serve(_) | Self::Console(_) | Self::Operate(operate::Command::Doctor(_)) => true,
+            Self::Install(_) | Self::Operate(operate::Command::Rollout(_)) => true,
             _ => false,
         }
     }

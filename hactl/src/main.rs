@@ -6,6 +6,7 @@
 //! | `guard` | the processes that kill a command in time, also when `hactl` is dead or frozen |
 //! | `vip` | holds a virtual address |
 //! | `render` | writes files from the store, and reloads a service |
+//! | `rollout` | applies the versions of a value on each node in turn |
 //! | `listen` | answers probes and Prometheus over HTTP |
 //! | `operate` | the commands of operators |
 
@@ -23,6 +24,7 @@ mod log;
 mod operate;
 mod output;
 mod render;
+mod rollout;
 mod run;
 mod serve;
 mod settings;

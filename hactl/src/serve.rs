@@ -17,6 +17,7 @@ use crate::daemon::{Control, Daemon, Exit, Startup};
 use crate::disk::Disk;
 use crate::failure::{Failure, Result};
 use crate::listen::Listen;
+use crate::rollout::{Following, install};
 use crate::settings::{self, File, Settings};
 use crate::{output, render, run, systemd};
 
@@ -49,6 +50,7 @@ struct Task {
 enum Work {
     Run(Box<run::Options>),
     Render(Box<render::Options>),
+    Install(Box<install::Options>),
 }
 
 pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit> {
@@ -166,13 +168,21 @@ impl Task {
     fn next_run(&self) -> Option<String> {
         match &self.work {
             Work::Run(options) => options.next_run(),
-            Work::Render(_) => None,
+            Work::Render(_) | Work::Install(_) => None,
         }
     }
 
     fn render(&self) -> Option<&render::Options> {
         match &self.work {
             Work::Render(options) => Some(options),
+            Work::Run(_) | Work::Install(_) => None,
+        }
+    }
+
+    fn following(&self) -> Option<&Following> {
+        match &self.work {
+            Work::Render(options) => Some(&options.following),
+            Work::Install(options) => Some(&options.following),
             Work::Run(_) => None,
         }
     }
@@ -187,6 +197,10 @@ impl Task {
             Work::Render(options) => {
                 let entry = render::entry(daemon, options);
                 self.repeat(&control, async || render::unit(daemon, options, &entry, &control).await).await;
+            }
+            Work::Install(options) => {
+                let entry = install::entry(daemon, options);
+                self.repeat(&control, async || install::unit(daemon, options, &entry, &control).await).await;
             }
         }
         self.table
@@ -234,7 +248,13 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
             options.check().map(|()| Work::Render(Box::new(options)))
         })
     });
-    let tasks: Vec<Task> = runs.chain(renders).collect::<Result<_>>()?;
+    let installs = file.install.into_iter().enumerate().map(|(at, table)| {
+        task(path, format!("[[install]] {}", at + 1), table, |table| {
+            let options: install::Options = parse(table)?;
+            options.check_table().map(|()| Work::Install(Box::new(options)))
+        })
+    });
+    let tasks: Vec<Task> = runs.chain(renders).chain(installs).collect::<Result<_>>()?;
     if tasks.is_empty() {
         return Err(Failure::usage(format_args!(
             "{} has no [[run]] and no [[render]] table",
@@ -242,6 +262,7 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
         )));
     }
     render::Options::check_together(tasks.iter().filter_map(Task::render))?;
+    Following::check_together(tasks.iter().filter_map(Task::following))?;
     let twin = |(at, task): &(usize, &Task)| tasks[..*at].iter().any(|other| other.table == task.table);
     if let Some((_, task)) = tasks.iter().enumerate().find(twin) {
         return Err(Failure::usage(format_args!(

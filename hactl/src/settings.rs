@@ -114,6 +114,7 @@ pub(crate) struct File {
     pub(crate) serve: Serving,
     pub(crate) run: Vec<toml::Table>,
     pub(crate) render: Vec<toml::Table>,
+    pub(crate) install: Vec<toml::Table>,
 }
 
 /// The table `[serve]`.
@@ -161,14 +162,14 @@ impl File {
         for (key, value) in document.get_mut().iter_mut() {
             let (name, line) = (key.get_ref().as_ref(), line_at(key.span().start) + 1);
             match (name, value.get_ref()) {
-                ("run" | "render", DeValue::Table(_)) => {
+                ("run" | "render" | "install", DeValue::Table(_)) => {
                     return Err(format!("line {line}: write [[{name}]], with two brackets, above each task"));
                 }
                 ("store" | "serve", DeValue::Array(_)) => {
                     return Err(format!("line {line}: write [{name}], with one bracket"));
                 }
                 ("listen", _) => return Err(format!("line {line}: write `listen` below [serve]")),
-                ("run" | "render", _) => keep_fractions_as_written(value, text),
+                ("run" | "render" | "install", _) => keep_fractions_as_written(value, text),
                 _ => {}
             }
         }

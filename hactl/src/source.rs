@@ -31,6 +31,9 @@ pub(crate) enum Source {
     Collection(String),
     Lock(String),
     WorkSet(String),
+    /// The value of the roll-out that a renderer follows. Only that renderer knows it, so it reads
+    /// as null.
+    Rollout,
 }
 
 impl Source {
@@ -58,6 +61,7 @@ impl Source {
             Self::Collection(name) => collection(node, name).await?.into(),
             Self::Lock(name) => output::json(&node.inspect().lock(name).await?.found),
             Self::WorkSet(name) => output::json(&node.inspect().work_set(name).await?.found),
+            Self::Rollout => Value::Null,
         })
     }
 
@@ -72,7 +76,7 @@ impl Source {
                 Alarm::Store(node.store().collection(collection)?.watch_entry(name)?)
             }
             Self::Collection(name) => Alarm::Store(node.store().collection(name)?.watch()),
-            Self::Lock(_) | Self::WorkSet(_) => Alarm::None,
+            Self::Lock(_) | Self::WorkSet(_) | Self::Rollout => Alarm::None,
         })
     }
 }
@@ -86,6 +90,7 @@ impl fmt::Display for Source {
             Self::Collection(name) => write!(f, "collection {name:?}"),
             Self::Lock(name) => write!(f, "lock {name:?}"),
             Self::WorkSet(name) => write!(f, "work-set {name:?}"),
+            Self::Rollout => f.write_str("the value of a roll-out, which needs --rollout"),
         }
     }
 }

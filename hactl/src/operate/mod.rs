@@ -8,6 +8,7 @@ mod partitions;
 #[cfg(feature = "postgres")]
 mod postgres_schema;
 mod rate;
+mod rollout;
 mod status;
 mod steer;
 mod store;
@@ -45,6 +46,9 @@ pub(crate) enum Command {
     /// Waits for room under a rate limit of the whole platform
     #[command(subcommand)]
     Rate(rate::Command),
+    /// Publishes a value to all nodes, waits for them, and goes back
+    #[command(subcommand)]
+    Rollout(rollout::Command),
     /// Reads and writes small values
     #[command(subcommand)]
     Store(store::Command),
@@ -75,6 +79,7 @@ impl Command {
             Self::Job(command) => Operator::write(settings, async |it| command.run(it).await).await,
             Self::Partitions(command) => Operator::look(settings, async |it| command.run(it).await).await,
             Self::Rate(command) => Operator::write(settings, async |it| command.run(it).await).await,
+            Self::Rollout(command) => Box::pin(command.run(settings)).await,
             Self::Store(command) => command.run(settings).await,
             Self::Doctor(options) => doctor::run(settings, options).await,
             Self::Bench(options) => {

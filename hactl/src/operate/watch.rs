@@ -126,7 +126,7 @@ fn describe(source: &Source, value: &Value) -> String {
         Source::WorkSet(_) => ["ready", "claimed", "done", "dead"]
             .map(|state| format!("{} {state}", value["counts"][state]))
             .join(", "),
-        Source::Entry { .. } | Source::Collection(_) => word(value),
+        Source::Entry { .. } | Source::Collection(_) | Source::Rollout => word(value),
     }
 }
 

@@ -7,6 +7,7 @@
 //! | `.NAME.hactl-new-PID` | the new content is verified |
 //! | `.NAME.hactl-new-PID.EXT` | the same, for a verification that needs the extension |
 //! | `.NAME.hactl-undo` | the service may run on other content than the file has |
+//! | `.NAME.hactl-rollout` | the file follows a roll-out; it is the default of `--state` |
 //!
 //! A process locks the undo file while it replaces and reloads. So an unlocked one is left by a dead
 //! process, or by a reload that is still owed.
@@ -237,7 +238,7 @@ impl Destination {
         Staged(self.helper(&format!("{kind}-{}", std::process::id())))
     }
 
-    fn helper(&self, kind: &str) -> PathBuf {
+    pub(super) fn helper(&self, kind: &str) -> PathBuf {
         if self.in_place && rustix::fs::access(self.folder(), Access::WRITE_OK).is_err() {
             let name = self.path.to_string_lossy().replace('/', "%");
             return std::env::temp_dir().join(format!(".{name}.hactl-{kind}"));

@@ -5,6 +5,7 @@ mod file;
 mod options;
 mod pass;
 mod rights;
+mod rollout;
 mod template;
 mod unit;
 
@@ -12,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use ha::Grant;
 use ha::lock::SemaphoreGuard;
 use rustix::process::Signal;
 use tokio::sync::watch;
@@ -31,6 +33,7 @@ use crate::source::{Alarm, Source};
 use crate::{serve, systemd};
 use file::Replacement;
 use pass::{Plan, Service};
+use rollout::Orders;
 
 pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let all = services(&settings, &options)?;
@@ -40,8 +43,9 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     for service in all.iter().filter(|_| !options.dry_run) {
         service.recover();
     }
-    if !options.command.is_empty() {
-        let task = format!("render/{}", std::process::id());
+    let rollout_task = options.following.task().filter(|_| !options.dry_run);
+    if !options.command.is_empty() || rollout_task.is_some() {
+        let task = rollout_task.unwrap_or_else(|| format!("render/{}", std::process::id()));
         let startup = Startup {
             task,
             pass_password: options.pass_password,
@@ -92,7 +96,7 @@ fn services(settings: &Settings, options: &Options) -> Result<Vec<Options>> {
         return Ok(vec![options.clone()]);
     }
     let tables = settings.file.as_deref().map(serve::read_renders).transpose()?.unwrap_or_default();
-    if tables.is_empty() || !options.command.is_empty() {
+    if tables.is_empty() || !options.command.is_empty() || options.following.rollout.is_some() {
         return Err(Failure::usage(
             "no template is named; give TEMPLATE:FILE, or -c FILE with [[render]] tables",
         ));
@@ -100,14 +104,20 @@ fn services(settings: &Settings, options: &Options) -> Result<Vec<Options>> {
     if options.keeps_running() && tables.iter().any(|table| !table.command.is_empty()) {
         return Err(Failure::usage("a [[render]] table has a `command`; use `hactl serve` for that"));
     }
+    if !options.dry_run && tables.iter().any(|table| table.following.rollout.is_some()) {
+        return Err(Failure::usage("a [[render]] table has a `rollout`; use `hactl serve` for that"));
+    }
     Ok(tables)
 }
 
 async fn once(services: impl Iterator<Item = Service<'_>>, control: &Control, is_dry: bool) -> Result<()> {
     let mut failures = Vec::new();
     for service in services {
-        let mut plan =
-            if is_dry { service.plan().await } else { Renderer::new(service, control).await.pass().await };
+        let mut plan = if is_dry {
+            service.plan(rollout::latest(&service).await?.as_deref()).await
+        } else {
+            Renderer::new(service, control).await.pass().await
+        };
         if is_dry {
             service.show(&mut plan).await?;
         }
@@ -134,6 +144,7 @@ pub(crate) async fn unit(
     let (rendering, is_written) = (Control::new(), watch::Sender::new(false));
     let disk = Disk::new(&daemon.node, &rendering);
     let service = Service { settings: &daemon.settings, node: &daemon.node, options, disk };
+    let (orders, follow) = rollout::follow(service, daemon, entry, &rendering)?;
     let command = async {
         let Some(line) = options.line() else {
             control.stopped().await;
@@ -157,7 +168,9 @@ pub(crate) async fn unit(
     };
     let render = async {
         let (command, refreshes) = (options.line().map(|_| control), control.refreshes());
-        Renderer { command, refreshes, ..Renderer::new(service, &rendering).await }.keep(&is_written).await;
+        Renderer { command, refreshes, orders, ..Renderer::new(service, &rendering).await }
+            .keep(&is_written)
+            .await;
     };
     let hurry = async {
         control.killed().await;
@@ -171,7 +184,7 @@ pub(crate) async fn unit(
         until(&is_written, |is_written| *is_written).await;
         show(true);
     };
-    let work = async { tokio::join!(command, render).0 };
+    let work = async { tokio::join!(command, render, follow).0 };
     let exit = Box::pin(beside(work, async { tokio::join!(hurry, report) })).await;
     show(false);
     exit
@@ -188,6 +201,7 @@ struct Renderer<'a> {
     owes_reload: bool,
     alarms: BTreeMap<Source, Alarm>,
     refreshes: watch::Receiver<()>,
+    orders: Orders,
 }
 
 impl<'a> Renderer<'a> {
@@ -202,6 +216,7 @@ impl<'a> Renderer<'a> {
             owes_reload,
             alarms: BTreeMap::new(),
             refreshes: control.refreshes(),
+            orders: Orders::default(),
         }
     }
 
@@ -209,7 +224,18 @@ impl<'a> Renderer<'a> {
     async fn keep(mut self, is_written: &watch::Sender<bool>) {
         let (mut backoff, mut told) = (Backoff::default(), BTreeSet::new());
         while self.control.stop_signal().is_none() {
+            if self.control.unless_stopped(self.orders.until_value()).await.is_none() {
+                break;
+            }
+            // An order must not wait: it may take back a version that has failed.
+            if self.orders.is_pending() {
+                self.next_reload = clock::now();
+            }
             let plan = self.pass().await;
+            // A pass that a stop has cut short shows no failure.
+            if self.control.stop_signal().is_none() {
+                self.orders.answer(&plan.failures);
+            }
             self.watch(plan.sources);
             let failures: BTreeSet<String> = plan.failures.iter().map(Failure::to_string).collect();
             failures.difference(&told).for_each(|failure| tracing::warn!("{failure}"));
@@ -230,7 +256,7 @@ impl<'a> Renderer<'a> {
     }
 
     async fn pass(&mut self) -> Plan {
-        let Some(mut plan) = self.control.unless_stopped(self.service.plan()).await else {
+        let Some(mut plan) = self.control.unless_stopped(self.service.plan(self.orders.value())).await else {
             return Plan::default();
         };
         self.service.adjust(&mut plan).await;
@@ -248,7 +274,7 @@ impl<'a> Renderer<'a> {
         };
         self.service.disk = self.service.disk.urgent(turn.is_some());
         if has_to_wait {
-            plan = self.service.plan().await;
+            plan = self.service.plan(self.orders.value()).await;
             self.service.adjust(&mut plan).await;
         }
         if let Err(failure) = self.apply(&mut plan, turn.as_ref()).await {
@@ -280,7 +306,7 @@ impl<'a> Renderer<'a> {
         };
         let reloaded = tokio::select! {
             biased;
-            reason = first(turn.map(|turn| turn.lost())) => {
+            reason = first(turn.map(|turn| &**turn).into_iter().chain(self.orders.turn()).map(Grant::lost)) => {
                 Err(Failure::new(Cause::Unreachable, format_args!("the turn to reload is lost: {reason}")))
             }
             reloaded = reload => reloaded,
@@ -357,20 +383,22 @@ impl<'a> Renderer<'a> {
         }
     }
 
-    /// Waits until sources have changed and settled, until SIGHUP comes, or for `retry`.
+    /// Waits until sources have changed and settled, until SIGHUP or an order comes, or for `retry`.
     async fn next_change(&mut self, retry: Duration) {
         tokio::select! {
             biased;
             Ok(()) = self.refreshes.changed() => return,
+            () = self.orders.next() => return,
             () = first(self.alarms.values_mut().map(Alarm::rings)) => {}
             () = tokio::time::sleep(retry) => return,
         }
         let settle = self.service.options.settle;
-        let quiet = async { while tokio::time::timeout(settle.quiet, self.alarm()).await.is_ok() {} };
-        drop(tokio::time::timeout(settle.latest, quiet).await);
-    }
-
-    async fn alarm(&mut self) {
-        first(self.alarms.values_mut().map(Alarm::rings)).await;
+        let mut alarm = async || first(self.alarms.values_mut().map(Alarm::rings)).await;
+        let quiet = async { while tokio::time::timeout(settle.quiet, alarm()).await.is_ok() {} };
+        tokio::select! {
+            biased;
+            () = self.orders.next() => {}
+            _ = tokio::time::timeout(settle.latest, quiet) => {}
+        }
     }
 }

@@ -15,6 +15,7 @@ use super::rights::Rights;
 use super::template::Template;
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
+use crate::rollout::Following;
 use crate::run::Stopping;
 use crate::settings::{duration, name, named_number};
 use crate::setup::Setup;
@@ -26,7 +27,7 @@ pub(crate) struct Options {
     #[arg(value_name = "TEMPLATE:FILE", value_parser = pair)]
     pub(super) files: Vec<Pair>,
     /// Renders once and exits
-    #[arg(long, conflicts_with = "command")]
+    #[arg(long, conflicts_with_all = ["command", "rollout"])]
     pub(super) once: bool,
     /// Prints the difference to each file, and changes nothing
     #[arg(long, conflicts_with = "command")]
@@ -62,7 +63,7 @@ pub(crate) struct Options {
     /// Only one node with this name reloads at a time, or so many
     #[arg(long, value_name = "NAME[=COUNT]", value_parser = turns, help_heading = "Reloading")]
     pub(super) one_at_a_time: Option<(String, u32)>,
-    /// Keeps the new files when the reload fails
+    /// Keeps the new files when the reload fails, or the check of a roll-out
     #[arg(long, help_heading = "Reloading")]
     pub(super) keep: bool,
 
@@ -79,6 +80,8 @@ pub(crate) struct Options {
     #[arg(long, help_heading = "Files")]
     pub(super) backup: bool,
 
+    #[command(flatten)]
+    pub(crate) following: Following,
     #[command(flatten)]
     pub(super) stopping: Stopping,
     #[command(flatten)]
@@ -150,7 +153,9 @@ impl Options {
             );
         }
         self.reload().iter().filter(|_| self.unit.is_some()).try_for_each(CommandLine::check)?;
-        self.setup.check(self.verify.iter().chain(&self.reload).chain(&self.line()))
+        self.following.check_state()?;
+        self.setup
+            .check(self.verify.iter().chain(&self.reload).chain(&self.following.check).chain(&self.line()))
     }
 
     /// Refuses two templates for one file, which would replace each other's text for ever.

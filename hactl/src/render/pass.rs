@@ -60,9 +60,10 @@ pub(super) struct Change {
 }
 
 impl Service<'_> {
-    /// Reads the store and the files, and changes nothing.
-    pub(super) async fn plan(&self) -> Plan {
-        let (mut plan, mut values) = (Plan::default(), Arc::new(Values::new()));
+    /// Reads the store and the files, and changes nothing. `rollout` is the value of `rollout()`.
+    pub(super) async fn plan(&self, rollout: Option<&str>) -> Plan {
+        let (mut plan, mut values) =
+            (Plan::default(), Arc::new(Values::from([(Source::Rollout, rollout.into())])));
         for pair in &self.options.files {
             match self.change(pair, &mut values, &mut plan).await {
                 Ok(change) if change.has_new_text() => plan.changes.push(change),

@@ -51,6 +51,10 @@ impl Functions {
         let it = self.clone();
         environment.add_function("list", move |name: String| it.list(name));
         let it = self.clone();
+        environment.add_function("rollout", move || {
+            it.read(&Source::Rollout).map(|value| it.text(source::bytes(&value), Source::Rollout))
+        });
+        let it = self.clone();
         environment.add_function("get", move |collection: String, name: String| {
             let entry = Source::Entry { collection, name };
             it.read(&entry).map(|value| it.text(source::bytes(&value), &entry))

@@ -37,7 +37,7 @@ const FUEL: u64 = 20_000_000;
 /// that a template touches take memory.
 const STACK_BYTES: usize = 128 << 20;
 
-const KNOWN: &str = "a template knows members, available, leader, get, list, env and node";
+const KNOWN: &str = "a template knows members, available, leader, get, list, rollout, env and node";
 
 /// What has been read in one pass. All templates of the pass see the same.
 pub(super) type Values = BTreeMap<Source, serde_json::Value>;

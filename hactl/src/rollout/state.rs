@@ -1,0 +1,77 @@
+//! The file in which a node notes what it has.
+//!
+//! The store cannot know that: a machine that is set up anew keeps its name, but not its content.
+//! All of this waits for the disk.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use crate::failure::{Failure, Result};
+
+/// More than a value takes, also if JSON escapes each of its bytes.
+const MOST_BYTES: u64 = 1024 * 1024;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct State {
+    rollout: String,
+    /// The last version that has passed the check here.
+    pub(super) passed: Option<Release>,
+    /// Whether a change has begun since.
+    pub(super) is_touched: bool,
+}
+
+/// A version with its value, so that a node can go back to it without the store.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Release {
+    pub(super) number: u64,
+    pub(super) mark: String,
+    pub(super) value: String,
+}
+
+impl State {
+    /// A file that is missing or empty says that the node has nothing.
+    pub(super) fn load(path: &Path, rollout: &str) -> Result<Self> {
+        let refuse = |reason: &str| Failure::usage(format_args!("--state {}: {reason}", path.display()));
+        let foreign = || refuse("it is no file of a roll-out; name a file that is not there yet");
+        let bytes = match fs::metadata(path) {
+            Ok(file) if !file.is_file() || file.len() > MOST_BYTES => return Err(foreign()),
+            Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+            _ => fs::read(path).map_err(|error| refuse(&error.to_string()))?,
+        };
+        if !path.parent().is_some_and(Path::is_dir) {
+            return Err(refuse("its folder is not there; create it"));
+        }
+        if bytes.trim_ascii().is_empty() {
+            return Ok(Self { rollout: rollout.to_owned(), passed: None, is_touched: false });
+        }
+        let state: Self = serde_json::from_slice(&bytes).ok().ok_or_else(foreign)?;
+        if state.rollout != rollout {
+            return Err(refuse(&format!("it belongs to roll-out {:?}; name another file", state.rollout)));
+        }
+        Ok(state)
+    }
+
+    /// The version that the node can vouch for.
+    pub(super) fn has(&self) -> Option<&Release> {
+        self.passed.as_ref().filter(|_| !self.is_touched)
+    }
+
+    /// Replaces the file in one step. Only its owner can read it, because it holds the value.
+    pub(super) fn save(&self, path: &Path) -> Result<()> {
+        let save = || -> io::Result<()> {
+            let mut part = path.as_os_str().to_owned();
+            part.push(".part");
+            fs::remove_file(&part).ok();
+            let mut file = File::options().write(true).create_new(true).mode(0o600).open(&part)?;
+            file.write_all(&serde_json::to_vec(self)?)?;
+            file.sync_all()?;
+            fs::rename(&part, path)?;
+            File::open(path.parent().unwrap_or(Path::new("/")))?.sync_all()
+        };
+        save().map_err(Failure::own(format!("write {} (see --state)", path.display())))
+    }
+}
