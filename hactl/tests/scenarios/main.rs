@@ -23,6 +23,7 @@ mod parent;
 mod partitions;
 mod released;
 mod render;
+mod rollouts;
 mod setup;
 mod site;
 mod templates;
@@ -101,6 +102,7 @@ fn main() -> ExitCode {
         ("partitions", partitions::SCENARIOS),
         ("released", released::SCENARIOS),
         ("render", render::SCENARIOS),
+        ("rollouts", rollouts::SCENARIOS),
         ("setup", setup::SCENARIOS),
         ("templates", templates::SCENARIOS),
         ("work_sets", work_sets::SCENARIOS),
