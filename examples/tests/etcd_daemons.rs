@@ -10,15 +10,18 @@ use std::sync::{Arc, Mutex};
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::{Address, Folder, Process, Test, need, run_trials, testbed, trials};
 use ha_examples::daemons::{ROLES, stream};
+use ha_examples::service::database::Change;
 use ha_examples::service::now;
 use ha_examples::sql;
 use serde_json::json;
 use site::postgres::Postgres;
+use site::rules::SERVING;
 use site::{COUNTING, LONG, Outside, Site, assert_complete, until};
 
 fn main() -> ExitCode {
     let tests: &[Test] = ha_conformance::tests!("daemons", testbed::run:
         every_daemon_survives_a_kill_a_freeze_and_restarts_of_the_store_and_the_database,
+        engines_agree_on_a_database_of_an_older_release,
     );
     run_trials(1, trials(&["etcd", "postgres-15"], &[tests]))
 }
@@ -107,6 +110,31 @@ async fn every_daemon_survives_a_kill_a_freeze_and_restarts_of_the_store_and_the
     until("the last event", async || (streamed.lock().unwrap().last() == events.last()).then_some(())).await;
     assert_eq!(*streamed.lock().unwrap(), events);
     nothing_is_lost_or_doubled(&site, &outside).await;
+}
+
+async fn engines_agree_on_a_database_of_an_older_release() {
+    let etcd = need(Etcd::builder().start());
+    let postgres = Postgres::start(&Address::free(&[5_432]).to_string());
+    let store = format!("etcd://{}", etcd.member(0).client_address());
+    let tables = format!("{SERVING}\nall_send_after = '100ms'");
+    let site = Site::new(Folder::new("engines"), &store, &postgres.url, &tables).await;
+    site.count("SELECT count(*) FROM rules").await;
+    let older = Change::default().then(sql!("DROP FUNCTION raise_rules_version CASCADE"));
+    site.database.write(older.then(sql!("DROP TABLE rules_version"))).await.unwrap();
+
+    // The first engine feeds the work-set, and its ttl is longer than the test may take.
+    let (mut first, _api) = (site.launch("box-1", "rules", &["HA_TTL=5m"], &[]), site.start("box-1", "api"));
+    let leader = format!("{}/leader", site.address("box-1", "rules").await);
+    until("it leads", async || site.client.get(&leader).await.ok().filter(|(status, _)| status.is_success()))
+        .await;
+    let _others = ["box-2", "box-3"].map(|host| site.start(host, "rules"));
+    let (engines, api) = (site.engines().await, site.address("box-1", "api").await);
+    for round in 0..20 {
+        site.one_of_conflicting_rules_is_accepted(&engines, &format!("t{round}")).await;
+    }
+    assert_eq!(site.stale_answers(&api, &engines).await, [""; 0]);
+    first.stop();
+    assert_eq!(site.stale_answers(&api, &engines[1..]).await, [""; 0]);
 }
 
 async fn nothing_is_lost_or_doubled(site: &Site, outside: &Outside) {

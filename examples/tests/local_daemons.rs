@@ -1,6 +1,7 @@
 //! Each daemon as a process of its own, on files: its work, its faults, and bad input.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
+mod engines;
 mod site;
 
 use std::collections::{BTreeMap, BTreeSet};

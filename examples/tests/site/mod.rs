@@ -1,9 +1,10 @@
 //! The fixture of the daemons' tests. A `Site` starts daemons as processes, and has their store and
-//! their database. `Outside` plays the hook and the outside jobs, and `postgres` starts a database
-//! server.
+//! their database. `Outside` plays the hook and the outside jobs, `postgres` starts a database
+//! server, and `rules` is a client of the engines.
 #![expect(dead_code, reason = "each test program uses a part of this")]
 
 pub(crate) mod postgres;
+pub(crate) mod rules;
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};

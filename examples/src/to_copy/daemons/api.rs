@@ -4,13 +4,18 @@
 //! |---|---|
 //! | `POST /executions` | requests `{"action", "input", "notify", "id"}`; a known id changes nothing |
 //! | `GET /executions/ID` | state and result |
-//! | `GET /rules`; `PUT`, `DELETE /rules/NAME` | see [`rules`](super::rules) |
+//! | `GET /rules`; `PUT`, `DELETE /rules/NAME` | see [`rules`]; a rule that conflicts with another gets 409 |
+//! | `POST /matches/TRIGGER` | the executions that this payload would request; it records nothing |
 //! | `POST /webhooks/NAME` | records a trigger `webhook.NAME`; a known `Idempotency-Key` changes nothing |
 //! | `GET`, `PUT`, `DELETE /keys/NAME`; `POST /keys/NAME/add` | the datastore |
 //!
 //! A 2xx answer means that the record is on the disk. After a 503 the outcome is unknown, so send
 //! the request again. Only `add` is not safe to repeat. With `If-None-Match: *`, a `PUT` creates
 //! and never replaces.
+//!
+//! An answer about rules has their version in the header `HA-Rules-Version`. A read with that header
+//! gets that version or a later one, if possible from the node's own copy and without the database.
+//! A read without it gets the current rules.
 //!
 //! ```toml
 //! [api.users]   # the SHA-256 of the key that each user sends as `Authorization: Bearer KEY`
@@ -29,21 +34,21 @@ use axum::extract::{DefaultBodyLimit, Path, Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post, put};
+use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::records::{Execution, Trigger, Writer, check_name, commit};
-use super::rules::Rule;
+use super::rules::{self, LocalCopy};
 use crate::service::database::Change;
 use crate::service::{Service, now};
 use crate::sql;
 
 /// How long a request waits for the lock of a key.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
-const BODY_BYTES: usize = 256 * 1024;
+pub(super) const BODY_BYTES: usize = 256 * 1024;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -59,12 +64,11 @@ pub async fn run(service: Service) -> Result<()> {
     let routes = Router::new()
         .route("/executions", post(request))
         .route("/executions/{id}", get(execution))
-        .route("/rules", get(rules))
-        .route("/rules/{name}", put(put_rule).delete(delete_rule))
         .route("/webhooks/{name}", post(webhook))
         .route("/keys/{name}", get(key).put(put_key).delete(delete_key))
         .route("/keys/{name}/add", post(add_to_key))
-        .layer(DefaultBodyLimit::max(BODY_BYTES));
+        .layer(DefaultBodyLimit::max(BODY_BYTES))
+        .merge(rules::routes(&LocalCopy::new(&service)));
     let routes = only_for_users(&service, routes)?.with_state(service.clone());
     service.serve(routes, None, service.until_stopped(compare_users(&service))).await
 }
@@ -155,7 +159,7 @@ async fn request(State(service): State<Service>, Json(requested): Json<Requested
     check("the action", &action)?;
     notify.iter().try_for_each(|hook| check("the hook", hook))?;
     let execution = Execution { id, action, input, notify: notify.unwrap_or_default() };
-    let added = commit(&service, member(&service).request(Change::default(), &execution)).await?;
+    let added = commit(&service, Writer::member(&service).request(Change::default(), &execution)).await?;
     Ok(accepted(added, &execution.id))
 }
 
@@ -166,34 +170,6 @@ async fn execution(State(service): State<Service>, Path(id): Path<String>) -> An
         "id": id, "action": row.text(0), "input": row.json(1), "state": row.text(2), "result": row.json(3),
         "attempts": row.number(4), "node": row.text(5), "token": row.number(6),
     })))
-}
-
-async fn rules(State(service): State<Service>) -> Answer {
-    let rows = service.database.read(sql!("SELECT name, body FROM rules")).await?;
-    Ok(ok(rows.iter().map(|row| (row.text(0), row.json(1))).collect()))
-}
-
-async fn put_rule(
-    State(service): State<Service>,
-    Path(name): Path<String>,
-    headers: HeaderMap,
-    Json(rule): Json<Rule>,
-) -> Answer {
-    check_part("the name", &name, '@')?;
-    rule.check().map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))?;
-    let (Writer { node, token }, body) = (member(&service), json!(rule));
-    let put = "INSERT INTO rules VALUES ($1, $2, $3, $4, $5, $6)
-               ON CONFLICT (name) DO UPDATE \
-               SET kind = $2, body = $3, node = $4, token = $5, at = $6 WHERE $7 = 0";
-    let put = sql!(put, &name, &rule.trigger, &body, node, token, now(), u64::from(only_creates(&headers)));
-    let written = commit(&service, Change::default().then(put)).await?;
-    if written == 0 { Err(present("rule", &name)) } else { Ok(ok(body)) }
-}
-
-async fn delete_rule(State(service): State<Service>, Path(name): Path<String>) -> Answer {
-    let deleted =
-        commit(&service, Change::default().then(sql!("DELETE FROM rules WHERE name = $1", &name))).await?;
-    if deleted == 0 { Err(absent("rule", &name)) } else { Ok(ok(Value::Null)) }
 }
 
 async fn webhook(
@@ -207,7 +183,7 @@ async fn webhook(
     check_part("the name", &name, ':')?;
     check("the Idempotency-Key", &key)?;
     let trigger = Trigger { id: format!("webhook.{name}:{key}"), kind: format!("webhook.{name}"), payload };
-    let added = commit(&service, member(&service).trigger(Change::default(), &trigger)).await?;
+    let added = commit(&service, Writer::member(&service).trigger(Change::default(), &trigger)).await?;
     Ok(accepted(added, &trigger.id))
 }
 
@@ -283,10 +259,6 @@ async fn value_of(service: &Service, name: &str) -> Result<Option<Value>> {
     Ok(row.map(|row| row.json(0)))
 }
 
-fn member(service: &Service) -> Writer<'_> {
-    Writer { node: service.node.node(), token: service.token() }
-}
-
 fn random_id(service: &Service) -> String {
     // Ids that begin with the time keep new rows together in the index.
     format!("{:011x}{:016x}", now(), service.node.runtime().random())
@@ -298,22 +270,22 @@ fn check(what: &str, name: &str) -> Result<(), Refusal> {
 
 /// Ids are built by joining parts with `separator`. A part that contains it could produce the id of
 /// another record, which would then be dropped as a duplicate.
-fn check_part(what: &str, name: &str, separator: char) -> Result<(), Refusal> {
+pub(super) fn check_part(what: &str, name: &str, separator: char) -> Result<(), Refusal> {
     if name.contains(separator) {
         return Err(Refusal(StatusCode::BAD_REQUEST, anyhow!("{what} cannot contain {separator:?}")));
     }
     check(what, name)
 }
 
-fn absent(what: &str, name: &str) -> Refusal {
+pub(super) fn absent(what: &str, name: &str) -> Refusal {
     Refusal(StatusCode::NOT_FOUND, anyhow!("there is no {what} {name:?}"))
 }
 
-fn only_creates(headers: &HeaderMap) -> bool {
+pub(super) fn only_creates(headers: &HeaderMap) -> bool {
     headers.get("if-none-match").is_some_and(|tag| tag == "*")
 }
 
-fn present(what: &str, name: &str) -> Refusal {
+pub(super) fn present(what: &str, name: &str) -> Refusal {
     Refusal(StatusCode::PRECONDITION_FAILED, anyhow!("there is a {what} {name:?} already"))
 }
 

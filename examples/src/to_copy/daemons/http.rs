@@ -52,7 +52,11 @@ impl Client {
         Ok((status, json_or_text(&body)))
     }
 
-    pub(super) async fn open(&self, request: Request<Body>) -> Result<Response<Body>> {
+    /// Sends a request, and returns the response with its headers and an unread body.
+    ///
+    /// # Errors
+    /// When the URL is bad, the connection breaks, or the response is late.
+    pub async fn open(&self, request: Request<Body>) -> Result<Response<Body>> {
         let answer = tokio::time::timeout(self.timeout, self.client.request(request));
         Ok(answer.await.context("the request timed out")??.map(Body::new))
     }

@@ -21,7 +21,7 @@ use crate::service::{Service, now};
 use crate::sql;
 
 /// How often a feeder polls an empty queue.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How many rows a feeder offers at once.
 const PAGE: u64 = 500;
 
@@ -60,6 +60,19 @@ impl Queue {
     where
         F: Future<Output = Result<Outcome>> + Send,
     {
+        self.serve_with(service, Router::new(), handle).await
+    }
+
+    /// As [`serve`](Self::serve), for a daemon that also has `routes`.
+    pub(super) async fn serve_with<F>(
+        self,
+        service: &Service,
+        routes: Router,
+        handle: impl Fn(Task) -> F,
+    ) -> Result<()>
+    where
+        F: Future<Output = Result<Outcome>> + Send,
+    {
         // The handlers decide from the records when to give up, so the work-set retries for ever.
         let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
         let retry = retry.backoff(RETRY_DELAY.min(self.longest_pause)).backoff_max(self.longest_pause);
@@ -73,7 +86,7 @@ impl Queue {
             async move { self.judge(&attempt, outcome.await.with_context(|| attempt.item().clone())?) }
         });
         let work = async { tokio::try_join!(feeder, service.until_finished(worker)).map(drop) };
-        Box::pin(service.serve(Router::new(), Some(&election), Box::pin(work))).await
+        Box::pin(service.serve(routes, Some(&election), Box::pin(work))).await
     }
 
     async fn feed(self, service: &Service, set: &WorkSet<String>) -> Result<()> {

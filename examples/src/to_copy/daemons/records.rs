@@ -40,6 +40,11 @@ impl<'a> Writer<'a> {
         Self { node: service.node.node(), token: grant.token().as_u64() }
     }
 
+    /// The writer of rows that need no grant.
+    pub(super) fn member(service: &'a Service) -> Self {
+        Self { node: service.node.node(), token: service.token() }
+    }
+
     /// Starts a change that records `triggers`, unless a later holder of `name` has written.
     pub(super) fn fenced(self, name: &str, triggers: &[Trigger]) -> Change {
         let change = Change::fenced(name, self.node, self.token, &json!(triggers));

@@ -32,6 +32,7 @@ pub mod database;
 mod recorder;
 mod settings;
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -47,6 +48,7 @@ use ha::{Coordinator, Heartbeat, probe};
 use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -177,6 +179,7 @@ pub struct Service {
     has_database: Heartbeat,
     incarnation: Arc<AtomicU64>,
     is_withdrawn: Arc<AtomicBool>,
+    versions: watch::Sender<BTreeMap<&'static str, u64>>,
     recorder: Recorder,
 }
 
@@ -207,6 +210,7 @@ impl Service {
             has_database,
             incarnation,
             is_withdrawn,
+            versions: watch::Sender::default(),
             recorder,
         })
     }
@@ -228,6 +232,12 @@ impl Service {
     /// Marks the member as not ready, or removes that mark. Returns the previous value.
     pub fn withdraw(&self, is_withdrawn: bool) -> bool {
         self.is_withdrawn.swap(is_withdrawn, Ordering::Relaxed)
+    }
+
+    /// Lets the member show that it has `version` of `subject`, for a
+    /// [`Barrier`](ha::group::Barrier).
+    pub fn reached(&self, subject: &'static str, version: u64) {
+        self.versions.send_modify(|versions| versions.extend([(subject, version)]));
     }
 
     /// Runs `work`, and drops it at SIGTERM.
@@ -333,12 +343,20 @@ impl Service {
     }
 
     async fn keep_up(&self, membership: &Membership) {
-        let mut shown = Some(true);
+        let (mut shown, mut reported) = (Some(true), BTreeMap::new());
         loop {
             self.note_incarnation(membership);
             let is_ready = !self.is_withdrawn.load(Ordering::Relaxed);
             if shown != Some(is_ready) {
                 shown = membership.set_ready(is_ready).await.ok().map(|()| is_ready);
+            }
+            let versions = self.versions.borrow().clone();
+            for (subject, version) in versions {
+                if reported.get(subject) != Some(&version)
+                    && membership.reached(subject, version).await.is_ok()
+                {
+                    reported.insert(subject, version);
+                }
             }
             sleep(BEAT_INTERVAL).await;
         }

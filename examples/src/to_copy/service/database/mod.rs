@@ -10,6 +10,7 @@
 mod postgresql;
 mod sqlite;
 
+use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -19,6 +20,8 @@ use serde_json::Value as Json;
 use tokio::sync::oneshot;
 
 const SCHEMA: &str = include_str!("schema.sql");
+/// A database that lacks this table is new, or from an older release. The schema adds what it lacks.
+const NEWEST_TABLE: &str = "rules_version";
 /// How long a caller waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The most changes in one transaction. Other processes cannot write while it runs.
@@ -116,6 +119,19 @@ enum Step {
         statement: Statement,
         otherwise: Option<Statement>,
     },
+    UnlessAny {
+        query: Statement,
+        is_obstacle: Predicate,
+    },
+}
+
+#[derive(Clone)]
+struct Predicate(Arc<dyn Fn(&Row) -> bool + Send + Sync>);
+
+impl fmt::Debug for Predicate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Predicate")
+    }
 }
 
 impl Change {
@@ -145,6 +161,17 @@ impl Change {
         self
     }
 
+    /// Adds a condition that SQL cannot express: the following statements run only if no row of
+    /// `query` is an obstacle. All other writers wait meanwhile, so keep `is_obstacle` short.
+    pub fn unless_any(
+        mut self,
+        query: Statement,
+        is_obstacle: impl Fn(&Row) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.0.push(Step::UnlessAny { query, is_obstacle: Predicate(Arc::new(is_obstacle)) });
+        self
+    }
+
     /// Adds a statement.
     pub fn then(mut self, statement: Statement) -> Self {
         self.0.push(Step::Always(statement));
@@ -154,7 +181,15 @@ impl Change {
     fn apply(&self, connection: &mut dyn Connection) -> Result<Option<u64>> {
         let mut touched = 0;
         for step in &self.0 {
-            let (Step::Always(statement) | Step::Condition { statement, .. }) = step;
+            let statement = match step {
+                Step::Always(statement) | Step::Condition { statement, .. } => statement,
+                Step::UnlessAny { query, is_obstacle } => {
+                    if connection.query(query)?.iter().any(&*is_obstacle.0) {
+                        return Ok(None);
+                    }
+                    continue;
+                }
+            };
             touched = connection.execute(statement)?;
             if touched == 0
                 && let Step::Condition { otherwise, .. } = step

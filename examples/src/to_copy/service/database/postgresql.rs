@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use postgres::types::{ToSql, Type};
 use postgres::{Client, Config, NoTls};
 
-use super::{Connection, Row, SCHEMA, Statement, Value};
+use super::{Connection, NEWEST_TABLE, Row, SCHEMA, Statement, Value};
 
 /// The number of the advisory lock is arbitrary.
 const BEGIN: &str = "BEGIN; SELECT pg_advisory_xact_lock(7215)";
@@ -15,6 +15,18 @@ const BEGIN: &str = "BEGIN; SELECT pg_advisory_xact_lock(7215)";
 /// The server aborts the transaction of a writer that is frozen or cut off. Other writers therefore
 /// wait at most two seconds.
 const SESSION: &str = "SET idle_in_transaction_session_timeout = '2s'; SET statement_timeout = '8s'";
+
+/// Raises the version of the rules at each change.
+const VERSION_TRIGGER: &str = "
+    CREATE OR REPLACE FUNCTION raise_rules_version() RETURNS trigger
+    LANGUAGE plpgsql SET search_path FROM CURRENT AS 'BEGIN
+        UPDATE rules_version
+        SET version = greatest(version + 1, (extract(epoch FROM clock_timestamp()) * 1000)::bigint);
+        RETURN NULL;
+    END';
+    DROP TRIGGER IF EXISTS rules_version ON rules;
+    CREATE TRIGGER rules_version AFTER INSERT OR UPDATE OR DELETE OR TRUNCATE ON rules
+    EXECUTE FUNCTION raise_rules_version();";
 
 /// How long a server may be silent before the connection counts as broken.
 const SILENCE: Duration = Duration::from_secs(3);
@@ -35,9 +47,9 @@ impl Postgres {
     pub(super) fn open(config: &Config) -> Result<Self> {
         let mut client = config.connect(NoTls)?;
         client.batch_execute(SESSION)?;
-        if client.query_one("SELECT to_regclass('runs') IS NULL", &[])?.try_get(0)? {
+        if client.query_one("SELECT to_regclass($1) IS NULL", &[&NEWEST_TABLE])?.try_get(0)? {
             let schema = SCHEMA.replace("SERIAL_KEY", "BIGSERIAL PRIMARY KEY");
-            client.batch_execute(&format!("{BEGIN}; {schema} COMMIT"))?;
+            client.batch_execute(&format!("{BEGIN}; {schema} {VERSION_TRIGGER} COMMIT"))?;
         }
         Ok(Self { client, prepared: HashMap::new() })
     }

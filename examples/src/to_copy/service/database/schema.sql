@@ -34,6 +34,11 @@ CREATE TABLE IF NOT EXISTS rules (
 );
 CREATE INDEX IF NOT EXISTS rules_by_kind ON rules (kind);
 
+-- One row. A trigger raises it with each change of `rules`, also with that of an older daemon or of
+-- an administrator. It jumps to the current time, so no version repeats after a backup is restored.
+CREATE TABLE IF NOT EXISTS rules_version (version BIGINT NOT NULL);
+INSERT INTO rules_version SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM rules_version);
+
 CREATE TABLE IF NOT EXISTS executions (
     seq SERIAL_KEY, id TEXT NOT NULL UNIQUE, action TEXT NOT NULL, input TEXT NOT NULL,
     notify TEXT NOT NULL, state TEXT NOT NULL DEFAULT 'requested', result TEXT NOT NULL DEFAULT 'null',

@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result};
 use rusqlite::types::{Value as Sql, ValueRef};
 use rusqlite::{CachedStatement, Params, params_from_iter};
 
-use super::{Connection, Row, SCHEMA, Statement, Value};
+use super::{Connection, NEWEST_TABLE, Row, SCHEMA, Statement, Value};
 
 pub(super) struct Sqlite(rusqlite::Connection);
 
@@ -29,9 +29,10 @@ impl Sqlite {
                     return Err(error);
                 }
             }
-            if !connection.table_exists(None, "runs")? {
+            if !connection.table_exists(None, NEWEST_TABLE)? {
                 let schema = SCHEMA.replace("SERIAL_KEY", "INTEGER PRIMARY KEY AUTOINCREMENT");
-                connection.execute_batch(&format!("BEGIN IMMEDIATE; {schema} COMMIT"))?;
+                let triggers = ["INSERT", "UPDATE", "DELETE"].map(version_trigger).concat();
+                connection.execute_batch(&format!("BEGIN IMMEDIATE; {schema} {triggers} COMMIT"))?;
             }
             Ok(Self(connection))
         };
@@ -75,6 +76,16 @@ impl Connection for Sqlite {
         })?;
         rows.collect()
     }
+}
+
+/// Raises the version of the rules at each `event`. 1970 began on the Julian day 2440587.5.
+fn version_trigger(event: &str) -> String {
+    format!(
+        "CREATE TRIGGER IF NOT EXISTS rules_version_{event} AFTER {event} ON rules BEGIN
+             UPDATE rules_version
+             SET version = max(version + 1, CAST((julianday() - 2440587.5) * 86400000 AS INTEGER));
+         END;"
+    )
 }
 
 /// The busy handler: retries every millisecond, for at least five seconds. SQLite's own handler
