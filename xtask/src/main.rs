@@ -12,6 +12,7 @@ use crate::workspace::Workspace;
 mod alerts;
 mod apt;
 mod bench;
+mod broker;
 mod changes;
 mod ci;
 mod command;
@@ -72,6 +73,7 @@ cargo xtask <command>
                       builds the Debian package of hactl below target/deb, by default from a release build
   soak deb [--profile name | --binary file]
                       installs, upgrades and removes that package under systemd, in a new Debian; needs root
+  soak broker         kills, freezes and cuts off a RabbitMQ under hactl, while clients publish; needs python3
   soak burst          asks for 50,000 locks in one instant, on each backend
   soak crowd          looks at 10,000 locks with 50 waiters each, in bounded memory
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
@@ -114,6 +116,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         ["deb", arguments @ ..] => deb::run(&Workspace::load()?, arguments),
         ["audit", arguments @ ..] => release::audit(&Workspace::load()?, arguments),
         ["release"] => release::run(&Workspace::load()?),
+        ["soak", "broker"] => broker::soak(&Workspace::load()?),
         ["soak", "deb", arguments @ ..] => deb::soak(&Workspace::load()?, arguments),
         ["soak", "fuzz"] => soak::fuzz(&Workspace::load()?, soak::FUZZ_SECONDS),
         ["soak", "fuzz", seconds] => {

@@ -8,6 +8,7 @@
 
 mod address;
 mod answers;
+mod broker;
 mod containers;
 mod deploy;
 mod failover;
@@ -109,6 +110,7 @@ fn main() -> ExitCode {
     ];
     let other_store = other_store();
     let mut trials = if other_store.is_some() { Vec::new() } else { upgrade::trials() };
+    trials.extend(broker::trials());
     for (module, scenarios) in modules {
         for scenario in scenarios {
             trials

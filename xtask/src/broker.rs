@@ -1,0 +1,35 @@
+//! `soak broker`: unpacks RabbitMQ with its Erlang and a client, and runs the scenarios that break it.
+
+use std::path::Path;
+
+use crate::failure::Failure;
+use crate::workspace::Workspace;
+use crate::{setup, suite};
+
+pub(crate) fn soak(workspace: &Workspace) -> Result<(), Failure> {
+    setup::fetch(workspace, &["etcd"])?;
+    let root = setup::unpack(workspace, "rabbitmq", &[], &["python3-pika", "rabbitmq-server"], &["erlang-"])?;
+    setup::write_script(&root.join("launchers/erl"), &erl(&root))?;
+    setup::write_script(&workspace.target().join("tools/bin/rabbitmq-server"), &server(&root))?;
+    let pika = root.join("usr/lib/python3/dist-packages").display().to_string();
+    let variables = [("HA_SOAK", "1"), ("HA_TEST_PIKA", &pika)];
+    suite::soak(workspace, "hactl_scenarios", &variables, &["--test-threads", "1", "broker::"])
+}
+
+/// Debian's own `erl` runs only from the place where the package is installed.
+fn erl(root: &Path) -> String {
+    format!(
+        "#!/bin/sh\nROOTDIR='{}/usr/lib/erlang'\nfor BINDIR in \"$ROOTDIR\"/erts-*/bin; do :; done\n\
+         export ROOTDIR BINDIR EMU=beam PROGNAME=erl\nexec \"$BINDIR/erlexec\" \"$@\"\n",
+        root.display()
+    )
+}
+
+/// The broker would start `epmd` by Debian's `erl`, so its launcher does that.
+fn server(root: &Path) -> String {
+    let root = root.display();
+    format!(
+        "#!/bin/sh\nPATH='{root}/launchers':$PATH\n'{root}/usr/lib/erlang/bin/epmd' -daemon\n\
+         exec '{root}/usr/lib/rabbitmq/bin/rabbitmq-server' \"$@\"\n"
+    )
+}
