@@ -1,4 +1,4 @@
-//! `soak broker`: unpacks RabbitMQ with its Erlang and a client, and runs the scenarios that break it.
+//! `soak broker`: unpacks RabbitMQ with Erlang and a client, and runs the scenarios that break it.
 
 use std::path::Path;
 

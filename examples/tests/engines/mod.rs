@@ -13,7 +13,8 @@ const STOP_THE_VERSION: &str = "DROP TRIGGER rules_version_insert; DROP TRIGGER 
 
 /// How an older API writes the rule `r`.
 const OLDER_WRITE: &str = r#"
-    INSERT INTO rules VALUES ('r', 'webhook.t', '{"trigger":"webhook.t","action":"a","input":"INPUT"}', '', 1, 1)
+    INSERT INTO rules
+    VALUES ('r', 'webhook.t', '{"trigger":"webhook.t","action":"a","input":"INPUT"}', '', 1, 1)
     ON CONFLICT (name) DO UPDATE SET body = excluded.body;"#;
 
 /// Runs SQL beside the daemons. A transaction that it leaves open ends with the connection.

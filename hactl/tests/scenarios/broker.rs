@@ -9,7 +9,7 @@ use ha_conformance::servers::{Address, Program, Proxy, need, trial};
 use libtest_mimic::Trial;
 use rustix::process::Signal;
 
-use crate::site::{Running, Site, Store, child_named, figure, now, send};
+use crate::site::{Running, Site, Store, child_named, figure, now, rounds, send};
 
 /// The variable that names the folder with `pika`.
 const PIKA: &str = "HA_TEST_PIKA";
@@ -55,7 +55,7 @@ enum Fault {
 
 fn no_confirmed_message_is_lost(site: &Site) {
     use Fault::{Cut, FreezeBroker, FreezeHactl, KillBroker, KillHactl, Transfer};
-    let faults = [KillBroker, KillHactl, FreezeBroker, FreezeHactl, Cut, Transfer].repeat(3);
+    let faults = [KillBroker, KillHactl, FreezeBroker, FreezeHactl, Cut, Transfer].repeat(rounds(1, 3));
     assert_eq!(lost_messages(site, ["shared", "shared"], &faults), [""; 0]);
 }
 

@@ -13,9 +13,9 @@
 //! the request again. Only `add` is not safe to repeat. With `If-None-Match: *`, a `PUT` creates
 //! and never replaces.
 //!
-//! An answer about rules has their version in the header `HA-Rules-Version`. A read with that header
-//! gets that version or a later one, if possible from the node's own copy and without the database.
-//! A read without it gets the current rules.
+//! An answer about rules has their version in the header `HA-Rules-Version`. A read with that
+//! header gets that version or a later one, without the database if the node's own copy has it. A
+//! read without it gets the current rules.
 //!
 //! ```toml
 //! [api.users]   # the SHA-256 of the key that each user sends as `Authorization: Bearer KEY`

@@ -20,7 +20,7 @@ use serde_json::Value as Json;
 use tokio::sync::oneshot;
 
 const SCHEMA: &str = include_str!("schema.sql");
-/// A database that lacks this table is new, or from an older release. The schema adds what it lacks.
+/// A database without this table is new, or from an older release. The schema completes it.
 const NEWEST_TABLE: &str = "rules_version";
 /// How long a caller waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(10);
