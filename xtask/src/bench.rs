@@ -15,7 +15,8 @@ use crate::{command, console, hatk, javascript};
 const FEATURES: &str =
     "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// These would turn on more features.
-const WITHOUT_BENCHMARKS: [&str; 5] = ["ha-console", "ha-examples", "ha-python", "hactl", "xtask"];
+const WITHOUT_BENCHMARKS: [&str; 6] =
+    ["ha-console", "ha-examples", "ha-postgres", "ha-python", "hactl", "xtask"];
 
 /// The benchmark that is written in Python.
 const PYTHON: &str = "python";

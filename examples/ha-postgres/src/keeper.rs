@@ -1,0 +1,259 @@
+//! The keeper: it brings the local server into the role that the plan names, and reports.
+//!
+//! Each step starts from the plan, the disk and the server as they are. So a keeper can be killed
+//! at any point, and its successor takes over a server that still runs.
+//!
+//! The keeper needs no grant. A primary whose keeper is dead, frozen or cut off may run on, because
+//! its standbys and the proxies leave it.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use ha::Coordinator;
+use ha::group::{Membership, Profile};
+use ha::store::Documents;
+use tokio::time::{Instant, sleep};
+
+use crate::INTERVAL;
+use crate::plan::{self, Data, Hosts, KEEPERS, Memory, PLAN, Phase, Plan, REPORT, Report, State};
+use crate::server::{Options, Server};
+
+/// The pause after a change. It doubles up to [`INTERVAL`] while nothing changes.
+const FIRST_PAUSE: Duration = Duration::from_millis(25);
+/// The most characters of an error in a report, which has to fit into a label.
+const REASON: usize = 500;
+
+/// Keeps the server until SIGTERM, and then shuts it down.
+pub async fn run(node: &Coordinator, options: Options) -> Result<()> {
+    let server = Server::open(options).await?;
+    let (address, memory) = (server.options.address, server.recall()?);
+    let state = State::Busy("the keeper starts".into());
+    let reported = Report { address, memory, data: server.data().unwrap_or(None), state, is_drained: false };
+    let membership = node.group(KEEPERS)?.join(profile(&reported)?).await?;
+    let mut keeper = Keeper { server, membership, memory, reported, mark: None, failing: None, stuck: None };
+    tokio::select! {
+        ended = Box::pin(keeper.keep(plan::plans(node)?)) => ended?,
+        signal = node.terminated() => signal?,
+    }
+    keeper.server.stop().await
+}
+
+struct Keeper {
+    server: Server,
+    membership: Membership,
+    memory: Memory,
+    reported: Report,
+    /// The end of the primary's log after it had applied the standbys of this generation.
+    mark: Option<u64>,
+    /// Since when each step has failed.
+    failing: Option<Instant>,
+    /// Since when a replica has stood at this position, although the primary answers.
+    stuck: Option<(Instant, u64)>,
+}
+
+impl Keeper {
+    async fn keep(&mut self, plans: Documents<Plan>) -> Result<()> {
+        let (mut changes, mut pause) = (plans.follow(PLAN)?, FIRST_PAUSE);
+        loop {
+            let before = self.reported.clone();
+            match plans.get(PLAN).await {
+                Ok(plan) => {
+                    let state = self.step(plan.as_ref().map(|plan| plan.value())).await;
+                    self.report(state).await?;
+                }
+                Err(error) => tracing::warn!("the server stays as it is: {error}"),
+            }
+            pause = if self.reported == before { INTERVAL.min(pause * 2) } else { FIRST_PAUSE };
+            tokio::select! {
+                Some(_) = changes.next() => {}
+                () = sleep(pause) => {}
+            }
+        }
+    }
+
+    /// Obeys the plan. An error counts as a failure once it has lasted for the patience.
+    async fn step(&mut self, plan: Option<&Plan>) -> State {
+        let since = self.failing.take().unwrap_or_else(Instant::now);
+        self.obey(plan).await.unwrap_or_else(|error| {
+            self.failing = Some(since);
+            let printable = |it: char| if it == ' ' || it.is_ascii_graphic() { it } else { ' ' };
+            let reason = format!("{error:#}").chars().take(REASON).map(printable).collect();
+            if since.elapsed() < self.server.options.patience {
+                State::Busy(reason)
+            } else {
+                State::Failed(reason)
+            }
+        })
+    }
+
+    async fn obey(&mut self, plan: Option<&Plan>) -> Result<State> {
+        let data = self.server.data()?;
+        let Some(plan) = plan else { return Ok(State::Busy("the store has no plan".into())) };
+        let is_primary = plan.primary == self.server.options.host;
+        if !is_primary && plan.system.is_none() {
+            return Ok(State::Busy(format!("{} creates the cluster", plan.primary)));
+        }
+        if let Some(refusal) = self.refusal(plan, data) {
+            return Ok(State::Failed(refusal));
+        }
+        if (self.memory.cluster, self.memory.generation) != (plan.cluster, plan.generation) {
+            let known = if self.memory.cluster == plan.cluster { self.memory } else { Memory::default() };
+            self.mark = None;
+            self.remember(Memory { cluster: plan.cluster, generation: plan.generation, ..known })?;
+        }
+        match plan.phase {
+            _ if !is_primary => self.follow(plan, data).await,
+            Phase::Starting | Phase::Open => self.lead(plan, data).await,
+            Phase::Stopping | Phase::Halting => self.server.stop().await.map(|()| State::Stopped),
+        }
+    }
+
+    /// Says why this plan must not touch this folder.
+    fn refusal(&self, plan: &Plan, data: Option<Data>) -> Option<String> {
+        if let Some((own, planned)) = data.map(|data| data.system).zip(plan.system)
+            && own != planned
+        {
+            return Some(format!(
+                "{} belongs to another cluster (system identifier {own}, not {planned}); \
+                 check --folder and --namespace, or move it away to get a copy of the primary",
+                self.server.path("data").display()
+            ));
+        }
+        (self.memory.cluster == plan.cluster && self.memory.generation > plan.generation).then(|| {
+            "the plan is older than one that this keeper has obeyed; \
+             if the store was restored, delete the plan and run `ha-postgres init`"
+                .into()
+        })
+    }
+
+    async fn lead(&mut self, plan: &Plan, data: Option<Data>) -> Result<State> {
+        if data.is_none() {
+            ensure!(plan.system.is_none(), "the primary's data folder is empty; is its disk mounted?");
+            self.report(State::Busy("initdb runs".into())).await?;
+            self.server.initialize().await?;
+        }
+        let is_new = plan.phase == Phase::Starting;
+        if is_new && self.memory.term + 1 == plan.term {
+            self.remember(Memory { term: plan.term, ..self.memory })?;
+        }
+        ensure!(self.memory.term == plan.term, "the data folder is not the one that was made the primary");
+        // The standbys are in force before the promotion, so no commit is acknowledged alone.
+        let session = self.server.run(&plan.standbys, None).await?;
+        if session.is_replica().await? {
+            ensure!(is_new, "the primary's data folder has become that of a replica");
+            session.promote().await?;
+        }
+        if self.mark.is_none() && session.counts_only_on(&plan.standbys).await? {
+            self.mark = Some(session.flushed().await?);
+        }
+        let confirmed = session.confirmed_by(&plan.standbys).await?;
+        let is_settled = self.mark.is_some_and(|mark| confirmed >= mark);
+        Ok(State::Primary { timeline: session.timeline().await?, is_settled })
+    }
+
+    async fn follow(&mut self, plan: &Plan, data: Option<Data>) -> Result<State> {
+        let is_in_term = self.memory.term == plan.term && data.is_some_and(|data| data.is_replica);
+        if !is_in_term && let Some(waiting) = self.rejoin(plan, data).await? {
+            return Ok(State::Busy(waiting));
+        }
+        let upstream = (plan.phase != Phase::Halting).then_some(plan.address);
+        let session = self.server.run(&Hosts::new(), upstream).await?;
+        // A replica accepts connections only when it is consistent.
+        self.remember(Memory { is_torn: false, ..self.memory })?;
+        let stuck = self.stuck.take();
+        if upstream.is_none() {
+            return Ok(session.halted_at().await?.map_or(State::Detached, State::Halted));
+        }
+        if plan.timeline.is_some() && session.streamed_timeline().await? == plan.timeline {
+            return Ok(State::Streaming);
+        }
+        // The primary may have recycled the log that this replica needs. A candidate does not ask,
+        // because a dead primary would keep it from halting in time.
+        let is_spare = plan.phase == Phase::Open && !plan.candidates.contains(&self.server.options.host);
+        if is_spare && self.server.primary(plan.address).await.is_ok() {
+            let position = session.replayed().await?;
+            let since = stuck.filter(|(_, at)| *at == position).map_or_else(Instant::now, |(since, _)| since);
+            if since.elapsed() < self.server.options.patience * 3 {
+                self.stuck = Some((since, position));
+            } else {
+                self.copy(plan).await?;
+            }
+        }
+        Ok(State::Detached)
+    }
+
+    /// Makes the local log a prefix of the primary's, or says what that waits for.
+    async fn rejoin(&mut self, plan: &Plan, data: Option<Data>) -> Result<Option<String>> {
+        let is_known = data.is_some() && self.memory.term > 0 && !self.memory.is_torn;
+        if is_known && data.is_some_and(|data| data.is_replica) {
+            let Some(position) = self.server.run(&Hosts::new(), None).await?.halted_at().await? else {
+                return Ok(Some("the replica replays its log".into()));
+            };
+            if self.memory.term + 1 == plan.term && position <= plan.fork {
+                return self.remember(Memory { term: plan.term, ..self.memory }).map(|()| None);
+            }
+        } else {
+            self.server.stop().await?;
+        }
+        if plan.timeline.is_none() || plan.phase == Phase::Halting {
+            return Ok(Some("this server needs a primary to catch up with".into()));
+        }
+        if is_known {
+            self.rewind(plan).await?
+        } else {
+            self.copy(plan).await?
+        }
+        Ok(None)
+    }
+
+    /// Undoes the commits that the new primary lacks. None of them was acknowledged.
+    async fn rewind(&mut self, plan: &Plan) -> Result<()> {
+        self.report(State::Busy(format!("pg_rewind runs against {}", plan.primary))).await?;
+        // pg_rewind reads the timeline of the last checkpoint, which can be the old one.
+        self.server.primary(plan.address).await?.checkpoint().await?;
+        self.server.stop().await?;
+        // A folder whose rewind was interrupted is unusable. The next step then takes a copy.
+        self.remember(Memory { is_torn: true, ..self.memory })?;
+        self.server.rewind(plan.address).await?;
+        tracing::info!("the data folder is rewound");
+        self.remember(Memory { term: plan.term, ..self.memory })
+    }
+
+    /// Replaces the data folder by a copy of the primary's, and keeps the old one beside it.
+    async fn copy(&mut self, plan: &Plan) -> Result<()> {
+        self.server.primary(plan.address).await?;
+        self.report(State::Busy(format!("pg_basebackup copies from {}", plan.primary))).await?;
+        // The copy must be younger than the last commit that this replica has confirmed.
+        self.server.stop().await?;
+        self.server.copy(plan.address).await?;
+        self.remember(Memory { term: plan.term, is_torn: false, ..self.memory })
+    }
+
+    fn remember(&mut self, memory: Memory) -> Result<()> {
+        if memory != self.memory {
+            self.server.memorize(memory)?;
+            self.memory = memory;
+        }
+        Ok(())
+    }
+
+    async fn report(&mut self, state: State) -> Result<()> {
+        let data = self.server.data().unwrap_or(None);
+        let report = Report { memory: self.memory, data, state, ..self.reported };
+        if report.state != self.reported.state {
+            tracing::info!("the server {}", report.state);
+        }
+        if report != self.reported {
+            let profile = profile(&report)?;
+            self.membership.update(|_| profile).await.context("cannot report")?;
+            self.reported = report;
+        }
+        Ok(())
+    }
+}
+
+/// The state is for `hactl status` and the console.
+fn profile(report: &Report) -> Result<Profile> {
+    let profile = Profile::new().address(report.address.to_string()).state(report.state.to_string());
+    Ok(profile.label(REPORT, serde_json::to_string(report)?))
+}
