@@ -82,6 +82,7 @@ cargo xtask <command>
   soak upgrade [workers] [store ..]
                       runs the platform and hactl beside those of earlier releases: local, etcd, zk, redis;
                       with `workers`, only a released worker beside new ones on one work-set
+  soak failover       breaks the primary of ha-postgres in 50 rounds; needs root for its network namespaces
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   soak postgres       takes locks for ten minutes beside a snapshot that keeps every dead row

@@ -139,6 +139,15 @@ const SERVERS: &[Tool] = &[
         program: Program::Binary("usr/lib/postgresql/15/bin/postgres"),
         version: &["--version"],
     },
+    // Its package also has `pg_basebackup`, which `ha-postgres` runs.
+    Tool {
+        name: "pg_dump-15",
+        package: "postgresql-client-15",
+        libraries: POSTGRES_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/lib/postgresql/15/bin/pg_dump"),
+        version: &["--version"],
+    },
     Tool {
         name: "mkfs.btrfs",
         package: "btrfs-progs",
@@ -202,14 +211,6 @@ const AROUND_POSTGRES: &[Tool] = &[
         version: &["--version"],
     },
     Tool {
-        name: "pg_dump-15",
-        package: "postgresql-client-15",
-        libraries: POSTGRES_LIBRARIES,
-        releases: &["bookworm", "bookworm-backports"],
-        program: Program::Binary("usr/lib/postgresql/15/bin/pg_dump"),
-        version: &["--version"],
-    },
-    Tool {
         name: "pg_restore-15",
         package: "postgresql-client-15",
         libraries: POSTGRES_LIBRARIES,
@@ -227,7 +228,7 @@ const AROUND_POSTGRES: &[Tool] = &[
     },
 ];
 
-/// Unpacks PgBouncer, the tools for dumps, and the newest PostgreSQL.
+/// Unpacks PgBouncer, `pg_restore` and the newest PostgreSQL.
 pub(crate) fn around_postgres(workspace: &Workspace) -> Result<(), Failure> {
     fetch(workspace, &AROUND_POSTGRES.iter().map(|tool| tool.name).collect::<Vec<_>>())
 }

@@ -161,6 +161,7 @@ pub(crate) const POSTGRES: Suite = Suite {
     lanes: &[&[
         all("postgres_conformance"),
         Run { in_ci: Share::Named("transactions::"), ..all("postgres_faults") },
+        short("postgres_failover"),
         only_in_full("postgres_conformance_pooled"),
         only_in_full("postgres_conformance_restricted"),
         on_the_newest_postgres("postgres_conformance"),
