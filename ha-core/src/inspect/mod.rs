@@ -34,6 +34,7 @@ use crate::runtime::Feed;
 use crate::session::Shared;
 use crate::session::commands::{Command, Wish};
 use crate::spi::{CollectionPage, Order, Page};
+use crate::store::Watch;
 use crate::{election, group, job, lock, partition, slots, work_set};
 
 /// An entry in the queue of a lock: the better name of [`Place`].
@@ -113,6 +114,18 @@ impl Inspector {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("lock", name)?);
         let found = lock::report::read(&reading, &name).await?;
         reading.report_on(Kind::Lock, &name, found).await
+    }
+
+    /// Watches the queue of a lock, which need not exist. Each item means that [`lock`](Self::lock)
+    /// may give another report. The values of the entries have no stable format.
+    ///
+    /// The store sends every change of the queue to this process, so a watch on a busy lock is not
+    /// free.
+    ///
+    /// # Errors
+    /// `InvalidInput` for a bad name.
+    pub fn watch_lock(&self, name: &str) -> Result<Watch, Error> {
+        Ok(lock::report::watch(&self.shared, &Name::parse_user("lock", name)?))
     }
 
     /// The members of a group.

@@ -1,12 +1,16 @@
 //! A lock as operators see it.
 
+use std::sync::Arc;
+
 use serde::Serialize;
 
 use super::record::{self, Kind, Record, queue};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Holder, Reading};
-use crate::spi::Entry;
+use crate::session::Shared;
+use crate::spi::{Entry, WatchTarget};
+use crate::store::Watch;
 
 /// A mutex, a read-write lock or a semaphore.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -56,6 +60,10 @@ pub struct Place {
     pub holder: Holder,
     /// How much of the lock the entry takes.
     pub share: Share,
+}
+
+pub(crate) fn watch(shared: &Arc<Shared>, name: &Name) -> Watch {
+    Watch::open(shared, WatchTarget::Collection(queue(name)))
 }
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockInfo>, Error> {

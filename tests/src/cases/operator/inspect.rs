@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 use ha_core::election::Predecessor;
 use ha_core::group::Profile;
 use ha_core::inspect::{Inspector, ItemState, Kind, LockKind, Place, Role, Share};
-use ha_core::spi::Txn;
+use ha_core::spi::{Txn, WatchEvent};
 use ha_core::steer::Answer;
 use ha_core::store::Written;
 use ha_core::work_set::Item;
@@ -20,6 +20,7 @@ crate::case::cases! {
     an_observer_finds_everything_and_all_that_a_node_has { guarantee: "G220", needs: [COLLECTIONS] }
     an_unknown_name_is_not_there { guarantee: "G220", needs: [COLLECTIONS] }
     a_lock_shows_holders_and_waiters_in_their_order_for_two_requests { guarantee: "G221" }
+    an_observer_hears_when_a_watched_lock_is_taken { guarantee: "G221" }
     a_note_is_that_of_the_holder_also_after_a_cancelled_call_and_a_downgrade { guarantee: "G221" }
     an_election_shows_candidates_in_their_order_and_how_the_last_term_ended { guarantee: "G221" }
     partitions_show_what_is_assigned_and_what_is_being_given_up { guarantee: "G221" }
@@ -123,6 +124,16 @@ async fn a_lock_shows_holders_and_waiters_in_their_order_for_two_requests(cx: Co
     assert_eq!(json["format"], 1);
     assert_eq!(json["found"]["waiters"][0]["note"], "by b");
     assert_eq!(json["found"]["holders"][0]["token"], calls.remove(0).await.unwrap().0.token().as_u64());
+}
+
+async fn an_observer_hears_when_a_watched_lock_is_taken(cx: Context) {
+    let (a, operator) = (cx.node("a").await, cx.operator().await);
+    let mut watch = operator.inspect().watch_lock("l").unwrap();
+    let snapshot = async { while !matches!(watch.next().await.unwrap(), WatchEvent::Snapshot { .. }) {} };
+    cx.within("a snapshot arrives", 20, snapshot).await;
+    let _held = a.mutex("l").unwrap().acquire().await.unwrap();
+    assert!(cx.within("the watch yields", 20, watch.next()).await.is_some());
+    refused(operator.inspect().watch_lock(""), ErrorKind::InvalidInput);
 }
 
 async fn a_note_is_that_of_the_holder_also_after_a_cancelled_call_and_a_downgrade(cx: Context) {
