@@ -4,8 +4,8 @@ use std::net::{Ipv4Addr, TcpListener};
 
 use ha_console::Console;
 use ha_core::runtime::{IoThread, Runtime};
-use tokio::io::Interest;
-use tokio::io::unix::AsyncFd;
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::io::retry_on_intr;
 
 use super::failure::Failure;
 use super::site::{CONSOLE, Site};
@@ -27,19 +27,18 @@ pub(super) struct Served {
 impl Served {
     /// Passes the URL to `announce`, and waits until a browser connects. The clock of the run must
     /// start after that.
-    pub(super) async fn wait_for_browser(announce: impl FnOnce(&str)) -> Result<Self, Failure> {
-        let listen = async {
+    pub(super) fn wait_for_browser(announce: impl FnOnce(&str)) -> Result<Self, Failure> {
+        let listen = || {
             let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
             let listener = bind(PORT).or_else(|_in_use| bind(0))?;
             listener.set_nonblocking(true)?;
             announce(&format!("http://{}/", listener.local_addr()?));
             // The connection stays in the queue of the listener until the console runs.
-            let listener = AsyncFd::with_interest(listener, Interest::READABLE)?;
-            drop(listener.readable().await?);
-            std::io::Result::Ok(listener.into_inner())
+            retry_on_intr(|| poll(&mut [PollFd::new(&listener, PollFlags::IN)], None))?;
+            std::io::Result::Ok(listener)
         };
         let failed = |error| Failure::new(format!("cannot listen for the console: {error}"));
-        Ok(Self { listener: Some(listen.await.map_err(failed)?), thread: IoThread::start()?, store: None })
+        Ok(Self { listener: Some(listen().map_err(failed)?), thread: IoThread::start()?, store: None })
     }
 
     /// Shows the platform of `site`.

@@ -68,8 +68,7 @@ pub fn run(options: &Options, colour: bool, mut output: Box<dyn Write + Send>) -
     let failed = |error| Failure::new(format!("cannot start a tokio runtime: {error}"));
     let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     let invite = |url: &str| timeline::show(&mut output, &report::invitation(url, options.json));
-    let console = options.console.then(|| tokio.block_on(Served::wait_for_browser(invite)));
-    let mut console = console.transpose()?;
+    let mut console = options.console.then(|| Served::wait_for_browser(invite)).transpose()?;
     let timeline = tokio.block_on(play(options, inputs, &folder, colour, output, console.as_mut()))?;
     let verdict = verify(&folder);
     timeline.print(&if options.json { report::json(&verdict) } else { report::text(&verdict, colour) });
