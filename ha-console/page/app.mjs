@@ -46,7 +46,17 @@ let lastKey = "";
 function draw() {
   clearTimeout(timer);
   timer = 0;
-  if (document.hidden) return;
+  try {
+    if (!document.hidden) drawPage();
+  } catch (error) {
+    // The last picture must not stay, because it would pass for the present.
+    const home = h("a", { href: "#/" }, "Go to the overview");
+    render(root, h("main", null, empty(`This view has a defect: ${error}. `, home)));
+    reportError(error);
+  }
+}
+
+function drawPage() {
   if (!platform) {
     const text = connection.hasFailed
       ? "The console gives no answer. This page keeps trying."
@@ -134,7 +144,7 @@ function navigation(path, found) {
   );
 }
 
-/** @type {(title: string, text: string) => Child} */
+/** @type {(title: string, text: Child) => Child} */
 const banner = (title, text) => h("p.notice", { role: "alert" }, h("strong", null, title), " ", text);
 
 /** Says why the page does not show the present. */
@@ -149,10 +159,10 @@ function notice() {
     const { read_at: readAt, problem } = frame.coverage[away[0]];
     const what =
       away.length === ALL_KINDS.length ? "the store" : away.map((kind) => KINDS[kind].path).join(", ");
-    return banner(
-      `The console cannot read ${what}.`,
-      `What is grey was true at ${clock(readAt)}. The last error: ${problem}.`,
-    );
+    return banner(`The console cannot read ${what}.`, [
+      `What is grey was true at ${clock(readAt)}.`,
+      h("small", null, problem),
+    ]);
   }
   return (
     isRecovering &&

@@ -25,7 +25,7 @@ const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800].map((seconds)
 
 /** The start of a timeline that shows all that the console has seen. */
 export function earliest(most = 60 * MINUTE) {
-  return Math.max(now() - most, Math.min(platform.last.frame.horizons[0], now() - 30 * SECOND));
+  return Math.max(now() - most, Math.min(platform.last.frame.horizons[0], now() - 10 * SECOND));
 }
 
 /** The gaps that have ended, and those that go on. */
@@ -49,7 +49,7 @@ export function allGaps() {
  * @param {(lane: string, since: number, until: number) => void} [options.onPick]
  */
 export function drawLanes({ lanes, laneOf, since, changes, height, onPick }) {
-  const width = innerWidth(document.querySelector("main")) - 34;
+  const width = Math.max(200, innerWidth(document.querySelector("main")) - 34);
   const left = Math.min(width / 3.2, 20 + LETTER * 1.1 * Math.max(...lanes.map((lane) => lane.length)));
   const [rows, bottom] = [
     new Map(lanes.map((lane, row) => [lane, AXIS + (row + 0.5) * height])),

@@ -4,7 +4,7 @@
 /** @import { Candidate, Holder, Kind, Member, Reports } from "./types.mjs" */
 
 import { h } from "./dom.mjs";
-import { dateAndClock, matcher, number, span } from "./format.mjs";
+import { SECOND, dateAndClock, matcher, number, span } from "./format.mjs";
 import { asOf, knowledge, look, platform } from "./live.mjs";
 import { KINDS, href, parameter, withParameters } from "./route.mjs";
 
@@ -75,7 +75,8 @@ export function age(kind, since) {
 export function when(kind, time) {
   if (!time) return NONE;
   const ahead = time - asOf(kind);
-  return h("time", { title: dateAndClock(time) }, ahead > 0 ? `in ${span(ahead)}` : `${span(-ahead)} ago`);
+  const text = ahead > 0 ? `in ${span(ahead)}` : `${span(-ahead)} ago`;
+  return h("time", { title: dateAndClock(time) }, Math.abs(ahead) < SECOND ? "now" : text);
 }
 
 /** @param {string | number} value */

@@ -79,7 +79,7 @@ export function detail(name) {
   return detailView("work-set", name, (workSet) => {
     const series = samples.get(name) ?? [];
     const rates = (/** @type {"total" | "ended"} */ sum) =>
-      series.map((_, index) => rateAt(series, sum, index) ?? rateAt(series, sum, 1) ?? 0);
+      series.map((_, index) => rateAt(series, sum, Math.min(Math.max(index, 1), series.length - 1)) ?? 0);
     const content = [
       h(
         "div.trends",
