@@ -25,6 +25,7 @@
 // The way of a change from the store to the screen:
 //
 // `reader`   one task for each kind; decides what to read next
+// `tracking` watches the locks that are calm, so that `reader` need not read them
 // `thing`    reads one election, lock, …, and says which grants it has
 // `history`  turns changed grants into the events of the timeline
 // `mirror`   what all readers know, and what each browser still lacks
@@ -46,6 +47,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 mod thing;
+mod tracking;
 
 pub use console::Console;
 pub use login::Login;

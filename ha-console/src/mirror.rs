@@ -34,7 +34,8 @@ const BEHIND_MAX: usize = 50_000;
 const ON_SCREEN_MAX: usize = 200;
 /// For how many milliseconds the console reads on after the last browser, which may be reloading.
 const LINGER: u64 = 5_000;
-/// A longer time between two rounds is a gap, in milliseconds. This process did not run then.
+/// A longer time between two rounds is a gap, in milliseconds. The store was slow then, or this
+/// process did not run.
 const SILENCE_MAX: u64 = 10_000;
 
 type Key = (Kind, Arc<str>);
@@ -203,6 +204,16 @@ impl Mirror {
         }
     }
 
+    /// A store that answers each request just in time fails no round, but makes it long.
+    pub(crate) fn fail_slow_rounds(&mut self, now: u64) {
+        for coverage in self.coverage.values_mut() {
+            let is_watched = matches!(coverage.state, State::Loading | State::Live);
+            if is_watched && now.saturating_sub(coverage.read_at) > SILENCE_MAX {
+                (coverage.state, coverage.problem) = (State::Away, Some("its answers are too slow".into()));
+            }
+        }
+    }
+
     /// Takes the next frame of a browser. Returns `None` for one that has fallen too far behind.
     pub(crate) fn next_frame(&mut self, id: u64) -> Option<Frame<'_>> {
         let browser = self.browsers.get_mut(&id)?;
@@ -268,6 +279,17 @@ mod tests {
         assert!(mirror.has_audience(1));
         mirror.apply(2, round(names().map(|name| (name, None))));
         assert!(mirror.next_frame(id).is_none());
+    }
+
+    #[test]
+    fn a_kind_is_not_live_while_its_round_takes_too_long() {
+        let mut mirror = Mirror::new(0);
+        let id = mirror.join();
+        mirror.apply(1, round([]));
+        for (now, state) in [(1 + SILENCE_MAX, "live"), (2 + SILENCE_MAX, "away")] {
+            mirror.fail_slow_rounds(now);
+            assert_eq!(frame(&mut mirror, id)["coverage"]["node"]["state"], state);
+        }
     }
 
     #[test]

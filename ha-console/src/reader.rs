@@ -4,8 +4,8 @@
 //! round lists all names, which shows what has come and gone, and then reads a bounded choice:
 //!
 //! 1. what a browser shows, and each election whose watch reports another leader;
-//! 2. what has not been read since it appeared, or since the last gap;
-//! 3. locks with waiters, in turn;
+//! 2. what has not been read since it appeared, since its watch reported, or since the last gap;
+//! 3. locks that are not [watched](crate::tracking), in turn;
 //! 4. all others, in turn.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,16 +13,17 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
-use ha_core::Error;
 use ha_core::election::{LeaderObserver, Observation};
 use ha_core::inspect::Kind;
 use ha_core::steer::Action;
+use ha_core::{Coordinator, Error};
 
 use crate::actions::is_operator;
 use crate::history::{Changes, LastHolders, is_always_watched};
 use crate::mirror::{KINDS, Round};
 use crate::shared::{Shared, within};
 use crate::thing::{self, Facts, Thing};
+use crate::tracking::{News, Tracking};
 
 /// The pause between two rounds. With it, a change shows within two seconds.
 const PAUSE: Duration = Duration::from_millis(400);
@@ -34,6 +35,10 @@ const PATIENCE: Duration = Duration::from_secs(3);
 const AT_ONCE: usize = 16;
 /// How many things of the first two classes a round reads, each.
 const URGENT_MAX: usize = 400;
+/// How many locks without a watch a round reads.
+const BUSY_MAX: usize = 200;
+/// From this number on the reader opens no further watch. Each costs memory here and in the store.
+const WATCHES_MAX: usize = 20_000;
 
 /// Starts a task for each kind. The tasks end when `shared` is dropped or closing.
 pub(crate) fn start_all(shared: &Arc<Shared>) {
@@ -77,12 +82,24 @@ struct Entry {
     /// change, and so no event.
     facts: Option<Facts>,
     last_holders: LastHolders,
-    /// The round of the last read. `None` if there was none since the last gap.
+    /// The round of the last read. `None` if that read is known to be outdated.
     read_in: Option<u64>,
     /// Whether loading waits for its read. It waits for no name that came later, so that it ends
     /// also on a platform that makes new names all the time.
     is_awaited: bool,
+    /// Only an election has one.
     observer: Option<LeaderObserver>,
+    /// Only a lock has one.
+    tracking: Option<Tracking>,
+}
+
+/// What a round has read of one name.
+struct Read {
+    name: Arc<str>,
+    /// `None` if it is gone.
+    thing: Option<Thing>,
+    /// The watch that was opened before the read.
+    tracking: Option<Tracking>,
 }
 
 impl Reader {
@@ -93,13 +110,15 @@ impl Reader {
     /// Makes one round, and returns the pause before the next.
     async fn step(&mut self, shared: &Shared, has_audience: bool) -> Duration {
         self.has_begun = true;
-        match self.round(shared, has_audience).await {
+        match self.round(shared, self.turns(has_audience)).await {
             Ok(round) => shared.mirror().apply(shared.now(), round),
             Err(error) => {
                 tracing::debug!(kind = %self.kind, %error, "the console cannot read the store");
                 shared.mirror().fail(self.kind, error.to_string());
                 for entry in self.entries.values_mut() {
                     (entry.read_in, entry.is_awaited) = (None, true);
+                    // A store that comes back would get the requests of all watches at once.
+                    entry.tracking = entry.tracking.take().map(|_| Tracking::Busy);
                 }
                 self.is_loading = true;
                 return PAUSE_WITHOUT_BROWSER;
@@ -112,17 +131,17 @@ impl Reader {
     }
 
     /// A round that fails changes no facts, so the next one finds all that it would have found.
-    async fn round(&mut self, shared: &Shared, has_audience: bool) -> Result<Round, Error> {
+    async fn round(&mut self, shared: &Shared, turns: usize) -> Result<Round, Error> {
         let (kind, coordinator) = (self.kind, &shared.coordinator);
         let names = self.list(shared).await?;
         self.admit(shared, &names);
+        let may_watch = self.take_news() < WATCHES_MAX;
         let on_screen = shared.mirror().on_screen(kind);
-        let chosen = self.choose(&names, &on_screen, self.turns(has_audience));
+        let chosen = self.choose(&names, &on_screen, turns, may_watch).into_iter();
         let reads: Vec<_> = chosen
-            .into_iter()
-            .map(|name| async move {
-                let found = within(PATIENCE, Box::pin(thing::read(coordinator, kind, &name))).await?;
-                Ok::<_, Error>((name, found))
+            .map(|name| {
+                let opens_watch = may_watch && self.entries.get(&name).is_some_and(Entry::wants_watch);
+                within(PATIENCE, Box::pin(read(coordinator, kind, name, opens_watch)))
             })
             .collect();
         let mut found: Vec<_> = stream::iter(reads).buffer_unordered(AT_ONCE).try_collect().await?;
@@ -132,7 +151,7 @@ impl Reader {
             shared.mirror().set_commands(commands);
         }
         let gone = self.entries.keys().filter(|name| !names.contains(&***name));
-        found.extend(gone.map(|name| (Arc::clone(name), None)));
+        found.extend(gone.map(|name| Read { name: Arc::clone(name), thing: None, tracking: None }));
         Ok(self.conclude(&names, found))
     }
 
@@ -157,10 +176,25 @@ impl Reader {
             let observer = election.and_then(Result::ok).map(|election| election.observe());
             let is_awaited = self.rounds == 0;
             let facts = (!is_awaited).then(Facts::default);
-            let entry = Entry { facts, is_awaited, observer, ..Entry::default() };
+            let tracking = (self.kind == Kind::Lock).then(Tracking::default);
+            let entry = Entry { facts, is_awaited, observer, tracking, ..Entry::default() };
             self.entries.insert(name.as_str().into(), entry);
         }
         self.rounds += 1;
+    }
+
+    /// Marks each lock whose watch has reported. Returns the number of watches that are left.
+    fn take_news(&mut self) -> usize {
+        let mut watches = 0;
+        for entry in self.entries.values_mut() {
+            let Some(tracking) = &mut entry.tracking else { continue };
+            if let Some(news) = tracking.take_news() {
+                (entry.read_in, entry.is_awaited) = (None, news == News::Gap);
+                self.is_loading |= entry.is_awaited;
+            }
+            watches += usize::from(tracking.is_watched());
+        }
+        watches
     }
 
     /// How many things a round reads only because it is their turn.
@@ -176,34 +210,45 @@ impl Reader {
     }
 
     /// Chooses by the classes at the top of this file. In each class the oldest reads come first.
-    fn choose(&self, names: &BTreeSet<String>, on_screen: &BTreeSet<String>, turns: usize) -> Vec<Arc<str>> {
+    fn choose(
+        &self,
+        names: &BTreeSet<String>,
+        on_screen: &BTreeSet<String>,
+        turns: usize,
+        may_watch: bool,
+    ) -> Vec<Arc<str>> {
         let mut classes: [Vec<_>; 4] = Default::default();
         for (name, entry) in self.entries.iter().filter(|(name, _)| names.contains(&***name)) {
-            let class = match &entry.facts {
+            let class = match &entry.tracking {
                 _ if on_screen.contains(&**name) || entry.has_another_leader() => 0,
                 _ if entry.read_in.is_none() => 1,
-                Some(facts) if facts.is_contended => 2,
+                Some(Tracking::Busy) => 2,
+                Some(Tracking::Calm) if may_watch => 2,
                 _ => 3,
             };
             classes[class].push(((entry.read_in, !entry.is_awaited), name));
         }
         let mut chosen = Vec::new();
-        for (mut class, most) in classes.into_iter().zip([URGENT_MAX, URGENT_MAX, turns, turns]) {
+        for (mut class, most) in classes.into_iter().zip([URGENT_MAX, URGENT_MAX, BUSY_MAX, turns]) {
             class.sort_by_key(|(age, _)| *age);
             chosen.extend(class.into_iter().take(most).map(|(_, name)| Arc::clone(name)));
         }
         chosen
     }
 
-    fn conclude(&mut self, names: &BTreeSet<String>, found: Vec<(Arc<str>, Option<Thing>)>) -> Round {
+    fn conclude(&mut self, names: &BTreeSet<String>, found: Vec<Read>) -> Round {
         let (mut things, mut changes) = (Vec::new(), Changes::new(self.kind));
-        for (name, thing) in found {
+        for Read { name, thing, tracking: opened } in found {
             let Some(entry) = self.entries.get_mut(&name) else { continue };
             let (json, facts) = thing.map(|thing| (thing.json, thing.facts)).unzip();
             let facts = facts.unwrap_or_default();
             if let Some(old) = &entry.facts {
                 changes.compare(&name, old, &facts, &mut entry.last_holders);
             }
+            if let Some(tracking) = &mut entry.tracking {
+                tracking.note_read(entry.facts.as_ref() == Some(&facts));
+            }
+            entry.tracking = opened.or(entry.tracking.take());
             (entry.facts, entry.read_in, entry.is_awaited) = (Some(facts), Some(self.rounds), false);
             if !names.contains(&*name) {
                 self.entries.remove(&name);
@@ -215,7 +260,27 @@ impl Reader {
     }
 }
 
+async fn read(
+    coordinator: &Coordinator,
+    kind: Kind,
+    name: Arc<str>,
+    opens_watch: bool,
+) -> Result<Read, Error> {
+    let tracking = if opens_watch { Some(Tracking::watch(coordinator, &name).await?) } else { None };
+    let thing = thing::read(coordinator, kind, &name).await?;
+    Ok(Read { name, thing, tracking })
+}
+
 impl Entry {
+    /// A lock that loading waits for gets its watch at once, because most locks are calm.
+    fn wants_watch(&self) -> bool {
+        match self.tracking {
+            Some(Tracking::Calm) => true,
+            Some(Tracking::Busy) => self.is_awaited,
+            _ => false,
+        }
+    }
+
     /// Whether the watch of an election shows another term than its last read.
     fn has_another_leader(&self) -> bool {
         let (Some(observer), Some(facts)) = (&self.observer, &self.facts) else { return false };
@@ -224,6 +289,84 @@ impl Entry {
             Observation::Leader(leader) => term != Some(leader.term.as_u64()),
             Observation::Vacant => term.is_some(),
             _ => false,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ha_core::memory::MemoryBackend;
+
+    use super::*;
+    use crate::shared::Access;
+    use crate::tests::{PATIENCE, builder};
+
+    /// A reader of locks that reads none only because it is its turn.
+    struct Locks {
+        reader: Reader,
+        shared: Shared,
+    }
+
+    impl Locks {
+        async fn of(store: &MemoryBackend) -> Self {
+            let observer = builder(store, "console").observer().connect().await.unwrap();
+            Self { reader: Reader::new(Kind::Lock), shared: Shared::new(observer, Access::default()) }
+        }
+
+        /// Returns the names that the round has read.
+        async fn round(&mut self) -> Vec<String> {
+            let round = self.reader.round(&self.shared, 0).await.unwrap();
+            round.things.iter().map(|(name, _)| name.to_string()).collect()
+        }
+
+        async fn until(&mut self, name: &str, holds: impl Fn(&Entry) -> bool) {
+            let rounds = async {
+                while !self.reader.entries.get(name).is_some_and(&holds) {
+                    self.round().await;
+                    tokio::time::sleep(Duration::from_millis(5)).await;
+                }
+            };
+            tokio::time::timeout(PATIENCE, rounds).await.unwrap();
+        }
+    }
+
+    fn is_watched(entry: &Entry) -> bool {
+        entry.tracking.as_ref().is_some_and(Tracking::is_watched)
+    }
+
+    fn holder(entry: &Entry) -> Option<&str> {
+        Some(&entry.facts.as_ref()?.grants.first()?.node)
+    }
+
+    #[tokio::test]
+    async fn a_calm_lock_costs_no_read_and_each_change_of_it_is_seen() {
+        let store = MemoryBackend::new();
+        let mut held = None;
+        let mut locks = Locks::of(&store).await;
+        for name in ["a", "b", "c"] {
+            let node = builder(&store, name).connect().await.unwrap();
+            drop(held.take());
+            held = Some((node.mutex("l").unwrap().acquire().await.unwrap(), node));
+            locks.until("l", |entry| holder(entry) == Some(name) && is_watched(entry)).await;
+            assert_eq!(locks.round().await, [""; 0]);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_busy_lock_is_read_in_every_round_and_not_watched() {
+        let store = MemoryBackend::new();
+        let node = builder(&store, "a").connect().await.unwrap();
+        let (mutex, mut locks) = (node.mutex("l").unwrap(), Locks::of(&store).await);
+        let mut held = mutex.acquire().await.unwrap();
+        locks.until("l", is_watched).await;
+        drop(held);
+        held = mutex.acquire().await.unwrap();
+        locks.until("l", |entry| !is_watched(entry)).await;
+        for _ in 0..5 {
+            drop(held);
+            held = mutex.acquire().await.unwrap();
+            assert_eq!(locks.round().await, ["l"]);
+            assert!(!is_watched(&locks.reader.entries["l"]));
         }
     }
 }

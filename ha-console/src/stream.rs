@@ -77,10 +77,11 @@ impl Browser {
         if health.closing {
             return None;
         }
-        let mut mirror = self.shared.mirror();
+        let (mut mirror, now) = (self.shared.mirror(), self.shared.now());
+        mirror.fail_slow_rounds(now);
         let message = Message {
             browser: self.id,
-            now: self.shared.now(),
+            now,
             namespace: coordinator.namespace(),
             backend: coordinator.capabilities().backend,
             is_recovering: health.recovering,

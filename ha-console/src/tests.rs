@@ -19,7 +19,7 @@ use crate::{Console, Login};
 const TOKEN: &str = "0123456789abcdef";
 const BEARER: (&str, &str) = ("authorization", "Bearer 0123456789abcdef");
 const LOCAL: (&str, &str) = ("host", "localhost:7070");
-const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Site {
     store: MemoryBackend,
@@ -27,7 +27,7 @@ struct Site {
     router: Router,
 }
 
-fn builder(store: &MemoryBackend, node: &str) -> CoordinatorBuilder {
+pub(crate) fn builder(store: &MemoryBackend, node: &str) -> CoordinatorBuilder {
     Coordinator::builder(Arc::new(store.clone())).node(node).ttl(Duration::from_secs(3_600))
 }
 

@@ -27,13 +27,13 @@ pub(crate) struct Thing {
 }
 
 /// What the timeline and the order of reads depend on.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, PartialEq)]
 pub(crate) struct Facts {
     pub(crate) grants: BTreeSet<Grant>,
     /// How the last term of an election ended.
     pub(crate) last_term: Option<Predecessor>,
-    /// Whether a node waits for it, so that it can change hands at any moment.
-    pub(crate) is_contended: bool,
+    /// The token that the last waiter of a lock will get.
+    pub(crate) last_waiter: Option<u64>,
 }
 
 /// Something that a node has. Its session counts as a grant too, and so does the run of a job.
@@ -104,7 +104,8 @@ fn election(info: &ElectionInfo) -> Thing {
 fn lock(info: &LockInfo) -> Thing {
     let part = |share: &Share| if *share == Share::Whole { Part::Whole } else { Part::Shared };
     let facts = Facts::of(info.holders.iter().map(|it| Grant::of(&it.holder, part(&it.share))));
-    Thing::new(info, Facts { is_contended: !info.waiters.is_empty(), ..facts })
+    let last_waiter = info.waiters.last().map(|it| it.holder.token.as_u64());
+    Thing::new(info, Facts { last_waiter, ..facts })
 }
 
 /// Leaves out the tokens, which would be most of the bytes.

@@ -1,6 +1,6 @@
 // Measures the page beside 200 nodes, 10,000 locks and 10,000 partitions.
 //
-// Its arguments are stores: memory (the default), local, etcd, redis, zk. It prints the lines that
+// Its arguments are stores: memory (the default), local, etcd, postgres, redis, zk. It prints the lines that
 // `cargo xtask bench` reads. The clock of a change starts before the scene is told to make it.
 
 /** @import { Browser, Page } from "playwright-core" */
@@ -14,7 +14,7 @@ import { PATIENCE, openStage, picture, until } from "./harness.mjs";
 const NODES = Array.from({ length: 200 }, (_, at) => `box-${at}/worker`);
 const LOCKS_OF_EACH = 50;
 const PARTITIONS = 10_000;
-const ROUNDS = 5;
+const ROUNDS = 3;
 
 /** @param {Scene} scene */
 async function populate(scene) {
@@ -52,9 +52,18 @@ function changes(scene, round) {
     await scene.play("stop", { node: NODES[0], name: lock });
     await scene.play("hold", { node: other, names: [lock] });
   };
+  // The overview and the timeline name no lock, so only its watch shows these changes.
+  const [unseen, holder, waiter] = [`tenant-${120 * LOCKS_OF_EACH + round}`, NODES[120], NODES[50]];
   const stepDown = () => scene.play("stop", { node: NODES[round], name: `shard-${round}` });
   return [
     ["a lock changes hands", "locks", changeHands, new RegExp(`${lock}${other}`)],
+    ["a lock on no screen gets a waiter", "", () => scene.begin(waiter, "lock", unseen), /1 waiting/],
+    [
+      "a lock on no screen changes hands",
+      "timeline",
+      () => scene.play("stop", { node: holder, name: unseen }),
+      new RegExp(`${waiter} got the lock ${unseen}`),
+    ],
     [
       "a new lock",
       "",
@@ -139,7 +148,7 @@ async function measure(store) {
     for (let round = 0; round < ROUNDS; round += 1) {
       for (const [what, path, change, shown] of changes(scene, round)) {
         await goTo(page, path);
-        await sleep(1_000 + 130 * round);
+        await sleep(600 + 170 * round);
         const asked = performance.now();
         await Promise.all([change(), appears(page, "main", shown)]);
         times.set(what, [...(times.get(what) ?? []), Math.round(performance.now() - asked)]);

@@ -75,7 +75,7 @@ async function post(url, body) {
   return JSON.parse(text);
 }
 
-/** A platform of `tests/scenes`, which has the steps and the tasks. */
+/** A platform of `scenes/`, which has the steps and the tasks. */
 export class Scene {
   /**
    * @param {string} control

@@ -351,6 +351,7 @@ describe("the page", { concurrency: 3 }, () => {
       const light = await background();
       await page.emulateMedia({ colorScheme: "dark" });
       assert.notEqual(await background(), light);
+      await picture(page, "dark");
       await press("t");
       await page.reload();
       await shows(title, "box-2/api");

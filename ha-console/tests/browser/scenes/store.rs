@@ -9,6 +9,7 @@ use ha::spi::Backend;
 use ha_conformance::Missing;
 use ha_conformance::servers::Folder;
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 
@@ -35,6 +36,11 @@ impl Store {
                 let etcd = Etcd::builder().start().map_err(missing)?;
                 (format!("etcd://{}", etcd.member(0).client_address()), Box::new(etcd))
             }
+            "postgres" => {
+                // Each of two hundred nodes has up to three connections.
+                let postgres = Postgres::start(15, &["max_connections=700"]).map_err(missing)?;
+                (postgres.url(), Box::new(postgres))
+            }
             "redis" => {
                 let redis = Redis::builder().without_persistence().start().map_err(missing)?;
                 (format!("redis://{}?first_use=grant", redis.server(0).address()), Box::new(redis))
@@ -43,7 +49,7 @@ impl Store {
                 let zookeeper = ZooKeeper::builder().start().map_err(missing)?;
                 (format!("zk://{}", zookeeper.member(0).client_address()), Box::new(zookeeper))
             }
-            _ => bail!("unknown store {backend:?}; there are memory, local, etcd, redis and zk"),
+            _ => bail!("unknown store {backend:?}; there are memory, local, etcd, postgres, redis and zk"),
         };
         Ok(Self::Shared { url, _server: server })
     }
