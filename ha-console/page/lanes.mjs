@@ -97,7 +97,12 @@ export function drawLanes({ lanes, laneOf, since, changes, height, onPick }) {
       presence.get(laneOf(node))?.some((it) => it.since <= time && time <= it.until);
     return isPresent(at - 3 * perPixel) && isPresent(Math.min(now(), at + 3 * perPixel));
   };
-  const shown = changes.filter((change) => change.at >= since && !isRoutine(change));
+  /** A term can be seen before its node, whose dot would then cover the label. @param {Change} change */
+  const isCovered = ({ kind, verb, node, at }) =>
+    kind === "node" &&
+    verb === "got" &&
+    terms.get(laneOf(node))?.some((it) => it.since < at && at < it.until);
+  const shown = changes.filter((change) => change.at >= since && !isRoutine(change) && !isCovered(change));
   return h(
     "svg.lanes",
     { width, height: bottom + 10, role: "group", "aria-label": "Timeline", class: onPick && "pickable" },

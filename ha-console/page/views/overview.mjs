@@ -180,7 +180,7 @@ function latest() {
   const items = Array.from(lines.values(), ([change, ...others]) => {
     const verb = change.verb === "got" ? "connected" : "left";
     const together = [`${others.length + 1} nodes of `, link("node", machineOf(change.node)), ` ${verb}`];
-    const text = h("span", null, others.length > 0 ? together : sentence(change));
+    const text = h("span", null, others.length > 0 ? together : sentence(change, false));
     return h(
       "li",
       null,

@@ -116,20 +116,25 @@ function gapText({ since, at, why }) {
   return faint(`Gap of ${span(at - since)} from ${clock(since)}: ${what}`);
 }
 
-/** @type {(change: Change) => Child} */
-export function sentence(change) {
+/** @param {Change} change */
+export function sentence(change, namesTerm = true) {
   const { node, from } = change;
-  return [link("node", node), " ", predicate(change), from !== null && [", from ", link("node", from)]];
+  return [
+    link("node", node),
+    " ",
+    predicate(change, namesTerm),
+    from !== null && [", from ", link("node", from)],
+  ];
 }
 
-/** @type {(change: Change) => Child} */
-function predicate({ kind, verb, names, count, parts, token: term }) {
+/** @type {(change: Change, namesTerm: boolean) => Child} */
+function predicate({ kind, verb, names, count, parts, token: term }, namesTerm) {
   const [got, thing] = [verb === "got", link(kind, names[0])];
   switch (kind) {
     case "node":
       return got ? "connected" : "left";
     case "election":
-      if (verb === "got") return ["took the lead of ", thing, " in term ", token(term)];
+      if (verb === "got") return ["took the lead of ", thing, namesTerm && [" in term ", token(term)]];
       return [
         { lost: "vanished as the leader of ", released: "stepped down from ", ended: "no longer leads " }[
           verb
