@@ -73,6 +73,19 @@ export function judgeWorkSet({ paused, ready, claimed, dead, since, workers }) {
   return ready + claimed > 0 ? ["good", "working"] : ["good", "idle"];
 }
 
+/** When the page first saw each report. @type {WeakMap<Job, number>} */
+const seenAt = new WeakMap();
+
+/**
+ * A report takes several requests. A run that ends between two of them looks cut short, until the
+ * next report.
+ * @param {Job} job
+ */
+function hasLasted(job) {
+  if (!seenAt.has(job)) seenAt.set(job, now());
+  return now() - (seenAt.get(job) ?? 0) >= 2 * SECOND;
+}
+
 /** @type {(job: Job) => Verdict} */
 export function judgeJob(job) {
   const ended = job.history.at(job.running ? 1 : 0);
@@ -81,7 +94,8 @@ export function judgeJob(job) {
   if (job.running) return ["good", "running"];
   if (late > LATE) return ["bad", "overdue", `is overdue by ${span(late)}`];
   if (ended?.failure !== undefined) return ["bad", "failed", `has failed on ${ended.node}: ${ended.failure}`];
-  if (ended && !ended.finished) return ["warn", "cut short", `was cut short on ${ended.node}`];
+  if (ended && !ended.finished)
+    return hasLasted(job) ? ["warn", "cut short", `was cut short on ${ended.node}`] : ["idle", "ending"];
   return job.request ? ["info", "requested"] : ["good", "scheduled"];
 }
 
