@@ -8,7 +8,8 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use super::{Failure, median};
 
-const ROUNDS: usize = 9;
+/// How many rounds count.
+pub const ROUNDS: usize = 9;
 
 /// Runs the round with this number, and returns its figure.
 type Round<'a> = Box<dyn FnMut(usize) -> Result<f64, Failure> + 'a>;
@@ -18,13 +19,12 @@ pub struct Contender<'a> {
     name: &'static str,
     round: Round<'a>,
     target: Option<&'static str>,
-    figures: Vec<f64>,
 }
 
 impl<'a> Contender<'a> {
     /// A contender whose `round` gets the number of the round, and returns the measured figure.
     pub fn new(name: &'static str, round: impl FnMut(usize) -> Result<f64, Failure> + 'a) -> Self {
-        Self { name, round: Box::new(round), target: None, figures: Vec::new() }
+        Self { name, round: Box::new(round), target: None }
     }
 
     /// Sets the target of its ratio to the peer, such as `>= 3`.
@@ -40,10 +40,28 @@ impl std::fmt::Debug for Contender<'_> {
     }
 }
 
-/// Measures `peer` and `ours` at one `work`. Prints their medians in `unit`, and the ratios.
+/// Lets the `contenders` take turns at one `work`. Returns the figures of each, round by round.
 ///
 /// Round 0 warms up caches and compilers, and does not count. Each round begins with another
 /// contender.
+///
+/// # Errors
+/// The first failure of a round.
+pub fn take_turns(work: &str, contenders: &mut [Contender<'_>]) -> Result<Vec<Vec<f64>>, Failure> {
+    let mut figures = vec![Vec::new(); contenders.len()];
+    for round in 0..=ROUNDS {
+        for turn in 0..contenders.len() {
+            let index = (round + turn) % contenders.len();
+            let contender = &mut contenders[index];
+            let figure = (contender.round)(round)
+                .map_err(|failure| format!("{work}, round {round} of {}: {failure}", contender.name))?;
+            figures[index].extend((round > 0).then_some(figure));
+        }
+    }
+    Ok(figures)
+}
+
+/// Lets `peer` and `ours` [take turns](take_turns). Prints their medians in `unit`, and the ratios.
 ///
 /// # Errors
 /// The first failure of a round.
@@ -54,22 +72,12 @@ pub fn compare<'a>(
     ours: impl IntoIterator<Item = Contender<'a>>,
 ) -> Result<(), Failure> {
     let mut all: Vec<_> = [peer].into_iter().chain(ours).collect();
-    let count = all.len();
-    for round in 0..=ROUNDS {
-        for turn in 0..count {
-            let contender = &mut all[(round + turn) % count];
-            let figure = (contender.round)(round)
-                .map_err(|failure| format!("{work}, round {round} of {}: {failure}", contender.name))?;
-            println!("{work}, round {round} of {}: {figure:.0} {unit}", contender.name);
-            contender.figures.extend((round > 0).then_some(figure));
-        }
-    }
-    for Contender { name, figures, .. } in &all {
+    let mut figures = take_turns(work, &mut all)?;
+    for (Contender { name, .. }, figures) in all.iter().zip(&figures) {
         println!("{work}, {name}: median {:.0} {unit} of {figures:.0?}", median(figures.clone()));
     }
-    let peer = all.remove(0);
-    let baseline = median(peer.figures);
-    for Contender { name, target, figures, .. } in all {
+    let (peer, baseline) = (all.remove(0), median(figures.remove(0)));
+    for (Contender { name, target, .. }, figures) in all.into_iter().zip(figures) {
         let (name, ratio) = (format!("{work}_{name}_to_{}", peer.name), median(figures) / baseline);
         match target {
             Some(target) => println!("figure {name} {ratio:.2} ratio target {target}"),
@@ -79,7 +87,7 @@ pub fn compare<'a>(
     Ok(())
 }
 
-/// A process that runs one round for each line of its input, and prints the figure as a line.
+/// A process that answers each line of its input with a line, such as the figure of a round.
 ///
 /// It lives through all rounds, as a service would. It is killed when this value is dropped.
 #[derive(Debug)]
@@ -108,12 +116,35 @@ impl Script {
     /// # Errors
     /// If the process has ended, or prints something else than a number.
     pub fn round(&mut self, number: usize) -> Result<f64, Failure> {
-        writeln!(self.input, "{number}")?;
+        self.send(&number.to_string())?;
+        let line = self.receive()?;
+        line.parse().map_err(|error| format!("the script printed {line:?}: {error}").into())
+    }
+
+    /// Writes one line to the script, and does not wait for its answer.
+    ///
+    /// # Errors
+    /// If the process has ended.
+    pub fn send(&mut self, line: &str) -> Result<(), Failure> {
+        Ok(self.input.write_all(format!("{line}\n").as_bytes())?)
+    }
+
+    /// Waits for the next line that the script prints.
+    ///
+    /// # Errors
+    /// If the process has ended.
+    pub fn receive(&mut self) -> Result<String, Failure> {
         let mut line = String::new();
         if self.output.read_line(&mut line)? == 0 {
             return Err("the script has ended".into());
         }
-        line.trim().parse().map_err(|error| format!("the script printed {line:?}: {error}").into())
+        Ok(line.trim().to_owned())
+    }
+
+    /// The id of the process.
+    #[must_use]
+    pub fn process_id(&self) -> u32 {
+        self.process.id()
     }
 }
 
