@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 
 use crate::failure::Failure;
 use crate::workspace::Workspace;
-use crate::{command, console, hatk, javascript};
+use crate::{command, console, hatk, peers};
 
 /// What the benchmarks need. `metrics` is left out, as it is by default: it would be measured too.
 const FEATURES: &str =
@@ -24,14 +24,14 @@ const PYTHON: &str = "python";
 /// The parts of the benchmark `engine`, which can be named without it.
 const ENGINE_PARTS: [&str; 4] = ["memory", "planner", "simulation", "work_set"];
 
-/// The peers in JavaScript. They are pinned, so that a ratio changes only with our code.
-pub(crate) const NPM_PEERS: [&str; 2] = ["bullmq@6.9.0", "ioredis@6.2.0"];
-
 /// Runs the benchmarks that `arguments` name, or all. Further words go to the benchmark.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     let (options, words): (Vec<&str>, Vec<&str>) = arguments.iter().partition(|word| word.starts_with('-'));
     if let Some(unknown) = options.iter().find(|option| **option != "--check") {
         return Err(Failure::new(format!("unknown option `{unknown}`; there is --check")));
+    }
+    if words == ["peers", "report"] {
+        return peers::write_report(workspace);
     }
     let (name, parts) = match words.split_first() {
         Some((part, _)) if ENGINE_PARTS.contains(part) => (&"engine", &words[..]),
@@ -41,7 +41,10 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
     if *name == "console" {
         figures.extend(measure(&mut console::benchmark(workspace, parts)?)?);
     } else if *name != PYTHON {
-        let mut cargo = if *name == "peers" { of_peers(workspace)? } else { named(workspace, name) };
+        let mut cargo = named(workspace, name);
+        if *name == "peers" {
+            cargo.env("HA_BENCH_PEERS", peers::prepare(workspace)?);
+        }
         figures.extend(measure(cargo.arg("--").args(parts))?);
     }
     if [PYTHON, "*"].contains(name) {
@@ -59,13 +62,6 @@ fn named(workspace: &Workspace, name: &str) -> Command {
     cargo.args(WITHOUT_BENCHMARKS.iter().flat_map(|package| ["--exclude", package]));
     cargo.args(["--bench", name]);
     cargo
-}
-
-/// Installs the peers, and returns the command for the benchmarks that compare with them.
-fn of_peers(workspace: &Workspace) -> Result<Command, Failure> {
-    let mut cargo = named(workspace, "*_peers");
-    cargo.env("HA_BENCH_NPM", javascript::install(workspace, "peers", &NPM_PEERS)?);
-    Ok(cargo)
 }
 
 /// Runs benchmarks, shows what they print as it comes, and picks the figures out of it.
@@ -128,13 +124,14 @@ impl Figure {
     }
 
     fn is_met(&self) -> bool {
-        match self.operator {
-            Operator::AtMost => self.value <= self.target,
-            Operator::Below => self.value < self.target,
-            Operator::AtLeast => self.value >= self.target,
-            Operator::Above => self.value > self.target,
-        }
+        self.operator.holds(self.value, self.target)
     }
+}
+
+/// Whether `value` meets a `target` such as `>= 2`.
+pub(crate) fn meets(value: f64, target: &str) -> bool {
+    let parsed = target.split_once(' ').and_then(|(operator, it)| Operator::parse(operator).zip(number(it)));
+    parsed.is_some_and(|(operator, target)| operator.holds(value, target))
 }
 
 impl Operator {
@@ -145,6 +142,15 @@ impl Operator {
             ">=" => Some(Self::AtLeast),
             ">" => Some(Self::Above),
             _ => None,
+        }
+    }
+
+    fn holds(self, value: f64, target: f64) -> bool {
+        match self {
+            Self::AtMost => value <= target,
+            Self::Below => value < target,
+            Self::AtLeast => value >= target,
+            Self::Above => value > target,
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::apt::create_directory;
 use crate::failure::Failure;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
-use crate::{bench, command, console};
+use crate::{command, console, peers};
 
 /// Pinned, so that a new rule fails no commit that has not changed.
 const TOOLS: [&str; 3] = ["oxlint@1.99.0", "typescript@7.1.2", "@types/node@20.19.43"];
@@ -17,8 +17,7 @@ const LINTS: &str = "--deny correctness --deny suspicious --deny-warnings";
 const TYPES: &str = "--noEmit --allowJs --checkJs --strict --skipLibCheck --module nodenext --types node";
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let folder =
-        install(workspace, "lints", &[&TOOLS[..], &bench::NPM_PEERS, &[console::PLAYWRIGHT]].concat())?;
+    let folder = install(workspace, "lints", &[&TOOLS[..], &peers::NPM, &[console::PLAYWRIGHT]].concat())?;
     let mut files = workspace.files()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "mjs"));
     let tool = |name: &str| Command::new(folder.join("node_modules/.bin").join(name));

@@ -33,6 +33,7 @@ mod manifest;
 mod outcome;
 mod package;
 mod packages;
+mod peers;
 mod python;
 mod quick;
 mod release;
@@ -66,8 +67,10 @@ cargo xtask <command>
   fix                 applies what clippy and rustfmt can mend by themselves
   bench [--check] [name [part ..]]
                       measures all, or one such as `fleet`, `redis`, `python` or `console`; with --check, a missed target is a failure
-  bench [--check] peers
-                      measures beside other libraries on the same server; needs node and npm for BullMQ
+  bench [--check] peers [store ..] [part ..]
+                      measures beside other libraries on the same server; needs a JDK, python3, node and npm.
+                      Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill
+  bench peers report  writes the tables and the chart of docs/performance.md from the last three runs
   package             packs the crates, and runs the platform and the program of the README from the packages alone
   deb [--profile name | --binary file]
                       builds the Debian package of hactl below target/deb, by default from a release build

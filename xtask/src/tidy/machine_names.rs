@@ -26,11 +26,11 @@ const HOSTS: &[&str] = &[
 ];
 
 /// Written by cargo, which names the source of each package.
-const GENERATED: &[&str] = &["Cargo.lock"];
+const GENERATED: &str = "Cargo.lock";
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for file in tree.files.iter().filter(|file| !GENERATED.contains(&&*file.path)) {
+    for file in tree.files.iter().filter(|file| file.path.rsplit('/').next() != Some(GENERATED)) {
         for (number, line) in file.text.lines().enumerate() {
             if let Some(directory) = DIRECTORIES.iter().find(|directory| has_absolute(line, directory)) {
                 let message = format!("a path below `{directory}` exists on one machine only");

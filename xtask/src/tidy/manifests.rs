@@ -6,6 +6,9 @@ use crate::manifest::Manifest;
 /// Decided once for all packages.
 const INHERITED: &[&str] = &["version", "edition", "rust-version", "license", "keywords", "categories"];
 
+/// The libraries that a benchmark compares with stay out of the lock file. It lints this package.
+const PEERS: &str = "ha-toolkit/benches/peers/libraries/rust/Cargo.toml";
+
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let Some(root_file) = tree.file("Cargo.toml") else { return Vec::new() };
     let root = Manifest::parse(&root_file.text);
@@ -16,7 +19,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
         );
     }
     let members = root.strings("workspace", "members");
-    for file in &tree.files {
+    for file in tree.files.iter().filter(|file| file.path != PEERS) {
         if let Some(directory) = file.path.strip_suffix("/Cargo.toml") {
             if !members.iter().any(|member| covers(member, directory)) {
                 problems.push(

@@ -1,0 +1,143 @@
+//! The libraries under measurement, and the commands that their processes take.
+//!
+//! A process gets the address of the server and the ttl in seconds as arguments. It answers each
+//! line of its input with one line, and ends with its input. It knows only the commands of the parts
+//! that it runs in.
+//!
+//! | command | the process | answer |
+//! |---|---|---|
+//! | `connect` | opens a client with a session | `ok` |
+//! | `locks COUNT MILLIS` | takes and releases `COUNT` locks in a loop each, on that client | pairs, seconds |
+//! | `contend COUNT MILLIS` | lets `COUNT` further clients take and release one lock in a loop | changes of the holder, seconds |
+//! | `acquire NAME` | waits for a lock, and then keeps it alive | `ok` |
+//! | `stop` | releases what it holds, and closes its clients | `ok` |
+//! | `fill QUEUE ITEMS` | adds items | `ok` |
+//! | `drain QUEUE ITEMS CONCURRENCY` | runs a worker with empty handlers until all are completed | items, seconds |
+//! | `completed QUEUE` | asks the server | the number of completed items |
+
+use std::process::Command;
+use std::time::Duration;
+
+use ha_conformance::figures::Failure;
+use ha_conformance::figures::peers::Script;
+
+use crate::store::{Endpoint, Store};
+use crate::{folder, ours};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Library {
+    Ours,
+    Go,
+    Curator,
+    RedisPy,
+    Tooz,
+    Rslock,
+    BullMq,
+    Apalis,
+}
+
+impl Library {
+    /// Also the name of the launcher that the xtask writes for a peer.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Ours => "ours",
+            Self::Go => "go",
+            Self::Curator => "curator",
+            Self::RedisPy => "redis-py",
+            Self::Tooz => "tooz",
+            Self::Rslock => "rslock",
+            Self::BullMq => "bullmq",
+            Self::Apalis => "apalis",
+        }
+    }
+
+    /// The address of a server, as this library writes it.
+    fn address(self, Endpoint { store, address }: Endpoint) -> String {
+        match (self, store) {
+            (Self::Ours, Store::Etcd) => format!("etcd://{address}"),
+            (Self::Ours, Store::ZooKeeper) => format!("zk://{address}"),
+            // Otherwise the first grants of a new namespace wait for one ttl.
+            (Self::Ours, Store::Redis) => format!("redis://{address}?first_use=grant"),
+            (Self::Tooz, Store::Etcd) => format!("etcd3+http://{address}?api_version=v3"),
+            (Self::Tooz, Store::ZooKeeper) => format!("zookeeper://{address}"),
+            (_, Store::Redis) => format!("redis://{address}"),
+            _ => address.to_string(),
+        }
+    }
+}
+
+/// How much a process has done in one round.
+pub(crate) struct Done {
+    pub(crate) count: f64,
+    pub(crate) seconds: f64,
+}
+
+/// The process of one library. It gets `SIGKILL` when this is dropped.
+pub(crate) struct Process {
+    pub(crate) library: Library,
+    script: Script,
+    /// The last command, for messages.
+    command: String,
+}
+
+impl Process {
+    /// Starts the process, and waits until it has connected.
+    pub(crate) fn start(library: Library, endpoint: Endpoint, ttl: Duration) -> Result<Self, Failure> {
+        let mut program = if library == Library::Ours {
+            let mut program = Command::new(std::env::current_exe()?);
+            program.arg(ours::ROLE);
+            program
+        } else {
+            Command::new(folder()?.join("bin").join(library.name()))
+        };
+        program.args([library.address(endpoint), ttl.as_secs().to_string()]);
+        let mut process = Self { library, script: Script::start(&mut program)?, command: String::new() };
+        process.order("connect")?;
+        Ok(process)
+    }
+
+    pub(crate) fn id(&self) -> u32 {
+        self.script.process_id()
+    }
+
+    /// Sends a command, and does not wait for its answer.
+    pub(crate) fn send(&mut self, command: &str) -> Result<(), Failure> {
+        command.clone_into(&mut self.command);
+        self.script.send(command).map_err(|failure| self.failure(&failure.to_string()))
+    }
+
+    /// Waits for the answer `ok`.
+    pub(crate) fn wait(&mut self) -> Result<(), Failure> {
+        let answer = self.answer()?;
+        if answer == "ok" { Ok(()) } else { Err(self.failure(&format!("it answered {answer:?}"))) }
+    }
+
+    /// Runs a command whose answer is `ok`.
+    pub(crate) fn order(&mut self, command: &str) -> Result<(), Failure> {
+        self.send(command)?;
+        self.wait()
+    }
+
+    /// Runs a command whose answer is `N` numbers.
+    pub(crate) fn ask<const N: usize>(&mut self, command: &str) -> Result<[f64; N], Failure> {
+        self.send(command)?;
+        let answer = self.answer()?;
+        let numbers: Option<Vec<f64>> = answer.split(' ').map(|word| word.parse().ok()).collect();
+        let numbers = numbers.and_then(|numbers| numbers.try_into().ok());
+        numbers.ok_or_else(|| self.failure(&format!("it answered {answer:?}")))
+    }
+
+    /// Runs a command that the process times.
+    pub(crate) fn time(&mut self, command: &str) -> Result<Done, Failure> {
+        let [count, seconds] = self.ask(command)?;
+        if count > 0.0 { Ok(Done { count, seconds }) } else { Err(self.failure("it did nothing")) }
+    }
+
+    fn answer(&mut self) -> Result<String, Failure> {
+        self.script.receive().map_err(|failure| self.failure(&failure.to_string()))
+    }
+
+    fn failure(&self, why: &str) -> Failure {
+        format!("`{}` failed in {}: {why}", self.command, self.library.name()).into()
+    }
+}

@@ -1,0 +1,149 @@
+//! Our side, as a service writes it: default options, under `#[tokio::main]`.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use ha::Coordinator;
+use ha::lock::{Mutex, MutexGuard};
+use ha::work_set::{Attempt, Item};
+use ha_conformance::figures::{Failure, failed};
+use tokio::sync::Notify;
+use tokio::task::JoinSet;
+
+/// The first argument that makes the benchmark's program run this side.
+pub(crate) const ROLE: &str = "as-ours";
+
+/// Runs the [commands](crate::library) on the input.
+#[tokio::main]
+pub(crate) async fn serve(url: &str, ttl: Duration) -> Result<(), Failure> {
+    let mut service = Service { url, ttl, nodes: Vec::new(), held: None };
+    for line in std::io::stdin().lines() {
+        let answer = Box::pin(service.run(&line?)).await?;
+        println!("{answer}");
+    }
+    Ok(())
+}
+
+struct Service<'a> {
+    url: &'a str,
+    ttl: Duration,
+    /// That of `connect`, and then those of `contend`.
+    nodes: Vec<Coordinator>,
+    held: Option<MutexGuard>,
+}
+
+impl Service<'_> {
+    async fn run(&mut self, command: &str) -> Result<String, Failure> {
+        let millis = |text: &str| text.parse().map(Duration::from_millis);
+        match command.split(' ').collect::<Vec<_>>()[..] {
+            ["connect"] => self.connect().await?,
+            ["locks", count, time] => return timed(locks(self.node()?, count.parse()?, millis(time)?)).await,
+            ["contend", count, time] => {
+                while self.nodes.len() <= count.parse()? {
+                    self.connect().await?;
+                }
+                return timed(contend(&self.nodes[1..], millis(time)?)).await;
+            }
+            ["acquire", name] => self.held = Some(self.node()?.mutex(name)?.acquire().await?),
+            ["stop"] => self.stop().await?,
+            ["fill", queue, items] => {
+                let items = (0..items.parse()?).map(|number| Item::new(format!("item-{number:08}"), number));
+                drop(self.node()?.work_set::<u32>(queue)?.add_all(items).await?);
+            }
+            ["drain", queue, items, concurrency] => {
+                return timed(drain(self.node()?, queue, items.parse()?, concurrency.parse()?)).await;
+            }
+            ["completed", queue] => {
+                return Ok(self.node()?.work_set::<u32>(queue)?.stats().await?.done.to_string());
+            }
+            _ => return Err(format!("unknown command {command:?}").into()),
+        }
+        Ok("ok".to_owned())
+    }
+
+    async fn connect(&mut self) -> Result<(), Failure> {
+        let name = format!("node-{}-{}", std::process::id(), self.nodes.len());
+        self.nodes.push(ha::builder().node(name).ttl(self.ttl).connect(self.url).await?);
+        Ok(())
+    }
+
+    fn node(&self) -> Result<&Coordinator, Failure> {
+        self.nodes.first().ok_or_else(|| failed("run a command before `connect`"))
+    }
+
+    async fn stop(&mut self) -> Result<(), Failure> {
+        if let Some(guard) = self.held.take() {
+            guard.release().await?;
+        }
+        for node in self.nodes.drain(..) {
+            node.shutdown(self.ttl).await?;
+        }
+        Ok(())
+    }
+}
+
+async fn timed(work: impl Future<Output = Result<u32, Failure>>) -> Result<String, Failure> {
+    let started = Instant::now();
+    let count = work.await?;
+    Ok(format!("{count} {}", started.elapsed().as_secs_f64()))
+}
+
+async fn locks(node: &Coordinator, count: usize, time: Duration) -> Result<u32, Failure> {
+    let end = Instant::now() + time;
+    if count == 1 {
+        // A first program has its loop in `main`, and not in a task.
+        return pairs(node.mutex("lock-0")?, end, || true).await;
+    }
+    let mut tasks = JoinSet::new();
+    for lock in 0..count {
+        tasks.spawn(pairs(node.mutex(&format!("lock-{lock}"))?, end, || true));
+    }
+    tasks.join_all().await.into_iter().sum()
+}
+
+async fn contend(nodes: &[Coordinator], time: Duration) -> Result<u32, Failure> {
+    let (end, holder) = (Instant::now() + time, Arc::new(AtomicUsize::new(usize::MAX)));
+    let mut tasks = JoinSet::new();
+    for (index, node) in nodes.iter().enumerate() {
+        let holder = Arc::clone(&holder);
+        let is_new_holder = move || holder.swap(index, Ordering::Relaxed) != index;
+        tasks.spawn(pairs(node.mutex("contended")?, end, is_new_holder));
+    }
+    tasks.join_all().await.into_iter().sum()
+}
+
+/// Takes and releases the `mutex` until the `end`. Returns how often `counts` was true under it.
+async fn pairs(mutex: Mutex, end: Instant, counts: impl Fn() -> bool) -> Result<u32, Failure> {
+    let mut count = 0;
+    while Instant::now() < end {
+        let guard = mutex.acquire().await?;
+        count += u32::from(counts());
+        guard.release().await?;
+    }
+    Ok(count)
+}
+
+async fn drain(node: &Coordinator, queue: &str, items: u32, concurrency: usize) -> Result<u32, Failure> {
+    let work = node.work_set::<u32>(queue)?;
+    let (calls, all_called) = (AtomicU32::new(0), Arc::new(Notify::new()));
+    let last_call = Arc::clone(&all_called);
+    let handler = move |_: Attempt<u32>| {
+        if calls.fetch_add(1, Ordering::Relaxed) + 1 == items {
+            last_call.notify_one();
+        }
+        async { Ok(()) }
+    };
+    // A watch from the start would wake this process for each batch.
+    let drained = async {
+        all_called.notified().await;
+        work.wait_drained().await
+    };
+    tokio::select! {
+        ended = work.run(concurrency, handler) => {
+            ended?;
+            Err(failed("keep the runner going"))
+        }
+        stats = drained => Ok(stats.map(|_| items)?),
+    }
+}

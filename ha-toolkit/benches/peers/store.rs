@@ -1,0 +1,82 @@
+//! The stores, the libraries that lock on each, and their servers.
+
+use std::net::SocketAddr;
+
+use ha_conformance::Missing;
+use ha_conformance::figures::{Failure, failed};
+use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::redis::Redis;
+use ha_conformance::servers::zookeeper::ZooKeeper;
+
+use crate::library::Library;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Store {
+    Etcd,
+    ZooKeeper,
+    Redis,
+}
+
+impl Store {
+    pub(crate) const ALL: [Self; 3] = [Self::Etcd, Self::ZooKeeper, Self::Redis];
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Etcd => "etcd",
+            Self::ZooKeeper => "zk",
+            Self::Redis => "redis",
+        }
+    }
+
+    /// Ours comes first, and then the fastest peer.
+    pub(crate) fn lock_libraries(self) -> &'static [Library] {
+        match self {
+            Self::Etcd => &[Library::Ours, Library::Go, Library::Tooz],
+            Self::ZooKeeper => &[Library::Ours, Library::Curator, Library::Tooz],
+            Self::Redis => &[Library::Ours, Library::Rslock, Library::RedisPy, Library::Tooz],
+        }
+    }
+}
+
+/// Where clients find a server.
+#[derive(Clone, Copy)]
+pub(crate) struct Endpoint {
+    pub(crate) store: Store,
+    pub(crate) address: SocketAddr,
+}
+
+/// One server with its data in memory. It runs until this is dropped.
+pub(crate) enum Server {
+    Etcd(Etcd),
+    ZooKeeper(ZooKeeper),
+    Redis(Redis),
+}
+
+impl Server {
+    pub(crate) fn start(store: Store) -> Result<Self, Failure> {
+        let started: Result<Self, Missing> = match store {
+            Store::Etcd => Etcd::builder().program("etcd-3.5").start().map(Self::Etcd),
+            Store::ZooKeeper => ZooKeeper::builder().start().map(Self::ZooKeeper),
+            Store::Redis => Redis::builder().without_persistence().start().map(Self::Redis),
+        };
+        started.map_err(|missing| missing.to_string().into())
+    }
+
+    pub(crate) fn endpoint(&self) -> Endpoint {
+        let (store, address) = match self {
+            Self::Etcd(etcd) => (Store::Etcd, etcd.member(0).client_address()),
+            Self::ZooKeeper(zookeeper) => (Store::ZooKeeper, zookeeper.member(0).client_address()),
+            Self::Redis(redis) => (Store::Redis, redis.server(0).address()),
+        };
+        Endpoint { store, address }
+    }
+
+    pub(crate) fn process_id(&self) -> Result<u32, Failure> {
+        let id = match self {
+            Self::Etcd(etcd) => etcd.member(0).process_id(),
+            Self::ZooKeeper(zookeeper) => zookeeper.member(0).process_id(),
+            Self::Redis(redis) => redis.server(0).process_id(),
+        };
+        id.ok_or_else(|| failed("find the process of the server"))
+    }
+}

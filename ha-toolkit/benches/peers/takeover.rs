@@ -1,0 +1,96 @@
+//! The parts `stop` and `kill`: the time from the end of a holder until a waiter has its lock.
+//!
+//! Holder and waiter are two processes. This program tells the holder to stop, or kills it, and
+//! waits for the answer of the waiter.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use ha_conformance::figures::Failure;
+use ha_conformance::figures::peers::{Contender, ROUNDS, take_turns};
+
+use crate::TTL;
+use crate::library::{Library, Process};
+use crate::results::Row;
+use crate::store::{Endpoint, Server, Store};
+
+/// The shortest ttl that a ZooKeeper with default settings grants. Each round waits for it.
+const SHORT_TTL: Duration = Duration::from_secs(4);
+/// The time that a waiter gets to join the queue.
+const QUEUEING: Duration = Duration::from_millis(60);
+/// The period at which redis-py polls.
+const POLLING: Duration = Duration::from_millis(100);
+
+/// The holder releases its lock and closes its client, as a service does on `SIGTERM`.
+pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(), Failure> {
+    let libraries: Vec<Library> = processes.iter().map(|process| process.library).collect();
+    let mut contenders = Vec::new();
+    for mut holder in processes {
+        let mut waiter = Process::start(holder.library, server.endpoint(), TTL)?;
+        holder.order("acquire stopped")?;
+        contenders.push(Contender::new(holder.library.name(), move |round| {
+            waiter.send("acquire stopped")?;
+            thread::sleep(QUEUEING + share(POLLING, round));
+            let stopped = Instant::now();
+            holder.send("stop")?;
+            waiter.wait()?;
+            let millis = stopped.elapsed().as_secs_f64() * 1e3;
+            holder.wait()?;
+            holder.order("connect")?;
+            std::mem::swap(&mut holder, &mut waiter);
+            Ok(millis)
+        }));
+    }
+    let figures = libraries.into_iter().zip(take_turns("stop", &mut contenders)?).collect();
+    let row = Row { part: "stop", store: server.endpoint().store, target: None, figures };
+    row.print("ms");
+    row.save()
+}
+
+/// The holder gets `SIGKILL`. The rounds mostly wait, so all libraries on all stores run at once.
+pub(crate) fn after_kill(stores: &[Store]) -> Result<(), Failure> {
+    let servers = stores.iter().map(|store| Server::start(*store)).collect::<Result<Vec<_>, _>>()?;
+    thread::scope(|scope| {
+        let begin = |endpoint: Endpoint| -> Vec<_> {
+            let libraries = endpoint.store.lock_libraries().iter().copied();
+            libraries.map(|library| (library, scope.spawn(move || kill_holders(library, endpoint)))).collect()
+        };
+        let running: Vec<_> = servers.iter().map(Server::endpoint).map(begin).collect();
+        for (store, threads) in stores.iter().zip(running) {
+            let mut row = Row { part: "kill", store: *store, target: None, figures: Vec::new() };
+            for (library, thread) in threads {
+                let figures = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+                row.figures.push((library, figures));
+            }
+            row.print(&format!("ms at a ttl of {SHORT_TTL:?}"));
+            row.save()?;
+        }
+        Ok(())
+    })
+}
+
+fn kill_holders(library: Library, endpoint: Endpoint) -> Result<Vec<f64>, Failure> {
+    let start = || Process::start(library, endpoint, SHORT_TTL);
+    let (mut holder, mut figures) = (start()?, Vec::new());
+    holder.order("acquire killed")?;
+    for round in 0..ROUNDS {
+        let mut waiter = start()?;
+        waiter.send("acquire killed")?;
+        // Most libraries renew after a third of the ttl.
+        thread::sleep(QUEUEING + share(SHORT_TTL / 3, round));
+        let killed = Instant::now();
+        drop(holder);
+        waiter.wait()?;
+        if killed.elapsed() < SHORT_TTL / 4 {
+            return Err(format!("a holder of {} lost its lock while it was alive", library.name()).into());
+        }
+        figures.push(killed.elapsed().as_secs_f64() * 1e3);
+        holder = waiter;
+    }
+    Ok(figures)
+}
+
+/// Spreads the rounds evenly over a `period`, so that they hit all of its phases.
+fn share(period: Duration, round: usize) -> Duration {
+    period.mul_f64(round as f64 / ROUNDS as f64)
+}

@@ -1,0 +1,170 @@
+//! Fetches, lints and builds the libraries that `cargo xtask bench peers` compares the toolkit with.
+//!
+//! Each gets a launcher in `target/peers/bin`. Their versions are pinned, so that a ratio changes
+//! only with our code.
+
+mod chart;
+mod report;
+mod results;
+
+pub(crate) use report::write as write_report;
+
+use std::ffi::OsStr;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::failure::Failure;
+use crate::python::Environment;
+use crate::workspace::Workspace;
+use crate::{command, hatk, javascript, setup};
+
+const SOURCES: &str = "ha-toolkit/benches/peers/libraries";
+
+pub(crate) const NPM: [&str; 2] = ["bullmq@6.9.0", "ioredis@6.2.0"];
+/// The requirements of the tests of `hatk` pin these, and all that they depend on.
+const PYPI: [&str; 4] = ["etcd3gw", "kazoo", "redis", "tooz"];
+
+/// This release pins the peers in Go and Java. Its client of etcd has the version of the server.
+const DEBIAN: &[&str] = &["trixie"];
+/// The compiler, and only what the client imports: the package also has the server's sources.
+const GO: &[&str] = &[
+    "golang-1.24-go",
+    "golang-1.24-src",
+    "golang-etcd-server-dev",
+    "golang-github-coreos-go-semver-dev",
+    "golang-github-coreos-go-systemd-dev",
+    "golang-github-gogo-protobuf-dev",
+    "golang-github-golang-protobuf-1-5-dev",
+    "golang-github-grpc-ecosystem-grpc-gateway-dev",
+    "golang-go.uber-atomic-dev",
+    "golang-go.uber-multierr-dev",
+    "golang-go.uber-zap-dev",
+    "golang-golang-x-net-dev",
+    "golang-golang-x-sys-dev",
+    "golang-golang-x-text-dev",
+    "golang-google-genproto-dev",
+    "golang-google-grpc-dev",
+    "golang-google-protobuf-dev",
+];
+const JAVA: &[&str] = &[
+    "libcurator-client-java",
+    "libcurator-framework-java",
+    "libcurator-recipes-java",
+    "libguava-java",
+    "libnetty-java",
+    "libslf4j-java",
+    "libzookeeper-java",
+];
+const ARCHIVES: &[&str] = &[
+    "curator-client",
+    "curator-framework",
+    "curator-recipes",
+    "guava",
+    "netty-buffer",
+    "netty-codec",
+    "netty-common",
+    "netty-handler",
+    "netty-transport",
+    "slf4j-api",
+    "slf4j-nop",
+    "zookeeper",
+    "zookeeper-jute",
+];
+
+/// The folder of the launchers, the builds and the results.
+fn folder(workspace: &Workspace) -> PathBuf {
+    workspace.target().join("peers")
+}
+
+/// Gets the servers and all peers ready. Returns the folder for `HA_BENCH_PEERS`.
+pub(crate) fn prepare(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    setup::fetch(workspace, &["etcd-3.5", "redis-server", "zookeeper"])?;
+    let peers = Peers { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) };
+    peers.go()?;
+    peers.java().map_err(Failure::because("build the peer in Java, which needs a JDK 17 or later"))?;
+    peers.python()?;
+    peers.javascript()?;
+    peers.rust()?;
+    Ok(peers.folder)
+}
+
+struct Peers<'a> {
+    workspace: &'a Workspace,
+    sources: PathBuf,
+    folder: PathBuf,
+}
+
+impl Peers<'_> {
+    fn go(&self) -> Result<(), Failure> {
+        let root = setup::unpack(self.workspace, "go", DEBIAN, GO, &[])?;
+        let tool = |name: &str| {
+            let mut tool = Command::new(root.join("usr/lib/go-1.24/bin").join(name));
+            tool.current_dir(&self.sources).env_remove("GOROOT").env("CGO_ENABLED", "0");
+            // Debian lays its libraries out as a GOPATH.
+            tool.env("GO111MODULE", "off").env("GOPATH", root.join("usr/share/gocode"));
+            tool.env("GOCACHE", self.folder.join("go/cache"));
+            tool
+        };
+        let program = self.folder.join("go/etcd");
+        command::run(tool("go").args(["build", "-o"]).arg(&program).arg("etcd.go"))?;
+        command::run(tool("go").args(["vet", "etcd.go"]))?;
+        let changes = command::capture(tool("gofmt").args(["-d", "etcd.go"]))?;
+        if !changes.is_empty() {
+            return Err(Failure::new(format!("gofmt would change {SOURCES}/etcd.go:\n{changes}")));
+        }
+        self.add_launcher("go", &[&program])
+    }
+
+    fn java(&self) -> Result<(), Failure> {
+        let root = setup::unpack(self.workspace, "curator", DEBIAN, JAVA, &[])?;
+        let classes = self.folder.join("java");
+        let archives = ARCHIVES.iter().map(|name| root.join(format!("usr/share/java/{name}.jar")));
+        let path = std::env::join_paths(archives.chain([classes.clone()]))
+            .map_err(Failure::because("write a class path"))?;
+        // `path` and `classfile` are about the archives, which name others that are not needed.
+        let mut javac = Command::new("javac");
+        javac.args(["-Xlint:all,-path,-classfile", "-Werror", "-cp"]).arg(&path).arg("-d").arg(classes);
+        command::run(javac.arg(self.sources.join("Curator.java")))?;
+        self.add_launcher("curator", &[&"java", &"-cp", &path, &"Curator"])
+    }
+
+    fn python(&self) -> Result<(), Failure> {
+        let environment = Environment::create(Path::new("python3"), self.folder.join("python"))?;
+        let pins = self.workspace.root().join(hatk::FOLDER).join("tests/requirements.txt");
+        command::run(environment.pip().arg("--constraint").arg(pins).args(PYPI))?;
+        let (python, script) = (environment.tool("python"), self.sources.join("locks.py"));
+        // With `-E` no variable keeps Python from storing its compiled modules.
+        ["redis-py", "tooz"]
+            .iter()
+            .try_for_each(|name| self.add_launcher(name, &[&python.get_program(), &"-E", &script, name]))
+    }
+
+    fn javascript(&self) -> Result<(), Failure> {
+        // Node.js looks for packages only in the folders above a script.
+        let script = javascript::install(self.workspace, "peers", &NPM)?.join("bullmq.mjs");
+        fs::copy(self.sources.join("bullmq.mjs"), &script)
+            .map_err(Failure::because(format!("write {}", script.display())))?;
+        self.add_launcher("bullmq", &[&"node", &script])
+    }
+
+    fn rust(&self) -> Result<(), Failure> {
+        let target = self.folder.join("rust");
+        let cargo = |arguments: &[&str]| {
+            let mut cargo = self.workspace.cargo(arguments);
+            command::run(cargo.current_dir(self.sources.join("rust")).env("CARGO_TARGET_DIR", &target))
+        };
+        cargo(&["fmt", "--check"])?;
+        cargo(&["build", "--release", "--locked"])?;
+        cargo(&["clippy", "--release", "--locked", "--", "-D", "warnings"])?;
+        let program = target.join("release/rust-peers");
+        ["rslock", "apalis"].iter().try_for_each(|name| self.add_launcher(name, &[&program, name]))
+    }
+
+    /// The launcher becomes the peer's process, so that the benchmark can count and kill it by id.
+    fn add_launcher(&self, name: &str, words: &[&dyn AsRef<OsStr>]) -> Result<(), Failure> {
+        let words: Vec<String> = words.iter().map(|word| format!("'{}'", word.as_ref().display())).collect();
+        let script = format!("#!/bin/sh\nexec {} \"$@\"\n", words.join(" "));
+        setup::write_script(&self.folder.join("bin").join(name), &script)
+    }
+}
