@@ -88,9 +88,9 @@ impl<'a> Changes<'a> {
             .with_extension("")
             .iter()
             .any(|part| part == "tests" || part.to_string_lossy().ends_with("_test"));
-        if crate::python::is_python(file) && package.name == crate::hatk::FOLDER {
-            self.add_stages(package);
-        } else if inside.starts_with("tests") && package.name == crate::console::FOLDER {
+        let is_of_hatk = crate::python::is_python(file) && package.name == crate::hatk::FOLDER;
+        let is_for_browser = inside.starts_with("tests") && package.name == crate::console::FOLDER;
+        if is_of_hatk || is_for_browser {
             self.add_stages(package);
         } else if inside.starts_with("tests") {
             self.add_test(package, file);
