@@ -1,36 +1,29 @@
 //! A worker of apalis with empty handlers, on Redis.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use apalis::prelude::{BoxDynError, TaskSink, WorkerBuilder, WorkerBuilderExt, WorkerContext};
-use apalis_redis::{Config, RedisStorage};
+use apalis_redis::{Config, ConnectionManager, RedisStorage};
 
 use crate::{Failure, timed};
 
+/// apalis-redis 1.0.0 passes all new items of a queue to one `unpack` of Lua, which fails at about
+/// 8,000. So the items lie in several queues of this length, which are emptied one after the other.
+const LONGEST: u32 = 5_000;
+
 pub(crate) async fn serve(url: &str) -> Result<(), Failure> {
-    let mut connection = apalis_redis::connect(url).await?;
+    let connection = apalis_redis::connect(url).await?;
     for line in std::io::stdin().lines() {
         let (line, mut answer) = (line?, "ok".to_owned());
-        let storage = |config| RedisStorage::<u32>::new(connection.clone()).with_config(config);
         match line.split(' ').collect::<Vec<_>>()[..] {
             ["connect"] => {}
-            ["fill", queue, items] => {
-                let mut storage = storage(Config::default().queue(queue));
-                for batch in (0..items.parse()?).collect::<Vec<u32>>().chunks(1_000) {
-                    storage.push_bulk(batch.to_vec()).await?;
-                }
-            }
+            ["fill", queue, items] => fill(&connection, queue, items.parse()?).await?,
             ["drain", queue, items, concurrency] => {
-                // By default it fetches ten items at a time, which would leave most handlers idle.
-                let concurrency = concurrency.parse()?;
-                let storage = storage(Config::default().queue(queue).batch_size(concurrency));
-                answer = timed(drain(storage, items.parse()?, concurrency)).await?;
+                answer = timed(drain(&connection, queue, items.parse()?, concurrency.parse()?)).await?;
             }
-            ["completed", queue] => {
-                let done = Config::default().queue(queue).done_jobs_set();
-                answer = redis::cmd("ZCARD").arg(done).query_async::<u32>(&mut connection).await?.to_string();
-            }
+            ["completed", queue] => answer = completed(connection.clone(), queue).await?.to_string(),
             _ => return Err(format!("unknown command {line:?}").into()),
         }
         println!("{answer}");
@@ -38,8 +31,36 @@ pub(crate) async fn serve(url: &str) -> Result<(), Failure> {
     Ok(())
 }
 
+/// The queues for this many `items`, each with its share of them.
+fn parts(queue: &str, items: u32) -> impl Iterator<Item = (Config, Range<u32>)> {
+    (0..items).step_by(LONGEST as usize).map(move |first| {
+        (Config::default().queue(format!("{queue}-{first}")), first..items.min(first + LONGEST))
+    })
+}
+
+async fn fill(connection: &ConnectionManager, queue: &str, items: u32) -> Result<(), Failure> {
+    for (config, share) in parts(queue, items) {
+        RedisStorage::<u32>::new(connection.clone()).with_config(config).push_bulk(share.collect()).await?;
+    }
+    Ok(())
+}
+
+async fn drain(
+    connection: &ConnectionManager,
+    queue: &str,
+    items: u32,
+    concurrency: usize,
+) -> Result<u32, Failure> {
+    for (config, share) in parts(queue, items) {
+        // By default it fetches ten items at a time, which would leave most handlers idle.
+        let storage = RedisStorage::new(connection.clone()).with_config(config.batch_size(concurrency));
+        work(storage, share.end - share.start, concurrency).await?;
+    }
+    Ok(items)
+}
+
 /// A stopped worker stores its last results before it returns.
-async fn drain(storage: RedisStorage<u32>, items: u32, concurrency: usize) -> Result<u32, Failure> {
+async fn work(storage: RedisStorage<u32>, items: u32, concurrency: usize) -> Result<(), Failure> {
     let calls = Arc::new(AtomicU32::new(0));
     let handler = move |_: u32, worker: WorkerContext| {
         let is_last = calls.fetch_add(1, Ordering::Relaxed) + 1 == items;
@@ -51,5 +72,16 @@ async fn drain(storage: RedisStorage<u32>, items: u32, concurrency: usize) -> Re
         }
     };
     WorkerBuilder::new("worker").backend(storage).concurrency(concurrency).build(handler).run().await?;
-    Ok(items)
+    Ok(())
+}
+
+async fn completed(mut connection: ConnectionManager, queue: &str) -> Result<u32, Failure> {
+    let mut sum = 0;
+    for (config, _) in parts(queue, u32::MAX) {
+        match redis::cmd("SCARD").arg(config.done_jobs_set()).query_async::<u32>(&mut connection).await? {
+            0 => break,
+            done => sum += done,
+        }
+    }
+    Ok(sum)
 }
