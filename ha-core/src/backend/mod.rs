@@ -10,11 +10,13 @@
 //! | what the tasks of a session share, and its end | [`SessionContext`], [`SessionEnd`] |
 //! | a commit that happens exactly once although replies are lost | [`CommitProtocol`], [`commit()`] |
 //! | a place where the store notes which commit it applied | [`OpSlots`] |
+//! | to send the transactions of many locks in one request | [`Batcher`] |
 //! | to try again | [`Retry`], [`SessionContext::persist`] |
 //! | watches that cost bounded memory | [`WatchBuffer`], [`watch_channel`] |
 //! | to notice a restored backup or a lossy failover | [`RollbackState`] |
 //! | its own URLs, and their options | [`register`], [`UrlOptions`] |
 
+mod batch;
 mod commit;
 mod context;
 mod end;
@@ -26,6 +28,7 @@ mod session;
 mod slots;
 mod watch;
 
+pub use batch::Batcher;
 pub use commit::{Attempt, CommitProtocol, commit, fence_off, find_commit};
 pub use context::{SessionContext, session_record};
 pub use end::{EndReason, SessionEnd};
