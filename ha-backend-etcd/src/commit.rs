@@ -6,13 +6,12 @@
 //! A proxy may send a copy twice. The answer is then that to the second copy, which conflicts with
 //! the first one. So each refusal is compared with the mark that the transaction leaves.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, find_commit};
 use ha_core::spi::{Committed, Conflict, Lineage, Listing, Outcome, Revision, Stamp, Txn};
 use ha_core::{Error, ErrorKind};
 
-use crate::batch::BatchQueue;
 use crate::client::{Compare, Found, Is, Lease, Read, Step, TxnAnswer, TxnRequest};
 use crate::error::{Failure, FailureKind};
 use crate::inner::SessionInner;
@@ -61,7 +60,7 @@ impl CommitProtocol for SessionInner {
     async fn send(self: &Arc<Self>, commit: &mut Commit, epoch: u64) -> Result<Attempt, Error> {
         let request = commit.plan.request(&self.layout, &self.record, epoch, commit.slot());
         let answer = if commit.may_batch {
-            send_batched(self, &commit.plan, request).await
+            self.send_batched(request, || commit.plan.touched()).await
         } else {
             self.client.txn(request).await
         };
@@ -130,32 +129,6 @@ impl CommitProtocol for SessionInner {
         let when = vec![Compare { key: key.clone(), is: Is::CreatedAt(created.created().as_u64()) }];
         let request = TxnRequest { when, then: vec![Step::Delete(key)], otherwise: Vec::new() };
         self.client.txn(request).await.map(drop).map_err(into_error)
-    }
-}
-
-/// Sends a transaction at once if no other one is under way, and otherwise in the next batch.
-async fn send_batched(
-    session: &Arc<SessionInner>,
-    plan: &Plan,
-    request: TxnRequest,
-) -> Result<TxnAnswer, Failure> {
-    if let Some(_unbatched) = session.batcher.try_unbatched() {
-        return session.client.txn(request).await;
-    }
-    let start = |queue| session.context.spawn("etcd-batches", send_batches(Arc::downgrade(session), queue));
-    session.batcher.send(request, plan.touched(), start).await
-}
-
-/// Sends one batch after the other, until the session is dropped.
-async fn send_batches(session: Weak<SessionInner>, mut queue: BatchQueue) {
-    while let Some(batch) = queue.next().await
-        && let Some(session) = session.upgrade()
-    {
-        // The session may have ended while the batch waited.
-        match session.check_open(OPERATION) {
-            Ok(()) => batch.send(&session.client, &session.record).await,
-            Err(error) => batch.refuse(&error),
-        }
     }
 }
 

@@ -15,7 +15,7 @@ const REQUEST_BYTES_MAX: usize = 1_572_864 - 8 * 1024;
 const OVERHEAD_BYTES: usize = 32;
 /// The most steps in a transaction of a server with default limits.
 pub(crate) const STEPS_MAX: usize = 128;
-/// The most conditions, steps and bytes of a transaction in a batch. 64 of them fit into a request.
+/// The most conditions, steps and bytes of a transaction in a batch. A whole batch fits into a request.
 const BATCHED_STEPS_MAX: usize = 16;
 const BATCHED_BYTES_MAX: usize = 8 * 1024;
 /// Up to this many guards, a refused request reads their keys itself. The server parses and logs
