@@ -199,8 +199,8 @@ impl SessionInner {
     /// Pipelines the nodes that the transaction needs, the transaction, and its reads. A collection
     /// that is `counted` is not listed.
     async fn send_copy(
-        &self,
-        connection: &Connection,
+        self: &Arc<Self>,
+        connection: &Verified,
         commit: &Commit,
         epoch: u64,
         counted: Option<&str>,
@@ -220,6 +220,12 @@ impl SessionInner {
             }
         }
         let steps = plan.request(&self.marker, version_of(epoch), slot_path, counted);
+        // A batch goes later, so nothing can be pipelined around it.
+        let is_bare = needed.is_empty() && entries.is_empty() && collections.is_empty();
+        if is_bare && let Some(queue) = plan.batchable_in() {
+            let reads = Reads { collections: VecDeque::new(), entries: Ok(VecDeque::new()) };
+            return Replies { results: self.send_batched(connection, steps, queue).await, reads };
+        }
         let (created, results, collections, entries) = tokio::join!(
             biased;
             Box::pin(pipeline(needed.iter().map(|(path, mode)| connection.create(path, b"", *mode)))),

@@ -54,6 +54,7 @@
 //   commit, watch
 //   backend
 mod backend;
+mod batch;
 mod client;
 mod commit;
 mod config;

@@ -19,6 +19,8 @@ use crate::keys::{self, Detail, Layout, session_text};
 /// The longest request that a server takes by default, less room for the envelope. A server hangs
 /// up on a longer one.
 const REQUEST_BYTES_MAX: usize = 1_048_575 - 16 * 1024;
+/// The longest step of a transaction in a batch.
+const BATCHED_BYTES_MAX: usize = 2 * 1024;
 
 /// A transaction, translated into steps.
 #[derive(Debug)]
@@ -206,6 +208,17 @@ impl Plan {
         let (queue, name) =
             path.rsplit_once('/').filter(|_| !matches!(read.page.order(), Order::Only { .. }))?;
         Some(Entered { queue: queue.to_owned(), name: name.to_owned() })
+    }
+
+    /// The collection that it changes, if it may share a revision with transactions on other ones.
+    ///
+    /// That holds if it only creates or deletes one small entry that the session owns under a unique
+    /// name, as a lock does. The tokens of one lock then still grow strictly.
+    pub(crate) fn batchable_in(&self) -> Option<&Collection> {
+        let ([operation], [(_, step)]) = (self.txn.operations(), self.steps.as_slice()) else { return None };
+        // A guard would be a second step, and so would the companion of a reusable name.
+        let is_own = self.owned_bytes > 0 || self.released_bytes > 0;
+        (is_own && step.bytes() <= BATCHED_BYTES_MAX).then(|| operation.key().collection())
     }
 
     /// The steps to send, guarded by this `version` of the marker, with their mark in `slot`. A

@@ -23,6 +23,7 @@ use ha_core::spi::{Lineage, Renewal, SessionId};
 use ha_core::{Error, ErrorKind};
 use tokio::sync::watch;
 
+use crate::batch::Batcher;
 use crate::client::{
     Connection, CreateMode, RemoteClose, Settings, Stat, State, StateChanges, Status, Step, TreeWatcher,
     close_remote_session,
@@ -61,6 +62,7 @@ pub(crate) struct SessionInner {
     /// The data of the marker.
     pub(crate) record: Vec<u8>,
     pub(crate) slots: OpSlots,
+    pub(crate) batcher: Batcher,
     /// The slots whose nodes are known to exist.
     pub(crate) created_slots: Mutex<BTreeSet<u32>>,
     pub(crate) owned: Arc<OwnedBytes>,
@@ -111,6 +113,11 @@ pub(crate) struct Verified {
 }
 
 impl Verified {
+    /// The [epoch of the connection](State::epoch) at that time.
+    pub(crate) fn epoch(&self) -> u64 {
+        self.epoch
+    }
+
     /// Fails if the connection has changed since. The replies so far may then come from a server
     /// that lags, or from a restored store.
     pub(crate) fn confirm(&self) -> Result<(), Failure> {
@@ -146,6 +153,7 @@ impl SessionInner {
             generation: opened.generation,
             deadline: Mutex::new(opened.deadline),
             slots: OpSlots::new(0..=LAST_SLOT),
+            batcher: Batcher::default(),
             created_slots: Mutex::default(),
             owned: Arc::default(),
             collections: KnownPaths::default(),

@@ -170,3 +170,17 @@ fn a_queue_is_counted_when_all_that_is_asked_is_who_else_is_in_it() {
     let left = |children| Some(Stat { children, ..Stat::default() });
     assert_eq!(Plan::count(&[None, None, left(1), left(0)]), Some(1));
 }
+
+#[test]
+fn only_one_small_change_of_an_own_entry_with_a_unique_name_may_join_a_batch() {
+    let may_join = |txn| plan(txn).batchable_in().is_some();
+    let create = |value: &str, naming| Txn::new().create_owned(key("a"), value.to_owned(), naming);
+    assert!(may_join(create("", Naming::Unique)));
+    assert!(may_join(Txn::new().delete(stamp("a", 0, ""))));
+
+    assert!(!may_join(create("", Naming::Reusable)));
+    assert!(!may_join(create(&"x".repeat(4_096), Naming::Unique)));
+    assert!(!may_join(create("", Naming::Unique).present(key("b"))));
+    assert!(!may_join(Txn::new().create_persistent(key("a"), "", Naming::Unique)));
+    assert!(!may_join(Txn::new().update(stamp("a", 0, ""), "")));
+}

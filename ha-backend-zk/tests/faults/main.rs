@@ -4,6 +4,7 @@
 //! their histories.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
+mod batches;
 mod broken;
 mod commits;
 mod cut_off;
@@ -37,6 +38,7 @@ fn main() -> ExitCode {
         cut_off::TESTS,
         limits::TESTS,
         links::TESTS,
+        batches::TESTS,
         commits::TESTS,
         dropped::TESTS,
         removed::TESTS,
