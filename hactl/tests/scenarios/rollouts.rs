@@ -16,6 +16,8 @@ crate::scenarios! {
     a_rendered_value_is_checked_on_each_node_and_taken_back on FILE,
     of_two_publishers_the_later_one_wins_and_the_earlier_one_is_told on FILE,
     an_operator_stops_drains_and_resumes on FILE,
+    a_value_is_forced_fenced_and_chosen_from_the_history on FILE,
+    a_check_is_repeated_and_a_failed_version_can_stay on FILE,
     a_node_that_never_reports_and_bad_input_are_said_clearly on FILE,
 }
 
@@ -299,6 +301,42 @@ fn an_operator_stops_drains_and_resumes(site: &Site) {
     site.ok("hactl undrain b");
     site.ok("hactl rollout wait packs --min 3");
     assert_eq!(begun(site), "a v2, b v2, b v1, c v2, b v2");
+}
+
+fn a_value_is_forced_fenced_and_chosen_from_the_history(site: &Site) {
+    let _a = start(site, "a", "");
+    let version = |line: &str| site.json(&format!("rollout {line}"))["version"].clone();
+    assert_eq!([version("publish packs v1"), version("publish packs v1")], [1, 1]);
+    assert_eq!(version("publish packs v1 --force"), 2);
+
+    let under_lock = "echo $HA_FENCE >fence; hactl rollout publish packs v3 --fence $HA_FENCE";
+    site.ok(&format!("hactl run --lock publisher -- sh -c '{under_lock}'"));
+    let late = format!("hactl rollout publish packs late --fence {}", site.read("fence").trim());
+    assert_eq!(site.run(&late).status.code(), Some(5), "unsafe: a former holder has published");
+    assert_eq!(site.ok("hactl rollout get packs"), "v3");
+
+    assert_eq!([version("publish packs v4"), version("back packs --to 1")], [4, 5]);
+    assert_eq!(site.read("a.content"), "v1");
+}
+
+fn a_check_is_repeated_and_a_failed_version_can_stay(site: &Site) {
+    site.write("install.sh", INSTALL);
+    site.write("check.sh", CHECK);
+    site.write("second.sh", "[ -e tried ] || { touch tried; exit 1; }");
+    let node = |node: &str, flags: &str| {
+        let install = format!("--state {node}.state {flags} -- sh install.sh {node}");
+        site.start(node, &format!("hactl install --rollout packs {install}"))
+    };
+    let _a = node("a", "--check 'sh second.sh' --check-within 1m");
+    let _b = node("b", "--check 'sh check.sh b' --check-within 0s --keep");
+    site.ok("hactl rollout publish packs v1 --one-at-a-time --min 2");
+
+    site.write("b.refuses", "v2");
+    failure(site, "publish packs v2", 1, "cannot load v2");
+    site.write("b.refuses", "");
+    site.ok("hactl rollout publish packs v3");
+    let of_b: Vec<_> = site.lines("journal").into_iter().filter(|line| line.starts_with("has b")).collect();
+    assert_eq!(of_b, ["has b v1", "has b v2", "has b v3"]);
 }
 
 fn a_node_that_never_reports_and_bad_input_are_said_clearly(site: &Site) {
