@@ -40,7 +40,11 @@ fn parts(queue: &str, items: u32) -> impl Iterator<Item = (Config, Range<u32>)> 
 
 async fn fill(connection: &ConnectionManager, queue: &str, items: u32) -> Result<(), Failure> {
     for (config, share) in parts(queue, items) {
-        RedisStorage::<u32>::new(connection.clone()).with_config(config).push_bulk(share.collect()).await?;
+        let mut storage = RedisStorage::<u32>::new(connection.clone()).with_config(config);
+        // One script adds a whole batch, and the connection waits only half a second for it.
+        for batch in share.collect::<Vec<_>>().chunks(200) {
+            storage.push_bulk(batch.to_vec()).await?;
+        }
     }
     Ok(())
 }
