@@ -1,7 +1,7 @@
 //! The part `counts`: what one lock and release, or one item, costs the client and the server.
 //!
-//! `/proc` has all but the system calls, which `perf` counts. That slows the client down, so it gets
-//! a round of its own. The packets are those of the whole loopback interface.
+//! `/proc` has all but the system calls, which `perf` counts. That slows the client down, so it
+//! gets a round of its own. The packets are those of the whole loopback interface.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

@@ -1,8 +1,8 @@
 //! The libraries under measurement, and the commands that their processes take.
 //!
 //! A process gets the address of the server and the ttl in seconds as arguments. It answers each
-//! line of its input with one line, and ends with its input. It knows only the commands of the parts
-//! that it runs in.
+//! line of its input with one line, and ends with its input. It knows only the commands of the
+//! parts that it runs in.
 //!
 //! | command | the process | answer |
 //! |---|---|---|

@@ -1,4 +1,4 @@
-//! The toolkit beside other libraries on one server: `cargo xtask bench peers [STORE ..] [PART ..]`.
+//! The toolkit beside other libraries: `cargo xtask bench peers [STORE ..] [PART ..]`.
 //!
 //! Each library runs in a process of its own, also ours, and takes [commands](library) on its
 //! input. `docs/performance.md` describes the method and the parts.

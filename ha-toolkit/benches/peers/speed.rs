@@ -53,7 +53,7 @@ impl Work {
         self.round_within(process, Process::time)
     }
 
-    /// Runs one round. `timed` runs the command that counts, without what comes before and after it.
+    /// Runs one round. `timed` runs the command that counts, without its preparation and check.
     pub(crate) fn round_within<T>(
         self,
         process: &mut Process,

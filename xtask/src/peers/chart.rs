@@ -1,7 +1,7 @@
 //! Draws the rates of all libraries as bars, in SVG.
 //!
-//! The picture has a background of its own, in the reader's colour scheme. So it is readable also on
-//! a page that has the other scheme.
+//! The picture has a background of its own, in the reader's colour scheme. So it is readable also
+//! on a page that has the other scheme.
 
 use super::results::{Results, Row, rounded};
 use crate::failure::Failure;
@@ -12,6 +12,9 @@ const WORKS: [(&str, &str); 4] = [
     ("contended", "One lock for 16 clients: hand-overs a second"),
     ("items", "One worker with 100 handlers: items a second"),
 ];
+
+const NOTE: &str = "Longer is better. A bar is the median, a line the middle half of the rounds. \
+                    Each group has its own scale.";
 
 const WIDTH: u32 = 760;
 const MARGIN: u32 = 20;
@@ -45,10 +48,11 @@ pub(super) fn draw(results: &Results) -> Result<String, Failure> {
         }
     }
     chart.y += 12;
-    chart.add_line("note", "Longer is better. A bar is the median, a line the middle half of the rounds. Each group has its own scale.");
+    chart.add_line("note", NOTE);
     let (height, elements) = (chart.y + MARGIN, chart.elements.join("\n"));
     Ok(format!(
-        "<svg xmlns='http://www.w3.org/2000/svg' width='{WIDTH}' height='{height}' viewBox='0 0 {WIDTH} {height}'>\n\
+        "<svg xmlns='http://www.w3.org/2000/svg' width='{WIDTH}' height='{height}' \
+         viewBox='0 0 {WIDTH} {height}'>\n\
          <title>The toolkit beside other libraries</title>\n<style>\n{STYLE}</style>\n\
          <rect class='back' width='100%' height='100%' rx='6'/>\n{elements}\n</svg>\n"
     ))

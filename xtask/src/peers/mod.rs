@@ -1,4 +1,4 @@
-//! Fetches, lints and builds the libraries that `cargo xtask bench peers` compares the toolkit with.
+//! Fetches, lints and builds the libraries that `cargo xtask bench peers` compares with.
 //!
 //! Each gets a launcher in `target/peers/bin`. Their versions are pinned, so that a ratio changes
 //! only with our code.
