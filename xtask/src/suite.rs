@@ -103,7 +103,7 @@ pub(crate) const ETCD: Suite = Suite {
     stage: "etcd",
     lanes: &[&[
         all("etcd_conformance"),
-        short("etcd_conformance_3_5"),
+        only_in_full("etcd_conformance_3_5"),
         short("etcd_conformance_cluster"),
         short("etcd_faults"),
         short("etcd_conformance").on(EtcdClient),
@@ -123,7 +123,7 @@ pub(crate) const ZK: Suite = Suite {
     stage: "zk",
     lanes: &[&[
         all("zk_conformance"),
-        short("zk_conformance_ensemble"),
+        only_in_full("zk_conformance_ensemble"),
         all("zk_faults"),
         short("zk_conformance").on(ZookeeperClient),
         only_in_full("zk_conformance_ensemble").on(ZookeeperClient),
@@ -140,7 +140,7 @@ pub(crate) const REDIS: Suite = Suite {
             all("redis_conformance"),
             short("redis_conformance_cluster"),
             short("redis_conformance_sentinels"),
-            short("redis_conformance_valkey"),
+            only_in_full("redis_conformance_valkey"),
         ],
         &[
             short("redis_faults"),
