@@ -27,6 +27,8 @@ import { eventsCard } from "./timeline.mjs";
 const MOVED_FOR = MINUTE;
 /** One page of the map. */
 const CELLS = 16_384;
+/** A map with more cells is painted after the rest of the page. */
+const LARGE = 2_000;
 /** Red is left for trouble. Further nodes get these hues again, turned and in other shades. */
 const HUES = [255, 170, 310, 85, 215, 350, 130, 55];
 /** From this size on, in pixels, a cell shows its number. */
@@ -255,7 +257,8 @@ function canvas(chart) {
     tabindex: 0,
     role: "img",
     "aria-label": `Map of ${counted(count, "partition")}`,
-    draw: (element) => paint(element, chart),
+    // A large map gets a task of its own, so that the page answers between the layout and the paint.
+    draw: (element) => (cells.length > LARGE ? paintLater(element, chart) : paint(element, chart)),
     onclick: (event) => choose(under(event)),
     onmousemove: (event) => {
       const partition = under(event);
@@ -263,6 +266,11 @@ function canvas(chart) {
     },
     onkeydown,
   });
+}
+
+/** @type {(element: HTMLCanvasElement, chart: Chart) => void} */
+function paintLater(element, chart) {
+  requestAnimationFrame(() => setTimeout(() => element.isConnected && paint(element, chart)));
 }
 
 /** What each canvas shows. @type {WeakMap<HTMLCanvasElement, string>} */
