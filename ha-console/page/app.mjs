@@ -227,9 +227,13 @@ function onNavigation(event) {
   const isOtherView =
     event instanceof HashChangeEvent && event.oldURL.split("?")[0] !== event.newURL.split("?")[0];
   if (!isOtherView) return;
-  root.querySelector("main")?.focus({ preventScroll: true });
-  scrollTo(0, 0);
-  root.querySelector(".side [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+  // These need the layout of the new view, which gets a task of its own.
+  const focused = document.activeElement;
+  setTimeout(() => {
+    if (document.activeElement === focused) root.querySelector("main")?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+    root.querySelector(".side [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+  });
 }
 
 const theme = localStorage.getItem(THEME);

@@ -18,6 +18,9 @@ const HIDDEN = /(?![\n\t\u200c\u200d])[\p{Cc}\p{Cf}]/gu;
 /** @type {WeakMap<Node, View>} */
 const shown = new WeakMap();
 
+/** The calls of `draw` wait until their elements are in the document. @type {(() => unknown)[]} */
+const drawings = [];
+
 /**
  * Describes an element. `selector` is its tag and its classes, such as `td.number`.
  * The property `key` keeps an element with its row when rows move.
@@ -58,6 +61,7 @@ export function visible(text) {
  */
 export function render(parent, ...children) {
   patchChildren(parent, flatten(children, []));
+  for (const draw of drawings.splice(0)) draw();
 }
 
 /**
@@ -77,10 +81,11 @@ function patchChildren(parent, children) {
   let next = parent.firstChild;
   for (const [identity, child] of wanted) {
     const node = old.get(identity) ?? create(parent, child);
-    if (node === next) next = next.nextSibling;
-    else parent.insertBefore(node, next);
+    // A new element is filled first, so that the document changes once for all its content.
     if (typeof child !== "string") patch(/** @type {Element} */ (node), child);
     else if (node.nodeValue !== child) node.nodeValue = child;
+    if (node === next) next = next.nextSibling;
+    else parent.insertBefore(node, next);
   }
 }
 
@@ -124,7 +129,8 @@ function patch(element, view) {
     if (view.props[name] !== before?.props[name]) setProperty(element, name, view.props[name]);
   }
   patchChildren(element, view.children);
-  if (typeof view.props.draw === "function") view.props.draw(element);
+  const { draw } = view.props;
+  if (typeof draw === "function") drawings.push(() => draw(element));
 }
 
 /**
