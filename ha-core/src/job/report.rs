@@ -45,6 +45,20 @@ pub struct JobInfo {
 
 /// Reads the job `name`. Returns `None` if the store has nothing of it.
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Error> {
+    let mut earlier = None;
+    loop {
+        let Some(info) = read_once(reading, name).await? else { return Ok(None) };
+        // The runs are read before the holder, so a run that ends in between looks cut short. The
+        // next reading shows its end.
+        let cut_short = info.last_run.clone().filter(|run| run.finished.is_none() && !info.running);
+        if cut_short.is_none() || cut_short == earlier {
+            return Ok(Some(info));
+        }
+        earlier = cut_short;
+    }
+}
+
+async fn read_once(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Error> {
     let stored = Stored::read(reading, &Keys::new(name)).await?;
     let (holder, candidates) = match election::report::read(reading, Kind::Job, name).await? {
         Some(election) => (election.leader, election.candidates),

@@ -1,8 +1,11 @@
 //! A run ends in a recorded outcome, and a report shows the latest ones.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
+use futures_util::future::maybe_done;
 use ha_core::ErrorKind;
 use ha_core::job::{LastRun, Run};
 use ha_core::spi::Txn;
@@ -19,6 +22,7 @@ crate::case::cases! {
     work_is_dropped_at_its_deadline_and_the_job_goes_on { guarantee: "G275" }
     a_report_has_the_next_time_ten_runs_and_a_success_before_them { guarantee: "G279" }
     the_history_outlasts_a_run_of_an_old_release_and_includes_it { guarantee: "G279" }
+    a_run_that_finishes_during_a_report_does_not_look_cut_short { guarantee: "G279" }
 }
 
 const OFTEN: Duration = Duration::from_millis(100);
@@ -116,4 +120,22 @@ async fn the_history_outlasts_a_run_of_an_old_release_and_includes_it(cx: Contex
     let report = info(&node).await;
     assert_eq!(report.history.iter().map(|run| &run.node).collect::<Vec<_>>(), ["node", "old", "node"]);
     assert_eq!(report.last_success.unwrap().as_millis(), midnight + 7);
+}
+
+/// Each report gets one poll further than the one before, and then the run finishes.
+async fn a_run_that_finishes_during_a_report_does_not_look_cut_short(cx: Context) {
+    let node = cx.node("node").await;
+    let job = job(&node, Duration::from_millis(10));
+    for polls in 1..=8 {
+        let run = job.next().await.unwrap();
+        let mut report = pin!(maybe_done(info(&node)));
+        for _ in 0..polls {
+            report.as_mut().now_or_never();
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        run.finish().await.unwrap();
+        report.as_mut().await;
+        let report = report.take_output().unwrap();
+        assert!(report.running || report.last_run.unwrap().finished.is_some(), "after {polls} polls");
+    }
 }
