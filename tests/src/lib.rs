@@ -93,7 +93,7 @@
 //! |---|---|
 //! | run the suite | [`Harness`], [`Store`], [`run`], [`run_short`], [`judge`] |
 //! | inject faults | [`Faults`], [`Fault`], [`FaultInjector`] |
-//! | find or write a case | [`cases`], [`Context`], [`verbs`], [`mirror`], [`kinds`] |
+//! | find or write a case | [`cases`], [`Context`], [`verbs`], [`mirror`], [`kinds`], [`batches`] |
 //! | show that a case can fail | [`mutants`]: backends with one defect each |
 //! | check a recorded run | [`history`], [`invariants`] |
 //! | simulate a cluster | `sim`, with the feature `sim` |
@@ -124,6 +124,6 @@ pub mod sim;
 
 pub use case::{Case, CaseFuture, Need};
 pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults, Ways};
-pub use fixtures::{Context, kinds, mirror, verbs};
+pub use fixtures::{Context, batches, kinds, mirror, verbs};
 pub use harness::{Harness, MemoryHarness, Missing, Store};
 pub use runner::{Verdict, is_short_run, judge, run, run_short};
