@@ -1,7 +1,8 @@
 //! The steps of a commit. [`CommitProtocol`] explains why they make it happen exactly once.
 //!
 //! The epoch is the version of the session's marker, so a write to the marker fences. The mark of a
-//! commit is the name of its operation, in the node of its slot.
+//! commit is the name of its operation, in the node of its slot. The commits of a
+//! [batch](crate::batch) share one.
 
 use std::collections::VecDeque;
 use std::pin::pin;
@@ -12,7 +13,7 @@ use ha_core::backend::{self, Attempt, CommitProtocol, EndReason, OpSlot, lock};
 use ha_core::runtime::Instant;
 use ha_core::spi::{Committed, Conflict, Key, Lineage, Listing, Order, Outcome, Revision, Stamp, Txn};
 
-use crate::client::{Children, Connection, CreateMode, Node, Stat, pipeline};
+use crate::client::{Children, Connection, CreateMode, Node, Stat, Step, pipeline};
 use crate::error::{Failure, FailureKind, MultiFailure};
 use crate::keys;
 use crate::read::page::PageRead;
@@ -27,8 +28,9 @@ const COMMIT: &str = "commit";
 pub(crate) struct Commit {
     plan: Plan,
     reservation: Reservation,
-    slot: OpSlot,
-    slot_path: String,
+    own_mark: Arc<Mark>,
+    /// The mark of the latest copy, which is not its own if that went in a batch.
+    sent_mark: Arc<Mark>,
     /// Until when an attempt waits for a connection.
     give_up: Instant,
 }
@@ -36,6 +38,26 @@ pub(crate) struct Commit {
 impl AsRef<Txn> for Commit {
     fn as_ref(&self) -> &Txn {
         self.plan.txn()
+    }
+}
+
+/// What shows that a copy was applied: the name of an operation, in the node of a slot.
+pub(crate) struct Mark {
+    /// No further commit gets the slot while a mark needs it.
+    slot: Arc<OpSlot>,
+    path: String,
+    operation: String,
+}
+
+impl Mark {
+    /// The mark of another `operation` in the same slot.
+    pub(crate) fn renamed(&self, operation: String) -> Self {
+        Self { slot: Arc::clone(&self.slot), path: self.path.clone(), operation }
+    }
+
+    /// The step that leaves it.
+    pub(crate) fn step(&self) -> Step {
+        Step::Set { path: self.path.clone(), data: self.operation.clone().into_bytes(), version: None }
     }
 }
 
@@ -61,14 +83,15 @@ impl CommitProtocol for SessionInner {
     }
 
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Commit, Error> {
-        let id = self.context.id();
         self.rollback.admit_grants(&txn, self.context.now())?;
-        let operation = format!("{id}.{:x}", self.context.next_operation());
-        let plan = Plan::new(txn, operation, self.number, &self.layout)?;
+        let operation = self.next_operation();
+        let plan = Plan::new(txn, operation.clone(), self.number, &self.layout)?;
         let reservation = self.reserve(plan.owned_bytes, COMMIT).await?;
         let slot = self.take_slot().await?;
-        let slot_path = self.layout.slot(id.as_str(), slot.number());
-        Ok(Commit { plan, reservation, slot, slot_path, give_up: self.context.give_up_at() })
+        let path = self.layout.slot(self.context.id().as_str(), slot.number());
+        let own_mark = Arc::new(Mark { slot: Arc::new(slot), path, operation });
+        let sent_mark = Arc::clone(&own_mark);
+        Ok(Commit { plan, reservation, own_mark, sent_mark, give_up: self.context.give_up_at() })
     }
 
     async fn send(self: &Arc<Self>, commit: &mut Commit, epoch: u64) -> Result<Attempt, Error> {
@@ -99,12 +122,13 @@ impl CommitProtocol for SessionInner {
     /// The slot is ephemeral, so its absence counts only while the marker exists. The read is not
     /// older than the fence, since it follows the fence or a proof of life on its connection.
     async fn find(self: &Arc<Self>, commit: &Commit, _epoch: u64) -> Result<Option<Revision>, Error> {
+        let Mark { path, operation, .. } = &*commit.sent_mark;
         let finding = async {
             let connection = self.verified().await?;
-            let reading = connection.read(vec![commit.slot_path.clone(), self.marker.clone()], None).await?;
+            let reading = connection.read(vec![path.clone(), self.marker.clone()], None).await?;
             connection.confirm()?;
             match reading.nodes.as_slice() {
-                [Some(slot), _] if slot.data == commit.plan.operation.as_bytes() => {
+                [Some(slot), _] if slot.data == operation.as_bytes() => {
                     self.saw(slot.stat.modified);
                     Ok(Some(Revision::new(slot.stat.modified)))
                 }
@@ -135,6 +159,11 @@ impl CommitProtocol for SessionInner {
 }
 
 impl SessionInner {
+    /// A name that no other operation has, of any session.
+    pub(crate) fn next_operation(&self) -> String {
+        format!("{}.{:x}", self.context.id(), self.context.next_operation())
+    }
+
     /// Waits for a free slot. Behind thousands of commits that takes long, so it has no deadline
     /// while there is a connection on which they make progress.
     async fn take_slot(self: &Arc<Self>) -> Result<OpSlot, Error> {
@@ -154,13 +183,12 @@ impl SessionInner {
     }
 
     /// Sends one copy. An error means that the copy was not applied.
-    async fn attempt(self: &Arc<Self>, commit: &Commit, epoch: u64) -> Result<Attempt, Failure> {
+    async fn attempt(self: &Arc<Self>, commit: &mut Commit, epoch: u64) -> Result<Attempt, Failure> {
         let connection = self.verified_by(commit.give_up).await?;
-        let plan = &commit.plan;
         // Most queues are empty. The transaction then counts the entries, and nothing is listed.
         // That gives 1.6 times as many uncontended locks a second, and 1.5 times with 64 mutexes at
         // once (loopback, test profile).
-        let entered = plan.entered(&self.layout).filter(|entered| !self.children_cache.has(&entered.queue));
+        let entered = commit.plan.entered(&self.layout).filter(|it| !self.children_cache.has(&it.queue));
         let counted = entered.as_ref().map(|entered| &*entered.queue);
         let Replies { results, mut reads } = tokio::select! {
             biased;
@@ -188,6 +216,7 @@ impl SessionInner {
                 _ => connection.children(&queue).await,
             });
         }
+        let plan = &commit.plan;
         let Ok(listings) = self.listings(&connection, plan, revision, reads).await else {
             return Ok(Attempt::Applied(Revision::new(revision)));
         };
@@ -201,11 +230,13 @@ impl SessionInner {
     async fn send_copy(
         self: &Arc<Self>,
         connection: &Verified,
-        commit: &Commit,
+        commit: &mut Commit,
         epoch: u64,
         counted: Option<&str>,
     ) -> Replies {
-        let Commit { plan, slot, slot_path, .. } = commit;
+        let Commit { plan, own_mark, sent_mark, .. } = commit;
+        *sent_mark = Arc::clone(own_mark);
+        let Mark { slot, path: slot_path, .. } = &**own_mark;
         let missing = self.collections.missing(&plan.collections);
         let mut needed: Vec<_> = missing.iter().map(|path| (path, CreateMode::Container)).collect();
         if !lock(&self.created_slots).contains(&slot.number()) {
@@ -219,17 +250,20 @@ impl SessionInner {
                 _ => collections.push(self.layout.collection(&read.collection)),
             }
         }
-        let steps = plan.request(&self.marker, version_of(epoch), slot_path, counted);
+        let request = || plan.request(&self.marker, version_of(epoch), counted, own_mark.step());
         // A batch goes later, so nothing can be pipelined around it.
         let is_bare = needed.is_empty() && entries.is_empty() && collections.is_empty();
         if is_bare && let Some(queue) = plan.batchable_in() {
             let reads = Reads { collections: VecDeque::new(), entries: Ok(VecDeque::new()) };
-            return Replies { results: self.send_batched(connection, steps, queue).await, reads };
+            return Replies {
+                results: self.send_batched(connection, request, queue, sent_mark).await,
+                reads,
+            };
         }
         let (created, results, collections, entries) = tokio::join!(
             biased;
             Box::pin(pipeline(needed.iter().map(|(path, mode)| connection.create(path, b"", *mode)))),
-            Box::pin(connection.multi(steps)),
+            Box::pin(connection.multi(request())),
             Box::pin(pipeline(collections.iter().map(|path| connection.children(path)))),
             Box::pin(read_nodes(connection, entries)),
         );
@@ -254,7 +288,7 @@ impl SessionInner {
             // The kit's next check reports the end.
             Refused::NoMarker => self.end(EndReason::Lost),
             Refused::Fenced => self.context.learn_epoch(epoch, self.read_epoch(connection).await?),
-            Refused::NoSlot => _ = lock(&self.created_slots).remove(&commit.slot.number()),
+            Refused::NoSlot => _ = lock(&self.created_slots).remove(&commit.own_mark.slot.number()),
             Refused::NoParent(key) => self.create_collection(connection, &key).await?,
             Refused::Conflict(key) => {
                 return Ok(Attempt::Decided(Outcome::Conflict(Conflict::new(vec![key], self.lineage()))));

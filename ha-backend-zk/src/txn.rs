@@ -26,7 +26,7 @@ const BATCHED_BYTES_MAX: usize = 2 * 1024;
 #[derive(Debug)]
 pub(crate) struct Plan {
     txn: Txn,
-    pub(crate) operation: String,
+    operation: String,
     session: i64,
     /// The steps of the guards and operations, each with the key that it is about.
     steps: Vec<(Key, Step)>,
@@ -221,13 +221,11 @@ impl Plan {
         (is_own && step.bytes() <= BATCHED_BYTES_MAX).then(|| operation.key().collection())
     }
 
-    /// The steps to send, guarded by this `version` of the marker, with their mark in `slot`. A
+    /// The steps to send, guarded by this `version` of the marker, with `mark` as the last one. A
     /// write to the collection `counted` returns its number of children.
-    pub(crate) fn request(&self, marker: &str, version: i32, slot: &str, counted: Option<&str>) -> Vec<Step> {
+    pub(crate) fn request(&self, marker: &str, version: i32, counted: Option<&str>, mark: Step) -> Vec<Step> {
         let guard = check(marker.to_owned(), Some(version));
         let count = counted.map(|path| Step::Set { path: path.to_owned(), data: Vec::new(), version: None });
-        let mark =
-            Step::Set { path: slot.to_owned(), data: self.operation.clone().into_bytes(), version: None };
         let steps = self.steps.iter().map(|(_, step)| step.clone());
         std::iter::once(guard).chain(steps).chain(count).chain([mark]).collect()
     }

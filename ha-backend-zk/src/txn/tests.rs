@@ -8,7 +8,10 @@ use crate::keys::{Detail, Layout, seal};
 
 const SESSION: i64 = 7;
 const MARKER: &str = "/ha/ns/s/7";
-const SLOT: &str = "/ha/ns/o/7.0";
+
+fn mark() -> Step {
+    Step::Set { path: "/ha/ns/o/7.0".into(), data: b"op.1".to_vec(), version: None }
+}
 
 fn key(name: &str) -> Key {
     Collection::parse(&["c"]).unwrap().key(Name::parse(name).unwrap())
@@ -25,9 +28,9 @@ fn plan(txn: Txn) -> Plan {
 
 /// The steps between the guard by the marker and the trace in the slot.
 fn steps(txn: Txn) -> Vec<Step> {
-    let mut steps = plan(txn).request(MARKER, 5, SLOT, None);
+    let mut steps = plan(txn).request(MARKER, 5, None, mark());
     assert_eq!(steps.remove(0), Step::Check { path: MARKER.into(), version: Some(5) });
-    assert_eq!(steps.pop(), Some(Step::Set { path: SLOT.into(), data: b"op.1".to_vec(), version: None }));
+    assert_eq!(steps.pop(), Some(mark()));
     steps
 }
 
@@ -164,7 +167,7 @@ fn a_queue_is_counted_when_all_that_is_asked_is_who_else_is_in_it() {
     ] {
         assert_eq!(plan(other.clone()).entered(&layout), None, "{other:?}");
     }
-    let steps = plan(asks()).request(MARKER, 5, SLOT, Some(&entered.queue));
+    let steps = plan(asks()).request(MARKER, 5, Some(&entered.queue), mark());
     let count = Step::Set { path: entered.queue, data: Vec::new(), version: None };
     assert_eq!(steps.iter().rev().nth(1), Some(&count), "after the creation, in front of the trace");
     let left = |children| Some(Stat { children, ..Stat::default() });

@@ -1,91 +1,83 @@
-//! Commits that share a request, of which the reply is lost or a step is refused.
+//! Commits that share a request: it is lost, late or refused, or its reply is lost.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::Duration;
 
-use futures_util::future::join_all;
-use ha_conformance::servers::zookeeper::{Fate, Gateway};
-use ha_conformance::verbs::Verbs;
-use ha_core::spi::{Collection, Key, Name, Naming, Outcome, Session, Stamp, Txn};
+use ha_conformance::batches;
+use ha_conformance::servers::zookeeper::{Fate, Gate, Gateway, Member, ZooKeeper};
+use ha_core::spi::Session;
 
-use super::{Test, site, wire};
+use super::site::{self, Wrap};
+use super::{Test, wire};
 
 pub(crate) const TESTS: &[Test] = &[
-    ("batches::each_commit_happens_once_though_the_reply_is_lost", lost_replies),
-    ("batches::a_conflict_of_one_commit_fails_no_other", one_conflict),
+    ("batches::each_commit_happens_once_though_the_reply_is_lost", || {
+        with_batches(Fate::LoseReply, batches::commit_once)
+    }),
+    ("batches::a_conflict_of_one_commit_fails_no_other", || {
+        with_batches(Fate::Pass, batches::survive_a_conflict)
+    }),
+    ("batches::a_slow_commit_finds_the_mark_after_later_commits", || {
+        with_batches(Fate::LoseReply, batches::survive_slow_callers)
+    }),
+    ("batches::a_slow_commit_is_not_misled_by_the_retry_of_another", || {
+        with_batches(Fate::LoseRequest, batches::survive_slow_callers)
+    }),
+    ("batches::dropped_commits_leave_no_entries_though_the_reply_is_lost", || {
+        with_batches(Fate::LoseReply, batches::survive_dropped_commits)
+    }),
+    ("batches::a_late_copy_is_not_applied", || late_copy_on(&site::ensemble(), &|backend| backend)),
 ];
 
-const QUEUES: usize = 12;
-const ROUNDS: usize = 3;
+fn is_batch(request: &[u8]) -> bool {
+    wire::is_commit(request) && batches::is_batch(request)
+}
 
-/// Runs `test` with a session whose batches meet the fate that `fate` returns.
-fn with_batches(fate: fn() -> Fate, test: impl AsyncFnOnce(&dyn Session)) {
-    let (zookeeper, batches) = (site::servers(1), Arc::new(AtomicUsize::new(0)));
-    let counter = Arc::clone(&batches);
+/// Runs `test` with a session whose batches meet `fate`.
+fn with_batches(fate: Fate, test: impl AsyncFnOnce(&dyn Session)) {
+    let (zookeeper, count) = (site::servers(1), Arc::new(AtomicUsize::new(0)));
+    let (counter, is_fault) = (Arc::clone(&count), !matches!(fate, Fate::Pass));
     let way = Gateway::start(zookeeper.member(0).client_address(), move |request| {
         // The commits of a batch that failed go in a batch again, and must get through some time.
-        let is_chosen = wire::is_commit(request)
-            && request.windows(3).filter(|part| part == b"/o/").count() > 1
-            && counter.fetch_add(1, Ordering::Relaxed).is_multiple_of(3);
-        if is_chosen { fate() } else { Fate::Pass }
+        let is_chosen = is_batch(request) && counter.fetch_add(1, Ordering::Relaxed).is_multiple_of(3);
+        if is_chosen { fate.clone() } else { Fate::Pass }
     });
     site::runtime().block_on(async {
         let session = site::session(&*site::connect(&format!("zk://{}/faults", way.address())), "node").await;
-        // A commit goes alone while it has to create its slot or its collection.
-        create_all(&*session, "first").await;
+        batches::prepare(&*session).await;
         test(&*session).await;
+        assert!(count.load(Ordering::Relaxed) > 0, "no commits shared a request");
+        assert!(!is_fault || session.doubts() > 0, "nothing was lost");
         session.close().await.unwrap();
     });
-    assert!(batches.load(Ordering::Relaxed) > 0, "no commits shared a request");
 }
 
-fn key(queue: usize, name: &str) -> Key {
-    Collection::parse(&[&format!("queue-{queue}")]).unwrap().key(Name::parse(name).unwrap())
-}
-
-/// Creates an entry in each queue at the same time.
-async fn create_all(session: &dyn Session, name: &str) -> Vec<Stamp> {
-    let create = |queue| session.commit(Txn::new().create_owned(key(queue, name), "", Naming::Unique));
-    let stamp = |outcome| match outcome {
-        Ok(Outcome::Committed(committed)) => committed.stamps[0].clone().unwrap(),
-        other => panic!("a creation was answered with {other:?}"),
+/// Runs the test on this ensemble, with a wrapped backend.
+pub(crate) fn late_copy_on(zookeeper: &ZooKeeper, wrap: Wrap<'_>) {
+    let (gate, has_held) = (Gate::default(), Arc::new(AtomicBool::new(false)));
+    let way = |member: &Member| {
+        let (gate, has_held) = (gate.clone(), Arc::clone(&has_held));
+        Gateway::start(member.client_address(), move |request| {
+            let is_first = is_batch(request) && !has_held.swap(true, Ordering::Relaxed);
+            if is_first { Fate::Hold(gate.clone()) } else { Fate::Pass }
+        })
     };
-    join_all((0..QUEUES).map(create)).await.into_iter().map(stamp).collect()
-}
-
-/// Deletes the entries at the same time, and returns which deletions were committed.
-async fn delete_all(session: &dyn Session, stamps: &[Stamp]) -> Vec<bool> {
-    let outcomes =
-        join_all(stamps.iter().map(|stamp| session.commit(Txn::new().delete(stamp.clone())))).await;
-    for stamp in stamps {
-        assert!(session.read(stamp.key()).await.is_none(), "{} is left", stamp.key());
-    }
-    outcomes.into_iter().map(|outcome| outcome.unwrap().is_committed()).collect()
-}
-
-/// A second copy of a creation or a deletion would be a conflict.
-fn lost_replies() {
-    let test = async |session: &dyn Session| {
-        for round in 0..ROUNDS {
-            let stamps = create_all(session, &format!("entry-{round}")).await;
-            for stamp in &stamps {
-                assert_eq!(session.read(stamp.key()).await.unwrap().created(), stamp.created());
-            }
-            assert_eq!(delete_all(session, &stamps).await, [true; QUEUES]);
-        }
-        assert!(session.doubts() > 0, "no reply was lost");
-    };
-    with_batches(|| Fate::LoseReply, test);
-}
-
-fn one_conflict() {
-    let test = async |session: &dyn Session| {
-        for gone in 1..=ROUNDS {
-            let stamps = create_all(session, &format!("entry-{gone}")).await;
-            delete_all(session, &stamps[gone..=gone]).await;
-            let expected: Vec<bool> = (0..QUEUES).map(|queue| queue != gone).collect();
-            assert_eq!(delete_all(session, &stamps).await, expected);
-        }
-    };
-    with_batches(|| Fate::Pass, test);
+    let ways: Vec<Gateway> = zookeeper.members().iter().map(way).collect();
+    let hosts: Vec<String> = ways.iter().map(|way| way.address().to_string()).collect();
+    site::runtime().block_on(async {
+        // Nothing gets through behind the held copy, so the client tries another server.
+        let backend = wrap(site::connect(&format!("zk://{}/faults?timeout=300ms", hosts.join(","))));
+        let session = site::session(&*backend, "node").await;
+        batches::prepare(&*session).await;
+        let judge = site::session(&*site::connect(&site::url(zookeeper)), "judge").await;
+        let arrive = async {
+            assert_eq!(gate.waiting(), 1, "no batch was held back");
+            gate.open();
+            tokio::time::sleep(Duration::from_secs(2)).await;
+        };
+        batches::survive_a_late_copy(&*session, &*judge, arrive).await;
+        session.close().await.unwrap();
+        judge.close().await.unwrap();
+    });
 }

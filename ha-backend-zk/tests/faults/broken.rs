@@ -1,21 +1,21 @@
 //! Checks the tests of this program: each has to fail on a backend with one defect.
 
 use ha_conformance::servers::broken::{Defect, failure_of, with};
+use ha_conformance::servers::zookeeper::ZooKeeper;
 
-use super::site;
-use super::site::TESTBED;
-use super::{Test, commits, links};
+use super::site::{self, TESTBED, Wrap};
+use super::{Test, batches, commits, links};
 
 pub(crate) const TESTS: &[Test] = &[
-    ("broken::a_copy_that_nobody_kills_is_caught", repeats),
+    ("broken::a_copy_that_nobody_kills_is_caught", || repeats(commits::late_copies_on)),
+    ("broken::a_late_copy_of_a_batch_is_caught", || repeats(batches::late_copy_on)),
     ("broken::a_renewal_that_nobody_answered_is_caught", || TESTBED.catch_blind_renewals(&site::ensemble())),
     ("broken::a_session_that_does_not_ask_whether_it_is_over_is_caught", never_asks),
 ];
 
-fn repeats() {
+fn repeats(test: fn(&ZooKeeper, Wrap<'_>)) {
     let zookeeper = site::ensemble();
-    let failure =
-        failure_of(|| commits::late_copies_on(&zookeeper, &|backend| with(Defect::Repeats, backend)));
+    let failure = failure_of(|| test(&zookeeper, &|backend| with(Defect::Repeats, backend)));
     assert!(failure.contains("a late copy was applied"), "it fails for another reason: {failure}");
 }
 
