@@ -143,8 +143,8 @@ impl Plan {
         &self.txn
     }
 
-    /// Builds the request. It requires that `record` was last modified at `epoch`, and marks
-    /// `slot`.
+    /// Builds the request, which marks `slot`. Its first condition requires that `record` was last
+    /// modified at `epoch`.
     pub(crate) fn request(
         &self,
         layout: &Layout,

@@ -12,7 +12,7 @@ pub(super) const ANSWER_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// session has an event for each entry that it owned.
 const PARTS_MAX: usize = 1 << 21;
 
-/// The deepest real answer has five levels: a read in a transaction in a transaction.
+/// The deepest real answer has seven levels: a read in a commit in the two transactions of a batch.
 const DEPTH_MAX: usize = 16;
 
 /// The messages that have lists, or lead to them.

@@ -218,19 +218,19 @@ pub(crate) struct TxnRequest {
 /// Which of the transactions in a request write whenever their conditions hold.
 pub(crate) struct Writes {
     itself: bool,
-    parts: Vec<bool>,
+    parts: Vec<Self>,
 }
 
 impl TxnRequest {
     /// Finds the transactions that certainly write. A deletion does not count: its key may be
     /// absent.
     pub(crate) fn writes(&self) -> Writes {
-        let puts = |request: &Self| request.then.iter().any(|step| matches!(step, Step::Put { .. }));
+        let itself = self.then.iter().any(|step| matches!(step, Step::Put { .. }));
         let parts = self.then.iter().filter_map(|step| match step {
-            Step::Txn(part) => Some(puts(part)),
+            Step::Txn(part) => Some(part.writes()),
             _ => None,
         });
-        Writes { itself: puts(self), parts: parts.collect() }
+        Writes { itself, parts: parts.collect() }
     }
 }
 
@@ -238,7 +238,7 @@ impl Writes {
     /// Whether `answer` proves a write, so that its revision is a new one.
     pub(crate) fn are_in(&self, answer: &TxnAnswer) -> bool {
         let mut parts = self.parts.iter().zip(&answer.parts);
-        answer.succeeded && (self.itself || parts.any(|(writes, part)| *writes && part.succeeded))
+        answer.succeeded && (self.itself || parts.any(|(writes, part)| writes.are_in(part)))
     }
 }
 

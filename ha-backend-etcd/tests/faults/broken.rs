@@ -10,10 +10,11 @@ use ha_core::spi::{Collection, Name};
 
 use super::Test;
 use super::site::{self, LONG, TESTBED, TTL};
-use super::{compaction, late};
+use super::{batches, compaction, late};
 
 pub(crate) const TESTS: &[Test] = &[
     ("broken::a_copy_that_is_not_fenced_off_is_caught", repeats),
+    ("broken::a_late_copy_of_a_batch_is_caught", repeats_batches),
     ("broken::a_gap_that_is_passed_over_is_caught", passes_over_gaps),
     ("broken::an_unanswered_renewal_is_caught", || TESTBED.catch_blind_renewals(&site::cluster())),
     ("broken::a_place_that_is_left_behind_is_caught", leaves_places),
@@ -22,6 +23,12 @@ pub(crate) const TESTS: &[Test] = &[
 fn repeats() {
     let etcd = site::cluster();
     let failure = failure_of(|| late::late_copies_on(&etcd, &|backend| with(Defect::Repeats, backend)));
+    assert!(failure.contains("a late copy was applied"), "it fails for another reason: {failure}");
+}
+
+fn repeats_batches() {
+    let etcd = batches::server();
+    let failure = failure_of(|| batches::late_copy_on(&etcd, &|backend| with(Defect::Repeats, backend)));
     assert!(failure.contains("a late copy was applied"), "it fails for another reason: {failure}");
 }
 

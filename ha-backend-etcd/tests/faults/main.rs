@@ -7,6 +7,7 @@
 
 #[path = "../support/bare.rs"]
 mod bare;
+mod batches;
 mod broken;
 mod compaction;
 mod dropped;
@@ -52,6 +53,7 @@ fn main() -> ExitCode {
         proxies::TESTS,
         renewals::TESTS,
         late::TESTS,
+        batches::TESTS,
         compaction::TESTS,
         dropped::TESTS,
         ended::TESTS,

@@ -8,7 +8,7 @@ pub(crate) const TXN: &str = "/etcdserverpb.KV/Txn";
 const MODIFIED: u64 = 2;
 
 /// Whether an encoded `TxnRequest` is a commit of the contract, or a batch of them. A batch is a
-/// transaction without conditions, whose steps are commits.
+/// transaction without conditions, whose only step compares the epoch for all commits in it.
 pub(crate) fn is_commit(request: &[u8]) -> bool {
     let mut parts = messages(request, 2).filter_map(|step| messages(step, 4).next());
     is_one_commit(request) || parts.any(is_one_commit)
