@@ -14,6 +14,7 @@ crate::scenarios! {
     a_node_that_dies_or_freezes_in_its_turn_holds_back_the_others on FILE,
     a_node_that_is_cut_off_in_its_turn_repeats_it on ETCD,
     a_rendered_value_is_checked_on_each_node_and_taken_back on FILE,
+    a_command_starts_with_the_first_version_and_is_signalled_for_the_next on FILE,
     of_two_publishers_the_later_one_wins_and_the_earlier_one_is_told on FILE,
     an_operator_stops_drains_and_resumes on FILE,
     a_value_is_forced_fenced_and_chosen_from_the_history on FILE,
@@ -257,6 +258,22 @@ fn a_rendered_value_is_checked_on_each_node_and_taken_back(site: &Site) {
     site.write("journal", "");
     site.ok(r#"hactl rollout publish conf '{"mode": "new"}'"#);
     assert_eq!(begun(site), "b new x, a new x");
+}
+
+fn a_command_starts_with_the_first_version_and_is_signalled_for_the_next(site: &Site) {
+    site.write("conf.j2", "{{ rollout() }}");
+    let service = r#"load() { echo "$1 $(cat a.conf)" >>loaded; }
+        trap 'load reload' HUP; load start; while :; do sleep 0.05; done"#;
+    site.write("service.sh", service);
+    let _a = site.start("a", "hactl render conf.j2:a.conf --rollout conf -- sh service.sh");
+    wait_for_states(site, "conf", "a waiting null");
+    assert!(!site.path("loaded").exists(), "the command has started without a version");
+    site.ok("hactl rollout publish conf one");
+    site.wait_for_text("loaded", "start one");
+    site.ok("hactl rollout publish conf two");
+    site.wait_for_text("loaded", "reload two");
+    assert_eq!(site.lines("loaded"), ["start one", "reload two"]);
+    wait_for_states(site, "conf", "a current 2");
 }
 
 fn of_two_publishers_the_later_one_wins_and_the_earlier_one_is_told(site: &Site) {
