@@ -1,8 +1,8 @@
 //! A process's own copy of the rules.
 //!
-//! The database raises `rules_version` in the transaction that changes a rule, whichever program
-//! writes. One query reads the rules together with their version. So a copy that has the version of
-//! the database has its rules.
+//! The database raises `rules_version` in each transaction that changes a rule, also in those of
+//! other programs. One query reads the rules together with their version. So a copy that has the
+//! version of the database has its rules.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
