@@ -109,7 +109,9 @@ fn the_command_is_told_what_it_holds_and_no_secret(site: &Site) {
 
 fn an_editor_and_ctrl_c_work_under_a_lock(site: &Site) {
     site.write("editor", "stty raw -echo; echo editing; echo \"got $(head -c 1)\"; stty sane\n");
-    site.write("counter", "trap 'echo INT >>got; sleep 1; trap - INT; kill -INT $$' INT\necho counting\nwhile :; do sleep 0.1; done\n");
+    // It waits without a child: Ctrl-Z during a `vfork` stops only the child, and the shell hangs.
+    let counter = "trap 'echo INT >>got; sleep 1; trap - INT; kill -INT $$' INT\necho counting\nread line\n";
+    site.write("counter", counter);
     site.write(
         "script",
         "hactl run --lock l -- sh editor\necho asking; read answer; echo \"back $answer\"\n\
