@@ -96,7 +96,8 @@ impl Outcome {
 /// The name of a test and what became of it, if `line` says that.
 pub(crate) fn verdict(line: &str) -> Option<(&str, &str)> {
     let (name, verdict) = line.strip_prefix("test ")?.split_once(" ... ")?;
-    Some((name.trim_end(), verdict.trim()))
+    // If a test has a reason in brackets, the names of all others are indented as far.
+    Some((name.trim(), verdict.trim()))
 }
 
 #[cfg(test)]
@@ -111,8 +112,9 @@ pub(crate) mod tests {
 
     #[test]
     fn each_verdict_is_counted_and_each_ignored_test_has_its_reason() {
-        let script = "printf '%s\\n' 'test a    ... ok' 'test m::b ... FAILED' 'test c ... ignored, no etcd' \
-                      'test [no root] d ... ignored' 'test e ... ignored (no etcd)' \
+        let script = "printf '%s\\n' 'test a    ... ok' 'test    m::b ... FAILED' \
+                      'test c ... ignored, no etcd' 'test [no root] d ... ignored' \
+                      'test e ... ignored (no etcd)' \
                       'test result: FAILED. 1 passed; 1 failed' 'test panicked: unsafe: L3'; exit 1";
         let outcome = Outcome::of(&mut shell(script), |_| ()).unwrap();
         assert_eq!((outcome.passed, &outcome.failed[..]), (1, &["m::b".to_owned()][..]));
