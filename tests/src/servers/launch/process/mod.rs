@@ -99,7 +99,9 @@ impl Process {
         // Waits only for a stop, so that a later `wait` still gets the exit status.
         while !matches!(waitid(WaitId::Pid(pid), WaitIdOptions::STOPPED | WaitIdOptions::NOHANG), Ok(Some(_)))
         {
-            assert!(self.is_running(), "{} exited instead of freezing:\n{}", self.name, self.log_tail());
+            if let Ok(Some(status)) = self.child.try_wait() {
+                panic!("{} exited instead of freezing, with {status}:\n{}", self.name, self.log_tail());
+            }
             assert!(watch.elapsed() < OBEYED_WITHIN, "{} did not freeze in time", self.name);
             std::thread::sleep(PAUSE);
         }
