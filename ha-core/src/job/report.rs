@@ -11,6 +11,9 @@ use crate::report::{Holder, Reading};
 use crate::session::Kind;
 use crate::time::Timestamp;
 
+/// A report has to end, even if another run is cut short during each of its readings.
+const READINGS_MAX: usize = 3;
+
 /// The runs of a job, its next time, and the nodes that stand for it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -46,7 +49,7 @@ pub struct JobInfo {
 /// Reads the job `name`. Returns `None` if the store has nothing of it.
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Error> {
     let mut earlier = None;
-    loop {
+    for _ in 1..READINGS_MAX {
         let Some(info) = read_once(reading, name).await? else { return Ok(None) };
         // The runs are read before the holder, so a run that ends in between looks cut short. The
         // next reading shows its end.
@@ -56,6 +59,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<JobInf
         }
         earlier = cut_short;
     }
+    read_once(reading, name).await
 }
 
 async fn read_once(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Error> {
