@@ -1,4 +1,4 @@
-//! Commits that share a request: one of them is refused, or the request comes twice or late.
+//! Commits that share a request: one is refused or dropped, or the request comes twice or late.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -15,6 +15,7 @@ use super::{Test, wire};
 pub(crate) const TESTS: &[Test] = &[
     ("batches::a_conflict_of_one_commit_fails_no_other", one_conflict),
     ("batches::each_creation_happens_once_though_a_proxy_sends_it_twice", repeated),
+    ("batches::dropped_commits_leave_no_entries", dropped),
     ("batches::a_late_copy_is_not_applied", || late_copy_on(&server(), &|backend| backend)),
 ];
 
@@ -46,6 +47,10 @@ fn with_batches(
 
 fn one_conflict() {
     with_batches(&server(), &|backend| backend, |_| Fate::Pass, batches::survive_a_conflict);
+}
+
+fn dropped() {
+    with_batches(&server(), &|backend| backend, |_| Fate::Pass, batches::survive_dropped_commits);
 }
 
 fn repeated() {
