@@ -218,6 +218,20 @@ defects! {
     /// A job is deleted although a node has taken it since the operator looked.
     JobDeletionUnguarded,
 
+    // Code of the service that blocks or panics, and shutdowns.
+    /// Only the I/O thread ends the grants at the deadline of their session.
+    DeadlineNeedsIoThread,
+    /// Guarded work is polled until its loss is reported, also after its deadline.
+    WorkPolledAfterDeadline,
+    /// The planner runs on the I/O thread.
+    PlannerOnIoThread,
+    /// An assignor whose planner has panicked keeps its office, and never plans again.
+    PlannerPanicSticks,
+    /// A panic while a payload is read unwinds through the runner.
+    PayloadPanicUnwinds,
+    /// A shutdown refuses all calls at once, also those of the work that it waits for.
+    ShutdownInOnePhase,
+
     // The assertions of the state machines.
     /// A machine goes on waiting for the answers of a session that has ended.
     PendingOutlivesSession,

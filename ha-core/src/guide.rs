@@ -6,6 +6,7 @@
 //! * [`fencing`]: keeping a holder that was replaced from doing harm, in the store and outside.
 //! * [`failure_modes`]: what happens when a process, a network or a store fails, and what your code
 //!   has to do.
+//! * [`your_code`]: where the toolkit calls your code, and what it costs if that blocks or panics.
 //! * [`members`]: names and restarts, groups, draining.
 //! * [`partitions`]: owning pieces of work, planners, restarts, and what happens when an owner does
 //!   not let go.
@@ -37,6 +38,10 @@ pub mod fencing {
 
 pub mod failure_modes {
     #![doc = include_str!("guide/failure_modes.md")]
+}
+
+pub mod your_code {
+    #![doc = include_str!("guide/your_code.md")]
 }
 
 pub mod operating {

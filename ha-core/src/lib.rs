@@ -59,6 +59,7 @@
 // `docs/architecture.md` draws the floors of these modules. An import goes down, never up.
 pub mod backend;
 mod codec;
+mod contain;
 mod coordinator;
 #[doc(hidden)]
 pub mod defects;
@@ -74,6 +75,8 @@ pub mod job;
 mod json;
 mod lineage;
 pub mod lock;
+#[doc(hidden)]
+pub mod log;
 pub mod memory;
 pub mod metrics;
 mod names;

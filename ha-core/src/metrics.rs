@@ -113,6 +113,11 @@ pub const ALL: &[Metric] = &[
         &["partitions", "how"],
         "times at which the work of a partition `panicked`, or `returned` before it was revoked",
     ),
+    counter(
+        "ha_planner_failures_total",
+        &["partitions"],
+        "times at which the planner panicked or took too long",
+    ),
     counter("ha_overruns_total", &[], "times at which guarded work went on after its grant was lost"),
     gauge(
         "ha_gauges_read_timestamp_seconds",
@@ -203,6 +208,7 @@ mod tests {
             "ha_partition_steps_total{partitions}",
             "ha_partitions_unplaced{partitions}",
             "ha_partition_work_ended_total{partitions,how}",
+            "ha_planner_failures_total{partitions}",
             "ha_overruns_total{}",
             "ha_gauges_read_timestamp_seconds{}",
             "ha_work_set_items{work_set,state}",

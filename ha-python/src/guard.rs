@@ -1,6 +1,6 @@
 //! Everything that a process can hold, as one class.
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha::election::Leadership;
@@ -9,7 +9,7 @@ use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
 use ha::partition::OwnedPartition;
 use ha::runtime::Runtime;
 use ha::work_set::{Claim, Slot};
-use ha::{Error, ErrorKind, Fence, Grant, LossReason, Standing};
+use ha::{Coordinator, Error, ErrorKind, Fence, Grant, LossReason, Standing};
 use pyo3::prelude::*;
 use serde_json::Value;
 use tokio::sync::watch;
@@ -267,6 +267,12 @@ impl Guard {
             Ok(settled?.is_applied())
         }))
     }
+}
+
+/// The runtime for [`Guard::interrupted_by`], whose timers go on while the I/O thread is stuck.
+pub(crate) fn watchdog_of(node: &Coordinator) -> Arc<dyn Runtime> {
+    let runtime = node.runtime();
+    runtime.watchdog().cloned().unwrap_or(runtime)
 }
 
 /// Why work has to stop although the toolkit still holds its grant. In Rust its future is dropped

@@ -8,7 +8,7 @@ use ha::runtime::Runtime;
 use pyo3::prelude::*;
 use serde_json::json;
 
-use crate::guard::{Guard, Held, Interruption};
+use crate::guard::{Guard, Held, Interruption, watchdog_of};
 use crate::home::Home;
 use crate::node::Node;
 use crate::operation::Operation;
@@ -47,7 +47,7 @@ impl Job {
         let job = node.get()?.job(name, schedule)?;
         let job = options.skip_if_late.into_iter().fold(job, ha::job::Job::skip_if_late);
         let job = options.deadline.into_iter().try_fold(job, ha::job::Job::deadline)?;
-        Ok(Self(Home::new(Timed { job, deadline: options.deadline, runtime: node.get()?.runtime() })))
+        Ok(Self(Home::new(Timed { job, deadline: options.deadline, runtime: watchdog_of(node.get()?) })))
     }
 
     fn next(&self) -> Result<Operation> {

@@ -154,6 +154,7 @@ fn details(event: Event) -> Value {
             json!({ "group": group, "incarnation": incarnation, "reason": word(reason) })
         }
         Event::Overrun { what } => json!({ "what": what }),
+        Event::PlannerFailed { name, cause } => json!({ "name": name, "cause": cause }),
         Event::Missed(count) => json!({ "count": count }),
         _ => json!({}),
     }

@@ -11,7 +11,7 @@ use pyo3::prelude::*;
 use serde_json::json;
 
 use crate::group::{Group, Profile};
-use crate::guard::{Guard, Held, Interruption};
+use crate::guard::{Guard, Held, Interruption, watchdog_of};
 use crate::home::{Home, lock};
 use crate::node::Node;
 use crate::operation::Operation;
@@ -47,7 +47,7 @@ impl Partitions {
             .keep_for(options.keep_for)
             .min_members(options.min_members);
         let partitions = if options.shrinking { partitions.shrinking() } else { partitions };
-        let drain = Drain { runtime: node.get()?.runtime(), time: options.drain };
+        let drain = Drain { runtime: watchdog_of(node.get()?), time: options.drain };
         Ok(Self { partitions: Home::new(partitions), drain: Home::new(drain) })
     }
 

@@ -10,6 +10,7 @@ use tokio::sync::{Mutex, oneshot};
 
 use super::{EndReason, SessionEnd};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::Name;
 use crate::runtime::{Backoff, Instant, Runtime, within};
 use crate::spi::SessionId;
@@ -163,7 +164,7 @@ impl SessionContext {
             }
             match attempt().await {
                 Ok(value) => return Ok(value),
-                Err(error) => tracing::debug!(session = %self.id, %error, "cannot {task} yet"),
+                Err(error) => log::debug!(session = %self.id, %error, "cannot {task} yet"),
             }
             self.pause(&mut backoff).await;
         }

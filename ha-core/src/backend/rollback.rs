@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::runtime::Instant;
 use crate::spi::{Lineage, Txn};
 
@@ -66,7 +67,7 @@ impl RollbackState {
     /// The store has gone back, and is at `revision` now. Begins a new generation, and holds grants
     /// back.
     pub fn roll_back(&mut self, revision: u64, now: Instant) {
-        tracing::error!(
+        log::error!(
             known = self.revision,
             revision,
             "the store went back: was it restored from a backup, or built anew? all grants are given up, \

@@ -299,21 +299,32 @@ impl Coordinator {
         Health {
             session: shared.life().map(|life| life.standing()),
             recovering: shared.lineage().hold_until().is_some_and(|until| now < until),
-            closing: shared.is_closing(),
+            closing: shared.is_shutting_down(),
             drained: shared.commands().is_drained,
         }
     }
 
-    /// Ends all grants, waits until their holders have let go, releases them, and closes the
-    /// session, so that successors need not wait for the ttl.
+    /// Lets running work finish, releases everything, and closes the session, so that successors
+    /// need not wait for the ttl.
     ///
-    /// The coordinator grants nothing after this call. Waiting callers get `Closed`, and `run` ends
-    /// its work and returns `Closed`. Holders see `lost()` with the reason `Shutdown`, and should
-    /// drop their guards. At `deadline` the session is closed in any case.
+    /// A shutdown has two phases:
     ///
-    /// Claimed items can still be completed. A [`Run`](crate::job::Run) of a job and a handler of
-    /// [`WorkSet::run`] stay valid until a second before `deadline`, or for half of the time if
-    /// that is longer. The `run` of a job or a work-set then returns `Ok`.
+    /// 1. **No new work begins.** Leaderships, slots, partitions and memberships end at once. Their
+    ///    holders see `lost()` with the reason `Shutdown`, and should drop their guards. Callers
+    ///    that wait for one of them, or for an item, get `Closed`. Handlers of [`WorkSet::run`] and
+    ///    [runs](crate::job::Run) of jobs go on. Locks, rate limits, the store, and adding or
+    ///    changing items work as before.
+    /// 2. **The session closes.** Locks are lost, and all waiting callers get `Closed`. The
+    ///    shutdown waits until all guards are dropped. At `deadline` it closes the session in any
+    ///    case.
+    ///
+    /// The second phase begins once no item is claimed, no job runs and no `on_revoked` of
+    /// [`Partitions::each`] is due. At the latest it begins a second before `deadline`, or after half
+    /// of the time if that is later. Handlers and runs are dropped then, and the items are given
+    /// back without a failure.
+    ///
+    /// The `run` of a job or a work-set returns `Ok`, and any other `run` returns `Closed`. A claim
+    /// that you took by hand is lost in the first phase, but you can still complete it.
     ///
     /// # Errors
     /// `Timeout` when something was still held at the deadline. The error names it.

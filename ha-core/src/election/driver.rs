@@ -10,6 +10,7 @@ use super::record::Predecessor;
 use super::state::{Delivery, Elected, Request, State, Vacancy};
 use crate::defects::{Bug, planted};
 use crate::engine::{Callers, Driver, Engine};
+use crate::log;
 use crate::session::commands::Successor;
 use crate::session::{Grant, Lifetime, LossReason, Shared};
 use crate::sync::lock;
@@ -113,7 +114,7 @@ fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Ar
     let (callers, shared, name) = (&engine.callers, engine.shared(), engine.name());
     let grant = Grant::new(callers.office, name.clone(), stamp, Arc::clone(life));
     let node = Visible(&shared.identity().node);
-    tracing::info!(election = %Visible(name), %node, term = %grant.token(), ?predecessor, "elected");
+    log::info!(election = %Visible(name), %node, term = %grant.token(), ?predecessor, "elected");
     shared.granted(callers.office, &grant);
     if let Some(since) = since.filter(|_| predecessor != Predecessor::First) {
         shared.meters().took_over(callers.office, &grant, shared.runtime().now().saturating_since(since));

@@ -109,7 +109,7 @@ impl Leadership {
     /// Returns a second grant of this leadership, for work that a drain and a shutdown wait for.
     /// Returns `None` if the leadership is over, or the node is already drained.
     pub(crate) fn shelter(&self) -> Option<Grant> {
-        let grant = self.grant.lasting();
+        let grant = self.grant.lasting().let_finish();
         let is_wanted = self.grant.is_valid() && !self.engine.shared().commands().is_drained;
         (is_wanted && self.engine.callers.set_shelter(self.id, Some(grant.clone()))).then_some(grant)
     }

@@ -23,8 +23,6 @@ use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
 
-use tracing::Instrument;
-
 pub use leadership::{Leadership, TransferError};
 pub use leading::Leading;
 pub use observer::{Leader, LeaderObserver, Observation, Observer};
@@ -35,9 +33,10 @@ pub(crate) use record::Keys;
 use crate::defects::{Bug, planted};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Heartbeat, Kind, Lifetime, Shared};
+use crate::session::{Grant, Heartbeat, Kind, Shared, guarded};
 use crate::visible::Visible;
 use driver::ElectionCallers;
 use state::{Candidacy, OnDrain, Request, State, TRANSFER};
@@ -190,14 +189,16 @@ impl Election {
         self.check()?;
         let shared = self.engine.shared();
         let priority = self.candidacy.priority;
-        let span = tracing::info_span!(
-            "campaign",
-            election = %Visible(self.name()),
-            node = %Visible(&shared.identity().node),
-            priority
-        );
+        let span = || {
+            tracing::info_span!(
+                "campaign",
+                election = %Visible(self.name()),
+                node = %Visible(&shared.identity().node),
+                priority
+            )
+        };
         let since = shared.runtime().now();
-        let leadership = self.stand().instrument(span).await?;
+        let leadership = log::in_span(span, self.stand()).await?;
         shared.meters().waited(self.engine.callers.office, shared.runtime().now().saturating_since(since));
         Ok(leadership)
     }
@@ -333,40 +334,5 @@ impl fmt::Debug for Election {
             .field("name", &self.name())
             .field("candidacy", &self.candidacy)
             .finish_non_exhaustive()
-    }
-}
-
-/// Runs `work` until it ends or the grant is lost. In both cases it is dropped before this returns.
-pub(crate) async fn guarded<T>(grant: &Grant, work: impl Future<Output = T> + Send) -> Option<T> {
-    // Declared first and so dropped last: the work counts as running until it is gone, also in a
-    // panic.
-    let _running = Running::start(grant);
-    let work = std::pin::pin!(work);
-    tokio::select! {
-        biased;
-        _ = grant.lost() => None,
-        output = work => Some(output),
-    }
-}
-
-/// Registers guarded work while it runs, so that the session can detect an overrun.
-struct Running {
-    life: Arc<Lifetime>,
-    id: u64,
-}
-
-impl Running {
-    fn start(grant: &Grant) -> Self {
-        let life = Arc::clone(grant.life());
-        let id = life.work_started(format!("{} \"{}\"", grant.kind(), grant.name()));
-        Self { life, id }
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        if !self.life.is_forked() {
-            self.life.work_ended(self.id);
-        }
     }
 }

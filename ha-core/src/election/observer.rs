@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use super::record::{Keys, LeaderRecord, decode};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, invariant};
+use crate::log;
 use crate::names::{Key, Name};
 use crate::runtime::Feed;
 use crate::session::{Lifetime, Shared};
@@ -259,12 +260,12 @@ impl Driver for State {
                     Observation::Leader(Leader { node, address, term })
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "cannot read the leader entry; reporting the leader as unknown");
+                    log::warn!(%error, "cannot read the leader entry; reporting the leader as unknown");
                     Observation::Unknown
                 }
             },
         };
-        tracing::debug!(node = %Visible(&engine.shared().identity().node), ?observation, "sees who leads");
+        log::debug!(node = %Visible(&engine.shared().identity().node), ?observation, "sees who leads");
         engine.callers.update(|latest| *latest = Numbered { number: latest.number + 1, observation });
     }
 }

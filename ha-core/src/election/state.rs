@@ -30,6 +30,7 @@ use crate::engine::{
     Context, Input, Machine, Orphans, Output, Pending, Reconciler, SessionState, invariant, scan_page,
 };
 use crate::error::{Effect, Error, ErrorKind};
+use crate::log;
 use crate::names::{Key, Name};
 use crate::note::Note;
 use crate::session::LossReason;
@@ -982,7 +983,7 @@ impl State {
             (Some(Purpose::ScanRecord), Ok(listing)) => self.on_record_scanned(&listing, out),
             (Some(Purpose::ScanCandidates), Ok(listing)) => self.on_candidates_scanned(&listing),
             (Some(Purpose::ScanRecord | Purpose::ScanCandidates), Err(error)) => {
-                tracing::debug!(%error, "cannot list the election; trying again");
+                log::debug!(%error, "cannot list the election; trying again");
                 self.reconciler.request_scan();
                 self.session.back_off_until(now + BACK_OFF);
             }

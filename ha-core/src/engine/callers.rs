@@ -118,6 +118,10 @@ impl Grants {
         lock(&self.0).extend(grants);
     }
 
+    pub(crate) fn get(&self, number: u64) -> Option<Grant> {
+        lock(&self.0).get(&number).cloned()
+    }
+
     /// Ends a grant and reports that, unless it has ended before.
     pub(crate) fn end(&self, shared: &Shared, number: u64, reason: LossReason) {
         let grant = lock(&self.0).remove(&number);

@@ -27,6 +27,14 @@ pub(crate) trait Machine: Send + 'static {
     /// Records the drains and pauses in force. An input follows, in which the machine acts on them.
     fn obey(&mut self, _: &Commands) {}
 
+    /// Whether running work needs this recipe. It then gets [`Input::Closing`] only in the second
+    /// phase of a shutdown.
+    const SERVES_WORK: bool = false;
+
+    /// Records the first phase of a shutdown, in a machine that [serves work](Self::SERVES_WORK). An
+    /// input follows, in which the machine acts on it.
+    fn begin_finishing(&mut self) {}
+
     /// Handles one input, and appends the work that follows from it to `out`.
     fn on_input(
         &mut self,
@@ -112,7 +120,7 @@ pub(crate) enum Input<R> {
     Rollback { hold_until: Option<Instant> },
     /// The instant of [`Machine::next_wake`] has come, or the commands of operators have changed.
     Tick,
-    /// The coordinator shuts down. The machine grants nothing more.
+    /// A shutdown has reached this recipe. The machine grants nothing more.
     Closing,
     /// A caller asks for something.
     Request(R),

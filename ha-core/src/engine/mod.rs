@@ -47,6 +47,7 @@ pub(crate) use session_state::SessionState;
 
 use crate::defects::{Bug, planted};
 use crate::error::Error;
+use crate::log;
 use crate::names::{Collection, Name};
 use crate::runtime::{Instant, begin};
 use crate::session::commands::Successor;
@@ -128,6 +129,7 @@ impl<D: Driver> Engine<D> {
     /// Runs the machine until the queue is empty. The cell is unlocked while outputs are carried
     /// out, because they can feed further items.
     fn drain(self: &Arc<Self>) {
+        let _guard = ShutDownOnPanic::new(&self.shared);
         let mut out = Vec::new();
         loop {
             let (life, lineage) = {
@@ -219,7 +221,7 @@ impl<D: Driver> Engine<D> {
 
     fn watch(self: &Arc<Self>, slot: u8, target: WatchTarget, life: &Arc<Lifetime>) {
         // This line shows an operator which entry a waiter or a candidate is blocked by.
-        tracing::debug!(node = %Visible(&self.shared.identity().node), ?target, "waits for a change");
+        log::debug!(node = %Visible(&self.shared.identity().node), ?target, "waits for a change");
         let stop = CancellationToken::new();
         let watch = {
             let mut cell = lock(&self.cell);
@@ -470,7 +472,12 @@ impl<D: Driver> Cell<D> {
             }
             // `take` has passed it on, if its generation is new.
             Signal::Rollback(_) => None,
-            Signal::Closing => Some(Input::Closing),
+            Signal::Finishing if D::SERVES_WORK => {
+                self.machine.begin_finishing();
+                Some(Input::Tick)
+            }
+            Signal::Finishing => Some(Input::Closing),
+            Signal::Closing => D::SERVES_WORK.then_some(Input::Closing),
             Signal::Commands => Some(Input::Tick),
         }
     }
@@ -481,6 +488,30 @@ impl<D: Driver> Cell<D> {
             return false;
         }
         lineage.generation() < self.lineage.generation()
+    }
+}
+
+/// Shuts the coordinator down at once if a step unwinds.
+///
+/// The engine never runs again after that. With a session that lives on, its entries would block
+/// other processes for ever.
+struct ShutDownOnPanic<'a> {
+    shared: &'a Shared,
+    /// A guard that is dropped in a panic of the service also runs a step.
+    was_panicking: bool,
+}
+
+impl<'a> ShutDownOnPanic<'a> {
+    fn new(shared: &'a Shared) -> Self {
+        Self { shared, was_panicking: std::thread::panicking() }
+    }
+}
+
+impl Drop for ShutDownOnPanic<'_> {
+    fn drop(&mut self) {
+        if std::thread::panicking() && !self.was_panicking {
+            self.shared.control(Control::Shutdown { deadline: self.shared.runtime().now(), done: None });
+        }
     }
 }
 
@@ -518,7 +549,9 @@ impl<R> Item<R> {
             Self::Committed { outcome: Err(error), .. } => error.lineage(),
             Self::Listed { listing: Ok(listing), .. } => Some(listing.lineage()),
             Self::Watched { event, .. } => event.lineage(),
-            Self::Signal(Signal::SessionDown { .. } | Signal::Closing | Signal::Commands)
+            Self::Signal(
+                Signal::SessionDown { .. } | Signal::Finishing | Signal::Closing | Signal::Commands,
+            )
             | Self::Request(_)
             | Self::Listed { .. }
             | Self::Tick { .. } => None,

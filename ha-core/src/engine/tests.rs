@@ -1,13 +1,16 @@
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use tokio::sync::mpsc::UnboundedReceiver;
+
 use super::{Engine, Item};
+use crate::contain::contain;
 use crate::engine::{Context, Driver, Input, Machine, Output};
 use crate::memory::MemoryBackend;
 use crate::names::{Collection, Key, Name};
 use crate::runtime::{Instant, Runtime};
 use crate::session::format::Format;
-use crate::session::{Identity, Lifetime, Shared, Signal};
+use crate::session::{Control, Identity, Lifetime, Shared, Signal};
 use crate::spi::{Backend, Lineage, Listing, Revision, Session, SessionRequest, Txn};
 use crate::sync::lock;
 use crate::testing::model_test::{Manual, Unreliable};
@@ -31,6 +34,7 @@ enum Ask {
     Reconcile,
     /// To write something.
     Write,
+    Panic,
 }
 
 impl Machine for Probe {
@@ -68,6 +72,7 @@ impl Machine for Probe {
                 out.push(Output::Commit { tag: 1, txn: Txn::new().create(note(), "") });
                 "write".into()
             }
+            Input::Request(Ask::Panic) => panic!("on purpose"),
             Input::Committed { outcome, .. } => match outcome {
                 Ok(_) => "committed".into(),
                 Err(error) => format!("{:?}", error.kind()),
@@ -95,6 +100,7 @@ impl Driver for Probe {
 struct Client {
     runtime: Manual,
     shared: Arc<Shared>,
+    controls: UnboundedReceiver<Control>,
     session: Arc<dyn Session>,
     engine: Option<Arc<Engine<Probe>>>,
     memory: MemoryBackend,
@@ -120,11 +126,20 @@ impl Client {
         let session = runtime.block_on(backend.open_session(request)).unwrap();
         let identity =
             Identity { namespace: name("n"), node: name("a"), capabilities: [].into(), observer: false };
-        let (shared, _control) = Shared::new(identity, backend.capabilities().clone(), clock);
+        let (shared, controls) = Shared::new(identity, backend.capabilities().clone(), clock);
         let log = Log::default();
         let probe = Probe { log: Arc::clone(&log), busy: false, wake: None, prompt };
         let engine = Some(Engine::start(&shared, name("probe"), probe, ()));
-        Self { runtime, shared, session, engine, memory: backend.memory, log, life: Mutex::default() }
+        Self {
+            runtime,
+            shared,
+            controls,
+            session,
+            engine,
+            memory: backend.memory,
+            log,
+            life: Mutex::default(),
+        }
     }
 
     fn engine(&self) -> &Arc<Engine<Probe>> {
@@ -340,4 +355,13 @@ fn the_end_of_a_session_ends_the_wait_for_a_machine_that_reconciles() {
     assert!(client.shared.is_reconciling());
     client.engine().feed(Item::Signal(Signal::SessionDown { epoch: 1 }));
     assert!(!client.shared.is_reconciling());
+}
+
+#[test]
+fn a_step_that_panics_shuts_the_coordinator_down() {
+    let mut client = Client::new(true);
+    client.engine().request(Ask::Busy(true));
+    assert!(client.controls.try_recv().is_err());
+    contain(|| client.engine().request(Ask::Panic)).unwrap_err();
+    assert!(matches!(client.controls.try_recv(), Ok(Control::Shutdown { .. })));
 }

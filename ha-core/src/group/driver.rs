@@ -7,6 +7,7 @@ use tokio_util::sync::CancellationToken;
 use super::membership::Membership;
 use super::state::{Delivery, State};
 use crate::engine::{Callers, Driver, Engine};
+use crate::log;
 use crate::session::{Event, Lifetime, LossReason};
 use crate::spi::Stamp;
 use crate::sync::lock;
@@ -81,7 +82,7 @@ impl Driver for State {
                 let token = Token::new(stamp.created().as_u64().saturating_add(base));
                 *lock(&callers.present) = Some(Incarnation { membership, token, entry: stamp.clone() });
                 callers.notify(Presence::Entered(stamp));
-                tracing::info!(group = %Visible(group), incarnation = %token, "joined");
+                log::info!(group = %Visible(group), incarnation = %token, "joined");
                 shared.emit(Event::Joined { group: group.as_str().to_owned(), incarnation: token });
                 if let Some((caller, profile)) = caller {
                     callers
@@ -93,9 +94,9 @@ impl Driver for State {
                 let gone = lock(&callers.present).take_if(|it| it.membership == membership);
                 let Some(Incarnation { token: incarnation, entry, .. }) = gone else { return };
                 callers.notify(Presence::Gone(entry));
-                let is_shutdown = reason == LossReason::Released && shared.is_closing();
+                let is_shutdown = reason == LossReason::Released && shared.is_shutting_down();
                 let reason = if is_shutdown { LossReason::Shutdown } else { reason };
-                tracing::info!(group = %Visible(group), %incarnation, %reason, "left");
+                log::info!(group = %Visible(group), %incarnation, %reason, "left");
                 shared.emit(Event::Left { group: group.as_str().to_owned(), incarnation, reason });
             }
         }

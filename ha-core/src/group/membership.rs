@@ -7,6 +7,7 @@ use super::profile::Profile;
 use super::state::{Request, State};
 use crate::engine::Engine;
 use crate::error::Error;
+use crate::log;
 use crate::session::{Heartbeat, closed};
 use crate::sync::lock;
 use crate::token::Token;
@@ -81,7 +82,7 @@ impl Membership {
         let (caller, done) = self.engine.callers.changes.register();
         self.engine.request(Request::Update { membership: self.id, caller, version, profile });
         done.await.unwrap_or_else(|_gone| {
-            tracing::debug!(caller, "profile update dropped: the coordinator has shut down");
+            log::debug!(caller, "profile update dropped: the coordinator has shut down");
             Err(closed(operation, self.engine.name().as_str()))
         })
     }

@@ -27,6 +27,7 @@ use crate::engine::{
     Context, Input, Machine, Orphans, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
 };
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::{Key, Name};
 use crate::session::commands::{Commands, Restraint};
 use crate::session::{LossReason, Validity};
@@ -758,7 +759,7 @@ impl State {
             (Some(Purpose::ScanMembers), Ok(listing)) => self.on_members_scanned(&listing, out),
             (Some(Purpose::ScanId), Ok(listing)) => self.on_id_scanned(&listing, out),
             (Some(_), Err(error)) => {
-                tracing::debug!(%error, "cannot list the group; trying again");
+                log::debug!(%error, "cannot list the group; trying again");
                 self.reconciler.request_scan();
                 self.session.back_off_until(now + BACK_OFF);
             }

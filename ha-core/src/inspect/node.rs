@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member};
+use crate::log;
 use crate::names::Name;
 use crate::report::{ProcessInfo, Reading, each};
 use crate::session::Kind;
@@ -104,7 +105,7 @@ async fn holdings_in(
     let roles = match roles(reading, kind, name, is_meant).await {
         // The holders of a lock that cannot be read are unknown. That must not hide all the rest.
         Err(error) if error.kind() == ErrorKind::Corrupt && kind == Kind::Lock => {
-            tracing::warn!(%error, "a lock is left out of the report on a node");
+            log::warn!(%error, "a lock is left out of the report on a node");
             Vec::new()
         }
         roles => roles?,

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use super::gauges::{Gauges, READ_AT, Series, Values};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::report::Reading;
 use crate::runtime::{Instant, within};
 use crate::session::Shared;
@@ -57,7 +58,7 @@ async fn keep_current(shared: &Arc<Shared>, interval: Duration) -> Result<Infall
                 return Err(error);
             }
             Err(error) => {
-                tracing::warn!(%error, "cannot read the gauges of work-sets and jobs");
+                log::warn!(%error, "cannot read the gauges of work-sets and jobs");
                 if runtime.now() >= recorded.expires {
                     recorded.replace(Values::new());
                 }

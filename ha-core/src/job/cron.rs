@@ -6,6 +6,7 @@ use croner::parser::{CronParser, FixedTimeRule};
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::setting::trimmed;
 use crate::time::Timestamp;
 
@@ -40,7 +41,7 @@ impl Cron {
             .parse(&expression)
             .map_err(|error| refuse(&format_args!("{error}; write it like \"30 2 * * mon-fri\"")))?;
         if let Some(doubt) = doubt(&fields) {
-            tracing::warn!(expression, "{doubt}");
+            log::warn!(expression, "{doubt}");
         }
         let cron = Self { pattern, zone, expression };
         match cron.next_after(Timestamp::default()) {

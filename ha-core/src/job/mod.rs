@@ -29,12 +29,13 @@ pub use run::Run;
 pub use schedule::Schedule;
 
 use crate::defects::{Bug, planted};
-use crate::election::{Election, Leadership, guarded};
+use crate::election::{Election, Leadership};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::{Key, Name};
 use crate::report::Reading;
-use crate::runtime::{Backoff, within};
-use crate::session::{Client, Grant, Kind, Shared};
+use crate::runtime::{Backoff, for_deadlines, within};
+use crate::session::{Client, Grant, Kind, Shared, guarded};
 use crate::spi::{Entry, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::time::Timestamp;
@@ -79,7 +80,8 @@ const RECORDING: Duration = Duration::from_secs(2);
 /// * Each time is begun at most once, and two valid runs never overlap.
 /// * If times were missed under the schedule in force, the latest one runs as soon as a node can
 ///   begin it. An edited schedule and a new cron job make up for no time that is over a minute ago.
-/// * A drain and a shutdown wait for a run.
+/// * A drain and a shutdown wait for a run. It can still lock, add items, use the store and take a
+///   rate.
 /// * An error, a panic or a [timeout](Self::deadline) of the work is recorded, and the job goes on.
 /// * Operators can [ask for a run](crate::steer::Steering::run_job), and
 ///   [pause](crate::steer::Steering::pause_job) the job. The service needs no code for that.
@@ -117,7 +119,7 @@ enum Attempt {
 impl Job {
     pub(crate) fn new(shared: &Arc<Shared>, name: Name, schedule: Schedule) -> Self {
         if schedule.next_after(shared.timestamp()).is_none() {
-            tracing::warn!(job = %Visible(&name), %schedule, "all times of this schedule are over");
+            log::warn!(job = %Visible(&name), %schedule, "all times of this schedule are over");
         }
         let keys = Arc::new(Keys::new(&name));
         let election = Election::of(Kind::Job.segment(), "job", shared, name);
@@ -131,7 +133,7 @@ impl Job {
     pub fn skip_if_late(self, lateness: Duration) -> Self {
         if lateness < Duration::from_millis(10) {
             let job = Visible(self.name());
-            tracing::warn!(%job, ?lateness, "almost no run can begin within this time; allow some seconds");
+            log::warn!(%job, ?lateness, "almost no run can begin within this time; allow some seconds");
         }
         Self { lateness, ..self }
     }
@@ -212,14 +214,14 @@ impl Job {
             let (job, due) = (Visible(self.name()), run.due());
             let working = Failure::catch(async { work(&run).await.err().map(Failure::of) });
             let Some(failure) = guarded(&run, self.until_deadline(working)).await else {
-                tracing::warn!(%job, %due, "a run is cut short, and is not repeated");
+                log::warn!(%job, %due, "a run is cut short, and is not repeated");
                 continue;
             };
             if let Some(Failure { reason, .. }) = &failure {
-                tracing::warn!(%job, %due, reason = %Visible(reason), "a run has failed");
+                log::warn!(%job, %due, reason = %Visible(reason), "a run has failed");
             }
             if let Err(error) = run.end(failure).await {
-                tracing::warn!(%error, "the end of a run is not recorded");
+                log::warn!(%error, "the end of a run is not recorded");
             }
         }
     }
@@ -317,7 +319,9 @@ impl Job {
         // Boxed, so that this future does not hold the work once for each branch.
         let work = Box::pin(work);
         let Some(limit) = self.deadline else { return work.await };
-        within(&**self.shared.runtime(), limit, work).await.unwrap_or_else(|| Some(Failure::timeout(limit)))
+        within(&**for_deadlines(self.shared.runtime()), limit, work)
+            .await
+            .unwrap_or_else(|| Some(Failure::timeout(limit)))
     }
 
     fn watch_commands(&self) -> Watch {
@@ -474,7 +478,7 @@ impl Job {
         let late = now.saturating_since(due);
         let is_new = match last.map(|last| &last.run) {
             Some(last) if last.due.saturating_since(now) > CHECK_EVERY => {
-                tracing::warn!(
+                log::warn!(
                     job = %Visible(self.name()),
                     due = %last.due,
                     node = %Visible(&last.node),
@@ -520,7 +524,7 @@ impl Job {
     fn warn_of_skipped(&self, last: &Record, due: Timestamp) {
         let from = last.run.due.max(self.in_force(Some(last)).since);
         if let Some(first) = self.schedule.next_after(from).filter(|first| *first < due) {
-            tracing::warn!(
+            log::warn!(
                 job = %Visible(self.name()),
                 "the times from {first} until {due} are left out: a run took too long, \
                  the job was paused, or no node could begin one"

@@ -1,15 +1,12 @@
 //! One run of a job, from its recorded beginning to its recorded end.
 
 use std::fmt;
-use std::future::poll_fn;
 use std::ops::Deref;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::pin;
 use std::sync::Arc;
-use std::task::Poll;
 use std::time::Duration;
 
 use super::record::{History, InForce, LastRun, Record};
+use crate::contain::Contained;
 use crate::election::Leadership;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::Backoff;
@@ -170,16 +167,8 @@ impl Failure {
         Self { reason: format!("timeout after {limit:?}"), is_timeout: true }
     }
 
-    /// Runs `work`, and turns its panic into a failure. It is not polled again after that.
+    /// Runs `work`, and turns its panic into a failure.
     pub(super) async fn catch(work: impl Future<Output = Option<Self>>) -> Option<Self> {
-        let mut work = pin!(work);
-        poll_fn(|cx| {
-            catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(cx))).unwrap_or_else(|panic| {
-                let text = panic.downcast_ref::<String>().map(String::as_str);
-                let message = text.or(panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
-                Poll::Ready(Some(Self::of(format_args!("panicked: {message}"))))
-            })
-        })
-        .await
+        Contained::new(work).await.unwrap_or_else(|panic| Some(Self::of(format_args!("panicked: {panic}"))))
     }
 }

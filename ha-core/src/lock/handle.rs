@@ -345,6 +345,8 @@ impl Driver for State {
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         let (LockCallers { inbox, grants, .. }, shared) = (&engine.callers, engine.shared());
+        // Work that a shutdown lets finish may hold a lock.
+        let life = life.map(Lifetime::lasting);
         match delivery {
             Delivery::Granted { waiter, entry, share, stamp, patience } => {
                 match life.filter(|life| may_hand_out(life.is_valid())) {

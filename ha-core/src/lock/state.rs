@@ -38,6 +38,7 @@ use crate::engine::{
     Context, Input, Machine, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
 };
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::{Collection, Key, Name};
 use crate::note::Note;
 use crate::spi::{
@@ -165,6 +166,8 @@ struct Shown {
 impl Machine for State {
     type Request = Request;
     type Delivery = Delivery;
+
+    const SERVES_WORK: bool = true;
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         self.session.apply(&input);
@@ -343,7 +346,7 @@ impl State {
                 if matches!(purpose, Purpose::Scan(_)) {
                     self.reconciler.request_scan();
                 }
-                tracing::debug!(%error, "cannot list the queue; trying again");
+                log::debug!(%error, "cannot list the queue; trying again");
                 self.session.back_off_until(now + BACK_OFF);
             }
         }
@@ -992,7 +995,7 @@ impl State {
             out.push(Output::Deliver(Delivery::Rejected { waiter: caller, error: error.duplicate() }));
         } else {
             // The holder stays a reader. Its entry only blocks more than it has to.
-            tracing::debug!(%error, "cannot repeat a downgrade; the entry keeps blocking readers");
+            log::debug!(%error, "cannot repeat a downgrade; the entry keeps blocking readers");
         }
     }
 

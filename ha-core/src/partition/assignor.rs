@@ -1,7 +1,8 @@
 //! The protocol that decides when a partition moves, and writes that down.
 //!
 //! One elected member is the *assignor*. It reads all records into a [`Table`], watches the
-//! members, and asks the [`Planner`] where each partition should be. Then it moves the table
+//! members, and asks the planner where each partition should be. The planner is code of the
+//! service, so it runs outside this machine, and its plan is an input. The assignor moves the table
 //! towards that plan in *steps*, of one transaction each. [`Step::decide`] makes the decision for
 //! one partition: revoke it, wait for the acknowledgement of its owner, or grant it to the next
 //! member.
@@ -20,18 +21,17 @@
 mod defects;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
-use std::sync::Arc;
 use std::time::Duration;
 
 use super::DrainPolicy;
-use super::planner::{Plan, Planner, Problem, Seat, plan_within_counts};
+use super::planner::{Plan, Problem, Seat};
 use super::record::{Ack, Budget, Keys, MAX_PARTITIONS, millis};
 use super::table::{Holder, Slot, Table, Write};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
 use crate::error::Error;
 use crate::group::{MemberRecord, is_drained};
+use crate::log;
 use crate::names::Name;
 use crate::spi::{Entry, Guard, Listing, Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
@@ -60,23 +60,13 @@ const ACKS: u8 = 2;
 const RECORDS: u8 = 3;
 
 /// The options by which a process assigns. [`Partitions`](super::Partitions) explains each.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(super) struct Policy {
-    pub(super) planner: Arc<dyn Planner>,
     pub(super) drain: Duration,
     pub(super) overdue: DrainPolicy,
     pub(super) keep_for: Duration,
     pub(super) min_members: usize,
     pub(super) replan_every: Option<Duration>,
-}
-
-impl fmt::Debug for Policy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Policy")
-            .field("drain", &self.drain)
-            .field("overdue", &self.overdue)
-            .finish_non_exhaustive()
-    }
 }
 
 /// The time in which this process is the assignor.
@@ -93,10 +83,15 @@ pub(super) enum Request {
     Lead(Term),
     /// This process no longer leads.
     Deposed,
+    /// The planner has answered the [`Delivery::Ask`] with this number.
+    Plan { number: u64, plan: Plan },
 }
 
 #[derive(Debug)]
 pub(super) enum Delivery {
+    /// The assignor needs a plan, and takes no step until it has one. This replaces earlier
+    /// questions.
+    Ask { number: u64, problem: Problem },
     /// A step is committed. `reason` explains the first of the partitions that are unplaced.
     Planned { moves: u64, unplaced: usize, reason: Option<&'static str> },
     /// A step evicts `member`, or takes a partition from it by force.
@@ -118,7 +113,9 @@ pub(super) struct Assignor {
     term: Option<Term>,
     watches: Watches,
     records: Records,
-    target: Option<Target>,
+    planning: Planning,
+    /// How often the assignor has asked for a plan.
+    questions: u64,
     waits: Waits,
     /// The members whose record has no room for more partitions.
     full: Vec<Name>,
@@ -164,6 +161,7 @@ impl Machine for Assignor {
             }
             Input::Request(Request::Deposed) if planted(Bug::LeaderNotCompared) => {}
             Input::Request(Request::Deposed) | Input::Closing => self.step_down(),
+            Input::Request(Request::Plan { number, plan }) => self.planning.on_answer(number, plan, now),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
             Input::Stale { .. } => {
@@ -191,7 +189,7 @@ impl Machine for Assignor {
             "an assignor does not read the records while its step is under way",
         );
         invariant(
-            self.target.as_ref().is_none_or(|target| target.plan.owners().len() == target.count as usize),
+            self.planning.target().is_none_or(|target| target.plan.owners().len() == target.count as usize),
             "a plan covers each partition",
         );
         if let Records::Loaded(table) = &self.records {
@@ -222,7 +220,8 @@ impl Assignor {
             term: None,
             watches: Watches::new(keys),
             records: Records::Unread,
-            target: None,
+            planning: Planning::Due,
+            questions: 0,
             waits: Waits::default(),
             full: Vec::new(),
             wake_at: None,
@@ -280,19 +279,29 @@ impl Assignor {
         self.pending.list(Purpose::ReadPlan, plan.collection(), Page::only(plan.name().clone()), out);
     }
 
-    /// Plans if that is due, applies the next step to the table, and sends it.
+    /// Applies the next step to the table and sends it, or asks for a plan if that is due.
     fn take_step(&mut self, now: Instant, out: &mut Outputs) {
         let (Some(term), Records::Loaded(table)) = (&self.term, &mut self.records) else { return };
         let (policy, watches) = (&term.policy, &self.watches);
         self.waits.update(table, watches, now);
-        let replan_at = self.target.as_ref().and_then(|target| Some(target.made_at + policy.replan_every?));
-        let wake_at = earliest(self.waits.next_end_of_keeping(table, now), replan_at);
+        if matches!(self.planning, Planning::Asked { .. }) {
+            return;
+        }
         watches.follow_counts(table);
 
-        let candidates = Candidate::all(table, watches, &self.waits, now);
-        let is_due = replan_at.is_some_and(|at| now >= at);
-        self.target.take_if(|it| is_due || it.candidates != candidates || it.count != table.plan.count);
-        let target = self.target.get_or_insert_with(|| Target::new(&*policy.planner, table, candidates, now));
+        let (candidates, count) = (Candidate::all(table, watches, &self.waits, now), table.plan.count);
+        let target = match &mut self.planning {
+            Planning::Done(target) if target.serves(&candidates, count, policy, now) => target,
+            _ => {
+                self.questions += 1;
+                let (number, problem) = (self.questions, problem(table, &candidates));
+                self.planning = Planning::Asked { number, candidates, count };
+                return out.push(Output::Deliver(Delivery::Ask { number, problem }));
+            }
+        };
+        target.is_used = true;
+        let replan_at = if target.candidates == candidates { target.replan_at(policy) } else { Some(now) };
+        let wake_at = earliest(self.waits.next_end_of_keeping(table, now), replan_at);
 
         let mut step = Step {
             holders: watches.holder_states(table),
@@ -323,7 +332,7 @@ impl Assignor {
         let too_large = write.records.iter().filter(|record| record.bytes > self.value_max);
         let full: Vec<Name> = too_large.map(|record| table.holders[record.holder].member.clone()).collect();
         if !full.is_empty() {
-            tracing::warn!(members = ?full, "members with full records get no more partitions");
+            log::warn!(members = ?full, "members with full records get no more partitions");
             self.full.extend(full);
             self.session.back_off_until(now + BACK_OFF);
             // The table contains the step, but the store will not.
@@ -343,7 +352,7 @@ impl Assignor {
         let listing = match listing {
             Ok(listing) => listing,
             Err(error) => {
-                tracing::debug!(%error, "cannot read the assignment of partitions; retrying");
+                log::debug!(%error, "cannot read the assignment of partitions; retrying");
                 self.forget();
                 self.session.back_off_until(now + BACK_OFF);
                 return;
@@ -381,7 +390,8 @@ impl Assignor {
             Ok(Outcome::Committed(committed)) => {
                 let Records::Loaded(table) = &mut self.records else { return };
                 table.on_committed(&holders, committed.revision, committed.stamps);
-                let unplaced = self.target.as_ref().map(|target| target.plan.unplaced()).unwrap_or_default();
+                let unplaced =
+                    self.planning.target().map(|target| target.plan.unplaced()).unwrap_or_default();
                 out.push(Output::Deliver(Delivery::Planned {
                     moves: table.plan.moves,
                     unplaced: unplaced.len(),
@@ -395,7 +405,7 @@ impl Assignor {
             }
             Err(error) => {
                 self.forget();
-                tracing::debug!(%error, "cannot write the assignment of partitions; retrying");
+                log::debug!(%error, "cannot write the assignment of partitions; retrying");
                 match error.until().filter(|until| *until > now) {
                     Some(until) => self.session.extend_hold(until),
                     None => self.session.back_off_until(now + BACK_OFF),
@@ -435,7 +445,7 @@ impl Assignor {
 
     /// Makes the assignor read everything again before its next step.
     fn forget(&mut self) {
-        (self.records, self.target) = (Records::Unread, None);
+        (self.records, self.planning) = (Records::Unread, Planning::Due);
     }
 }
 
@@ -688,6 +698,42 @@ impl Effects {
 
 // The plan: where the partitions should be --------------------------------------------------------
 
+/// Whether the assignor has a plan.
+#[derive(Debug)]
+enum Planning {
+    /// It has to ask for one before its next step.
+    Due,
+    /// The planner works on the question with this number, which was made from these inputs.
+    Asked {
+        number: u64,
+        candidates: Vec<Candidate>,
+        count: u32,
+    },
+    Done(Target),
+}
+
+impl Planning {
+    /// Adopts `plan`, unless it answers a question that was replaced or forgotten.
+    fn on_answer(&mut self, answered: u64, plan: Plan, now: Instant) {
+        let Self::Asked { number, candidates, count } = self else { return };
+        if *number == answered {
+            let (candidates, count) = (std::mem::take(candidates), *count);
+            *self = Self::Done(Target { plan, candidates, count, made_at: now, is_used: false });
+        }
+    }
+
+    fn target(&self) -> Option<&Target> {
+        if let Self::Done(target) = self { Some(target) } else { None }
+    }
+}
+
+fn problem(table: &Table, candidates: &[Candidate]) -> Problem {
+    let seats = candidates.iter().map(|candidate| candidate.seat.clone()).collect();
+    let holder_seats = seats_of_holders(table, candidates);
+    Problem::new(seats, present_owners(table, &holder_seats))
+        .with_standbys(present_standbys(table, &holder_seats))
+}
+
 /// The latest answer of the planner, and the inputs that it was made from.
 #[derive(Debug)]
 struct Target {
@@ -696,20 +742,27 @@ struct Target {
     candidates: Vec<Candidate>,
     count: u32,
     made_at: Instant,
+    /// Whether a step has followed it.
+    is_used: bool,
 }
 
 impl Target {
-    fn new(planner: &dyn Planner, table: &Table, candidates: Vec<Candidate>, now: Instant) -> Self {
-        let seats = candidates.iter().map(|candidate| candidate.seat.clone()).collect();
-        let holder_seats = seats_of_holders(table, &candidates);
-        let problem = Problem::new(seats, present_owners(table, &holder_seats))
-            .with_standbys(present_standbys(table, &holder_seats));
-        let plan = plan_within_counts(planner, &problem);
-        if let Some(first) = plan.unplaced().first() {
-            let (count, reason) = (plan.unplaced().len(), first.reason);
-            tracing::warn!(count, partition = first.partition, reason, "the plan leaves partitions unplaced");
+    /// Whether the next step may follow this plan.
+    ///
+    /// A new plan serves for one step even if profiles have changed meanwhile. Otherwise a slow
+    /// planner would never catch up with members that update theirs often.
+    fn serves(&self, candidates: &[Candidate], count: u32, policy: &Policy, now: Instant) -> bool {
+        if self.count != count {
+            return false;
         }
-        Self { plan, candidates, count: table.plan.count, made_at: now }
+        if self.is_used {
+            return self.candidates == candidates && self.replan_at(policy).is_none_or(|at| now < at);
+        }
+        self.candidates.iter().map(Candidate::identity).eq(candidates.iter().map(Candidate::identity))
+    }
+
+    fn replan_at(&self, policy: &Policy) -> Option<Instant> {
+        Some(self.made_at + policy.replan_every?)
     }
 
     fn owner_of(&self, partition: u32) -> Option<&Candidate> {
@@ -764,6 +817,11 @@ impl Candidate {
         }
         all.sort_by(|one, other| one.seat.node().cmp(other.seat.node()));
         all
+    }
+
+    /// What a plan relies on to be safe: which member this is, and which partitions it can run.
+    fn identity(&self) -> (Option<&Name>, &str, u32) {
+        (self.member.as_ref(), self.seat.node(), self.seat.count())
     }
 
     /// The member of `entry`, if it has an acknowledgement, is ready and is not drained.

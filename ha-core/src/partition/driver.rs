@@ -10,14 +10,18 @@ use tokio_util::sync::CancellationToken;
 use super::assignor::{self, Assignor, Policy, Term};
 use super::owner::{Delivery, OwnerState, Request};
 use super::ownership::{OwnedPartition, Partition};
+use super::planner::{Planner, Problem};
+use super::planning::PlannerThread;
 use super::record::Keys;
 use crate::election::Election;
 use crate::engine::{Callers, Driver, Engine, Latest};
 use crate::error::ErrorKind;
+use crate::log;
 use crate::names::Name;
-use crate::session::{Grant, Lifetime, LossReason, Shared};
+use crate::session::{Event, Grant, Lifetime, LossReason, Shared};
 use crate::spi::{Capabilities, Guard, Stamp, Txn};
 use crate::sync::lock;
+use crate::token::Ttl;
 use crate::visible::Visible;
 
 /// The back-off after a campaign for assignor has failed.
@@ -143,7 +147,7 @@ impl Driver for OwnerState {
                     on_ceased(member);
                 }
             }
-            Delivery::Corrupt(error) => tracing::error!(%error, "cannot read the partitions of this member"),
+            Delivery::Corrupt(error) => log::error!(%error, "cannot read the partitions of this member"),
         }
     }
 }
@@ -153,7 +157,7 @@ fn offer(engine: &Arc<Engine<OwnerState>>, life: &Arc<Lifetime>, partition: u32,
     let (callers, name) = (&engine.callers, engine.name());
     let grant =
         Grant::numbered("partition", name.clone(), token, (Guard::Held(member), None), Arc::clone(life));
-    tracing::debug!(partitions = %Visible(name), partition, token = %grant.token(), "assigned");
+    log::debug!(partitions = %Visible(name), partition, token = %grant.token(), "assigned");
     engine.shared().granted("partition", &grant);
     let handle = Partition::new(partition);
     lock(&callers.held).insert(partition, Held { token, partition: handle.clone(), grant: grant.clone() });
@@ -169,66 +173,121 @@ fn offer(engine: &Arc<Engine<OwnerState>>, life: &Arc<Lifetime>, partition: u32,
 // The assignor ------------------------------------------------------------------------------------
 
 impl Driver for Assignor {
-    type Callers = ();
+    /// The latest question to the planner, until it is taken.
+    type Callers = Latest<Option<(u64, Problem)>>;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: assignor::Delivery, _: Option<&Arc<Lifetime>>) {
         let name = engine.name().as_str();
         match delivery {
+            assignor::Delivery::Ask { number, problem } => {
+                engine.callers.update(|question| *question = Some((number, problem)));
+            }
             assignor::Delivery::Planned { moves, unplaced, reason } => {
-                tracing::debug!(partitions = name, moves, unplaced, reason, "the assignor committed a step");
+                log::debug!(partitions = name, moves, unplaced, reason, "the assignor committed a step");
                 engine.shared().meters().planned(name, moves, unplaced);
             }
-            assignor::Delivery::Forced { member, evicted } => tracing::warn!(
+            assignor::Delivery::Forced { member, evicted } => log::warn!(
                 partitions = name,
                 member = %Visible(&member),
                 evicted,
                 "taking partitions from a member that has not stopped them in time"
             ),
             assignor::Delivery::Corrupt(error) => {
-                tracing::error!(partitions = name, %error, "the assignor cannot use the records");
+                log::error!(partitions = name, %error, "the assignor cannot use the records");
             }
         }
     }
 }
 
 /// Takes part in the assignor election, until `stop` is cancelled or the coordinator shuts down.
-pub(super) fn run_for_assignor(shared: &Arc<Shared>, name: &Name, policy: Policy, stop: CancellationToken) {
+pub(super) fn run_for_assignor(
+    shared: &Arc<Shared>,
+    name: &Name,
+    policy: Policy,
+    planner: &Arc<dyn Planner>,
+    stop: CancellationToken,
+) {
     let limits = shared.capabilities();
     let assignor = Engine::of(shared, "partition assignor", name, || {
         let value_max = limits.value_bytes_max.min(Capabilities::VALUE_BYTES);
-        (Assignor::new(Keys::new(name), limits.operations_max, value_max), ())
+        (Assignor::new(Keys::new(name), limits.operations_max, value_max), Latest::default())
     });
     let election = Election::of(Keys::KIND, "assignor", shared, name.clone());
+    // A planner that hangs holds up the partitions about as long as an assignor that dies.
+    let ttl = shared.life().and_then(|life| life.session().ttl()).unwrap_or(Ttl::DEFAULT.as_duration());
+    let planner = PlannerThread::new(shared.runtime(), planner, ttl);
+    let shutdown = shared.until_shutting_down();
     let task = async move {
         tokio::select! {
             biased;
             () = stop.cancelled() => {}
-            () = campaign_and_assign(&election, &assignor, &policy) => {}
+            () = shutdown => {}
+            () = campaign_and_assign(&election, &assignor, &policy, planner) => {}
         }
     };
     shared.runtime().spawn("assignor", Box::pin(task));
 }
 
 /// Campaigns again after each term, and lets `assignor` work during the terms.
-async fn campaign_and_assign(election: &Election, assignor: &Arc<Engine<Assignor>>, policy: &Policy) {
-    let runtime = assignor.shared().runtime();
+async fn campaign_and_assign(
+    election: &Election,
+    assignor: &Arc<Engine<Assignor>>,
+    policy: &Policy,
+    mut planner: PlannerThread,
+) {
+    let (shared, name) = (assignor.shared(), assignor.name().as_str());
+    let runtime = shared.runtime();
     loop {
+        planner.until_idle().await;
         let leadership = match election.campaign().await {
             Ok(leadership) => leadership,
             Err(error) if error.kind() == ErrorKind::Closed => return,
             Err(error) => {
-                tracing::warn!(%error, "cannot campaign for assignor; retrying");
+                log::warn!(%error, "cannot campaign for assignor; retrying");
                 runtime.sleep_until(runtime.now() + CAMPAIGN_BACK_OFF).await;
                 continue;
             }
         };
         let Some(leader) = leadership.fence(Txn::new()).guards().first().cloned() else { return };
         let depose = DeposeOnDrop(assignor);
+        // A question of an earlier term needs no answer.
+        assignor.callers.update_quietly(Option::take);
         assignor.request(assignor::Request::Lead(Term { leader, policy: policy.clone() }));
-        leadership.lost().await;
+        let failure = tokio::select! {
+            biased;
+            _ = leadership.lost() => None,
+            failure = answer_questions(assignor, &mut planner) => failure,
+        };
         drop(depose);
+        if let Some(cause) = &failure {
+            let (partitions, reason) = (Visible(name), Visible(cause));
+            log::error!(%partitions, %reason, "the planner has failed; this member resigns as assignor");
+            shared.emit(Event::PlannerFailed { name: name.to_owned(), cause: cause.clone() });
+        }
         // The result does not matter: a resignation that cannot reach the store goes on by itself.
         drop(leadership.resign().await);
+        if failure.is_some() {
+            planner.back_off().await;
+        }
+    }
+}
+
+/// Gives the assignor the plans that it asks for. Returns why the planner has failed, or `None`
+/// after a shutdown.
+async fn answer_questions(assignor: &Arc<Engine<Assignor>>, planner: &mut PlannerThread) -> Option<String> {
+    loop {
+        let question =
+            assignor.callers.wait_for(assignor.shared(), |latest| latest.update_quietly(Option::take));
+        let (number, problem) = question.await?;
+        let plan = match planner.plan(problem).await {
+            Ok(plan) => plan,
+            Err(cause) => return Some(cause),
+        };
+        if let Some(first) = plan.unplaced().first() {
+            let (count, reason) = (plan.unplaced().len(), first.reason);
+            log::warn!(count, partition = first.partition, reason, "the plan leaves partitions unplaced");
+        }
+        assignor.request(assignor::Request::Plan { number, plan });
     }
 }
 

@@ -2,6 +2,9 @@
 //!
 //! A [`LayoutObserver`] watches the plan entry and all records, and publishes a [`Layout`] after
 //! each change. It writes nothing, so a process can follow the layout without joining.
+//!
+//! Only an assignor corrects the records, and only a member can be the assignor. So the observer
+//! also watches the members, and ignores the records while there is none.
 
 #[cfg(test)]
 mod tests;
@@ -29,6 +32,7 @@ use crate::view::View;
 /// The slots of the watches.
 const ASSIGNED: u8 = 0;
 const PLAN: u8 = 1;
+const MEMBERS: u8 = 2;
 
 /// The owner of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -169,12 +173,13 @@ impl fmt::Debug for Layouts {
     }
 }
 
-/// The machine that turns the two watches into layouts.
+/// The machine that turns the watches into layouts.
 #[derive(Debug)]
 struct LayoutObserver {
     keys: Keys,
     assigned: View,
     plan: View,
+    members: View,
     /// The decoded records. A layout shares those that have not changed with the layout before it.
     shares: BTreeMap<Name, Arc<Share>>,
 }
@@ -189,6 +194,15 @@ impl Machine for LayoutObserver {
                 let assigned = WatchTarget::Collection(self.keys.assigned.clone());
                 out.push(Output::Watch { slot: ASSIGNED, target: assigned });
                 out.push(Output::Watch { slot: PLAN, target: WatchTarget::Entry(self.keys.plan.clone()) });
+                let members = WatchTarget::Collection(self.keys.members.clone());
+                out.push(Output::Watch { slot: MEMBERS, target: members });
+            }
+            Input::Watched { slot: MEMBERS, event } => {
+                let before = self.has_members();
+                self.members.apply(event);
+                if self.has_members() != before {
+                    self.publish(out);
+                }
             }
             Input::Watched { slot, event } => {
                 let view = if slot == PLAN { &mut self.plan } else { &mut self.assigned };
@@ -228,17 +242,29 @@ impl Machine for LayoutObserver {
 
 impl LayoutObserver {
     fn new(keys: Keys) -> Self {
-        Self { keys, assigned: View::default(), plan: View::default(), shares: BTreeMap::new() }
+        Self {
+            keys,
+            assigned: View::default(),
+            plan: View::default(),
+            members: View::default(),
+            shares: BTreeMap::new(),
+        }
     }
 
     fn is_known(&self) -> bool {
-        self.assigned.is_known() && self.plan.is_known()
+        self.assigned.is_known() && self.plan.is_known() && self.members.is_known()
     }
 
-    /// Readers keep the last layout until both watches have shown a new snapshot.
+    /// `None` until the watch has shown them.
+    fn has_members(&self) -> Option<bool> {
+        self.members.is_known().then(|| self.members.entries().next().is_some())
+    }
+
+    /// Readers keep the last layout until all watches have shown a new snapshot.
     fn reset_views(&mut self) {
         self.assigned.reset();
         self.plan.reset();
+        self.members.reset();
     }
 
     fn publish(&mut self, out: &mut Vec<Output<Layout>>) {
@@ -252,8 +278,14 @@ impl LayoutObserver {
             // The step of that record also wrote the plan entry, whose watch has yet to show it.
             return;
         }
-        let (shares, count, moves) = (self.shares.clone(), plan.count, plan.moves);
-        out.push(Output::Deliver(Layout { number: 0, count, moves, base: 0, shares }));
+        let shares = if self.has_members() == Some(true) { self.shares.clone() } else { BTreeMap::new() };
+        out.push(Output::Deliver(Layout {
+            number: 0,
+            count: plan.count,
+            moves: plan.moves,
+            base: 0,
+            shares,
+        }));
     }
 
     /// Decodes the records of the view. The partitions of an unreadable one count as unowned.

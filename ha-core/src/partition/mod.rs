@@ -28,6 +28,7 @@ mod layout;
 mod owner;
 mod ownership;
 pub mod planner;
+mod planning;
 mod record;
 pub(crate) mod report;
 mod run;
@@ -45,6 +46,7 @@ pub use ownership::{OwnedPartition, Ownership, Partition};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::group::{Group, Member, Presence, Profile};
+use crate::log;
 use crate::names::Name;
 use crate::report::Reading;
 use crate::session::{Shared, closed};
@@ -116,6 +118,7 @@ pub struct Partitions {
     /// The first pause before work that has ended is restarted.
     restart_after: Option<Duration>,
     policy: Policy,
+    planner: Arc<dyn Planner>,
     group: Group,
     engine: Arc<Engine<OwnerState>>,
 }
@@ -134,7 +137,6 @@ impl Partitions {
             Engine::of(shared, "partition owner", &name, || (OwnerState::new(keys), OwnerCallers::default()));
         let group = Group::of(Keys::KIND, "partition view", shared, name.clone(), acks);
         let policy = Policy {
-            planner: Arc::new(Sticky::new()),
             drain: Self::DRAIN,
             overdue: DrainPolicy::default(),
             keep_for: Duration::ZERO,
@@ -152,6 +154,7 @@ impl Partitions {
             shrinks: false,
             restart_after: None,
             policy,
+            planner: Arc::new(Sticky::new()),
             group,
             engine,
         })
@@ -159,7 +162,7 @@ impl Partitions {
 
     /// Sets the planner, which chooses the owner of each partition. Default: [`Sticky`].
     pub fn planner(mut self, planner: impl Planner) -> Self {
-        self.policy.planner = Arc::new(planner);
+        self.planner = Arc::new(planner);
         self
     }
 
@@ -279,7 +282,7 @@ impl Partitions {
         let (count, replaces) = (self.count, self.replaces.clone());
         self.engine.request(Request::Begin { count, shrinks: self.shrinks, replaces });
         let stop = CancellationToken::new();
-        driver::run_for_assignor(&self.shared, &self.name, self.policy.clone(), stop.clone());
+        driver::run_for_assignor(&self.shared, &self.name, self.policy.clone(), &self.planner, stop.clone());
         Ok(Ownership::new(Arc::clone(&self.engine), membership, stop))
     }
 
@@ -324,7 +327,7 @@ impl Partitions {
     }
 
     /// The owner of `partition`, as far as this process knows. The answer may be out of date, and
-    /// gives no right to run the partition.
+    /// gives no right to run the partition. Partitions without a member have no owner.
     ///
     /// Members and observers may call this. The first call waits for a layout from the store.
     ///
@@ -405,7 +408,7 @@ impl Partitions {
         let fewest = acks.iter().filter_map(|entry| budget.ack(entry)).map(|ack| ack.count).min();
         if self.count >= plan.known_to_all().max(fewest.unwrap_or(0)) {
             let (partitions, there, asked) = (Visible(&self.name), plan.count, self.count);
-            tracing::warn!(%partitions, there, asked, "this member runs fewer partitions than there are");
+            log::warn!(%partitions, there, asked, "this member runs fewer partitions than there are");
             return Ok(());
         }
         Err(Error::new(ErrorKind::InvalidInput, "join partitions")

@@ -29,6 +29,7 @@ use crate::engine::{
     Context, Input, Machine, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
 };
 use crate::error::Error;
+use crate::log;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Entry, Listing, Naming, Outcome, Page, Revision, SessionId, Stamp, Txn, WatchTarget};
@@ -639,7 +640,7 @@ impl OwnerState {
             (Some(Purpose::ScanAcks), Ok(listing)) => self.on_acks_scanned(&listing, out),
             (Some(Purpose::ScanRecord), Ok(listing)) => self.on_record_scanned(&listing, out),
             (Some(_), Err(error)) => {
-                tracing::debug!(%error, "cannot read the partitions of this member; retrying");
+                log::debug!(%error, "cannot read the partitions of this member; retrying");
                 self.pending.retain(|purpose| !purpose.is_scan());
                 self.reconciler.request_scan();
                 self.session.back_off_until(now + BACK_OFF);

@@ -24,7 +24,7 @@ pub struct PartitionsInfo {
     /// The members, by name.
     pub members: Vec<Member>,
     /// The partitions of each node, ordered by node. A node that is not a member has died, or is
-    /// expected back from a restart.
+    /// expected back from a restart. Without any member, only nodes that still drain are listed.
     pub owners: Vec<Assignment>,
     /// The partitions that no node has.
     pub unassigned: Vec<u32>,
@@ -54,7 +54,15 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
     let assignor =
         election::report::read(reading, Kind::Partitions, name).await?.and_then(|info| info.leader);
     let (mut owners, mut taken, mut budget) = (Vec::new(), BTreeSet::new(), Budget::default());
-    for entry in reading.all(&keys.assigned).await? {
+    let members = members.unwrap_or_default();
+    let mut records = reading.all(&keys.assigned).await?;
+    if members.is_empty() {
+        // No assignor is left to clear the records. A member that still drains has its
+        // acknowledgement.
+        let acks = reading.all(&keys.acks).await?;
+        records.retain(|record| acks.iter().any(|ack| ack.key().name() == record.key().name()));
+    }
+    for entry in records {
         let record = budget.assigned(&entry)?;
         let member: MemberRecord = serde_json::from_slice(&record.profile).map_err(|error| {
             Error::new(ErrorKind::Corrupt, "inspect partitions")
@@ -73,5 +81,5 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
     owners.sort_by(|one, other| one.node.cmp(&other.node));
     let count = plan.map_or(0, |plan| plan.count);
     let unassigned = (0..count).filter(|partition| !taken.contains(partition)).collect();
-    Ok(Some(PartitionsInfo { count, assignor, members: members.unwrap_or_default(), owners, unassigned }))
+    Ok(Some(PartitionsInfo { count, assignor, members, owners, unassigned }))
 }

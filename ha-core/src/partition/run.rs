@@ -2,20 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::{Future, poll_fn};
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
-use std::thread;
 use std::time::Duration;
 
 use futures_core::Stream;
 
 use super::Partitions;
 use super::ownership::{OwnedPartition, Partition};
+use crate::contain::{Contained, Panic, contain};
 use crate::error::Error;
-use crate::runtime::Backoff;
-use crate::session::{Event, Grant, Lifetime, Shared, closed};
+use crate::log;
+use crate::runtime::{Backoff, for_deadlines};
+use crate::session::{Event, Grant, Shared, closed, guarded_as};
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -64,7 +64,7 @@ impl Partitions {
         let supervisor =
             Supervisor { shared: &self.shared, restart_after: self.restart_after, pauses: Mutex::default() };
         self.drive(|owned| {
-            let work = catch_unwind(AssertUnwindSafe(|| work(owned.partition(), owned.grant())));
+            let work = contain(|| work(owned.partition(), owned.grant())).map(Contained::new);
             supervisor.supervise(Attempt { work, owned })
         })
         .await
@@ -73,6 +73,8 @@ impl Partitions {
     /// Joins, and calls `on_assigned` for each partition that this process gets. It calls
     /// `on_revoked` when that partition is revoked or its grant is lost. The partition can move
     /// once the future of `on_revoked` has ended. This returns only with an error.
+    ///
+    /// During a shutdown `on_revoked` can still lock, add items, use the store and take a rate.
     ///
     /// # Errors
     /// Those of [`join`](Self::join). `Closed` after a shutdown, once all partitions are released.
@@ -88,8 +90,10 @@ impl Partitions {
     {
         let on_revoked = &on_revoked;
         self.drive(|owned| {
+            let unfinished = owned.life().unfinished();
             on_assigned(owned.partition(), owned.grant());
             async move {
+                let _unfinished = unfinished;
                 until_revoked_or_lost(&owned).await;
                 on_revoked(owned.partition()).await;
             }
@@ -134,7 +138,7 @@ async fn until_revoked_or_lost(owned: &OwnedPartition) {
 /// One call of the work. If it is dropped before it runs, the work goes before the partition (R4).
 struct Attempt<F> {
     /// The future of the work, or the panic of the call that was to make it.
-    work: thread::Result<F>,
+    work: Result<Contained<F>, Panic>,
     owned: OwnedPartition,
 }
 
@@ -161,7 +165,7 @@ impl Supervisor<'_> {
         }
         self.report(&owned, ended.is_err());
         let Some(first) = self.restart_after else {
-            ended.unwrap_or_else(|panic| resume_unwind(panic));
+            ended.unwrap_or_else(|panic| panic.resume());
             return until_revoked_or_lost(&owned).await;
         };
         let longest = first.max(LONGEST_PAUSE);
@@ -179,23 +183,20 @@ impl Supervisor<'_> {
 
     /// Runs `work` until it ends, its drain time is over, or the grant is lost. In each case the
     /// work is dropped before this returns. The error is a panic of the work.
-    async fn guarded(&self, owned: &OwnedPartition, work: impl Future<Output = ()>) -> thread::Result<()> {
-        // This is dropped after `work`, so the work counts as running until it is gone.
-        let _running = Running::start(owned);
-        let mut work = pin!(work);
-        let caught = poll_fn(|cx| match catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(cx))) {
-            Ok(polled) => polled.map(Ok),
-            Err(panic) => Poll::Ready(Err(panic)),
-        });
+    async fn guarded(
+        &self,
+        owned: &OwnedPartition,
+        work: Contained<impl Future<Output = ()>>,
+    ) -> Result<(), Panic> {
         let overdue = async {
             owned.revoked().await;
-            let runtime = self.shared.runtime();
+            let runtime = for_deadlines(self.shared.runtime());
             runtime.sleep_until(owned.partition().drain_until().unwrap_or_else(|| runtime.now())).await;
         };
+        let what = format!("partition {} of \"{}\"", owned.id(), owned.name());
         tokio::select! {
             biased;
-            _ = owned.lost() => Ok(()),
-            ended = caught => ended,
+            ended = guarded_as(what, owned, work) => ended.unwrap_or(Ok(())),
             () = overdue => Ok(()),
         }
     }
@@ -211,30 +212,8 @@ impl Supervisor<'_> {
                  wait for `revoked()` in the work, or set `restart_work`"
             }
         };
-        tracing::warn!(partitions = %Visible(name), partition, %token, "the work of a partition {what}");
+        log::warn!(partitions = %Visible(name), partition, %token, "the work of a partition {what}");
         self.shared.emit(Event::PartitionWorkEnded { name: name.into(), partition, token, panicked });
-    }
-}
-
-/// Registers guarded work with the session, which reports work that outlives its grant.
-struct Running {
-    life: Arc<Lifetime>,
-    id: u64,
-}
-
-impl Running {
-    fn start(owned: &OwnedPartition) -> Self {
-        let life = Arc::clone(owned.life());
-        let id = life.work_started(format!("partition {} of \"{}\"", owned.id(), owned.name()));
-        Self { life, id }
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        if !self.life.is_forked() {
-            self.life.work_ended(self.id);
-        }
     }
 }
 

@@ -93,6 +93,8 @@ impl Machine for State {
     type Request = Request;
     type Delivery = Answer;
 
+    const SERVES_WORK: bool = true;
+
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         let now = context.now;
         self.session.apply(&input);

@@ -22,7 +22,6 @@
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Wake, Waker};
@@ -32,6 +31,8 @@ use tokio::sync::Notify;
 use tokio::task::unconstrained;
 
 use super::{BoxFuture, ForkGuard, Runtime};
+use crate::contain::contain;
+use crate::log;
 use crate::sync::lock;
 
 /// Polls `task` once on this thread. If it is still pending, it moves to `runtime` when it is
@@ -205,8 +206,8 @@ pub(crate) fn wake_others() -> bool {
 
 /// Wakes one task. The waker of a dead executor may panic, and that must not affect other tasks.
 fn wake_now(waker: Waker) {
-    if catch_unwind(AssertUnwindSafe(|| waker.wake())).is_err() {
-        tracing::error!("a waker has panicked; its task may never run again");
+    if contain(|| waker.wake()).is_err() {
+        log::error!("a waker has panicked; its task may never run again");
     }
 }
 

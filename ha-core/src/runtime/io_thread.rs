@@ -9,6 +9,7 @@ use super::clock::{self, Timer};
 use super::inline::{self, SpawnQueue};
 use super::{BoxFuture, ForkGuard, Instant, Runtime};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 
 /// A [`Runtime`] that reads the clocks of the operating system, and runs tasks on tokio.
 #[derive(Debug, Clone)]
@@ -17,13 +18,16 @@ pub struct TokioRuntime {
     timer: Arc<Timer>,
     /// Takes tasks from other threads. Only an [`IoThread`] has one.
     spawn_queue: Option<Arc<SpawnQueue>>,
+    /// Only an [`IoThread`] has one.
+    watchdog: Option<Arc<dyn Runtime>>,
 }
 
 impl TokioRuntime {
     /// Uses the tokio runtime that the caller runs on.
     ///
     /// Renewals then share that runtime with the service. Work that blocks it for a whole ttl loses
-    /// the session. Prefer the default, a dedicated [`IoThread`].
+    /// the session, and [`Grant::lost`](crate::Grant::lost) fires only once it runs again. Prefer
+    /// the default, a dedicated [`IoThread`].
     ///
     /// # Errors
     /// `InvalidInput` when the caller does not run on a tokio runtime.
@@ -43,10 +47,10 @@ impl TokioRuntime {
         let task = timer.task();
         handle.spawn(async move {
             if let Err(error) = task.await {
-                tracing::error!(%error, "the timer of the toolkit stopped: sleeps no longer end");
+                log::error!(%error, "the timer of the toolkit stopped: sleeps no longer end");
             }
         });
-        Self { handle, timer, spawn_queue: None }
+        Self { handle, timer, spawn_queue: None, watchdog: None }
     }
 }
 
@@ -64,11 +68,22 @@ impl Runtime for TokioRuntime {
     }
 
     fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) {
-        tracing::trace!(name, "task started");
+        log::trace!(name, "task started");
         match &self.spawn_queue {
             Some(spawn_queue) if std::thread::current().name() != Some(IO_THREAD) => spawn_queue.push(task),
             _ => drop(self.handle.spawn(task)),
         }
+    }
+
+    fn spawn_blocking(&self, name: &'static str, call: Box<dyn FnOnce() + Send>) {
+        // Not tokio's pool: a runtime that ends would wait for a call that hangs.
+        if let Err(error) = std::thread::Builder::new().name(format!("ha-{name}")).spawn(call) {
+            log::error!(name, %error, "cannot start a thread; check the limit on threads");
+        }
+    }
+
+    fn watchdog(&self) -> Option<&Arc<dyn Runtime>> {
+        self.watchdog.as_ref()
     }
 
     fn random(&self) -> u64 {
@@ -81,11 +96,12 @@ impl Runtime for TokioRuntime {
 }
 
 const IO_THREAD: &str = "ha-io";
+const WATCHDOG_THREAD: &str = "ha-watchdog";
 
 /// A thread with a small tokio runtime, on which all I/O, renewals and timers of a coordinator run.
 ///
-/// The thread ends when [`stop`](Self::stop) is called or this value is dropped. Its remaining
-/// tasks are dropped then.
+/// A second thread is its [watchdog](Runtime::watchdog). Both end when [`stop`](Self::stop) is
+/// called or this value is dropped. Their remaining tasks are dropped then.
 #[derive(Debug)]
 pub struct IoThread {
     runtime: TokioRuntime,
@@ -104,19 +120,24 @@ impl IoThread {
                 .because(format_args!("{error}; check the limits on threads and open files"))
                 .with_source(error)
         };
-        let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(fail)?;
-        let mut runtime = TokioRuntime::on(tokio.handle().clone());
+        let build = || tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(fail);
+        let (io, watchdog) = (build()?, build()?);
+        let mut runtime = TokioRuntime::on(io.handle().clone());
         let spawn_queue = SpawnQueue::new();
-        tokio.spawn(Arc::clone(&spawn_queue).serve(tokio.handle().clone()));
-        tokio.spawn(inline::serve_wakes());
+        io.spawn(Arc::clone(&spawn_queue).serve(io.handle().clone()));
+        io.spawn(inline::serve_wakes());
         runtime.spawn_queue = Some(spawn_queue);
-        let stop = CancellationToken::new();
-        let stopped = stop.clone();
-        std::thread::Builder::new()
-            .name(IO_THREAD.into())
-            .spawn(move || tokio.block_on(stopped.cancelled()))
-            .map_err(fail)?;
-        Ok(Self { runtime, stop, home: ForkGuard::new() })
+        runtime.watchdog = Some(Arc::new(TokioRuntime::on(watchdog.handle().clone())));
+        // If the second thread cannot start, dropping this stops the first.
+        let this = Self { runtime, stop: CancellationToken::new(), home: ForkGuard::new() };
+        for (name, tokio) in [(IO_THREAD, io), (WATCHDOG_THREAD, watchdog)] {
+            let stopped = this.stop.clone().cancelled_owned();
+            std::thread::Builder::new()
+                .name(name.into())
+                .spawn(move || tokio.block_on(stopped))
+                .map_err(fail)?;
+        }
+        Ok(this)
     }
 
     /// Ends the thread, without waiting for it. It does nothing in a fork, because the thread

@@ -7,6 +7,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::contain::contain;
+
 /// The identity of a process, which lets a later process on the same machine tell whether it is
 /// gone. It is stored with the name of the node.
 ///
@@ -86,7 +88,8 @@ pub trait Processes: Send + Sync + fmt::Debug + 'static {
     /// Whether `process` is proven to have ended for good. The core asks only about processes that
     /// [share their pids](Process::shares_pids_with) with the caller.
     ///
-    /// Return false when in doubt. Other nodes then wait for the ttl.
+    /// Return false when in doubt. Other nodes then wait for the ttl. This runs on the I/O thread,
+    /// as the calls of a backend do, so it must not block. A panic counts as false.
     fn is_gone(&self, process: &Process) -> bool;
 
     /// The running process with this id in the caller's pid namespace. It is `None` if there is
@@ -94,6 +97,11 @@ pub trait Processes: Send + Sync + fmt::Debug + 'static {
     fn find(&self, _pid: u32) -> Option<Process> {
         None
     }
+}
+
+/// Whether `process` is proven to be gone. A probe that panics proves nothing.
+pub(crate) fn is_gone(processes: &dyn Processes, process: &Process) -> bool {
+    contain(|| processes.is_gone(process)).unwrap_or(false)
 }
 
 /// The processes of this machine, as the operating system shows them. On systems other than Linux

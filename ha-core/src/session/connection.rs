@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
-use tracing::Instrument;
 
 use super::events::{ObservedBy, Reporter};
 use super::health::Heartbeat;
@@ -16,8 +15,9 @@ use super::registration::{Assertions, Identified};
 use super::shared::{Control, Identity, Shared, closed};
 use super::supervisor::{Settings, Supervisor};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::Name;
-use crate::runtime::{IoThread, LocalProcesses, Process, Processes, Runtime, within};
+use crate::runtime::{IoThread, LocalProcesses, Process, Processes, Runtime, is_gone, within};
 use crate::spi::{Backend, Scope, SessionRequest};
 use crate::token::Ttl;
 
@@ -148,8 +148,7 @@ impl Options {
             Supervisor::new(Arc::clone(&shared), self.backend, request, settings, controls, io_thread);
         let connection = Connection { shared, dropped: CancellationToken::new(), writer };
         let (connected, result) = oneshot::channel();
-        let span = connection.shared.span();
-        runtime.spawn("supervisor", Box::pin(supervisor.run(connected).instrument(span)));
+        runtime.spawn("supervisor", connection.shared.in_span(supervisor.run(connected)));
         result.await.map_err(|_gone| closed("connect", "coordinator"))??;
         if let Some(heartbeat) = &self.heartbeat {
             let shared = Arc::downgrade(&connection.shared);
@@ -221,12 +220,12 @@ async fn end_with(shared: Arc<Shared>, processes: Arc<dyn Processes>, served: Pr
     const POLL_INTERVAL: Duration = Duration::from_millis(250);
     // Time for the holders in this process to record how the work ended.
     const GRACE: Duration = Duration::from_secs(1);
-    while !processes.is_gone(&served) {
+    while !is_gone(&*processes, &served) {
         if within(&**shared.runtime(), POLL_INTERVAL, shared.until_closed()).await.is_some() {
             return;
         }
     }
-    tracing::info!(pid = served.pid, "the process that did the work is gone; shutting down");
+    log::info!(pid = served.pid, "the process that did the work is gone; shutting down");
     shared.control(Control::Shutdown { deadline: shared.runtime().now() + GRACE, done: None });
 }
 

@@ -1,7 +1,6 @@
 //! The events of a coordinator, and the two ways in which a service receives them.
 
 use std::fmt;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{Sender, channel};
@@ -15,7 +14,9 @@ use tokio::sync::broadcast;
 
 use super::lifetime::LossReason;
 use super::registration::Death;
+use crate::contain::contain;
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::runtime::Feed;
 use crate::sync::lock;
 use crate::token::Token;
@@ -124,6 +125,14 @@ pub enum Event {
         token: Token,
         /// Whether the work has panicked.
         panicked: bool,
+    },
+    /// The [planner](crate::partition::planner::Planner) of this member has panicked or taken too
+    /// long. The member has resigned as assignor, and the next assignor plans again.
+    PlannerFailed {
+        /// The name of the partitions.
+        name: String,
+        /// What went wrong.
+        cause: String,
     },
 }
 
@@ -267,8 +276,8 @@ impl fmt::Debug for Reporter {
 }
 
 fn tell(observer: &dyn Observer, event: &Event) {
-    if catch_unwind(AssertUnwindSafe(|| observer.on_event(event))).is_err() {
-        tracing::error!(?event, "the observer panicked; it still gets the next event");
+    if contain(|| observer.on_event(event)).is_err() {
+        log::error!(?event, "the observer panicked; it still gets the next event");
     }
 }
 

@@ -1,15 +1,16 @@
 //! The holder's side of a leadership, a lock, a partition or a claim.
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
+use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
-use super::lifetime::{Lifetime, LossReason, Standing};
+use super::lifetime::{Lifetime, LossReason, Standing, Unfinished};
 use crate::fence::Fence;
 use crate::names::Name;
-use crate::runtime::Instant;
+use crate::runtime::{BoxFuture, Instant};
 use crate::spi::{Guard, Revision, Stamp, Txn};
 use crate::sync::lock;
 use crate::token::Token;
@@ -46,7 +47,7 @@ use crate::token::Token;
 /// * [`is_valid`](Self::is_valid) turns false, and [`lost`](Self::lost) and
 ///   [`cancellation`](Self::cancellation) fire, before the backend may give the same thing to
 ///   another holder, provided that the clocks of this machine and of the backend run at nearly the
-///   same rate.
+///   same rate. That holds also while the I/O thread is stuck.
 /// * Once lost it never becomes valid again.
 /// * Its [`token`](Self::token) is larger than that of every earlier holder of the same thing.
 ///
@@ -79,6 +80,28 @@ struct End {
     /// Cancelled at the end. It is made on first use, because most claims of a work-set never wait
     /// for it.
     watch: Option<CancellationToken>,
+    unfinished: Option<Unfinished>,
+    alarm: Option<Alarm>,
+}
+
+/// Ends a grant at an instant: see [`Grant::end_by`].
+struct Alarm {
+    at: Instant,
+    /// A sleep on the watchdog, which has an [`AlarmWaker`].
+    _sleep: BoxFuture<'static, ()>,
+}
+
+/// A waker instead of a task, because a task on another thread costs more than an item does.
+struct AlarmWaker(Weak<Inner>);
+
+impl Wake for AlarmWaker {
+    fn wake(self: Arc<Self>) {
+        let Some(grant) = self.0.upgrade().map(Grant) else { return };
+        let at = lock(&grant.0.end).alarm.as_ref().map(|alarm| alarm.at);
+        if at.is_some_and(|at| at <= grant.0.life.now()) {
+            grant.end(LossReason::Overdue);
+        }
+    }
 }
 
 impl Grant {
@@ -275,12 +298,34 @@ impl Grant {
             return;
         }
         end.reason = Some(reason);
-        let watch = end.watch.clone();
+        let (watch, _unfinished, _alarm) = (end.watch.clone(), end.unfinished.take(), end.alarm.take());
         // A woken task may use the grant, so unlock first.
         drop(end);
         if let Some(watch) = watch {
             watch.cancel();
         }
+    }
+
+    /// Has the watchdog end the grant as overdue at `at`, instead of any instant that was set before.
+    ///
+    /// The recipe ends it a moment earlier. This is for the case that the I/O thread is stuck.
+    pub(crate) fn end_by(&self, at: Instant) {
+        let life = &self.0.life;
+        let Some(watchdog) = life.runtime().watchdog().filter(|_| !life.is_forked()) else { return };
+        let waker = Waker::from(Arc::new(AlarmWaker(Arc::downgrade(&self.0))));
+        let mut sleep = watchdog.sleep_until(at);
+        let is_due = sleep.as_mut().poll(&mut Context::from_waker(&waker)).is_ready();
+        let _replaced = lock(&self.0.end).alarm.replace(Alarm { at, _sleep: sleep });
+        // The sleep may have ended before the alarm was stored.
+        if is_due || at <= life.now() {
+            waker.wake();
+        }
+    }
+
+    /// Keeps a shutdown in its first phase until the grant is [ended](Self::end) or dropped.
+    pub(crate) fn let_finish(self) -> Self {
+        lock(&self.0.end).unfinished = Some(self.0.life.unfinished());
+        self
     }
 
     /// For how long it has been held.
@@ -297,7 +342,7 @@ impl Grant {
         self.reason().or_else(|| self.0.life.reason())
     }
 
-    /// A second grant of the same thing, which a shutdown ends only shortly before its deadline.
+    /// A second grant of the same thing, which lasts through the first phase of a shutdown.
     /// The recipe has to end both.
     pub(crate) fn lasting(&self) -> Self {
         let Inner { kind, name, token, fence, has_entry, life, since, .. } = &*self.0;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
+use crate::contain::contain;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::{Instant, Runtime};
 
@@ -48,8 +49,8 @@ impl Heartbeat {
     }
 
     /// A heartbeat that is fed whenever `check` returns true. A thread of its own calls it every
-    /// third of the limit; a check that hangs or keeps returning false lets the limit pass. The
-    /// thread ends when the heartbeat is no longer used.
+    /// third of the limit; a check that hangs or keeps returning false lets the limit pass. A panic
+    /// counts as false. The thread ends when the heartbeat is no longer used.
     ///
     /// # Errors
     /// As [`new`](Self::new); `Unavailable` when the operating system gives no thread.
@@ -61,7 +62,7 @@ impl Heartbeat {
             .name("ha-health".into())
             .spawn(move || {
                 while let Some(beat) = beat.upgrade().map(Self) {
-                    if check() {
+                    if contain(&mut check).unwrap_or(false) {
                         beat.feed();
                     }
                     drop(beat);

@@ -19,6 +19,7 @@ use super::lifetime::{Lifetime, LossReason};
 use super::shared::Shared;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::runtime::Instant;
 use crate::spi::Renewal;
 
@@ -63,7 +64,7 @@ impl Keepalive {
         if validity.until(sent) >= known.until(sent) {
             return;
         }
-        tracing::warn!(
+        log::warn!(
             ?ttl,
             "the store grants this session a shorter ttl; are the limits of all its servers equal?"
         );
@@ -90,7 +91,8 @@ impl Keepalive {
             // soon.
             return None;
         }
-        // During a shutdown the grants have ended, and the session lives on to release them.
+        // In the second phase of a shutdown all grants have ended. The session lives on to release
+        // them.
         if !self.life.extend(validity.until(sent)) && !shared.is_closing() {
             return Some(LossReason::Expired);
         }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -105,8 +106,12 @@ pub(crate) struct Lifetime {
     suspect: AtomicBool,
     standing_changed: Notify,
     over: CancellationToken,
-    /// A twin for the runs of jobs and the handlers of items, which may finish in a shutdown.
+    /// A twin that lasts through the first phase of a shutdown. It carries the runs of jobs, the
+    /// claims of handlers, and the locks that they may need.
     lasting: Option<Arc<Self>>,
+    /// How many [`Unfinished`] exist. Only the twin counts them.
+    unfinished: AtomicUsize,
+    finished: Notify,
     reason: OnceLock<LossReason>,
     works: Mutex<BTreeMap<u64, String>>,
     throttle: Throttle,
@@ -134,6 +139,8 @@ impl Lifetime {
             standing_changed: Notify::new(),
             over: CancellationToken::new(),
             lasting,
+            unfinished: AtomicUsize::new(0),
+            finished: Notify::new(),
             reason: OnceLock::new(),
             works: Mutex::default(),
             throttle: Throttle::new(),
@@ -153,6 +160,10 @@ impl Lifetime {
     /// The present instant.
     pub(crate) fn now(&self) -> Instant {
         self.runtime.now()
+    }
+
+    pub(crate) fn runtime(&self) -> &Arc<dyn Runtime> {
+        &self.runtime
     }
 
     /// Which session of the coordinator this is: 1, 2, …
@@ -230,8 +241,9 @@ impl Lifetime {
     /// Moves the deadline to `until`, unless it has passed. A holder may have seen the loss in that
     /// instant, so it has to last (R1).
     pub(crate) fn extend(&self, until: Instant) -> bool {
-        if let Some(lasting) = &self.lasting {
-            lasting.extend(until);
+        let is_twin_extended = self.lasting.as_ref().is_some_and(|lasting| lasting.extend(until));
+        if self.reason() == Some(LossReason::Shutdown) {
+            return is_twin_extended;
         }
         let extended = self.valid_until.fetch_update(Ordering::AcqRel, Ordering::Acquire, |current| {
             let alive = self.runtime.now().nanos() < current && !self.over.is_cancelled();
@@ -244,6 +256,23 @@ impl Lifetime {
     pub(crate) fn shorten(&self, until: Instant) {
         self.lasting.iter().for_each(|lasting| lasting.shorten(until));
         self.valid_until.fetch_min(until.nanos(), Ordering::AcqRel);
+        self.standing_changed.notify_waiters();
+    }
+
+    /// Waits until the deadline has passed on the timers of `runtime`, or the session is over.
+    pub(crate) async fn until_invalid(&self, runtime: &dyn Runtime) {
+        loop {
+            let mut changed = pin!(self.standing_changed.notified());
+            changed.as_mut().enable();
+            if !self.is_valid() {
+                return;
+            }
+            tokio::select! {
+                biased;
+                () = changed => {}
+                () = runtime.sleep_until(self.valid_until()) => {}
+            }
+        }
     }
 
     /// Records whether a renewal is late, and wakes the tasks in `suspected`. Returns whether it
@@ -303,6 +332,25 @@ impl Lifetime {
         }
     }
 
+    /// Keeps a shutdown in its first phase until the result is dropped.
+    pub(crate) fn unfinished(self: &Arc<Self>) -> Unfinished {
+        let life = Arc::clone(self.lasting());
+        life.unfinished.fetch_add(1, Ordering::SeqCst);
+        Unfinished(life)
+    }
+
+    /// Whether no work is [unfinished](Self::unfinished).
+    pub(crate) fn is_finished(self: &Arc<Self>) -> bool {
+        self.lasting().unfinished.load(Ordering::SeqCst) == 0
+    }
+
+    /// Waits until the last [`Unfinished`] is dropped. Only one task may wait.
+    pub(crate) async fn until_finished(self: &Arc<Self>) {
+        while !self.is_finished() {
+            self.lasting().finished.notified().await;
+        }
+    }
+
     /// Records that guarded work runs, so that an overrun is noticed.
     pub(crate) fn work_started(&self, what: String) -> u64 {
         let id = self.numbers.fetch_add(1, Ordering::Relaxed);
@@ -338,6 +386,17 @@ impl fmt::Debug for Lifetime {
             .field("epoch", &self.epoch)
             .field("standing", &self.standing())
             .finish_non_exhaustive()
+    }
+}
+
+/// Work that a shutdown lets finish: a claim, the run of a job, or a callback that is still due.
+pub(crate) struct Unfinished(Arc<Lifetime>);
+
+impl Drop for Unfinished {
+    fn drop(&mut self) {
+        if self.0.unfinished.fetch_sub(1, Ordering::SeqCst) == 1 && !self.0.is_forked() {
+            self.0.finished.notify_one();
+        }
     }
 }
 

@@ -11,6 +11,7 @@
 //! | `format`, `registration` | check the namespace, and take the name of the node |
 //! | `keepalive` | sends renewals and sets the deadline: how a dead or frozen node is noticed |
 //! | `lifetime`, `grant` | what a holder sees: a token, validity, and the reason of a loss |
+//! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
 //! | `shared` | the state that the supervisor shares with the engines |
 //! | `client`, `throttle` | send single requests, and bound how many are under way |
 //! | `commands` | the commands of operators, and how this node obeys them |
@@ -23,6 +24,7 @@ mod connection;
 mod events;
 pub(crate) mod format;
 mod grant;
+mod guarded;
 mod health;
 mod keepalive;
 mod kind;
@@ -33,6 +35,7 @@ pub(crate) mod registration;
 mod shared;
 mod supervisor;
 mod throttle;
+mod watchdog;
 
 pub use events::{Event, Events, Observer};
 pub use grant::Grant;
@@ -45,6 +48,7 @@ pub use registration::Death;
 pub(crate) use client::{Client, Work};
 pub(crate) use connection::{Connection, Options};
 pub(crate) use events::ObservedBy;
+pub(crate) use guarded::{guarded, guarded_as};
 pub(crate) use keepalive::Validity;
 pub(crate) use lifetime::Lifetime;
 pub(crate) use meters::AttemptMeters;

@@ -6,6 +6,7 @@ use super::events::Event;
 use super::keepalive::Validity;
 use super::lifetime::Lifetime;
 use super::shared::Shared;
+use crate::log;
 use crate::visible::Visible;
 
 /// What to do when guarded work still runs at the time when another process may get its grant.
@@ -44,11 +45,11 @@ pub(super) fn watch(
 pub(super) fn report(shared: &Shared, life: &Lifetime, policy: OverrunPolicy) {
     let works = life.works();
     for what in &works {
-        tracing::error!(what = %Visible(what), "guarded work goes on after its grant was lost");
+        log::error!(what = %Visible(what), "guarded work goes on after its grant was lost");
         shared.emit(Event::Overrun { what: what.clone() });
     }
     if policy == OverrunPolicy::Abort && !works.is_empty() {
-        tracing::error!("aborting the process, as the overrun policy says");
+        log::error!("aborting the process, as the overrun policy says");
         std::process::abort();
     }
 }

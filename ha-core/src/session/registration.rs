@@ -22,8 +22,9 @@ use super::keepalive::Validity;
 use super::shared::Shared;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::{Collection, Key, Name};
-use crate::runtime::{Instant, Process, Processes, is_same};
+use crate::runtime::{Instant, Process, Processes, is_gone, is_same};
 use crate::spi::{
     Entry, Lineage, Naming, Outcome, Page, Session, SessionId, Txn, WatchEvent, WatchStream, WatchTarget,
 };
@@ -100,7 +101,7 @@ impl Registration {
     }
 
     async fn pause(&self, error: &Error) {
-        tracing::debug!(%error, "cannot take the name of the node; trying again");
+        log::debug!(%error, "cannot take the name of the node; trying again");
         let soon = self.now() + BACK_OFF;
         self.shared.runtime().sleep_until(error.until().map_or(soon, |until| until.max(soon))).await;
     }
@@ -129,13 +130,13 @@ impl Registration {
         let proof = self.proof(&entry, &owner);
         self.shared.emit(Event::Predecessor { session: owner.to_string(), death: proof });
         if let Some(death) = proof {
-            tracing::info!(session = %owner, reason = %death, "a dead predecessor has the name of this node");
+            log::info!(session = %owner, reason = %death, "a dead predecessor has the name of this node");
             match self.take_over(&entry, &owner, death).await {
                 Err(error) if error.kind() == ErrorKind::Unsupported => {}
                 result => return result,
             }
         } else {
-            tracing::warn!(
+            log::warn!(
                 session = %owner,
                 "the name of this node is in use; waiting for its session to end"
             );
@@ -361,7 +362,7 @@ impl Identified {
                 // dead.
                 return None;
             }
-            if shares_pids && self.processes.is_gone(other) && self.processes.is_gone(&record.process) {
+            if shares_pids && [other, &record.process].iter().all(|it| is_gone(&*self.processes, it)) {
                 return Some(Death::ProcessGone);
             }
             let another_boot = other.boot.is_some() && me.boot.is_some() && other.boot != me.boot;

@@ -20,8 +20,9 @@ use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::Name;
-use crate::runtime::{Backoff, ForkGuard, Instant, Runtime};
+use crate::runtime::{Backoff, BoxFuture, ForkGuard, Instant, Runtime};
 use crate::spi::{Capabilities, Lineage, Renewal};
 use crate::sync::lock;
 use crate::time::Timestamp;
@@ -39,7 +40,9 @@ pub(crate) enum Signal {
     Rollback(Lineage),
     /// [`Shared::commands`] has changed.
     Commands,
-    /// The coordinator shuts down.
+    /// The first phase of a shutdown: no new work begins.
+    Finishing,
+    /// The second phase of a shutdown: everything is released.
     Closing,
 }
 
@@ -65,9 +68,11 @@ pub(crate) enum Control {
     Registered { epoch: u64, generation: u64, result: Result<(), Error> },
     /// An answer or the end of a watch shows that the session is over.
     SessionLost { epoch: u64 },
+    /// The watchdog has ended the grants of the session.
+    Expired { epoch: u64 },
     /// A rollback has begun, or the last engine has reconciled.
     Reconciled,
-    /// An engine became idle while the coordinator shuts down.
+    /// During a shutdown, the running work has finished or an engine has become idle.
     Idle,
     /// The service stopped feeding its heartbeat, or feeds it again.
     Health(bool),
@@ -110,9 +115,11 @@ pub(crate) struct Shared {
     control: mpsc::UnboundedSender<Control>,
     events: Mutex<Option<broadcast::Sender<Event>>>,
     generation: AtomicU64,
+    /// Whether a shutdown has begun, and whether it has reached its second phase.
+    shutting_down: AtomicBool,
     closing: AtomicBool,
-    /// Wakes the tasks that wait for `closing`.
-    closing_begun: CancellationToken,
+    /// Wakes the tasks that wait for `shutting_down`.
+    shutdown_begun: CancellationToken,
     closed: CancellationToken,
     next_listener: AtomicU64,
     /// The engine that a shutdown found busy last.
@@ -142,8 +149,9 @@ impl Shared {
             control,
             events: Mutex::new(Some(events)),
             generation: AtomicU64::new(0),
+            shutting_down: AtomicBool::new(false),
             closing: AtomicBool::new(false),
-            closing_begun: CancellationToken::new(),
+            shutdown_begun: CancellationToken::new(),
             closed: CancellationToken::new(),
             next_listener: AtomicU64::new(1),
             last_busy: AtomicU64::new(0),
@@ -215,7 +223,7 @@ impl Shared {
         let was_drained = std::mem::replace(&mut state.commands, commands).is_drained;
         drop(state);
         if is_drained != was_drained {
-            tracing::info!(drained = is_drained, "an operator has changed the status of this node");
+            log::info!(drained = is_drained, "an operator has changed the status of this node");
             self.emit(if is_drained { Event::Drained } else { Event::Undrained });
         }
         self.broadcast(&Signal::Commands);
@@ -261,9 +269,8 @@ impl Shared {
         if let Some(life) = &state.life {
             missed.push(Signal::SessionUp { life: Arc::clone(life), lineage: state.lineage });
         }
-        if self.is_closing() {
-            missed.push(Signal::Closing);
-        }
+        missed.extend(self.is_shutting_down().then_some(Signal::Finishing));
+        missed.extend(self.is_closing().then_some(Signal::Closing));
         missed
     }
 
@@ -339,7 +346,7 @@ impl Shared {
         };
         // The event comes after the session is visible, and before its first grant.
         let session = life.session();
-        tracing::info!(session = %session.id(), ttl = ?session.ttl(), "session opened");
+        log::info!(session = %session.id(), ttl = ?session.ttl(), "session opened");
         self.emit(Event::SessionOpened { session: session.id().to_string(), ttl: session.ttl() });
         self.broadcast(&Signal::SessionUp { life, lineage });
     }
@@ -380,7 +387,7 @@ impl Shared {
         }
         let now = self.runtime.now();
         let hold = lineage.hold_until().map_or_else(Default::default, |until| until.saturating_since(now));
-        tracing::warn!(generation = lineage.generation(), ?hold, "the store may have forgotten commits");
+        log::warn!(generation = lineage.generation(), ?hold, "the store may have forgotten commits");
         self.emit(Event::Discontinuity { generation: lineage.generation(), hold });
         self.broadcast(&Signal::Rollback(lineage));
         self.control(Control::Reconciled);
@@ -414,20 +421,37 @@ impl Shared {
 
     // Shutting down -------------------------------------------------------------------------------
 
+    /// Whether a shutdown has begun, so that no new work may begin.
+    pub(crate) fn is_shutting_down(&self) -> bool {
+        self.shutting_down.load(Ordering::SeqCst) || self.is_forked()
+    }
+
+    /// Whether a shutdown has reached its second phase, in which calls fail with `Closed`.
     pub(crate) fn is_closing(&self) -> bool {
         self.closing.load(Ordering::Acquire) || self.is_forked()
     }
 
+    /// Begins the first phase of a shutdown. Returns false if it had begun before.
+    pub(crate) fn begin_shutdown(&self) -> bool {
+        let is_first = !self.shutting_down.swap(true, Ordering::SeqCst);
+        if is_first {
+            self.broadcast(&Signal::Finishing);
+            self.shutdown_begun.cancel();
+        }
+        is_first
+    }
+
+    /// Begins the second phase of a shutdown.
     pub(crate) fn begin_closing(&self) {
+        self.begin_shutdown();
         if !self.closing.swap(true, Ordering::AcqRel) {
             self.broadcast(&Signal::Closing);
-            self.closing_begun.cancel();
         }
     }
 
     /// Waits until a shutdown has begun. Do not call it in a fork.
-    pub(crate) fn until_closing(&self) -> impl Future<Output = ()> + Send + use<> {
-        self.closing_begun.clone().cancelled_owned()
+    pub(crate) fn until_shutting_down(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.shutdown_begun.clone().cancelled_owned()
     }
 
     pub(crate) fn on_drained(&self, idle: bool) {
@@ -535,11 +559,11 @@ impl Shared {
         }
     }
 
-    /// The span of this coordinator's tasks.
-    pub(crate) fn span(&self) -> tracing::Span {
-        let Identity { namespace, node, .. } = &self.identity;
-        let (namespace, node) = (Visible(namespace), Visible(node));
-        tracing::info_span!("coordinator", %namespace, %node, backend = self.backend.backend)
+    /// Runs `task` in the span of this coordinator.
+    pub(crate) fn in_span(&self, task: impl Future<Output = ()> + Send + 'static) -> BoxFuture<'static, ()> {
+        let (Identity { namespace, node, .. }, backend) = (self.identity.clone(), self.backend.backend);
+        let span = move || tracing::info_span!("coordinator", namespace = %Visible(&namespace), node = %Visible(&node), backend);
+        Box::pin(log::in_span(span, task))
     }
 
     pub(crate) fn meters(&self) -> &Meters {
@@ -563,9 +587,9 @@ impl Shared {
         let (name, token, node) = (grant.name(), grant.token(), Visible(&self.identity.node));
         match kind {
             "election" => {
-                tracing::info!(election = %Visible(name), %node, term = %token, %reason, "leadership ended")
+                log::info!(election = %Visible(name), %node, term = %token, %reason, "leadership ended")
             }
-            _ => tracing::debug!(kind, name, %node, %token, %reason, "grant ended"),
+            _ => log::debug!(kind, name, %node, %token, %reason, "grant ended"),
         }
         self.meters.ended(kind, grant, reason);
         self.emit_with(|| Event::Ended { kind, name: grant.name().into(), token: grant.token(), reason });

@@ -6,7 +6,11 @@
 //! The order at a loss makes it safe (C4). The supervisor ends the grants first, then informs the
 //! engines, and closes the session in the store last. So a holder has its notice before the store
 //! can give its grant away (R2).
+//!
+//! A shutdown has two phases. In the first, no new work begins, and the work that runs can still
+//! use the coordinator. In the second, all grants have ended, and the engines release them.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,8 +23,10 @@ use super::lifetime::{Lifetime, LossReason};
 use super::overrun::{self, OverrunPolicy};
 use super::registration::{self, Found, Identified, Registration};
 use super::shared::{Control, Shared};
+use super::watchdog;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::runtime::{Instant, IoThread, Runtime};
 use crate::spi::{Backend, Session, SessionId, SessionRequest};
 use crate::visible::first_few;
@@ -28,7 +34,7 @@ use crate::visible::first_few;
 /// The back-off after the first failure to open a session. It doubles up to [`BACK_OFF_MAX`].
 const BACK_OFF_MIN: Duration = Duration::from_millis(20);
 const BACK_OFF_MAX: Duration = Duration::from_secs(2);
-/// A shutdown ends the runs of jobs at most this long before its deadline.
+/// The second phase of a shutdown gets this much time, or half of all if that is less.
 const LAST_CALL: Duration = Duration::from_secs(1);
 /// How long closing a session may take when no other bound is known.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -74,7 +80,7 @@ pub(crate) struct Supervisor {
 
 struct Closing {
     deadline: Instant,
-    /// When runs of jobs are cut short, so that they are released before the deadline.
+    /// When the first phase ends at the latest, so that everything is released before the deadline.
     last_call: Instant,
     done: Vec<Done>,
     /// What was still held at the deadline.
@@ -168,7 +174,7 @@ impl Supervisor {
     }
 
     async fn pause(&mut self, error: &Error, pause: Duration) {
-        tracing::warn!(%error, "cannot open a session; trying again");
+        log::warn!(%error, "cannot open a session; trying again");
         self.shared.emit(Event::OpenFailed { cause: error.to_string() });
         let jitter = Duration::from_micros(self.shared.runtime().random() % 10_000);
         self.wait(Some(self.now() + pause + jitter)).await;
@@ -181,6 +187,9 @@ impl Supervisor {
     /// Keeps a session until it is lost or drained, then ends it. Returns whether everything was
     /// released.
     async fn keep(&mut self, mut keepalive: Keepalive) -> Result<bool, Error> {
+        if let Some(validity) = keepalive.validity {
+            watchdog::watch(&self.shared, &keepalive.life, validity, self.settings.overrun);
+        }
         let ended = self.renew_until_ended(&mut keepalive).await;
         let (reason, kept) = match ended {
             Ended::Lost(reason) => (reason, Ok(true)),
@@ -195,7 +204,7 @@ impl Supervisor {
         if reason == LossReason::Shutdown {
             overrun::report(&self.shared, &life, self.settings.overrun);
         } else if self.announced {
-            tracing::warn!(%reason, "session lost");
+            log::warn!(%reason, "session lost");
             self.shared.emit(Event::SessionLost(reason));
             overrun::watch(&self.shared, &life, keepalive.validity, self.settings.overrun);
         }
@@ -218,27 +227,56 @@ impl Supervisor {
                 None => None,
             };
             keepalive.report(&self.shared, None);
-            if let Some(closing) = &mut self.closing {
-                if self.shared.is_idle() {
-                    return Ended::Drained { complete: true };
-                }
-                if now >= closing.deadline {
-                    closing.unreleased = self.shared.unreleased();
-                    return Ended::Drained { complete: false };
-                }
-                let next = if now < closing.last_call {
-                    closing.last_call
-                } else {
-                    keepalive.life.end(LossReason::Shutdown);
-                    closing.deadline
-                };
-                until = Some(until.map_or(next, |until| until.min(next)));
+            match self.advance_shutdown(&keepalive.life, now) {
+                ControlFlow::Break(ended) => return ended,
+                ControlFlow::Continue(next) => until = until.into_iter().chain(next).min(),
             }
             let Some(control) = self.wait(until).await else { continue };
             if let Some(ended) = self.on_control(control, keepalive) {
                 return ended;
             }
         }
+    }
+
+    /// Takes a shutdown as far as it can go now. Continues with the end of its present phase.
+    fn advance_shutdown(
+        &mut self,
+        life: &Arc<Lifetime>,
+        now: Instant,
+    ) -> ControlFlow<Ended, Option<Instant>> {
+        let Some(closing) = &mut self.closing else { return ControlFlow::Continue(None) };
+        if !self.shared.is_closing() {
+            if now < closing.last_call && !life.is_finished() {
+                return ControlFlow::Continue(Some(closing.last_call));
+            }
+            life.end(LossReason::Shutdown);
+            self.shared.begin_closing();
+        }
+        if self.shared.is_idle() {
+            return ControlFlow::Break(Ended::Drained { complete: true });
+        }
+        if now >= closing.deadline {
+            closing.unreleased = self.shared.unreleased();
+            return ControlFlow::Break(Ended::Drained { complete: false });
+        }
+        ControlFlow::Continue(Some(closing.deadline))
+    }
+
+    /// Begins the first phase of a shutdown, and asks for a message when its work has finished.
+    fn begin_shutdown(&self, life: &Arc<Lifetime>) {
+        life.begin_shutdown();
+        if planted(Bug::ShutdownInOnePhase) {
+            return self.shared.begin_closing();
+        }
+        if !self.shared.begin_shutdown() || life.is_finished() {
+            return;
+        }
+        let (shared, life) = (Arc::clone(&self.shared), Arc::clone(life));
+        let task = async move {
+            life.lasting().over().run_until_cancelled(life.until_finished()).await;
+            shared.control(Control::Idle);
+        };
+        self.shared.runtime().spawn("running work", Box::pin(task));
     }
 
     fn send_renewal(&self, keepalive: &mut Keepalive, now: Instant) {
@@ -274,6 +312,9 @@ impl Supervisor {
             Control::SessionLost { epoch } if epoch == self.epoch => {
                 return Some(Ended::Lost(LossReason::SessionLost));
             }
+            Control::Expired { epoch } if epoch == self.epoch => {
+                return Some(Ended::Lost(LossReason::Expired));
+            }
             Control::Reconciled => {
                 // The rollback may have lost the registration.
                 if self.announced && self.registered_in < self.shared.lineage().generation() {
@@ -282,13 +323,11 @@ impl Supervisor {
                 return keepalive.reconciled(&self.shared).map(Ended::Lost);
             }
             Control::Health(false) => return Some(Ended::Lost(LossReason::Unhealthy)),
-            Control::Shutdown { .. } => {
-                keepalive.life.begin_shutdown();
-                self.shared.begin_closing();
-            }
+            Control::Shutdown { .. } => self.begin_shutdown(&keepalive.life),
             Control::Renewed { .. }
             | Control::Registered { .. }
             | Control::SessionLost { .. }
+            | Control::Expired { .. }
             | Control::Idle
             | Control::Health(true) => {}
         }
@@ -342,9 +381,9 @@ impl Supervisor {
             tokio::select! {
                 biased;
                 closed = session.close() => if let Err(error) = closed {
-                    tracing::debug!(%error, "the session could not be closed; it ends by its ttl");
+                    log::debug!(%error, "the session could not be closed; it ends by its ttl");
                 },
-                () = timeout => tracing::debug!("closing the session took too long; it ends by its ttl"),
+                () = timeout => log::debug!("closing the session took too long; it ends by its ttl"),
             }
         };
         if wait {
@@ -390,7 +429,7 @@ impl Supervisor {
                 self.register(&keepalive.life, Some(found));
                 if let Some(hold) = held {
                     let advice = self.shared.capabilities().hold_advice;
-                    tracing::warn!(
+                    log::warn!(
                         ?hold,
                         advice,
                         "connected; the store grants nothing yet, because it is used for the first time or \
@@ -423,7 +462,7 @@ impl Supervisor {
         let task = async move {
             let result = tokio::select! {
                 biased;
-                () = life.over().cancelled() => return,
+                () = life.lasting().over().cancelled() => return,
                 result = registration.run(found) => result,
             };
             shared.control(Control::Registered { epoch, generation, result });

@@ -13,6 +13,7 @@ use super::Steering;
 use crate::defects::{Bug, planted};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::inspect::{Role, node};
+use crate::log;
 use crate::names::Name;
 use crate::report::{Holder, ProcessInfo, Reading};
 use crate::runtime::{Backoff, Instant};
@@ -329,7 +330,7 @@ impl<'a> Call<'a> {
                 "the backend {backend} cannot end sessions; this one ends by its ttl of {ttl:?}"
             )));
         }
-        tracing::warn!(
+        log::warn!(
             node = ?self.name,
             process.session,
             "ending the session of a node that an operator has declared dead"

@@ -96,6 +96,8 @@ impl Machine for State {
     type Request = ();
     type Delivery = Delivery;
 
+    const SERVES_WORK: bool = true;
+
     fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
         match input {
             Input::SessionUp { .. } => out.push(Output::Watch { slot: 0, target: self.0.clone() }),

@@ -72,7 +72,7 @@ impl<T> Attempt<T> {
         self.claimed.attempts.failures
     }
 
-    /// How often a worker has died with the item, or has missed its deadline.
+    /// How often the item was [abandoned](super::Retry::max_abandons) so far.
     #[must_use]
     pub fn abandonments(&self) -> u32 {
         self.claimed.attempts.abandons

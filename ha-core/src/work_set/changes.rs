@@ -102,9 +102,9 @@ impl<T> WorkSet<T> {
 
     /// Deletes items in any state. Returns for each id whether it existed.
     ///
-    /// If a worker holds a claim of such an item, its next call on that claim answers
-    /// [`Stale`](super::Settled::Stale). Until then its grant stays valid. That holds also if the
-    /// id is added again and another worker claims it, with a larger token.
+    /// The claim of such an item ends as after [`cancel`](Self::cancel), with the reason `Removed`.
+    /// Its fence fails at once, and its handler is dropped when the worker is notified. This call
+    /// does not wait for that.
     ///
     /// # Errors
     /// As [`redrive`](Self::redrive).

@@ -15,9 +15,11 @@ use super::headers::{self, Headers};
 use super::options::Policy;
 use super::state::{Attempts, Ending, Request, State, Verdict};
 use super::{driver, encode};
+use crate::contain::contain;
 use crate::defects::{Bug, planted};
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::Name;
 use crate::session::{Grant, LossReason, closed};
 use crate::visible::Visible;
@@ -315,14 +317,23 @@ impl Ticket {
         self.claimed.clone()
     }
 
-    /// Decodes the payload. An unreadable item becomes a dead letter, so that it blocks no worker.
+    /// Decodes the payload. An unreadable item becomes a dead letter, so that it blocks no worker. A
+    /// panic of the conversion is a failure of the item.
     pub(super) fn decode<T: DeserializeOwned>(&self) -> Option<T> {
-        let error = match serde_json::from_slice(&self.payload) {
-            Ok(item) => return Some(item),
-            Err(error) => error,
+        let error = match contain(|| serde_json::from_slice(&self.payload)) {
+            Ok(Ok(item)) => return Some(item),
+            Ok(Err(error)) => error,
+            Err(panic) if planted(Bug::PayloadPanicUnwinds) => panic.resume(),
+            Err(panic) => {
+                let reason = shorten(&format!("reading its payload has panicked: {panic}"));
+                let (work_set, id) = (Visible(self.engine.name()), Visible(&self.id));
+                log::warn!(%work_set, %id, reason = %Visible(&reason), "an attempt has failed");
+                self.settle_in_background(Verdict::Fail(reason));
+                return None;
+            }
         };
         let reason = shorten(&format!("its payload cannot be read: {error}"));
-        tracing::warn!(
+        log::warn!(
             work_set = %Visible(self.engine.name()),
             id = %Visible(&self.id),
             reason = %Visible(&reason),
@@ -330,6 +341,13 @@ impl Ticket {
         );
         self.settle_in_background(Verdict::Bury(reason));
         None
+    }
+
+    /// The verdict on a claim whose work was dropped before its end.
+    pub(super) fn unfinished(&self) -> Verdict {
+        // The watchdog may have ended the grant before the machine could.
+        let is_overdue = self.grant.loss() == Some(LossReason::Overdue);
+        if is_overdue { Verdict::at_deadline(&self.policy) } else { Verdict::Release }
     }
 
     pub(super) fn ending(&self, verdict: Verdict) -> Ending {
@@ -410,7 +428,7 @@ impl Drop for Ticket {
         if self.is_begun.load(Ordering::Relaxed) && std::thread::panicking() {
             self.settle_in_background(Verdict::Fail("its handler has panicked".to_owned()));
         } else {
-            self.settle_in_background(Verdict::Release);
+            self.settle_in_background(self.unfinished());
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Carries the deliveries of a work-set to its callers, and makes a grant of each claim.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::claim::{Claimed, Settled, Ticket};
 use super::item::Status;
@@ -13,6 +14,9 @@ use crate::spi::Guard;
 
 /// The kind of this recipe's grants, in events and metrics.
 const GRANT_KIND: &str = "claim";
+/// How long after the deadline of a claim the watchdog ends its grant. The machine comes first,
+/// unless its thread is stuck, because it may be about to apply an extension.
+const WATCHDOG_DELAY: Duration = Duration::from_millis(100);
 
 /// The callers of one work-set, by the kind of their call.
 #[derive(Default)]
@@ -44,6 +48,9 @@ impl Driver for State {
             Delivery::Settled { caller, results } => callers.settles.answer(caller, Ok(results)),
             Delivery::Extended { caller, result } => callers.extends.answer(caller, result),
             Delivery::Edited { caller, result } => callers.edits.answer(caller, result),
+            Delivery::Deadline { claim, at } => {
+                callers.grants.get(claim).inspect(|grant| grant.end_by(at + WATCHDOG_DELAY));
+            }
             Delivery::Lost { claim, reason } => end_grant(engine, claim, reason),
         }
     }
@@ -55,14 +62,18 @@ fn hand_out(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life
         let claims = claims.into_iter().map(|new| (new.claim, new.id)).collect();
         return engine.request(Request::Undelivered { want, claims });
     };
-    let life = if want.policy.outlasts_shutdown { life.lasting() } else { life };
+    let life = if want.policy.has_runner { life.lasting() } else { life };
     let (mut grants, mut tickets) = (Vec::with_capacity(claims.len()), Vec::with_capacity(claims.len()));
     for new in claims {
         let token = token(&new);
         // The fence needs both guards. The list outlives a claim while it has others, and the item
         // stays unchanged if a rollback loses the claim.
         let fence = (Guard::Unchanged(new.item), Some(Guard::Held(new.list)));
-        let grant = Grant::numbered(GRANT_KIND, engine.name().clone(), token, fence, Arc::clone(life));
+        let grant =
+            Grant::numbered(GRANT_KIND, engine.name().clone(), token, fence, Arc::clone(life)).let_finish();
+        if let Some(span) = want.policy.deadline {
+            grant.end_by(life.now() + span + WATCHDOG_DELAY);
+        }
         grants.push((new.claim, grant.clone()));
         let NewClaim { claim, id, payload, attempts, .. } = new;
         let claimed = Claimed { engine: Arc::clone(engine), claim, id, payload, attempts, grant };

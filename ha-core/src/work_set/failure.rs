@@ -6,6 +6,8 @@ use std::time::{Duration, SystemTime};
 use super::claim::shorten;
 use super::item::Start;
 use super::state::Verdict;
+use crate::log;
+use crate::visible::Visible;
 
 /// The error of a handler of [`WorkSet::run`](super::WorkSet::run).
 ///
@@ -49,6 +51,25 @@ impl Failure {
 
     fn new(reason: impl fmt::Display, next: Next) -> Self {
         Self { reason: shorten(&format!("{reason:#}")), next }
+    }
+
+    /// Logs the failure, and returns the name of that outcome of an attempt.
+    pub(super) fn report(&self) -> &'static str {
+        let reason = Visible(&self.reason);
+        match self.next {
+            Next::BackOff => {
+                log::warn!(%reason, "an attempt has failed");
+                "failed"
+            }
+            Next::Never => {
+                log::warn!(%reason, "an item is put aside as a dead letter");
+                "buried"
+            }
+            Next::At(_) => {
+                log::debug!(%reason, "an item is postponed");
+                "postponed"
+            }
+        }
     }
 
     /// `wall` is the time since 1970.

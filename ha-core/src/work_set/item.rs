@@ -182,8 +182,8 @@ impl<T> Seen<T> {
         self.record.failures
     }
 
-    /// How often a worker has died with the item or has missed its deadline, since the item was
-    /// added or redriven.
+    /// How often the item was [abandoned](super::Retry::max_abandons) since it was added or
+    /// redriven.
     #[must_use]
     pub fn abandonments(&self) -> u32 {
         self.record.abandons

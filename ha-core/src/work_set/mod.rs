@@ -171,7 +171,9 @@ impl<T> WorkSet<T> {
     /// the session.
     ///
     /// This is for handlers that hang while their process lives. At the deadline the grant is lost,
-    /// and the process itself gives the item back.
+    /// and the process itself gives the item back. In [`run`](Self::run) that is a failure, so the
+    /// item comes again after its [back-off](Retry). A claim that was taken by hand counts as
+    /// abandoned instead, and its item is ready at once.
     #[must_use]
     pub fn deadline(mut self, span: Duration) -> Self {
         self.policy.deadline = Some(span);

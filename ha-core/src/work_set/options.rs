@@ -11,7 +11,8 @@ pub struct Retry {
     /// An item becomes a dead letter after this many failures. At least 1.
     pub max_failures: u32,
     /// An item becomes a dead letter after this many abandoned claims, because it may be what kills
-    /// its workers. A claim is abandoned if its worker dies or misses the deadline. At least 1.
+    /// its workers. A claim is abandoned if its worker dies, or if it was taken by hand and misses
+    /// its deadline. At least 1.
     ///
     /// After half as many, each process runs the items of dead workers
     /// [one at a time](crate::guide::work_sets#items-that-kill-their-worker). So only the guilty
@@ -130,8 +131,9 @@ pub(super) struct Policy {
     pub(super) retention: Retention,
     /// How long a claim may last, unless it is extended.
     pub(super) deadline: Option<Duration>,
-    /// Whether a claim stays valid in a shutdown, until shortly before its deadline.
-    pub(super) outlasts_shutdown: bool,
+    /// Whether a runner makes the claims. They then stay valid in the first phase of a shutdown, and
+    /// a missed deadline is a failure.
+    pub(super) has_runner: bool,
 }
 
 /// A variant of FNV-1a. It is the same in every process and every release.

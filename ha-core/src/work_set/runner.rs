@@ -7,11 +7,8 @@
 //! The runner waits for its settlements only before it returns. The machine sends all that have
 //! come together in one request, and retries it for as long as the session lives.
 
-use std::any::Any;
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -25,13 +22,13 @@ use tracing::{Instrument, Span};
 use super::claim::Ticket;
 use super::state::{Request, Verdict};
 use super::{Attempt, Failure, WorkSet, encode};
+use crate::contain::{Contained, Panic, contain};
 use crate::defects::{Bug, planted};
-use crate::election::guarded;
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::runtime::BoxFuture;
 use crate::session::commands::Restraint;
-use crate::session::{AttemptMeters, Grant, LossReason};
-use crate::visible::Visible;
+use crate::session::{AttemptMeters, LossReason, guarded};
 
 /// The operation in errors.
 const RUN: &str = "run work-set";
@@ -64,11 +61,14 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// # Guarantees
     /// * `Ok` completes the item with its result. An error or a panic fails it, and a [`Failure`]
-    ///   can say "never again" or "again at this time".
-    /// * A handler is dropped at the [deadline](Self::deadline), when its claim is lost, and when
-    ///   its item is [cancelled](Self::cancel).
-    /// * A shutdown lets the handlers finish, until shortly before its deadline. A drain and a
-    ///   pause let them finish too. No further one begins.
+    ///   can say "never again" or "again at this time". So does a panic while the payload is read
+    ///   or the result is stored.
+    /// * A handler is dropped at the [deadline](Self::deadline), which is a failure too. It is also
+    ///   dropped when its claim is lost, and when its item is [cancelled](Self::cancel) or
+    ///   [removed](Self::remove).
+    /// * A [shutdown](crate::Coordinator::shutdown) lets the handlers finish, until shortly before
+    ///   its deadline. A drain and a pause let them finish too. No further one begins. They can
+    ///   still lock, add items, use the store and take a rate.
     ///
     /// # Errors
     /// `InvalidInput` for a concurrency of zero, and `Unsupported` on an observer. The runner waits
@@ -98,7 +98,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
         let end = poll_fn(|cx| {
             while let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx) {
                 let span = attempt.span().clone();
-                let begun = catch_unwind(AssertUnwindSafe(|| handler.call(attempt)));
+                let begun = contain(|| handler.call(attempt)).map(Contained::new);
                 running.push(finish(begun, ticket, span.clone(), meters).instrument(span));
             }
             let mut ended = Vec::new();
@@ -163,7 +163,7 @@ struct Runner<T> {
 impl<T: DeserializeOwned> Runner<T> {
     fn new(mut work: WorkSet<T>, concurrency: usize) -> Self {
         let deadline = work.policy.deadline.take();
-        work.policy.outlasts_shutdown = true;
+        work.policy.has_runner = true;
         Self {
             work,
             concurrency,
@@ -235,18 +235,19 @@ impl<T: DeserializeOwned> Runner<T> {
     }
 
     fn is_ready(&mut self, handler: &mut impl Handler<T>, cx: &mut Context<'_>) -> bool {
-        if self.work.engine.shared().is_closing() {
+        if self.work.engine.shared().is_shutting_down() {
             self.stop(Ok(()));
             return false;
         }
-        match handler.poll_ready(cx) {
+        match contain(|| handler.poll_ready(cx)).unwrap_or_else(|panic| Poll::Ready(Err(panicked(panic)))) {
             Poll::Ready(Ok(())) => return true,
             Poll::Ready(Err(failure)) => self.stop(Err(Error::new(ErrorKind::Unavailable, RUN)
                 .on(format_args!("{:?}", self.work.name()))
                 .because(format_args!("its service takes no more calls: {}", failure.reason())))),
             Poll::Pending => {
-                let closing =
-                    self.closing.get_or_insert_with(|| Box::pin(self.work.engine.shared().until_closing()));
+                let closing = self
+                    .closing
+                    .get_or_insert_with(|| Box::pin(self.work.engine.shared().until_shutting_down()));
                 if closing.as_mut().poll(cx).is_ready() {
                     self.stop(Ok(()));
                 }
@@ -258,7 +259,7 @@ impl<T: DeserializeOwned> Runner<T> {
     /// Claims no more, and gives back the items that have not begun.
     fn stop(&mut self, end: Result<(), Error>) {
         let shared = self.work.engine.shared();
-        let is_shutdown = !shared.is_forked() && shared.is_closing();
+        let is_shutdown = !shared.is_forked() && shared.is_shutting_down();
         (self.claiming, self.end) = (None, Some(if is_shutdown { Ok(()) } else { end }));
         self.waiting.clear();
     }
@@ -275,71 +276,48 @@ impl<T> Drop for Runner<T> {
 ///
 /// A future drops its parameters in their order if it was never polled, so the handler is first.
 async fn finish<R: Serialize>(
-    begun: std::thread::Result<impl Future<Output = Result<R, Failure>> + Send>,
+    begun: Result<Contained<impl Future<Output = Result<R, Failure>> + Send>, Panic>,
     ticket: Ticket,
     span: Span,
     meters: &AttemptMeters,
 ) -> (Ticket, Verdict) {
     let work = async {
-        let mut handler = pin!(begun.map_err(panicked)?);
-        let mut poll = |cx: &mut Context<'_>| catch_unwind(AssertUnwindSafe(|| handler.as_mut().poll(cx)));
-        let result = poll_fn(|cx| poll(cx).unwrap_or_else(|panic| Poll::Ready(Err(panicked(panic))))).await?;
+        let result = begun.map_err(panicked)?.await.map_err(panicked)??;
+        // The closure owns the result, so its destructor is contained too.
+        let id = ticket.id.as_str();
+        let stored = contain(move || encode(&mut BytesMut::new(), "complete item", id, &result));
+        let stored = stored.map_err(|panic| format!("storing its result has panicked: {panic}"))?;
         // A retry would do the work again, and come to the same result.
-        encode(&mut BytesMut::new(), "complete item", ticket.id.as_str(), &result).map_err(Failure::permanent)
+        stored.map_err(Failure::permanent)
     };
     let ended = if planted(Bug::HandlerOutlivesClaim) {
         Some(work.await)
     } else {
-        guarded(&ticket.grant, while_valid(&ticket.grant, work)).await
+        guarded(&ticket.grant, work).await
     };
-    let verdict = match ended {
-        Some(Ok(result)) => Verdict::Complete(result),
-        Some(Err(failure)) => failure.into_verdict(ticket.engine.shared().runtime().wall_clock()),
-        None => Verdict::Release,
+    let (verdict, outcome) = match ended {
+        Some(Ok(result)) => (Verdict::Complete(result), "completed"),
+        Some(Err(failure)) => {
+            let outcome = failure.report();
+            (failure.into_verdict(ticket.engine.shared().runtime().wall_clock()), outcome)
+        }
+        None => (ticket.unfinished(), report_loss(ticket.grant.loss().unwrap_or(LossReason::Expired))),
     };
-    let outcome = report(&verdict, ticket.grant.loss());
     span.record("outcome", outcome);
     meters.ended(outcome, &ticket.grant);
     (ticket, verdict)
 }
 
-/// Polls `work` only while `grant` is valid. After a freeze, the runner can be polled before the
-/// task that reports the loss, and another worker may have the item by then.
-async fn while_valid<T>(grant: &Grant, work: impl Future<Output = T>) -> T {
-    let mut work = pin!(work);
-    poll_fn(|cx| if grant.is_valid() { work.as_mut().poll(cx) } else { Poll::Pending }).await
-}
-
-/// Logs any outcome of an attempt but a completion, and returns its name.
-fn report(verdict: &Verdict, loss: Option<LossReason>) -> &'static str {
-    match verdict {
-        Verdict::Complete(_) => "completed",
-        Verdict::Fail(reason) => {
-            tracing::warn!(reason = %Visible(reason), "an attempt has failed");
-            "failed"
-        }
-        Verdict::Bury(reason) => {
-            tracing::warn!(reason = %Visible(reason), "an item is put aside as a dead letter");
-            "buried"
-        }
-        Verdict::Postpone { reason, .. } => {
-            tracing::debug!(reason = %Visible(reason), "an item is postponed");
-            "postponed"
-        }
-        Verdict::Release | Verdict::Overdue if loss == Some(LossReason::Cancelled) => {
-            tracing::info!("a handler is dropped, because its item was cancelled");
-            "cancelled"
-        }
-        Verdict::Release | Verdict::Overdue => {
-            let reason = loss.unwrap_or(LossReason::Expired);
-            tracing::warn!(%reason, "a handler is dropped, because its claim was lost");
-            if reason == LossReason::Overdue { "overdue" } else { "lost" }
-        }
+/// Logs why a handler was dropped, and returns the name of that outcome.
+fn report_loss(reason: LossReason) -> &'static str {
+    if reason == LossReason::Cancelled {
+        log::info!("a handler is dropped, because its item was cancelled");
+        return "cancelled";
     }
+    log::warn!(%reason, "a handler is dropped, because its claim was lost");
+    if reason == LossReason::Overdue { "overdue" } else { "lost" }
 }
 
-fn panicked(panic: Box<dyn Any + Send>) -> Failure {
-    let message = panic.downcast::<String>().map(|text| *text);
-    let message = message.or_else(|panic| panic.downcast::<&str>().map(|text| (*text).to_owned()));
-    format!("its handler has panicked: {}", message.as_deref().unwrap_or("no message")).into()
+fn panicked(panic: Panic) -> Failure {
+    format!("its handler has panicked: {panic}").into()
 }

@@ -77,3 +77,8 @@ pub(super) fn assert_rate_kept(times: &[Duration], rate: Rate) {
         assert!(*time >= rate.span() * (earlier / rate.count()), "the uses exceed {rate}: {times:?}");
     }
 }
+
+/// Panics without a message in the output of the tests.
+pub(super) fn panic_quietly() -> ! {
+    std::panic::resume_unwind(Box::new("on purpose"))
+}

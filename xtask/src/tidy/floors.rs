@@ -11,7 +11,7 @@ const CORE: &str = "ha-core/src/";
 /// The floors from the bottom. A module may import only those that stand before it, also on its own
 /// floor. So there is no circle.
 const FLOORS: &[(&str, &str)] = &[
-    ("ground", "sync defects visible time lineage error setting token names note json codec"),
+    ("ground", "sync contain log defects visible time lineage error setting token names note json codec"),
     ("ground", "gate url tls runtime"),
     ("contract", "spi fence view"),
     ("backend", "backend memory"),

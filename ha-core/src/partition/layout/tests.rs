@@ -1,10 +1,10 @@
-//! The layouts that the observer publishes when its two watches are out of step.
+//! The layouts that the observer publishes when its watches are out of step.
 
 use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 
-use super::{ASSIGNED, Layout, LayoutObserver, PLAN};
+use super::{ASSIGNED, Layout, LayoutObserver, MEMBERS, PLAN};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::names::{Key, Name};
 use crate::partition::record::{Assigned, Granted, Keys, PlanRecord, encode_plan};
@@ -34,6 +34,12 @@ fn feed(observer: &mut LayoutObserver, slot: u8, event: WatchEvent) -> Vec<Layou
     layouts.collect()
 }
 
+fn with_a_member(keys: &Keys) -> LayoutObserver {
+    let mut observer = LayoutObserver::new(keys.clone());
+    feed(&mut observer, MEMBERS, shown(keys.members.key(Name::internal("s-1")), 1, Bytes::new()));
+    observer
+}
+
 fn plan(seq: u64, moves: u64) -> Bytes {
     encode_plan(&PlanRecord { seq, count: 2, grown: None, moves })
 }
@@ -47,7 +53,7 @@ fn assigned(seq: u64, set: &[u32]) -> Bytes {
 #[test]
 fn no_layout_shows_owners_before_the_first_plan_entry_has_arrived() {
     let keys = Keys::new(&Name::parse("p").unwrap());
-    let mut observer = LayoutObserver::new(keys.clone());
+    let mut observer = with_a_member(&keys);
     let nothing =
         || WatchEvent::Snapshot { entries: vec![], revision: Revision::new(1), lineage: Lineage::default() };
     assert!(feed(&mut observer, PLAN, nothing()).is_empty());
@@ -61,7 +67,7 @@ fn no_layout_shows_owners_before_the_first_plan_entry_has_arrived() {
 #[test]
 fn owners_are_published_with_the_moves_of_their_step_whichever_watch_is_late() {
     let keys = Keys::new(&Name::parse("p").unwrap());
-    let mut observer = LayoutObserver::new(keys.clone());
+    let mut observer = with_a_member(&keys);
     let record = keys.assigned.key(Name::internal("s-1"));
     assert!(feed(&mut observer, ASSIGNED, shown(record.clone(), 5, assigned(5, &[0]))).is_empty());
     let first = feed(&mut observer, PLAN, shown(keys.plan.clone(), 5, plan(5, 0)));
@@ -78,7 +84,7 @@ fn many_short_records_do_not_unpack_to_gigabytes_in_an_observer() {
         return;
     }
     let keys = Keys::new(&Name::parse("p").unwrap());
-    let mut observer = LayoutObserver::new(keys.clone());
+    let mut observer = with_a_member(&keys);
     let (value, revision) = (assigned(5, &Vec::from_iter(0..1 << 20)), Revision::new(5));
     let record = |member| {
         let key = keys.assigned.key(Name::internal(format!("s-{member}")));

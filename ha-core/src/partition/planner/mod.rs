@@ -35,8 +35,10 @@ pub use sticky::{Requirement, Sticky};
 /// the next assignor has to go on where the last one stopped. If the plan changes although the
 /// problem does not, partitions move forever.
 ///
-/// A planner may run on the thread that renews the session. So it must not block, do I/O or panic,
-/// and should take far less than a third of the ttl. A slower one costs its node all grants.
+/// A planner runs on a thread of its own, and no partition moves meanwhile. If it panics, or takes
+/// longer than the ttl, its member resigns as assignor and emits
+/// [`Event::PlannerFailed`](crate::Event::PlannerFailed). The next assignor plans again. The member
+/// keeps all its grants, and its planner gets twice the time after a timeout.
 ///
 /// ```
 /// use ha_core::partition::planner::{Plan, Planner, Problem, Seat};

@@ -77,6 +77,10 @@ impl Seat {
         partition < self.partitions
     }
 
+    pub(crate) fn count(&self) -> u32 {
+        self.partitions
+    }
+
     /// The name of the node.
     #[must_use]
     pub fn node(&self) -> &str {

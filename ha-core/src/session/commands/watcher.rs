@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use tokio_util::sync::{CancellationToken, DropGuard};
-use tracing::Instrument;
 
 use super::record::{Action, Address, Command, Record, collection};
 use super::{Commands, Successor};
 use crate::defects::{Bug, planted};
+use crate::log;
 use crate::names::Key;
 use crate::runtime::Backoff;
 use crate::session::{Client, Control, Lifetime, Shared};
@@ -31,7 +31,7 @@ pub(crate) fn obey(shared: &Arc<Shared>, life: &Arc<Lifetime>) {
         view: View::default(),
         begun: BTreeMap::new(),
     };
-    shared.runtime().spawn("commands", Box::pin(watcher.run(watch).instrument(shared.span())));
+    shared.runtime().spawn("commands", shared.in_span(watcher.run(watch)));
 }
 
 struct Watcher {
@@ -48,7 +48,7 @@ impl Watcher {
         loop {
             let event = tokio::select! {
                 biased;
-                () = self.life.over().cancelled() => return,
+                () = self.life.lasting().over().cancelled() => return,
                 event = watch.next() => event,
             };
             let Some(event) = event else { break };
@@ -160,11 +160,11 @@ impl Stored {
                 match self.client.commit(txn).await {
                     Ok(_) if planted(Bug::WithdrawnWishObeyed) => return engine.give_up(number, successor),
                     Ok(outcome) if outcome.is_committed() => {
-                        tracing::info!(wish = ?command, "obeying an operator");
+                        log::info!(wish = ?command, "obeying an operator");
                         return engine.give_up(number, successor);
                     }
                     refused => {
-                        tracing::debug!(?refused, "cannot accept the command of an operator; trying again")
+                        log::debug!(?refused, "cannot accept the command of an operator; trying again")
                     }
                 }
             }

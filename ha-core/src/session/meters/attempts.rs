@@ -2,6 +2,8 @@
 
 use metrics::{Counter, Histogram, IntoF64, Label, counter, histogram};
 
+use crate::contain::contain;
+use crate::log;
 use crate::session::Grant;
 
 /// How an attempt can end.
@@ -17,15 +19,19 @@ pub(crate) struct AttemptMeters {
 impl AttemptMeters {
     pub(super) fn new(labels: Vec<Label>) -> Self {
         let with = |outcome| [&labels[..], &[Label::from_static_parts("outcome", outcome)]].concat();
-        let outcomes = OUTCOMES.map(|outcome| counter!("ha_attempts_total", with(outcome)));
-        Self { outcomes, seconds: histogram!("ha_attempt_seconds", labels) }
+        let register = |outcome| contain(|| counter!("ha_attempts_total", with(outcome)));
+        let outcomes = OUTCOMES.map(|outcome| register(outcome).unwrap_or_else(|_| Counter::noop()));
+        let seconds = contain(|| histogram!("ha_attempt_seconds", labels));
+        Self { outcomes, seconds: seconds.unwrap_or_else(|_| Histogram::noop()) }
     }
 
     pub(crate) fn ended(&self, outcome: &str, claim: &Grant) {
         let position = OUTCOMES.iter().position(|known| *known == outcome);
         debug_assert!(position.is_some(), "each outcome has a counter, but {outcome} has none");
-        position.into_iter().for_each(|position| self.outcomes[position].increment(1));
-        self.seconds.record(HeldFor(claim));
+        log::emit(|| {
+            position.into_iter().for_each(|position| self.outcomes[position].increment(1));
+            self.seconds.record(HeldFor(claim));
+        });
     }
 }
 

@@ -1,4 +1,4 @@
-//! Records metrics with the recorder that the service has installed.
+//! Records metrics with the recorder that the service has installed, and ignores its panics.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,6 +7,7 @@ use metrics::{Label, SharedString, counter, gauge, histogram};
 
 use super::attempts::AttemptMeters;
 use super::session::Measured;
+use crate::log;
 use crate::names::Name;
 use crate::runtime::Runtime;
 use crate::session::{Event, Grant, LossReason};
@@ -35,7 +36,7 @@ impl Meters {
     pub(crate) fn event(&self, event: &Event) {
         match event {
             Event::SessionOpened { .. } => {
-                counter!("ha_sessions_opened_total", self.labels()).increment(1);
+                add("ha_sessions_opened_total", self.labels(), 1);
                 self.announce_rare_events();
                 self.set("ha_session_up", 1.0);
                 self.set("ha_session_suspect", 0.0);
@@ -43,57 +44,60 @@ impl Meters {
             Event::Suspect { .. } => self.set("ha_session_suspect", 1.0),
             Event::Recovered => self.set("ha_session_suspect", 0.0),
             Event::SessionLost(reason) => {
-                counter!("ha_sessions_lost_total", self.with("reason", label(*reason))).increment(1);
+                add("ha_sessions_lost_total", self.with("reason", label(*reason)), 1);
                 self.down();
             }
-            Event::OpenFailed { .. } => counter!("ha_opens_failed_total", self.labels()).increment(1),
-            Event::Discontinuity { .. } => counter!("ha_discontinuities_total", self.labels()).increment(1),
-            Event::Overrun { .. } => counter!("ha_overruns_total", self.labels()).increment(1),
+            Event::OpenFailed { .. } => add("ha_opens_failed_total", self.labels(), 1),
+            Event::Discontinuity { .. } => add("ha_discontinuities_total", self.labels(), 1),
+            Event::Overrun { .. } => add("ha_overruns_total", self.labels(), 1),
             Event::PartitionWorkEnded { name, panicked, .. } => {
                 let mut labels = self.with("partitions", name.clone());
                 labels.push(Label::new("how", if *panicked { "panicked" } else { "returned" }));
-                counter!("ha_partition_work_ended_total", labels).increment(1);
+                add("ha_partition_work_ended_total", labels, 1);
+            }
+            Event::PlannerFailed { name, .. } => {
+                add("ha_planner_failures_total", self.with("partitions", name.clone()), 1);
             }
             Event::Drained | Event::Undrained => {}
             Event::Closed => self.down(),
-            Event::Joined { group, .. } => gauge!("ha_member", self.with("group", group.clone())).set(1.0),
-            Event::Left { group, .. } => gauge!("ha_member", self.with("group", group.clone())).set(0.0),
+            Event::Joined { group, .. } => set("ha_member", self.with("group", group.clone()), 1.0),
+            Event::Left { group, .. } => set("ha_member", self.with("group", group.clone()), 0.0),
             Event::Granted { .. } | Event::Ended { .. } | Event::Predecessor { .. } | Event::Missed(_) => {}
         }
     }
 
     pub(crate) fn granted(&self, kind: &'static str, grant: &Grant) {
-        counter!("ha_granted_total", self.with("kind", kind)).increment(1);
+        add("ha_granted_total", self.with("kind", kind), 1);
         if kind == "election" {
             let labels = || self.with("election", grant.name().to_owned());
-            gauge!("ha_leader", labels()).set(1.0);
-            gauge!("ha_term", labels()).set(approximately(grant));
+            set("ha_leader", labels(), 1.0);
+            set("ha_term", labels(), approximately(grant));
         }
     }
 
     pub(crate) fn ended(&self, kind: &'static str, grant: &Grant, reason: LossReason) {
         let mut labels = self.with("kind", kind);
         labels.push(Label::from_static_parts("reason", label(reason)));
-        counter!("ha_ended_total", labels).increment(1);
-        histogram!("ha_hold_seconds", self.with("kind", kind)).record(grant.held_for());
+        add("ha_ended_total", labels, 1);
+        record("ha_hold_seconds", self.with("kind", kind), grant.held_for());
         if kind == "election" {
-            gauge!("ha_leader", self.with("election", grant.name().to_owned())).set(0.0);
+            set("ha_leader", self.with("election", grant.name().to_owned()), 0.0);
         }
     }
 
     /// A step of the assignor was written.
     pub(crate) fn planned(&self, partitions: &str, moves: u64, unplaced: usize) {
         let labels = || self.with("partitions", partitions.to_owned());
-        counter!("ha_partition_moves_total", labels()).absolute(moves);
-        counter!("ha_partition_steps_total", labels()).increment(1);
+        log::emit(|| counter!("ha_partition_moves_total", labels()).absolute(moves));
+        add("ha_partition_steps_total", labels(), 1);
         let unplaced = u32::try_from(unplaced).unwrap_or(u32::MAX);
-        gauge!("ha_partitions_unplaced", labels()).set(f64::from(unplaced));
+        set("ha_partitions_unplaced", labels(), f64::from(unplaced));
     }
 
     /// Records the size of a group's view.
     pub(crate) fn members(&self, group: &str, count: usize) {
         let count = u32::try_from(count).unwrap_or(u32::MAX);
-        gauge!("ha_members", self.with("group", group.to_owned())).set(f64::from(count));
+        set("ha_members", self.with("group", group.to_owned()), f64::from(count));
     }
 
     pub(crate) fn attempts(&self, work_set: &str) -> AttemptMeters {
@@ -104,24 +108,24 @@ impl Meters {
     pub(crate) fn read_from_store(&self, name: &'static str, own: &[(&'static str, String)], value: f64) {
         let mut labels = self.labels();
         labels.extend(own.iter().map(|(key, text)| Label::new(*key, text.clone())));
-        gauge!(name, labels).set(value);
+        set(name, labels, value);
     }
 
     pub(crate) fn waited(&self, kind: &'static str, time: Duration) {
-        histogram!("ha_wait_seconds", self.with("kind", kind)).record(time);
+        record("ha_wait_seconds", self.with("kind", kind), time);
     }
 
     /// Records how long an election was vacant before this node won it.
     pub(crate) fn took_over(&self, kind: &'static str, grant: &Grant, vacant: Duration) {
         if kind == "election" {
-            histogram!("ha_takeover_seconds", self.with("election", grant.name().to_owned())).record(vacant);
+            record("ha_takeover_seconds", self.with("election", grant.name().to_owned()), vacant);
         }
     }
 
     /// Counts commits whose answer was lost, by how the doubt ended.
     pub(super) fn doubted(&self, resolved: &'static str, commits: u64) {
         if commits > 0 {
-            counter!("ha_commits_in_doubt_total", self.with("resolved", resolved)).increment(commits);
+            add("ha_commits_in_doubt_total", self.with("resolved", resolved), commits);
         }
     }
 
@@ -131,36 +135,36 @@ impl Meters {
     }
 
     pub(crate) fn renewed(&self, took: Duration, remaining: Duration) {
-        histogram!("ha_renewal_seconds", self.labels()).record(took);
+        record("ha_renewal_seconds", self.labels(), took);
         self.set("ha_session_remaining_seconds", remaining.as_secs_f64());
     }
 
     pub(crate) fn renewal_failed(&self) {
-        counter!("ha_renewals_failed_total", self.labels()).increment(1);
+        add("ha_renewals_failed_total", self.labels(), 1);
     }
 
     pub(super) fn requested(&self, operation: &'static str, result: String, took: Duration) {
         let mut labels = self.with("operation", operation);
         labels.push(Label::new("result", result));
-        counter!("ha_requests_total", labels).increment(1);
-        histogram!("ha_request_seconds", self.with("operation", operation)).record(took);
+        add("ha_requests_total", labels, 1);
+        record("ha_request_seconds", self.with("operation", operation), took);
     }
 
     pub(super) fn count(&self, name: &'static str) {
-        counter!(name, self.labels()).increment(1);
+        add(name, self.labels(), 1);
     }
 
     fn set(&self, name: &'static str, value: f64) {
-        gauge!(name, self.labels()).set(value);
+        set(name, self.labels(), value);
     }
 
     /// Starts counters at 0. Prometheus sees no increase in a series that begins at 1.
     fn announce_rare_events(&self) {
         for name in ["ha_discontinuities_total", "ha_overruns_total"] {
-            counter!(name, self.labels()).increment(0);
+            add(name, self.labels(), 0);
         }
         for reason in [LossReason::Expired, LossReason::SessionLost, LossReason::Unhealthy] {
-            counter!("ha_sessions_lost_total", self.with("reason", label(reason))).increment(0);
+            add("ha_sessions_lost_total", self.with("reason", label(reason)), 0);
         }
     }
 
@@ -179,6 +183,18 @@ impl Meters {
         labels.push(Label::new(key, value));
         labels
     }
+}
+
+fn add(name: &'static str, labels: Vec<Label>, count: u64) {
+    log::emit(|| counter!(name, labels).increment(count));
+}
+
+fn set(name: &'static str, labels: Vec<Label>, value: f64) {
+    log::emit(|| gauge!(name, labels).set(value));
+}
+
+fn record(name: &'static str, labels: Vec<Label>, time: Duration) {
+    log::emit(|| histogram!(name, labels).record(time));
 }
 
 /// A gauge is a floating-point number, exact for tokens below 2^53.

@@ -41,6 +41,8 @@ pub(crate) enum News<R> {
     Answered { caller: u64, error: Option<Error> },
     /// `grant` has ended, but its holder has not released it yet.
     Ended { grant: u64 },
+    /// The delivery concerns no caller.
+    Nothing,
 }
 
 /// A recipe's state machine, as the scheduler of a world drives it.

@@ -344,6 +344,7 @@ impl<M: Play> Process<M> {
                 }
                 self.answers.insert(caller, error.map(|error| error.kind()));
             }
+            News::Nothing => {}
             News::Ended { grant } => {
                 self.held.iter_mut().filter(|held| held.grant == grant).for_each(|held| held.ended = true);
             }

@@ -1,7 +1,7 @@
-//! Ends the claims of items that another process has cancelled.
+//! Ends the claims of items that a process has cancelled or removed.
 //!
-//! A cancellation writes the item, so the claim can change nothing from then on. The same commit
-//! names the item in the entry `control/cancelled`, which all workers watch. A worker that holds a
+//! Either changes the item, so the claim can change nothing from then on. The same commit names the
+//! item in the entry `control/cancelled`, which all workers watch. A worker that holds a
 //! named item reads it, and ends the grant. Other workers send no request.
 //!
 //! The entry names only the items of the latest commit, and counts the commits. A worker that has

@@ -156,8 +156,8 @@ impl Claimer {
     }
 
     pub(super) fn check_invariants(&self, core: &Core) {
+        invariant(!core.is_shutting_down() || self.is_empty(), "no caller waits for items during a shutdown");
         let session = &core.session;
-        invariant(!session.is_closing() || self.is_empty(), "no caller waits for items during a shutdown");
         let is_barred = session.is_down() || session.is_on_hold() || core.restraint == Restraint::Stopped;
         invariant(
             !is_barred || self.wants.iter().take(SAMPLE).all(|want| want.waits),

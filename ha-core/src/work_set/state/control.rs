@@ -6,6 +6,7 @@
 
 use super::{CONTROL_WATCH, Outputs};
 use crate::engine::Output;
+use crate::log;
 use crate::names::Key;
 use crate::spi::{Entry, Stamp, WatchEvent, WatchTarget};
 use crate::view::View;
@@ -82,7 +83,7 @@ impl Control {
         self.stamp = entry.map(|entry| entry.stamp().clone());
         self.settings = entry.map_or(Ok(Settings::default()), Settings::decode).unwrap_or_else(|error| {
             // They may have had a limit.
-            tracing::error!(%error, "a work-set stands still");
+            log::error!(%error, "a work-set stands still");
             Settings { max_running: Some(0), ..Settings::default() }
         });
         true

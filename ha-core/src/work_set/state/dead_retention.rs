@@ -135,6 +135,6 @@ impl DeadRetention {
 
 /// The retention, if this process is to apply it now.
 fn retention(core: &Core) -> Option<Duration> {
-    let is_worker = core.workers.is_claimer() && core.control.is_known() && !core.session.is_closing();
+    let is_worker = core.workers.is_claimer() && core.control.is_known() && !core.is_shutting_down();
     core.control.settings().dead_retention.filter(|_| is_worker)
 }

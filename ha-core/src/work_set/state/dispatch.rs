@@ -337,7 +337,7 @@ impl Dispatch {
         } else {
             self.volunteer == Timer::Due
         };
-        let is_open = !core.session.is_closing();
+        let is_open = !core.is_shutting_down();
         let claims = claimer.is_worker(core).filter(|_| is_open).unwrap_or(me.record.claims);
         let record = Worker { claims, is_dispatcher: is_dispatcher && is_open && claims, ..me.record };
         (record != me.record)

@@ -76,6 +76,11 @@ impl Edit {
         }
     }
 
+    /// Whether the edit ends claims, so that their workers have to be notified.
+    fn ends_claims(&self) -> bool {
+        matches!(self, Self::Cancel(_) | Self::Remove)
+    }
+
     /// Whether the edit has to tell waiting items from claimed ones.
     fn concerns_open_items(&self) -> bool {
         !matches!(self, Self::Redrive | Self::RemoveDone)
@@ -90,7 +95,7 @@ pub(super) struct Editor {
 /// Each step concerns the next batch of the first call.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Reads the items and their dead letters, and for a cancellation the record of the latest one.
+    /// Reads the items and their dead letters, and the latest cancellation if the edit ends claims.
     ReadItems,
     /// Reads the lists of the open items.
     ReadLists(Batch),
@@ -129,7 +134,7 @@ impl Editor {
         let ids = call.next_ids(core);
         let read_letter = |txn: Txn, id: &Name| txn.read_back(core.keys.dead.clone(), Page::only(id.clone()));
         let mut txn = ids.iter().fold(read_items(Txn::new(), &core.keys, ids), read_letter);
-        if matches!(call.edit, Edit::Cancel(_)) {
+        if call.edit.ends_claims() {
             let key = &core.keys.cancellations;
             txn = txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
         }
@@ -186,7 +191,7 @@ impl Editor {
         out: &mut Outputs,
     ) {
         let Some(call) = self.calls.front() else { return };
-        let of_cancel = if matches!(call.edit, Edit::Cancel(_)) { committed.reads.pop() } else { None };
+        let of_cancel = if call.edit.ends_claims() { committed.reads.pop() } else { None };
         let cancellations = of_cancel.and_then(|listing| listing.into_entries().pop());
         let letters = committed.reads.split_off(call.next_ids(core).len().min(committed.reads.len()));
         let letters = letters.into_iter().flat_map(Listing::into_entries);
@@ -295,6 +300,8 @@ impl Batch {
         }
         if let Edit::Cancel(retention) = edit {
             draft.keep_done_for(*retention);
+        }
+        if edit.ends_claims() {
             self.announce_cancellations(interrupted, keys, draft);
         }
         found

@@ -69,7 +69,7 @@ impl Extender {
         out: &mut Outputs,
     ) {
         match reply {
-            Reply::Committed(_) => out.push(call.extend(core, settler, now)),
+            Reply::Committed(_) => call.extend(core, settler, now, out),
             Reply::Conflict(conflict) => {
                 call.lose_changed(&conflict, core, out);
                 self.calls.push_front(call);
@@ -83,19 +83,19 @@ impl Extender {
 
 impl Call {
     /// Moves the deadlines of the claims that are held and not about to be settled.
-    fn extend(&self, core: &mut Core, settler: &Settler, now: Instant) -> Output<Delivery> {
+    fn extend(&self, core: &mut Core, settler: &Settler, now: Instant, out: &mut Outputs) {
         let deadline = now + self.span;
         core.held.wake_by(deadline);
         let mut results = Vec::new();
         for &(claim, _) in &self.claims {
             if core.held.contains(claim) && !settler.is_ending(claim) {
-                core.held.start_deadline(claim, deadline);
+                core.held.start_deadline(claim, deadline, out);
                 results.push(Settled::Applied);
             } else {
                 results.push(Settled::Stale);
             }
         }
-        self.answer(Ok(results))
+        out.push(self.answer(Ok(results)));
     }
 
     /// Ends the claims whose item or list `conflict` names. The next request checks the others.

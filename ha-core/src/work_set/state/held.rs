@@ -274,10 +274,11 @@ impl Holdings {
     // Deadlines -----------------------------------------------------------------------------------
 
     /// Sets the deadline of a claim, if it is still held.
-    pub(super) fn start_deadline(&mut self, claim: u64, deadline: Instant) {
+    pub(super) fn start_deadline(&mut self, claim: u64, deadline: Instant, out: &mut Outputs) {
         if let Some(held) = self.claims.get_mut(&claim) {
             held.deadline = Some(deadline);
             self.wake_by(deadline);
+            out.push(Output::Deliver(Delivery::Deadline { claim, at: deadline }));
         }
     }
 

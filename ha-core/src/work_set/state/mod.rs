@@ -36,7 +36,7 @@
 //! |---|---|
 //! | [`extend`] | moves the deadlines of claims |
 //! | [`edit`] | replaces, postpones, cancels, redrives and removes items |
-//! | [`cancel`] | ends the claims of items that were cancelled |
+//! | [`cancel`] | ends the claims of items that were cancelled or removed |
 //! | [`throttle`] | keeps claims within the limits, on behalf of `claim` |
 //! | [`dead_retention`] | deletes dead letters in the end |
 //! | [`dead_letters`] | deletes the dead letters of items that are not dead |
@@ -104,6 +104,7 @@ use super::record::{Keys, Record};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
 use crate::error::{Effect, Error, ErrorKind};
+use crate::log;
 use crate::names::Name;
 use crate::session::commands::{Commands, Restraint};
 use crate::session::{LossReason, closed};
@@ -168,6 +169,8 @@ pub(super) enum Delivery {
     Extended { caller: u64, result: Result<Vec<Settled>, Error> },
     /// Each item has the state that it was in, or `None` if it did not exist.
     Edited { caller: u64, result: Result<Vec<Option<Status>>, Error> },
+    /// The deadline of a claim was set to `at`.
+    Deadline { claim: u64, at: Instant },
     /// A claim has ended against the will of its holder.
     Lost { claim: u64, reason: LossReason },
 }
@@ -200,6 +203,8 @@ struct Core {
     keys: Keys,
     limits: Limits,
     session: SessionState,
+    /// Whether a shutdown has begun. The process claims nothing more, but can still add and edit.
+    is_finishing: bool,
     restraint: Restraint,
     pending: Pending<Purpose>,
     /// The options of the handle that was used last. They apply to work that no claim of this
@@ -279,6 +284,12 @@ impl Machine for State {
 
     fn obey(&mut self, commands: &Commands) {
         self.core.restraint = commands.of_work_set(&self.core.name);
+    }
+
+    const SERVES_WORK: bool = true;
+
+    fn begin_finishing(&mut self) {
+        self.core.is_finishing = true;
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
@@ -384,7 +395,7 @@ impl State {
             Request::Settle { caller, policy, endings } => {
                 self.settler.push(caller, policy, endings, core, out);
             }
-            Request::StartDeadline { claim, span } => core.held.start_deadline(claim, now + span),
+            Request::StartDeadline { claim, span } => core.held.start_deadline(claim, now + span, out),
             Request::Extend { caller, claims, span } => {
                 self.extender.push(extend::Call { caller, claims, span }, core, out);
             }
@@ -544,6 +555,9 @@ impl State {
 
     fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
         let now = context.now;
+        if self.core.is_shutting_down() {
+            self.claimer.refuse_all(&closed("claim items", self.core.name.as_str()), out);
+        }
         if self.core.session.is_closing() {
             self.refuse_queued(out);
         }
@@ -616,10 +630,10 @@ impl State {
         claimer.watch_ready(for_callers || dispatch.has_idle_workers(), core, out);
     }
 
-    /// Fails the queued calls during a shutdown. A call whose write is under way gets its answer.
+    /// Fails the queued calls when the session closes. A call whose write is under way gets its
+    /// answer.
     fn refuse_queued(&mut self, out: &mut Outputs) {
         let name = self.core.name.as_str();
-        self.claimer.refuse_all(&closed("claim items", name), out);
         self.adder.answer_finished(out);
         self.editor.answer_finished(out);
         self.adder.fail_unsent(&closed("add items", name), &self.core, out);
@@ -648,6 +662,7 @@ impl Core {
             keys,
             limits: Limits::of(capabilities),
             session: SessionState::default(),
+            is_finishing: false,
             restraint: Restraint::Free,
             pending: Pending::default(),
             policy: Policy::default(),
@@ -658,6 +673,10 @@ impl Core {
     /// Begins a transaction that writes items. Returns `None` until this process has joined.
     fn draft<'a>(&'a self, context: &'a Context<'_>) -> Option<Draft<'a>> {
         Some(Draft::new(&self.keys, self.workers.me.as_ref()?, self.limits, context.into()))
+    }
+
+    fn is_shutting_down(&self) -> bool {
+        self.is_finishing || self.session.is_closing()
     }
 
     fn send(&mut self, purpose: Purpose, txn: Txn, out: &mut Outputs) {
@@ -674,7 +693,7 @@ impl Core {
 
     fn on_failed(&mut self, error: &Error, now: Instant) {
         let work_set = Visible(&self.name);
-        tracing::debug!(%work_set, %error, "a request of a work-set failed; trying again");
+        log::debug!(%work_set, %error, "a request of a work-set failed; trying again");
         match error.until().filter(|until| *until > now) {
             Some(until) => self.session.extend_hold(until),
             None => self.back_off(now),

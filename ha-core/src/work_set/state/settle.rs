@@ -55,6 +55,18 @@ pub(in crate::work_set) enum Verdict {
 }
 
 impl Verdict {
+    /// The verdict on a claim that has missed its deadline.
+    ///
+    /// A runner knows that the handler has hung, so that is a failure with a back-off. A claim that
+    /// was taken by hand may never have been looked at.
+    pub(in crate::work_set) fn at_deadline(policy: &Policy) -> Self {
+        if policy.has_runner {
+            Self::Fail("timeout: its handler has not finished by the deadline".to_owned())
+        } else {
+            Self::Overdue
+        }
+    }
+
     /// Returns the item after this verdict. The options of the handle that claimed it apply.
     ///
     /// A failed item is due again after the back-off of
@@ -184,7 +196,7 @@ impl Settler {
     pub(super) fn expire_overdue(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {
         for claim in core.held.take_overdue(now) {
             let Some(held) = core.held.get(claim) else { continue };
-            let ending = Ending { claim, id: held.id.clone(), verdict: Verdict::Overdue };
+            let ending = Ending { claim, id: held.id.clone(), verdict: Verdict::at_deadline(&held.policy) };
             self.queue.push_back(Settlement::new(ending, held.policy, None));
             if planted(Bug::OverdueUntold) {
                 continue;

@@ -16,6 +16,7 @@ use super::shares::Share;
 use super::{Core, Outputs, TALLY_WATCH};
 use crate::defects::{Bug, planted};
 use crate::engine::Output;
+use crate::log;
 use crate::names::Key;
 use crate::rate::ledger::{Charge, Ledger};
 use crate::spi::{Committed, Listing, Page, Txn, WatchEvent, WatchTarget};
@@ -119,9 +120,7 @@ impl Throttle {
             self.ledger.stamp() == before.as_ref() || core.control.settings().max_running.is_none();
         let claimed = usize::try_from(Tally::sum(tallies.entries()).claimed).unwrap_or(0);
         if tallies.has_more() && core.control.settings().max_running.is_some() {
-            tracing::warn!(
-                "a work-set with a limit on running items has over 1,000 processes, and stands still"
-            );
+            log::warn!("a work-set with a limit on running items has over 1,000 processes, and stands still");
             self.claimed = Some(usize::MAX);
         } else {
             self.claimed = is_sound.then_some(claimed);

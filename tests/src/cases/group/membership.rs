@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 
 use super::{entries, group, join, until_members};
 use crate::cases::common::counted_node;
+use crate::cases::common::panic_quietly;
 use crate::fixtures::{Context, name};
 use crate::verbs::{Verbs, only_stamp, refused};
 
@@ -210,7 +211,15 @@ async fn a_member_whose_health_check_fails_is_not_ready(cx: Context) {
     let membership = join(&a).await;
     let healthy = Arc::new(AtomicBool::new(true));
     let asked = Arc::clone(&healthy);
-    let check = move || asked.load(Ordering::SeqCst);
+    // Every second failure is a panic.
+    let mut failures = [false, true].into_iter().cycle();
+    let check = move || {
+        let is_healthy = asked.load(Ordering::SeqCst);
+        if !is_healthy && failures.next() == Some(true) {
+            panic_quietly();
+        }
+        is_healthy
+    };
     let heartbeat = Heartbeat::checked(Duration::from_millis(200), check).unwrap();
     membership.ready_while(&heartbeat);
     let ready = |ready| move |view: &View| view.get("a").is_some_and(|member| member.ready == ready);

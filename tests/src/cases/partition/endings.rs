@@ -1,4 +1,4 @@
-//! Work that returns or panics, and partitions that are deleted.
+//! Work that returns or panics, the last member that leaves, and partitions that are deleted.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -10,7 +10,7 @@ use ha_core::steer::Answer;
 use ha_core::{Coordinator, Event, Events};
 
 use super::{NAME, partitions, work};
-use crate::cases::common::{COMMITS, script_commits};
+use crate::cases::common::{COMMITS, panic_quietly, script_commits};
 use crate::faults::CommitFault;
 use crate::fixtures::{Context, Ledger, Stopwatch, Worker, name};
 use crate::verbs::Verbs;
@@ -21,6 +21,7 @@ crate::case::cases! {
     a_partition_moves_during_its_pause { guarantee: "G288" }
     work_that_returns_is_reported_and_keeps_its_grant { guarantee: "G287" }
     a_panic_is_reported_and_gives_all_partitions_up { guarantee: "G287" }
+    partitions_without_a_member_have_no_owner { guarantee: "G303" }
     deleted_partitions_leave_nothing_and_their_tokens_go_on { guarantee: "G289" }
     more_entries_than_fit_into_a_transaction_are_deleted { guarantee: "G289" }
     partitions_whose_tokens_would_go_back_are_kept { guarantee: "G289" }
@@ -39,11 +40,6 @@ async fn next_ending(cx: &Context, events: &mut Events) -> (u32, bool) {
     }
 }
 
-/// Panics without a message in the output of the tests.
-fn fail() -> ! {
-    std::panic::resume_unwind(Box::new("on purpose"))
-}
-
 async fn work_that_returns_or_panics_is_restarted_after_growing_pauses(cx: Context) {
     let (ledger, node, watch) = (Ledger::new(), cx.node("node").await, Stopwatch::start());
     let (mut events, calls) = (node.events(), AtomicU32::new(0));
@@ -51,12 +47,12 @@ async fn work_that_returns_or_panics_is_restarted_after_growing_pauses(cx: Conte
     let _worker = Worker::busy(&ledger, &node, restarting, move |partition| {
         let call = (partition.id() == 1).then(|| calls.fetch_add(1, Ordering::Relaxed));
         if call == Some(0) {
-            fail();
+            panic_quietly();
         }
         async move {
             match call {
                 Some(1) => {}
-                Some(2) => fail(),
+                Some(2) => panic_quietly(),
                 _ => partition.revoked().await,
             }
         }
@@ -111,7 +107,7 @@ async fn work_that_returns_is_reported_and_keeps_its_grant(cx: Context) {
 async fn a_panic_is_reported_and_gives_all_partitions_up(cx: Context) {
     let (ledger, a, b) = (Ledger::new(), cx.node("a").await, cx.node("b").await);
     let (mut events, shards) = (a.events(), partitions(&a, 2));
-    let run = tokio::spawn(async move { shards.run(|_, _| async { fail() }).await });
+    let run = tokio::spawn(async move { shards.run(|_, _| async { panic_quietly() }).await });
     assert!(next_ending(&cx, &mut events).await.1);
     assert!(run.await.unwrap_err().is_panic());
     let _b = work(&ledger, &b, 2);
@@ -143,6 +139,25 @@ async fn delete(node: &Coordinator) -> Answer {
 
 fn assert_refused(answer: &Answer, words: &str) {
     assert!(matches!(answer, Answer::Refused(why) if why.contains(words)), "{answer}");
+}
+
+async fn partitions_without_a_member_have_no_owner(cx: Context) {
+    let (ledger, a, b, operator) =
+        (Ledger::new(), cx.node("a").await, cx.node("b").await, cx.operator().await);
+    let (watched, mut layouts) = (partitions(&operator, 4), partitions(&operator, 4).layouts());
+    let owner = async || watched.owner_of(0).await.unwrap().map(|owner| owner.node);
+    let member = work(&ledger, &a, 4);
+    cx.until("the first member owns them", 20, async || owner().await.as_deref() == Some("a")).await;
+
+    a.shutdown(cx.ttl() * 100).await.unwrap();
+    member.ended().await;
+    cx.until("no owner is named", 20, async || owner().await.is_none()).await;
+    assert_eq!(layouts.next().await.unwrap().unowned(), [0, 1, 2, 3]);
+    let info = operator.inspect().partitions(NAME).await.unwrap().found.unwrap();
+    assert_eq!((info.owners, info.unassigned), (vec![], vec![0, 1, 2, 3]));
+
+    let _member = work(&ledger, &b, 4);
+    cx.until("the next member owns them", 20, async || owner().await.as_deref() == Some("b")).await;
 }
 
 async fn deleted_partitions_leave_nothing_and_their_tokens_go_on(cx: Context) {

@@ -7,6 +7,7 @@
 //! | file | names begin with | subject |
 //! |---|---|---|
 //! | [`assignment`] | `partitions::` | shares, weights, planners and bad input |
+//! | [`planners`] | `partitions_planners::` | planners that block or panic |
 //! | [`moves`] | `partitions_moving::` | revoking, draining, restarts and successors |
 //! | [`faults`] | `partitions_in_trouble::` | deaths, deleted entries, rollbacks, limits, layouts |
 //! | [`counts`] | `partitions_counts::` | members that disagree about the count |
@@ -17,6 +18,7 @@ pub(super) mod counts;
 pub(super) mod endings;
 pub(super) mod faults;
 pub(super) mod moves;
+pub(super) mod planners;
 
 use std::sync::Arc;
 

@@ -9,11 +9,15 @@
 //! | [`connecting`] | `connecting::` | settings, their errors, and the record of a namespace |
 //! | [`coordinator`] | `coordinator::` | replacing a session, heartbeats, idle cost, shutdown |
 //! | [`grants`] | `grants::` | validity, loss and fences |
+//! | [`stuck`] | `stuck::` | deadlines while the I/O thread is stuck |
+//! | [`shutdown`] | `shutdown::` | what running work can still do in a shutdown and in a drain |
 //! | [`takeover`] | `takeover::` | the name of a node after a restart, and duplicates |
 //! | [`streams`] | `streams::` | observers as streams |
 
 pub(super) mod connecting;
 pub(super) mod coordinator;
 pub(super) mod grants;
+pub(super) mod shutdown;
 pub(super) mod streams;
+pub(super) mod stuck;
 pub(super) mod takeover;

@@ -26,6 +26,7 @@ crate::case::cases! {
     a_cancellation_drops_the_handler_and_other_claims_go_on { guarantee: "G257" }
     all_claims_of_a_worker_can_be_cancelled_in_a_row { guarantee: "G257" }
     a_worker_that_was_cut_off_learns_of_each_cancellation { guarantee: "G257", needs: [CUT] }
+    a_removal_drops_the_handler_and_other_claims_go_on { guarantee: "G302" }
     waiting_for_an_item_returns_its_end_and_sends_no_requests { guarantee: "G258" }
     waiting_for_an_item_outlasts_an_outage_and_ends_with_a_shutdown { guarantee: "G258", needs: [CUT] }
 }
@@ -253,6 +254,23 @@ async fn a_worker_that_was_cut_off_learns_of_each_cancellation(cx: Context) {
     again.finish();
     kept.finish();
     assert_eq!(drained(&cx, &canceller).await, [0, 0, 4, 0]);
+}
+
+async fn a_removal_drops_the_handler_and_other_claims_go_on(cx: Context) {
+    let (node, operator) = (cx.node("node").await, cx.node("operator").await);
+    add(&work(&operator), 3).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node), 3);
+    let mut running = handlers.take(3).await;
+    // The process of the worker can remove an item too.
+    for remover in [&operator, &node] {
+        let mut handler = running.pop().unwrap();
+        assert_eq!(work(remover).remove([handler.attempt.id()]).await.unwrap(), [true]);
+        handler.dropped(&cx).await;
+        assert_eq!(handler.attempt.lost().await, LossReason::Removed);
+    }
+    running.pop().unwrap().finish();
+    assert_eq!(drained(&cx, &work(&operator)).await, [0, 0, 1, 0]);
 }
 
 async fn waiting_for_an_item_returns_its_end_and_sends_no_requests(cx: Context) {

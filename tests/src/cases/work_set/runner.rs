@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 use super::handlers::Handlers;
 use super::{NAME, add, beside, counts, drained, ended, result_of, seen, take, work};
-use crate::cases::common::{COLLECTIONS, COMMITS, CUT, counted_node, script_commits};
+use crate::cases::common::{COLLECTIONS, COMMITS, CUT, counted_node, panic_quietly, script_commits};
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, HOUR, Stopwatch, WallClock, name};
 use crate::verbs::refused;
@@ -26,6 +26,8 @@ crate::case::cases! {
     completions_that_come_together_share_a_request { guarantee: "G247" }
     completions_outlast_an_outage_and_lost_answers { guarantee: "G247", needs: [CUT, COMMITS] }
     a_handler_is_dropped_at_its_deadline { guarantee: "G248" }
+    a_missed_deadline_is_a_failure_with_a_back_off { guarantee: "G248" }
+    a_panic_of_a_conversion_or_a_destructor_fails_its_item_alone { guarantee: "G300" }
     a_handler_is_dropped_before_another_worker_gets_its_item { guarantee: "G248", needs: [CUT] }
     a_dropped_runner_gives_its_items_back_after_their_handlers { guarantee: "G248" }
     a_shutdown_lets_handlers_finish_and_begins_no_more { guarantee: "G249" }
@@ -194,18 +196,105 @@ async fn completions_outlast_an_outage_and_lost_answers(cx: Context) {
 
 async fn a_handler_is_dropped_at_its_deadline(cx: Context) {
     let (node, deadline) = (cx.node("node").await, Duration::from_millis(100));
-    let work = work(&node).deadline(deadline).retry(Retry::default().max_abandons(2));
+    let work = work(&node).deadline(deadline).retry(Retry::default().max_failures(2).backoff(Duration::ZERO));
     add(&work, 1).await;
     let (mut handlers, since) = (Handlers::new(&cx), Stopwatch::start());
     handlers.spawn(work.clone(), 1);
-    for abandonments in 0..2 {
+    for failures in 0..2 {
         let mut handler = handlers.next().await;
-        assert_eq!((handler.attempt.abandonments(), handler.attempt.failures()), (abandonments, 0));
+        assert_eq!((handler.attempt.abandonments(), handler.attempt.failures()), (0, failures));
         handler.dropped(&cx).await;
-        assert!(since.elapsed() >= deadline * (abandonments + 1), "dropped after {:?}", since.elapsed());
+        assert!(since.elapsed() >= deadline * (failures + 1), "dropped after {:?}", since.elapsed());
         assert_eq!(handler.attempt.lost().await, LossReason::Overdue);
     }
     assert_eq!(drained(&cx, &work).await, [0, 0, 0, 1]);
+}
+
+async fn a_missed_deadline_is_a_failure_with_a_back_off(cx: Context) {
+    let node = cx.node("node").await;
+    let work = work(&node).deadline(Duration::from_millis(50)).retry(Retry::default().backoff(HOUR));
+    add(&work, 1).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work.clone(), 1);
+    handlers.next().await.dropped(&cx).await;
+    cx.until("the item waits again", 20, async || counts(&work).await == [1, 0, 0, 0]).await;
+    handlers.assert_none_begins("a second attempt").await;
+    let item = seen(&work, "i-00000").await;
+    assert_eq!((item.attempts(), item.failures(), item.abandonments()), (1, 1, 0));
+    assert!(item.reason().contains("deadline") && item.due().is_some(), "{item:?}");
+}
+
+/// A payload and a result that panics at the step that it names.
+#[derive(Debug, serde::Deserialize)]
+#[serde(from = "String")]
+struct Fragile(String);
+
+impl Fragile {
+    fn reach(&self, step: &str) {
+        if self.0 == step {
+            panic_quietly();
+        }
+    }
+}
+
+impl From<String> for Fragile {
+    fn from(step: String) -> Self {
+        let fragile = Self(step);
+        fragile.reach("decode");
+        fragile
+    }
+}
+
+impl serde::Serialize for Fragile {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.reach("encode");
+        serializer.serialize_str(&self.0)
+    }
+}
+
+impl std::fmt::Display for Fragile {
+    fn fmt(&self, _: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        panic_quietly()
+    }
+}
+
+impl Drop for Fragile {
+    fn drop(&mut self) {
+        self.reach("drop");
+        self.reach("drop when cancelled");
+    }
+}
+
+async fn a_panic_of_a_conversion_or_a_destructor_fails_its_item_alone(cx: Context) {
+    let node = cx.node("node").await;
+    let (producer, begun) = (node.work_set::<&str>(NAME).unwrap(), tokio::sync::Notify::new());
+    let steps = ["decode", "encode", "display", "drop", "drop when cancelled", "none"];
+    producer.add_all(steps.map(|step| Item::new(step, step))).await.unwrap();
+    let fragile = node.work_set::<Fragile>(NAME).unwrap().retry(Retry::default().max_failures(1));
+    let runner = fragile.run(6, |attempt| {
+        let (item, begun) = (attempt.into_item(), &begun);
+        async move {
+            if item.0 == "drop when cancelled" {
+                begun.notify_one();
+                std::future::pending::<()>().await;
+            }
+            if item.0 == "display" { Err(item.into()) } else { Ok(item) }
+        }
+    });
+    beside(runner, async {
+        begun.notified().await;
+        assert!(producer.cancel("drop when cancelled").await.unwrap().is_applied());
+        for step in &steps[..4] {
+            let status = ended(&cx, &work(&node), step).await;
+            assert!(
+                matches!(&status, Status::Dead(reason) if reason.contains("panicked")),
+                "{step}: {status:?}"
+            );
+        }
+        assert!(producer.add("later", &"none").await.unwrap().is_new());
+        assert_eq!(drained(&cx, &work(&node)).await, [0, 0, 3, 4]);
+    })
+    .await;
 }
 
 async fn a_handler_is_dropped_before_another_worker_gets_its_item(cx: Context) {

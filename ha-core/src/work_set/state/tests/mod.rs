@@ -109,6 +109,7 @@ impl Play for State {
                 assert!(!results.iter().flatten().any(is_done), "no other claim could complete the item");
                 News::Answered { caller, error: results.into_iter().find_map(Result::err) }
             }
+            Delivery::Deadline { .. } => News::Nothing,
             Delivery::Lost { claim, .. } => News::Ended { grant: claim },
         }
     }

@@ -5,7 +5,7 @@
 //! | Q1 | no handler is polled after its claim has ended, and none begins during a shutdown | G248, G249 |
 //! | Q2 | an item has one valid handler at most, and is not given back or replaced under it | G193, G248, G254 |
 //! | Q3 | a handler gets the payload and the headers that the item had at its claim, and not before the item is due | G254, G259 |
-//! | Q4 | an item becomes what its handler has returned; only an open item is completed or cancelled | G246, G256 |
+//! | Q4 | an item becomes what its handler has returned, or fails at its deadline; only an open item is completed or cancelled | G246, G256 |
 //! | Q5 | once the run is calm, a handler is dropped within a second of its deadline or its cancellation | G248, G257 |
 //! | Q6 | each answer of `replace`, `postpone`, `cancel` and `wait_for` was true during the call | G254, G256, G258 |
 //! | Q7 | no open item is deleted or loses its list; a dead letter is deleted only after the stored retention | G260, G261 |
@@ -40,6 +40,8 @@ use crate::sim::world::store::server::CommitObserver;
 const NOTICE: Duration = Duration::from_secs(1);
 /// Stored times are rounded down to this.
 const MILLISECOND: u64 = 1_000_000;
+/// How much earlier a deadline passes on the fastest clock.
+const DRIFT: u64 = 5 * MILLISECOND;
 
 #[derive(Clone, Debug)]
 pub(super) struct Referee {
@@ -82,6 +84,8 @@ struct Claim {
     is_restored: bool,
     /// What its handler has returned, and when.
     returned: Option<(Outcome, u64)>,
+    /// When its handler has to end.
+    deadline: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -159,6 +163,7 @@ impl Referee {
                     cancelled: None,
                     is_restored: false,
                     returned: None,
+                    deadline: None,
                 };
                 notes.claims.entry((id.into(), token)).or_insert(claim).is_restored = is_rollback;
             }
@@ -217,6 +222,13 @@ impl Referee {
             }
             (Some((Outcome::Fail | Outcome::Panic, _)), State::Dead { .. }) if has_failed => {
                 after.failures == u64::from(FAILURES)
+            }
+            // A handler that misses its deadline has failed.
+            (_, state) if has_failed && claim.deadline.is_some_and(|at| at <= self.now() + DRIFT) => {
+                match state {
+                    State::Waiting { due } => after.failures < FAILURES.into() && due > 0,
+                    _ => after.failures == u64::from(FAILURES),
+                }
             }
             _ if after.failures != before.failures => false,
             (Some((Outcome::Bury, _)), State::Dead { .. }) | (None, State::Waiting { .. }) => true,
@@ -281,6 +293,7 @@ impl Referee {
         notes.handlers.insert(number, running);
         self.check_handlers(notes, process, id);
         let deadline = deadline.map(|span| self.now() + nanos(span));
+        notes.claims.entry(key.clone()).and_modify(|claim| claim.deadline = deadline);
         Handler { referee: self.clone(), number, claim: key, grant, deadline }
     }
 

@@ -1,0 +1,42 @@
+//! Ends the grants of a session at its deadline, also while the I/O thread is stuck (R2).
+//!
+//! The supervisor does the same, and normally both act at once. But it shares its thread with the
+//! backend and with the subscribers of `tracing` and `metrics`, and any of them can block. This task
+//! runs on the [watchdog](crate::runtime::Runtime::watchdog), and calls none of them.
+
+use std::sync::Arc;
+
+use super::keepalive::Validity;
+use super::lifetime::{Lifetime, LossReason};
+use super::overrun::OverrunPolicy;
+use super::shared::{Control, Shared};
+use crate::defects::{Bug, planted};
+
+/// Watches `life` until it is over.
+pub(super) fn watch(shared: &Arc<Shared>, life: &Arc<Lifetime>, validity: Validity, policy: OverrunPolicy) {
+    let Some(watchdog) = shared.runtime().watchdog() else { return };
+    if planted(Bug::DeadlineNeedsIoThread) {
+        return;
+    }
+    let (shared, life, runtime) = (Arc::clone(shared), Arc::clone(life), Arc::clone(watchdog));
+    let task = async move {
+        life.lasting().until_invalid(&*runtime).await;
+        match life.lasting().reason() {
+            Some(LossReason::Shutdown) => return,
+            Some(_) => {}
+            None => {
+                life.end(LossReason::Expired);
+                // A renewal may have counted in this very instant.
+                shared.control(Control::Expired { epoch: life.epoch() });
+            }
+        }
+        if policy == OverrunPolicy::Abort {
+            // The I/O thread logs the overrun and aborts after half of the margin, if it can.
+            runtime.sleep_until(runtime.now() + validity.margin() * 3 / 4).await;
+            if !life.works().is_empty() {
+                std::process::abort();
+            }
+        }
+    };
+    watchdog.spawn("watchdog", Box::pin(task));
+}
