@@ -113,7 +113,7 @@ async def test_a_deadline_and_a_cancelled_item_cancel_the_coroutine(local):
     async with local.connect() as node:
         work = node.work_set("mails")
         await work.add("one")
-        hasty = asyncio.create_task(node.work_set("mails", deadline=1, max_abandons=1).run(handler))
+        hasty = asyncio.create_task(node.work_set("mails", deadline=1, max_failures=1).run(handler))
         assert await steps.get() == "overdue"
         assert (await work.wait_for("one")).state == "dead"
         hasty.cancel()
@@ -124,6 +124,45 @@ async def test_a_deadline_and_a_cancelled_item_cancel_the_coroutine(local):
         assert await work.cancel("one")
         assert await steps.get() == "cancelled"
     await runner
+
+
+@pytest.mark.parametrize("ending", ["closing", "drained"])
+def test_a_handler_can_use_its_node_in_a_shutdown_and_in_a_drain(local, ending):
+    node, operator = local.open("worker"), local.open()
+
+    def handler(attempt):
+        with node.mutex("early") as early:
+            if ending == "closing":
+                node.stop(PATIENCE)
+            else:
+                in_thread(operator.steer().drain, "worker")
+            until(lambda: getattr(node.health(), ending))
+            with node.mutex("account"):
+                node.rate_limit("provider", "9/1h").acquire()
+                node.work_set("bills").add(attempt.id)
+                node.store.documents("notes").put(attempt.id, 7)
+            return early.is_valid
+
+    with running(node, handler, max_failures=1):
+        operator.work_set("mails").add("one")
+        assert operator.work_set("mails").wait_for("one", PATIENCE) == hatk.Status("done", True)
+    assert operator.work_set("bills").stats().ready == 1
+
+
+def test_a_removed_item_stops_its_handler(local):
+    began, losses = threading.Event(), []
+
+    def handler(attempt):
+        began.set()
+        attempt.wait_lost(PATIENCE)
+        losses.append(attempt.loss)
+
+    with running(local.open(), handler) as work:
+        work.add("one")
+        began.wait(PATIENCE)
+        assert work.remove("one")
+        until(lambda: losses)
+    assert losses == ["removed"]
 
 
 def test_the_result_of_a_thread_that_outlives_its_claim_is_dropped(local):
@@ -274,7 +313,7 @@ async def test_a_handler_does_not_begin_if_its_claim_has_ended_while_python_was_
         begun.append(attempt.id)
 
     async with local.connect() as node:
-        work = node.work_set("mails", deadline=0.05, max_abandons=1)
+        work = node.work_set("mails", deadline=0.05, max_failures=1)
         runner = asyncio.create_task(work.run(handler))
         await asyncio.sleep(0)
         # These calls block the event loop.

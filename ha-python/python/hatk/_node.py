@@ -298,12 +298,13 @@ class Node(Handle[M]):
 
         Args:
             max_failures: An item is a dead letter after this many failures. Default: 18.
-            max_abandons: The same for workers that die with it or miss the deadline. Default: 5.
+            max_abandons: The same for workers that die with it. Default: 5.
             backoff: The wait after the first failure, which doubles with each. Default: 1 s.
             backoff_max: The longest wait. Default: 10 min.
             retention: How long a done item is remembered, so that its id is known. Default: 1 day.
             retention_count: How many done items are remembered. Default: a million.
-            deadline: How long a claim may last. Default: as long as the session.
+            deadline: How long a claim may last. Default: as long as the session. A handler of
+                ``run`` that misses it has failed. A claim taken by hand counts as abandoned.
         """
         counts = {
             "max_failures": max_failures,
@@ -390,10 +391,12 @@ class Node(Handle[M]):
 
     @waits
     async def close(self, timeout: Duration = _CLOSE_TIMEOUT) -> None:
-        """Ends all grants, waits until their holders have let go, and closes the session.
+        """Lets running work finish, releases everything, and closes the session.
 
-        Items and runs of jobs may finish first. Other processes take over at once. After
-        ``timeout`` the session is closed in any case, and `Timeout` names what was still held.
+        First no new work begins, and leaderships, slots and partitions end. Handlers of items and
+        runs of jobs go on, and can still lock, add items, use the store and take a rate. Locks
+        end when that work has finished, or a second before ``timeout``. After ``timeout`` the
+        session is closed in any case, and `Timeout` names what was still held.
         """
         await self._close(timeout)
 
