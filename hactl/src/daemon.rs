@@ -154,6 +154,15 @@ impl Control {
         self.stop_signal().unwrap_or(Signal::TERM)
     }
 
+    /// Waits for a stop, and then for the time that running work has to finish by itself.
+    pub(crate) async fn stopped_after(&self, finish: Option<Duration>) {
+        self.stopped().await;
+        if let Some(time) = finish {
+            tracing::info!("the command has {time:?} to finish; another SIGTERM or SIGINT kills it");
+            tokio::time::sleep(time).await;
+        }
+    }
+
     pub(crate) async fn killed(&self) {
         until(&self.wish, |wish| wish.kill).await;
     }

@@ -34,6 +34,9 @@ pub(crate) struct Options {
     /// A command that takes longer is stopped, and has failed with the reason "timeout"
     #[arg(long, value_name = "TIME", value_parser = duration)]
     timeout: Option<Duration>,
+    /// When hactl is stopped, a running command has this long to finish before it is stopped too
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    finish: Option<Duration>,
     /// With this exit code the item is a dead letter at once; may be repeated
     #[arg(long, value_name = "CODE")]
     bury_code: Vec<u8>,
@@ -162,7 +165,7 @@ impl Worker<'_> {
         let stop = async {
             tokio::select! {
                 biased;
-                _ = self.control.stopped() => {}
+                () = self.control.stopped_after(self.options.finish) => {}
                 _ = claim.lost() => {}
                 () = tokio::time::sleep(self.options.timeout.unwrap_or(Duration::MAX)) => is_overdue.set(true),
             }

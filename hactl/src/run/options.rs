@@ -104,6 +104,9 @@ pub(crate) struct Options {
     /// A run that takes longer is stopped, and has failed with the reason "timeout"
     #[arg(long, requires = "schedule", value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
     pub(super) timeout: Option<Duration>,
+    /// When hactl is stopped, a run has this long to finish before it is stopped too
+    #[arg(long, requires = "schedule", conflicts_with = "restart", value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
+    pub(super) finish: Option<Duration>,
 
     /// Is a member of the group, and ready while the command runs; may be repeated
     #[arg(long, value_name = "GROUP", value_parser = name, help_heading = "Membership")]

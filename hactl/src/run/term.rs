@@ -162,7 +162,7 @@ impl Term<'_> {
         self.end(tokio::select! {
             biased;
             reason = self.tenure.lost() => End::Lost(reason),
-            _ = self.unit.control.stopped() => End::Stopped,
+            () = self.unit.control.stopped_after(options.finish) => End::Stopped,
             () = until(&self.unit.is_ending, |is_ending| *is_ending) => End::Stopped,
             () = first(self.partition.map(Partition::revoked)) => End::Revoked,
             () = self.tenure.late() => End::Lost(LossReason::Expired),

@@ -10,6 +10,7 @@ crate::scenarios! {
     a_run_in_the_future_fails_loudly_until_it_is_forgotten on FILE,
     a_first_time_that_a_service_has_waited_for_is_made_up_for on FILE,
     a_drain_lets_a_run_finish on FILE,
+    a_stop_lets_a_run_finish_within_its_time on FILE,
     a_run_is_stopped_at_its_timeout on FILE,
     an_operator_runs_pauses_resumes_and_deletes_a_job on FILE,
     a_crontab_obeys_a_pause_and_serves_a_request on FILE,
@@ -73,6 +74,28 @@ fn a_drain_lets_a_run_finish(site: &Site) {
     site.write("go", "");
     site.ok("hactl drain a");
     assert!(site.ok("hactl status jobs").contains("finished"));
+}
+
+fn a_stop_lets_a_run_finish_within_its_time(site: &Site) {
+    site.write("work", "echo $HA_NAME >>begun; until [ -e go ]; do sleep 0.05; done");
+    let start = |job: &str, time: &str| {
+        let mut service =
+            site.start(job, &format!("hactl run --job {job} --every 3650d --finish {time} -- sh work"));
+        site.wait_for_text("begun", job);
+        service.signal(Signal::TERM);
+        site.wait_for_text(&format!("{job}.log"), "to finish");
+        service
+    };
+    let finished = |job: &str| {
+        let run = site.json(&format!("status jobs {job}"))["jobs"][0]["last_run"].clone();
+        !run["finished"].is_null() && run["failure"].is_null()
+    };
+    start("slow", "100ms").status(site);
+    assert!(!finished("slow"));
+    let mut service = start("quick", "1h");
+    site.write("go", "");
+    assert_eq!(service.code(site), 0);
+    assert!(finished("quick"));
 }
 
 fn a_run_is_stopped_at_its_timeout(site: &Site) {

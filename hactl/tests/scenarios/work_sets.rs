@@ -12,6 +12,8 @@ use crate::site::{Site, text};
 crate::scenarios! {
     a_waiting_item_is_replaced_postponed_and_cancelled on FILE,
     a_cancellation_stops_the_command_and_the_worker_goes_on on FILE,
+    a_removal_ends_the_command_and_the_worker_goes_on on FILE,
+    a_command_finishes_and_calls_hactl_in_a_stop_and_in_a_drain on FILE,
     a_command_gets_the_headers_of_its_own_item on FILE,
     a_command_says_never_again_or_again_later on FILE,
     limits_are_set_shown_and_lifted_while_workers_run on FILE,
@@ -70,6 +72,44 @@ fn a_cancellation_stops_the_command_and_the_worker_goes_on(site: &Site) {
     assert_eq!(site.read("cleaned"), "5\n", "the command gets SIGTERM, and its fence fails");
     site.fails("hactl work-set wait w long", 1, "\"long\" is cancelled");
     site.wait_for_text("a.log", "\"long\" was cancelled, and its command has ended");
+}
+
+fn a_removal_ends_the_command_and_the_worker_goes_on(site: &Site) {
+    site.write("work", &format!("[ $HA_ITEM = next ] || {{ {WAITING}; }}"));
+    site.ok("hactl work-set add w long");
+    let _worker = site.start("a", "hactl work-set run w -- sh work");
+    site.wait_for_text("begun", "long");
+    site.ok("hactl work-set remove w long");
+    site.ok("hactl work-set add w next");
+    assert_eq!(site.ok("hactl work-set wait w next --timeout 1m"), "null\n");
+}
+
+fn a_command_finishes_and_calls_hactl_in_a_stop_and_in_a_drain(site: &Site) {
+    let calls = "hactl run --lock account -- true; hactl rate acquire provider 9/1h; hactl work-set add mails $HA_ITEM; \
+                 hactl store put notes $HA_ITEM v --fence \"$HA_FENCE\"";
+    site.write("work", &format!("set -e; {WAITING}; {{ {calls}; }} >&2"));
+    for (node, item) in [("a", "stopped"), ("b", "drained")] {
+        site.ok(&format!("hactl work-set add {item} {item} 1"));
+        site.ok(&format!("hactl work-set add {item} later 2"));
+        let mut worker =
+            site.start(node, &format!("hactl work-set run {item} --max-failures 1 --finish 1h -- sh work"));
+        site.wait_for_text("begun", item);
+        if item == "stopped" {
+            worker.signal(Signal::TERM);
+            site.wait_for_text("a.log", "to finish");
+        } else {
+            site.run("hactl drain b --wait 1s");
+            site.wait_for_text("b.log", "drained");
+        }
+        site.write("go", "");
+        assert_eq!(site.ok(&format!("hactl work-set wait {item} {item}")), "1\n");
+        if item == "stopped" {
+            assert_eq!(worker.code(site), 0);
+        }
+        assert_eq!(site.json(&format!("work-set show {item} later"))["state"], "ready");
+        std::fs::remove_file(site.path("go")).unwrap();
+    }
+    assert_eq!(site.json("work-set stats mails")["ready"], 2);
 }
 
 fn a_command_gets_the_headers_of_its_own_item(site: &Site) {
