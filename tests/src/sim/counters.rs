@@ -169,6 +169,10 @@ counters! {
     JobPaused = "jobs paused",
     /// A job was deleted.
     JobDeleted = "jobs deleted",
+    /// Code of the service blocked the I/O thread.
+    IoBlocked = "I/O threads blocked",
+    /// Code of the service panicked when the toolkit called it.
+    ServicePanicked = "panics of the service's code",
 }
 
 impl Counter {
@@ -192,9 +196,14 @@ impl Counter {
         Self::Restarted,
         Self::Expired,
         Self::WatchGap,
-        Self::Dropped,
-        Self::DroppedAtPoll,
     ];
+
+    /// The events of workloads that drop futures.
+    pub(super) const OF_DROPS: &'static [Self] = &[Self::Dropped, Self::DroppedAtPoll];
+
+    /// The events of the workload of a service that misbehaves.
+    pub(super) const OF_SERVICE: &'static [Self] =
+        &[Self::IoBlocked, Self::ServicePanicked, Self::FinishedInShutdown, Self::ShutDown];
 
     /// The events of the partitions workload.
     pub(super) const OF_PARTITIONS: &'static [Self] = &[

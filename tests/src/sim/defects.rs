@@ -134,6 +134,12 @@ impl Defect {
             | Bug::StraysKept
             | Bug::LeadsUntilTold
             | Bug::TermOfTenure => subject == Subject::Election,
+            Bug::DeadlineNeedsIoThread
+            | Bug::WorkPolledAfterDeadline
+            | Bug::PlannerOnIoThread
+            | Bug::PlannerPanicSticks
+            | Bug::PayloadPanicUnwinds
+            | Bug::ShutdownInOnePhase => subject == Subject::Service,
             Bug::PendingOutlivesSession => true,
             _ => [Subject::Mutex, Subject::Shared, Subject::Election].contains(&subject),
         }

@@ -10,8 +10,10 @@ use super::counters::{Counter, Counters};
 use super::defects::{Defect, Planted};
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
-use super::workloads::{election, group, mutex, partitions, shared, slots, steering, store, work, workers};
-use super::world::cluster::{Cluster, NAMESPACE};
+use super::workloads::{
+    election, group, mutex, partitions, service, shared, slots, steering, store, work, workers,
+};
+use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
 use crate::random::Random;
 
@@ -37,6 +39,8 @@ pub enum Subject {
     Store,
     /// The nodes use several recipes and a job, while an operator issues commands.
     Steering,
+    /// The nodes use several recipes, while their own code blocks and panics.
+    Service,
 }
 
 impl Subject {
@@ -51,6 +55,7 @@ impl Subject {
         Self::Workers,
         Self::Store,
         Self::Steering,
+        Self::Service,
     ];
 
     /// The events that a large batch of this workload must see.
@@ -67,8 +72,10 @@ impl Subject {
             Self::Workers => &[Counter::OF_WORKERS],
             Self::Store => &[],
             Self::Steering => &[Counter::OF_STEERING],
+            Self::Service => &[Counter::OF_SERVICE],
         };
-        [Counter::COMMON].iter().chain(own).flat_map(|counters| counters.iter().copied())
+        let drops = (self != Self::Service).then_some(&Counter::OF_DROPS);
+        [Counter::COMMON].iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
     }
 
     /// Whether the workload can be judged under this fault. The checkers of requests assume that
@@ -87,8 +94,25 @@ impl Subject {
             // If the store loses the entry of a worker, others make its items ready during the
             // hold. No second claim follows, but W3 forbids it.
             Self::Work => fault != FaultKind::Lose,
-            Self::Workers | Self::Steering => ![FaultKind::Lose, FaultKind::Delete].contains(&fault),
+            Self::Workers | Self::Steering | Self::Service => {
+                ![FaultKind::Lose, FaultKind::Delete].contains(&fault)
+            }
             _ => true,
+        }
+    }
+
+    fn program(self) -> Program {
+        match self {
+            Self::Mutex => mutex::program(),
+            Self::Election => election::program(),
+            Self::Shared => shared::program(),
+            Self::Group => group::program(),
+            Self::Partitions => partitions::program(),
+            Self::Work => work::program(),
+            Self::Workers => workers::program(),
+            Self::Store => store::program(),
+            Self::Steering => steering::program(),
+            Self::Service => service::program(),
         }
     }
 
@@ -111,7 +135,7 @@ impl Subject {
             Self::Work => {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
-            Self::Workers => &[],
+            Self::Workers | Self::Service => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
         };
@@ -131,6 +155,7 @@ impl Subject {
             Self::Workers => "workers",
             Self::Store => "store",
             Self::Steering => "steering",
+            Self::Service => "service",
         }
     }
 }
@@ -198,20 +223,9 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         plan.clock_rate %= 1_000;
     }
     plan.cuts_leader_data = subject == Subject::Election && !plan.uses_old_primary && seed.is_multiple_of(2);
-    let program = match subject {
-        Subject::Mutex => mutex::program(),
-        Subject::Election => election::program(),
-        Subject::Shared => shared::program(),
-        Subject::Group => group::program(),
-        Subject::Partitions => partitions::program(),
-        Subject::Work => work::program(),
-        Subject::Workers => workers::program(),
-        Subject::Store => store::program(),
-        Subject::Steering => steering::program(),
-    };
     let _planted = Planted::new(settings.defect);
     ha_core::defects::begin_run();
-    let cluster = Cluster::new(seed, plan, settings.defect, program, subject.collections());
+    let cluster = Cluster::new(seed, plan, settings.defect, subject.program(), subject.collections());
     if subject == Subject::Store {
         cluster.write_log();
     }
@@ -221,7 +235,11 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     if subject == Subject::Work {
         cluster.watch_items();
     }
-    cluster.run();
+    if subject == Subject::Service {
+        service::with_bad_observers(|| cluster.run());
+    } else {
+        cluster.run();
+    }
     if subject == Subject::Work {
         cluster.check_numbers();
     }

@@ -14,6 +14,7 @@ pub(super) mod election;
 pub(super) mod group;
 pub(super) mod mutex;
 pub(super) mod partitions;
+pub(super) mod service;
 pub(super) mod shared;
 pub(super) mod slots;
 pub(super) mod steering;

@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use ha_core::Coordinator;
 use ha_core::runtime::BoxFuture;
 use ha_core::spi::{Collection, SessionId};
+use ha_core::{Coordinator, CoordinatorBuilder};
 use tokio_util::sync::CancellationToken;
 
 use super::executor::{NodeId, World};
@@ -177,18 +177,25 @@ impl Cluster {
 
     /// Connects a coordinator for `process`, and retries until that succeeds.
     pub(crate) async fn connect(self: &Arc<Self>, process: &Process) -> Coordinator {
+        self.connect_with(process, |builder| builder).await
+    }
+
+    /// Like [`connect`](Self::connect), with the settings that `adjust` changes.
+    pub(crate) async fn connect_with(
+        self: &Arc<Self>,
+        process: &Process,
+        adjust: impl Fn(CoordinatorBuilder) -> CoordinatorBuilder,
+    ) -> Coordinator {
         let backend = self.backend(process);
         loop {
-            let connected = Coordinator::builder(backend.clone())
+            let builder = Coordinator::builder(backend.clone())
                 .namespace(NAMESPACE)
                 .node(process.name.clone())
                 .ttl(self.plan.ttl)
                 .connect_timeout(Duration::from_secs(5))
                 .runtime(process.runtime.clone())
-                .processes(Arc::new(ProcessTable::new(process, &self.ended)))
-                .connect()
-                .await;
-            match connected {
+                .processes(Arc::new(ProcessTable::new(process, &self.ended)));
+            match adjust(builder).connect().await {
                 Ok(coordinator) => {
                     let living = self.server.memory().faults().sessions(NAMESPACE, &process.name);
                     self.recorder.connected(process, &living);
