@@ -16,12 +16,18 @@ const OF_2CA5D23: Dump = Dump::new(
     include_str!("../../../tests/released/2ca5d23/local.sql"),
     include_str!("../../../tests/released/2ca5d23/local.entries"),
 );
+const OF_A4BE32A: Dump = Dump::new(
+    include_str!("../../../tests/released/a4be32a/local.sql"),
+    include_str!("../../../tests/released/a4be32a/local.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
     ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", || side_by_side(OF_2CA5D23)),
+    ("released::what_processes_of_a4be32a_held_stays_held_until_they_are_gone", || side_by_side(OF_A4BE32A)),
     ("released::what_7cf2303_stored_is_there_after_a_boot", || after_a_boot(OF_7CF2303)),
     ("released::what_2ca5d23_stored_is_there_after_a_boot", || after_a_boot(OF_2CA5D23)),
+    ("released::what_a4be32a_stored_is_there_after_a_boot", || after_a_boot(OF_A4BE32A)),
     ("released::a_namespace_with_every_recipe_in_use_can_be_dumped", dump),
 ];
 

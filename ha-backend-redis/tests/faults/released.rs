@@ -18,6 +18,10 @@ const OF_2CA5D23: Dump = Dump::new(
     include_str!("../../../tests/released/2ca5d23/redis.txt"),
     include_str!("../../../tests/released/2ca5d23/redis.entries"),
 );
+const OF_A4BE32A: Dump = Dump::new(
+    include_str!("../../../tests/released/a4be32a/redis.txt"),
+    include_str!("../../../tests/released/a4be32a/redis.entries"),
+);
 /// How a process of 7cf2303 renews its session.
 const RENEW: &str = include_str!("../support/first_release.lua");
 
@@ -30,7 +34,8 @@ const SESSIONS: [(&str, &str); 3] = [
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", upgrade),
-    ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", side_by_side),
+    ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", || side_by_side(OF_2CA5D23)),
+    ("released::what_processes_of_a4be32a_held_stays_held_until_they_are_gone", || side_by_side(OF_A4BE32A)),
     ("released::a_process_that_waits_upgrades_though_a_replica_is_missing", without_a_replica),
     ("released::a_server_that_may_have_forgotten_renewals_is_not_upgraded_during_its_hold", during_a_hold),
     ("released::old_processes_in_the_namespace_as_it_is_written_are_named_with_both_names", as_written),
@@ -56,10 +61,10 @@ const ASK: &str = "local function write(answer)
 end
 return write(redis.call(unpack(ARGV)))";
 
-fn side_by_side() {
+fn side_by_side(dump: Dump) {
     let servers = one();
-    load(servers.primary_of(released::NAMESPACE), OF_2CA5D23);
-    runtime().block_on(released::judge(|| connect(&servers.url()), OF_2CA5D23.entries));
+    load(servers.primary_of(released::NAMESPACE), dump);
+    runtime().block_on(released::judge(|| connect(&servers.url()), dump.entries));
 }
 
 fn upgrade() {

@@ -17,10 +17,15 @@ const OF_2CA5D23: Dump = Dump::new(
     include_str!("../../../tests/released/2ca5d23/zk.txt"),
     include_str!("../../../tests/released/2ca5d23/zk.entries"),
 );
+const OF_A4BE32A: Dump = Dump::new(
+    include_str!("../../../tests/released/a4be32a/zk.txt"),
+    include_str!("../../../tests/released/a4be32a/zk.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
     ("released::what_processes_of_2ca5d23_held_stays_held_until_they_are_gone", || side_by_side(OF_2CA5D23)),
+    ("released::what_processes_of_a4be32a_held_stays_held_until_they_are_gone", || side_by_side(OF_A4BE32A)),
     ("released::a_namespace_with_every_recipe_in_use_can_be_dumped", dump),
 ];
 

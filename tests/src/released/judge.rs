@@ -11,7 +11,7 @@ use ha_core::{Coordinator, Grant};
 use serde_json::{Value, json};
 
 use super::scene::jobs;
-use super::{LONG, Stored, administrator, connect, operations, until};
+use super::{LONG, Stored, administrator, connect, history, limits, operations, rollouts, until};
 
 /// The scene adds this base to all tokens.
 const TOKEN_BASE: u64 = 1_000;
@@ -39,11 +39,15 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     opened.documents().await;
     opened.items().await;
     opened.what_is_held_stays_held().await;
+    if limits::are_in(&stored) {
+        limits::judge_while_held(&opened.today).await;
+    }
+    if rollouts::are_in(&stored) {
+        rollouts::judge_while_held(&opened.today).await;
+    }
     opened.queues_go_on_in_their_order(&found).await;
     opened.work_goes_on().await;
-    if has_operations {
-        operations::judge(&opened.today, backend()).await;
-    }
+    opened.later_features_go_on(&stored, backend()).await;
     // The name is free again, so a restarted node can register it.
     let again = connect(backend(), "box-1").await;
     opened.is_newer(&again.mutex("deploy").unwrap().acquire().await.unwrap());
@@ -70,9 +74,7 @@ pub async fn judge_without_sessions(backend: impl Fn() -> Arc<dyn Backend>, entr
     opened.is_newer(&opened.today.mutex("deploy").unwrap().acquire().await.unwrap());
     opened.documents().await;
     opened.work_goes_on().await;
-    if operations::are_in(&stored) {
-        operations::judge(&opened.today, backend()).await;
-    }
+    opened.later_features_go_on(&stored, backend()).await;
     opened.today.shutdown(LONG).await.unwrap();
 }
 
@@ -249,6 +251,22 @@ impl Opened {
             entries.iter().all(|entry| entry.owner != identity.owner)
         };
         until(&format!("the entries of {node} are gone"), is_gone).await;
+    }
+
+    /// Checks what only the dumps of later releases have, after their sessions have ended.
+    async fn later_features_go_on(&self, stored: &[Stored], backend: Arc<dyn Backend>) {
+        if operations::are_in(stored) {
+            Box::pin(operations::judge(&self.today, backend)).await;
+        }
+        if limits::are_in(stored) {
+            Box::pin(limits::judge(&self.today)).await;
+        }
+        if history::is_in(stored) {
+            Box::pin(history::judge(&self.today)).await;
+        }
+        if rollouts::are_in(stored) {
+            rollouts::judge(&self.today).await;
+        }
     }
 
     async fn work_goes_on(&self) {

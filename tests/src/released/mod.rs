@@ -22,8 +22,11 @@
 //!
 //! Run it on the code of the release, as `tests/released/README.md` explains.
 
+mod history;
 mod judge;
+mod limits;
 mod operations;
+mod rollouts;
 mod scene;
 mod stored;
 pub mod text;

@@ -15,7 +15,7 @@ use ha_core::work_set::WorkSet;
 use super::{LONG, Stored, connect, until};
 
 /// An interval so long that it has not ended when a dump is read.
-const AGES: Duration = Duration::from_secs(1 << 40);
+pub(super) const AGES: Duration = Duration::from_secs(1 << 40);
 
 /// The collection, name and value of the entry in which `hactl run --vip` records its address.
 const ADDRESSES: &str = "hactl-addresses";
@@ -84,7 +84,7 @@ async fn the_pause_holds_until_it_is_lifted(today: &Coordinator) {
     assert!(claim.complete(&()).await.unwrap().is_applied());
 }
 
-fn job(node: &Coordinator, name: &str, interval: Duration) -> Job {
+pub(super) fn job(node: &Coordinator, name: &str, interval: Duration) -> Job {
     node.job(name, Schedule::every(interval).unwrap()).unwrap()
 }
 

@@ -12,10 +12,10 @@ use ha_core::{Coordinator, Error};
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
-use super::{LONG, Stored, administrator, connect, operations, until};
+use super::{LONG, Stored, administrator, connect, history, limits, operations, rollouts, until};
 
 /// The retention of done items and the back-off of failed ones. Dumps are read years later.
-const CENTURY: Duration = Duration::from_secs(100 * 365 * 86_400);
+pub(super) const CENTURY: Duration = Duration::from_secs(100 * 365 * 86_400);
 
 /// Four nodes that use every recipe. `box-0` is gone, `box-1` holds and leads, and `box-2` and
 /// `box-3` wait behind it in this order.
@@ -44,6 +44,11 @@ impl Scene {
         scene.store().await;
         let report = operations::play(&scene.nodes[0], &scene.nodes[1]).await;
         scene.hold(report);
+        let running = Box::pin(limits::play(&scene.nodes[0], &scene.nodes[1])).await;
+        scene.hold(running);
+        Box::pin(history::play(&scene.nodes[0], &scene.nodes[1])).await;
+        let followers = rollouts::play(&scene.nodes).await;
+        scene.hold(followers);
         scene
     }
 
