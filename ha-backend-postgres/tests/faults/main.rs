@@ -12,6 +12,7 @@ mod items;
 #[expect(dead_code, reason = "its `main` reads the command line")]
 mod once;
 mod opening;
+mod released;
 #[path = "../support/server.rs"]
 mod server;
 mod site;
@@ -34,6 +35,7 @@ fn main() -> ExitCode {
     let tests = [
         transactions::TESTS,
         items::TESTS,
+        released::TESTS,
         failover::TESTS,
         commits::TESTS,
         holders::TESTS,

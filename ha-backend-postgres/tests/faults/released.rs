@@ -1,0 +1,191 @@
+//! A database as each release left it is opened and used, and the SQL of its users still works.
+//!
+//! `calls.sql` has statements, each with what it returned behind `-- = `, or with its SQLSTATE
+//! behind `-- ! `. `:'name'` stands for a fence.
+
+use std::process::Command;
+
+use ha_conformance::released::{self, Dump, Scene};
+use ha_conformance::servers::postgres::Postgres;
+use ha_conformance::servers::testbed::{LONG, run};
+use ha_conformance::servers::{Program, Test, need};
+use ha_core::Coordinator;
+use ha_core::work_set::{Claim, Item, WorkSet};
+use tokio_postgres::{Client, SimpleQueryMessage};
+
+use crate::server::{client, connect, sql};
+use crate::site::{soon, start};
+
+const OF_A4BE32A: Dump = Dump::new(
+    include_str!("../../../tests/released/a4be32a/postgres.sql"),
+    include_str!("../../../tests/released/a4be32a/postgres.entries"),
+);
+const CALLS_OF_A4BE32A: &str = include_str!("../released/a4be32a/calls.sql");
+
+/// Each landing runs the tests below `transactions`.
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::released", run:
+    what_processes_of_a4be32a_held_stays_held_until_they_are_gone,
+    what_a4be32a_stored_is_there_after_its_processes_have_ended,
+    what_transactions_added_and_completed_under_a4be32a_counts,
+    each_call_of_a4be32a_works_on_its_own_schema,
+    each_call_of_a4be32a_works_on_a_new_schema,
+    a_namespace_with_every_recipe_in_use_can_be_dumped,
+);
+
+/// The namespace of a dump that has the rows of the SQL functions. A reader would empty its outbox.
+const SHOP: &str = "shop";
+
+/// Makes a database of the format 1 look as if this server had always had it. Without that, its
+/// first process would notice a restore, and grant nothing for a ttl.
+const ALWAYS_HERE: &str = "update ha.witness
+    set started = pg_postmaster_start_time(), home = 'ha.entry'::regclass, born = pg_current_xact_id()";
+
+async fn what_processes_of_a4be32a_held_stays_held_until_they_are_gone() {
+    let server = load(OF_A4BE32A, "now() + ttl");
+    Box::pin(released::judge(|| connect(&server.url()), OF_A4BE32A.entries)).await;
+}
+
+async fn what_a4be32a_stored_is_there_after_its_processes_have_ended() {
+    let server = load(OF_A4BE32A, "now() - ttl");
+    Box::pin(released::judge_without_sessions(|| connect(&server.url()), OF_A4BE32A.entries)).await;
+}
+
+async fn what_transactions_added_and_completed_under_a4be32a_counts() {
+    let server = load(OF_A4BE32A, "now() + ttl");
+    let today = node(&server, SHOP, "today").await;
+    let of_holder = |call: &str| sql(&server, &format!("select ha.{call}('shop', fence) from public.fences"));
+    of_holder("check_fence");
+    assert_eq!(
+        (of_holder("complete"), of_holder("result")),
+        ("f".to_owned(), r#"{"invoice": 7}"#.to_owned())
+    );
+
+    let billing = billing(&today);
+    let mut added = Vec::new();
+    while added.len() < 2 {
+        let claim = next(&billing).await;
+        added.push((claim.id().to_owned(), *claim.item()));
+        assert!(claim.complete(&()).await.unwrap().is_applied());
+    }
+    added.sort_unstable();
+    assert_eq!(added, [("admitted".to_owned(), 2), ("in the outbox".to_owned(), 3)]);
+    let stats = billing.stats().await.unwrap();
+    assert_eq!((stats.ready, stats.claimed, stats.done), (0, 1, 2));
+}
+
+async fn each_call_of_a4be32a_works_on_its_own_schema() {
+    each_call_works(&load(OF_A4BE32A, "now() + ttl"), CALLS_OF_A4BE32A).await;
+}
+
+async fn each_call_of_a4be32a_works_on_a_new_schema() {
+    each_call_works(&start(&[]), CALLS_OF_A4BE32A).await;
+}
+
+/// Runs `calls` as the owner of the store, once a process of today has opened it.
+async fn each_call_works(server: &Postgres, calls: &str) {
+    sql(server, "create role service; grant service to app");
+    let today = node(server, "pins", "today").await;
+    let mutex = today.mutex("m").unwrap();
+    let released = soon("a grant", mutex.acquire()).await.unwrap();
+    let calls = calls.replace(":'released'", &format!("'{}'", released.to_fence()));
+    released.release().await.unwrap();
+    let (held, billing) = (mutex.acquire().await.unwrap(), billing(&today));
+    billing.add_all(["a", "b", "c"].map(|id| Item::new(id, 0))).await.unwrap();
+    let claims = [next(&billing).await, next(&billing).await, next(&billing).await];
+    let mut calls = calls.replace(":'held'", &format!("'{}'", held.to_fence()));
+    for (number, claim) in claims.iter().enumerate() {
+        calls = calls.replace(&format!(":'claim{number}'"), &format!("'{}'", claim.to_fence()));
+    }
+
+    let (database, mut statement, mut count) = (client(&server.url()).await, String::new(), 0);
+    for line in calls.lines() {
+        match line.strip_prefix("-- ").filter(|comment| comment.starts_with(['=', '!'])) {
+            Some(pinned) => {
+                let found = answer(&database, &statement).await;
+                let fits = pinned.strip_suffix('…').map_or(found == pinned, |start| found.starts_with(start));
+                assert!(fits, "{statement}released: {pinned}\ntoday:    {found}");
+                (statement, count) = (String::new(), count + 1);
+            }
+            None => statement += &format!("{line}\n"),
+        }
+    }
+    assert!(count > 20, "calls are missing");
+    let added = [next(&billing).await, next(&billing).await];
+    assert_eq!(
+        added.each_ref().map(|claim| (claim.id(), *claim.item())),
+        [("by position", 1), ("by name", 2)]
+    );
+}
+
+/// The last row of `statement`, or its SQLSTATE, in the form of `calls.sql`.
+async fn answer(database: &Client, statement: &str) -> String {
+    let messages = match database.simple_query(statement).await {
+        Ok(messages) => messages,
+        Err(error) => return format!("! {} {error:?}", error.code().unwrap().code()),
+    };
+    let cells = |message: &SimpleQueryMessage| {
+        let SimpleQueryMessage::Row(row) = message else { return None };
+        Some((0..row.len()).map(|at| row.get(at).unwrap_or("null")).collect::<Vec<_>>().join(" | "))
+    };
+    format!("= {}", messages.iter().rev().find_map(cells).unwrap_or_default()).trim_end().to_owned()
+}
+
+/// Starts a server with the dump. Its sessions live until `deadline`.
+fn load(dump: Dump, deadline: &str) -> Postgres {
+    let server = start(&[]);
+    sql(&server, &format!("set role app;\n{}", dump.store));
+    // The dump may be read under a clock that is behind that of its making.
+    let times = "update ha.namespace set due = '-infinity', hold_until = least(hold_until, now())";
+    sql(&server, &format!("{ALWAYS_HERE}; {times}; update ha.session set deadline = {deadline}"));
+    server
+}
+
+async fn a_namespace_with_every_recipe_in_use_can_be_dumped() {
+    let (pg_dump, server) = (need(Program::find("pg_dump-15")), need(Postgres::start(Postgres::OLDEST, &[])));
+    let scene = Box::pin(Scene::play(|| connect(&server.url()))).await;
+    released::write("postgres.entries", &released::anonymous(&scene.entries().await));
+    scene.leave_alone().await;
+    let till = node(&server, SHOP, "till").await;
+    let _claim = use_the_functions(&server, &billing(&till)).await;
+
+    let mut dump = Command::new(pg_dump.path());
+    // As text, the values can be read and made anonymous.
+    dump.env("PGOPTIONS", "-c bytea_output=escape -c timezone=UTC");
+    let output = dump.args(["--no-owner", "--inserts", "-d", &server.url()]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let text = String::from_utf8(output.stdout).unwrap();
+    // These are empty lines, headings, and commands of psql.
+    let lines =
+        text.lines().filter(|line| !line.is_empty() && !line.starts_with("--") && !line.starts_with('\\'));
+    let statements: String = lines.map(|line| format!("{line}\n")).collect();
+    released::write("postgres.sql", &released::anonymous(&statements));
+}
+
+/// Leaves three items of `ha.add`: a claimed one that `ha.complete` has marked, a ready one, and a
+/// row of the outbox. The table `fences` has the fence of the claim.
+async fn use_the_functions(server: &Postgres, billing: &WorkSet<u32>) -> Claim<u32> {
+    let add = |id: &str, payload: u32| {
+        sql(server, &format!("select ha.add('shop', 'billing', '{id}', '{payload}')"))
+    };
+    add("completed", 1);
+    let claim = next(billing).await;
+    let fences = format!("set role app; create table fences as select '{}' fence", claim.to_fence());
+    sql(server, &format!(r#"{fences}; select ha.complete('shop', fence, '{{"invoice": 7}}') from fences"#));
+    add("admitted", 2);
+    assert!(billing.get("admitted").await.unwrap().is_some());
+    add("in the outbox", 3);
+    claim
+}
+
+async fn node(server: &Postgres, namespace: &str, name: &str) -> Coordinator {
+    let builder = Coordinator::builder(connect(&server.url())).namespace(namespace).node(name);
+    builder.ttl(released::TTL).connect_timeout(LONG).connect().await.unwrap()
+}
+
+fn billing(node: &Coordinator) -> WorkSet<u32> {
+    node.work_set("billing").unwrap()
+}
+
+async fn next(billing: &WorkSet<u32>) -> Claim<u32> {
+    soon("an item is claimed", billing.next(1)).await.unwrap().remove(0)
+}
