@@ -1,9 +1,10 @@
 """Writes a Rust program that uses every public item of some crates as their docs show it.
 
-    program.py ha.json ha_core.json ha_backend_*.json ha_conformance.json >api.rs
+    program.py ha.json ha_core.json ha_backend_zk.json .. ha_conformance.json [EARLIER/api.rs ..] >api.rs
 
 `cargo xtask api` leaves the arguments in `target/doc`. Of a crate with `:root` behind it, only
-what is not in a module counts.
+what is not in a module counts. A use that one of the earlier programs has is left out, because
+those are compiled too.
 
 The program calls each function with the types that it takes and gives. It names each field, variant
 and constant, and implements each trait with the methods that it required. A later version that
@@ -12,6 +13,7 @@ cannot compile it breaks the programs of its users.
 
 import re
 import sys
+from pathlib import Path
 
 from rustdoc import IGNORED_TRAITS, Crate, Json, variant
 
@@ -27,13 +29,13 @@ use std::future::Future;
 use std::hash::Hash;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::ops::{Add, Deref, Range, Sub};
+use std::ops::{Add, Deref, Range, RangeInclusive, Sub};
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
-use std::process::{ExitCode, ExitStatus};
+use std::process::{Command, ExitCode, ExitStatus};
 use std::str::FromStr;
-use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
@@ -43,7 +45,9 @@ use serde::de::{Deserialize, DeserializeOwned};
 use serde::ser::Serialize;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
-use tokio::runtime::Handle;
+use tokio::runtime::{Handle, Runtime};
+use tower::Service;
+use tracing::Span;
 """
 
 # The types whose async methods give futures that cannot be spawned.
@@ -128,7 +132,7 @@ class Uses(Crate):
         names = [each["name"] for each in generics["params"]]
         return f"<{', '.join(names)}>" if names else ""
 
-    def impls(self, path: str, impls: Json) -> None:
+    def impls(self, path: str, impls: Json, generics: Json) -> None:
         traits: dict[tuple[str, str, str], list[str]] = {}
         for impl_id in impls:
             item = self.item(impl_id)
@@ -152,23 +156,31 @@ class Uses(Crate):
             if impl["trait"]["path"].split("::")[-1] in IGNORED_TRAITS:
                 continue
             params, clauses = self.generics(impl["generics"])
+            if impl["is_synthetic"]:
+                # The impl of an auto trait leaves out the bounds that the type itself has.
+                params = self.generics(generics)[0]
             traits.setdefault((params, clauses, of), []).append(self.path(impl["trait"]))
         for (params, clauses, of), paths in sorted(traits.items()):
             names = " + ".join(sorted(paths)).replace("Self", "X")
             lifetimes = "".join(
                 f"{name}, " for name in sorted(set(re.findall("'[a-z]+", names)) - {"'static"})
             )
+            # An inner function cannot name the parameters of the outer one.
+            outer = "".join(
+                f"{name}, " for name in re.findall(r"[<,] ?([A-Z])\b", params) if f"<{name}>" in names
+            )
             self.say(
-                f"fn {self.next()}{params}(){clauses} {{ fn is<{lifetimes}X: {names} + ?Sized>() {{}} is::<{of}>(); }}"
+                f"fn {self.next()}{params}(){clauses} {{ fn is<{lifetimes}{outer}X: {names} + ?Sized>() {{}} is::<{outer}{of}>(); }}"
             )
 
-    def implement(self, path: str, item: Json) -> None:
-        """A type that implements a trait with what is required, and calls of what is there besides."""
-        trait, mark = item["inner"]["trait"], self.next().strip("_")
-        generics = trait["generics"]
-        members = [self.item(each) for each in trait["items"]]
+    def require(self, path: str, trait: Json, implementer: str) -> None:
+        """Implements what a trait and its supertraits of this crate require."""
+        for bound in trait["bounds"]:
+            above = bound.get("trait_bound", {}).get("trait")
+            if above and above["id"] in self.public:
+                self.require(self.path(above), self.item(above["id"])["inner"]["trait"], implementer)
         body = []
-        for each in members:
+        for each in map(self.item, trait["items"]):
             ((kind, inner),) = each["inner"].items()
             if kind == "function":
                 if inner["has_body"]:
@@ -189,15 +201,21 @@ class Uses(Crate):
                     f"    {mark_async}fn {each['name']}{own}({', '.join(inputs)}){output}{clauses} {{ {stub} }}"
                 )
             elif kind == "assoc_type" and inner["type"] is None:
-                body.append(
-                    f"    type {each['name']} = {self.implementers.get(self.bounds(inner['bounds']), '()')};"
-                )
+                bounds = self.bounds(inner["bounds"])
+                wrapped = re.match(r"AsRef(<.*?>)", bounds)
+                type_ = f"Box{wrapped[1]}" if wrapped else self.implementers.get(bounds, "()")
+                body.append(f"    type {each['name']} = {type_};")
             elif kind == "assoc_const" and inner["value"] is None:
                 body.append(f"    const {each['name']}: {self.type(inner['type'])} = unimplemented!();")
+        self.say("\n".join([f"impl {path}{self.names(trait['generics'])} for {implementer} {{", *body, "}"]))
+
+    def implement(self, path: str, item: Json) -> None:
+        """A type that implements a trait with what is required, and calls of what is there besides."""
+        trait, mark = item["inner"]["trait"], self.next().strip("_")
         self.implementers[path] = f"Own{mark}"
         self.say(f"#[derive(Debug)]\nstruct Own{mark};")
-        self.say("\n".join([f"impl {path}{self.names(generics)} for Own{mark} {{", *body, "}"]))
-        for each in members:
+        self.require(path, trait, f"Own{mark}")
+        for each in map(self.item, trait["items"]):
             ((kind, inner),) = each["inner"].items()
             if kind == "function":
                 self.call(f"<Own{mark} as {path}>::{each['name']}", each, f"Own{mark}")
@@ -216,7 +234,7 @@ class Uses(Crate):
             shape, fields = variant(inner["kind"])
             fields = fields["fields"] if shape == "plain" else fields or []
             self.fields(path, item, fields, inner["generics"])
-            self.impls(path, inner["impls"])
+            self.impls(path, inner["impls"], inner["generics"])
         elif kind == "enum":
             params, clauses = self.generics(inner["generics"])
             for case in map(self.item, inner["variants"]):
@@ -230,7 +248,7 @@ class Uses(Crate):
                 self.say(
                     f"fn {self.next()}{params}(a: &{path}{self.names(inner['generics'])}) -> bool{clauses} {{ matches!(a, {pattern}) }}"
                 )
-            self.impls(path, inner["impls"])
+            self.impls(path, inner["impls"], inner["generics"])
         elif kind == "trait":
             self.implement(path, item)
         elif kind in ("type_alias", "macro"):
@@ -239,9 +257,29 @@ class Uses(Crate):
             raise ValueError(kind)
 
 
+def unnumbered(line: str) -> str:
+    """A line without the running number in its name."""
+    return re.sub(r"\b_\d+\b", "_", line)
+
+
+def beyond(earlier: set[str], lines: list[str]) -> list[str]:
+    """The lines that are not in `earlier`, and the headings of their items."""
+    kept: list[str] = []
+    for line in lines:
+        if line.startswith("\n//") and kept and kept[-1].startswith("\n//"):
+            kept.pop()
+        # The same text means another thing if it names a type of this program.
+        if unnumbered(line) not in earlier or re.search(r"\bOwn\d", line):
+            kept.append(line)
+    return kept[:-1] if kept and kept[-1].startswith("\n//") else kept
+
+
 def main(files: list[str]) -> None:
-    crates = [Uses(file) for file in files]
-    print("// Written by `xtask/api/program.py`; every item that was public, used as it could be.\n")
+    crates = [Uses(file) for file in files if not file.endswith(".rs")]
+    programs = [Path(file).read_text() for file in files if file.endswith(".rs")]
+    earlier = {unnumbered(line) for program in programs for line in program.splitlines()}
+    print("// Written by `xtask/api/program.py`; every item that was public, used as it could be.")
+    print("// The programs of earlier releases have the rest.\n" if earlier else "")
     print(PRELUDE)
     for crate in crates:
         if crate.name.startswith("ha_backend_"):
@@ -257,7 +295,7 @@ def main(files: list[str]) -> None:
             done.add(key)
             crate.say(f"\n// {path}")
             crate.use(path, kind, item)
-        print("\n".join(crate.lines))
+        print("\n".join(beyond(earlier, crate.lines)))
         print("}\n")
 
 

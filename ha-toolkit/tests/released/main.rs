@@ -2,7 +2,7 @@
 //!
 //! | in the folder of a release | what it is |
 //! |---|---|
-//! | `api.rs` | a use of each public item, written by `xtask/api` from the docs of that commit |
+//! | `api.rs` | a use of each public item that is new, written by `xtask/api` from the docs of that commit |
 //! | `settings.rs` | features, URL options, variables and metrics, each by its name |
 //!
 //! That it compiles is most of the test. Nothing here is mended to fit a change: the change has to
@@ -27,10 +27,15 @@ mod api_of_2ca5d23;
 #[path = "7cf2303/api.rs"]
 #[rustfmt::skip]
 mod api_of_7cf2303;
+#[path = "a4be32a/api.rs"]
+#[rustfmt::skip]
+mod api_of_a4be32a;
 #[path = "2ca5d23/settings.rs"]
 mod settings_of_2ca5d23;
 #[path = "7cf2303/settings.rs"]
 mod settings_of_7cf2303;
+#[path = "a4be32a/settings.rs"]
+mod settings_of_a4be32a;
 
 use std::process::ExitCode;
 
@@ -39,7 +44,7 @@ use ha_conformance::servers::{need, run_trials, trial};
 use ha_core::tls::TlsFiles;
 
 fn main() -> ExitCode {
-    let tests = [settings_of_7cf2303::TESTS, settings_of_2ca5d23::TESTS].concat();
+    let tests = [settings_of_7cf2303::TESTS, settings_of_2ca5d23::TESTS, settings_of_a4be32a::TESTS].concat();
     let trials = tests.into_iter().map(|(name, test)| {
         trial(name, &[], move || {
             // Some of the URLs use TLS, and name no certificate authority.

@@ -1,0 +1,7 @@
+//! What users of a release have written goes on working. That it compiles is the test.
+//!
+//! `hactl/tests/released` pins the routes, which `hactl console` serves.
+#![expect(dead_code, reason = "what was released is only compiled")]
+
+#[path = "a4be32a/api.rs"]
+mod api_of_a4be32a;
