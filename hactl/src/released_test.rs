@@ -7,6 +7,7 @@ use clap::{Arg, ArgAction, Command, CommandFactory};
 use super::Cli;
 
 const OF_2CA5D23: &str = include_str!("../tests/released/2ca5d23/flags.txt");
+const OF_A4BE32A: &str = include_str!("../tests/released/a4be32a/flags.txt");
 
 /// What holds for each command and argument, such as `hactl run --stop` and `default=10s`.
 type Facts = BTreeMap<String, BTreeSet<String>>;
@@ -83,15 +84,16 @@ fn breaks(released: &Facts, today: &Facts) -> Vec<String> {
 }
 
 #[test]
-fn each_command_line_of_2ca5d23_is_accepted() {
+fn each_command_line_of_each_release_is_accepted() {
     let today = facts_of_today();
     let line = |(name, facts): (&String, &BTreeSet<String>)| {
         facts.iter().fold(format!("{name}:"), |line, fact| line + " " + fact) + "\n"
     };
     ha_conformance::released::write("flags.txt", &today.iter().map(line).collect::<String>());
-    let released = parse(OF_2CA5D23);
-    assert!(released.contains_key("hactl run --lead"), "the list is empty");
-    assert_eq!(breaks(&released, &today), [""; 0]);
+    for (commit, released) in [("2ca5d23", parse(OF_2CA5D23)), ("a4be32a", parse(OF_A4BE32A))] {
+        assert!(released.contains_key("hactl run --lead"), "the list of {commit} is empty");
+        assert_eq!(breaks(&released, &today), [""; 0], "since {commit}");
+    }
 }
 
 #[test]

@@ -111,7 +111,7 @@ fn a_run_is_stopped_at_its_timeout(site: &Site) {
     });
 }
 
-fn an_operator_runs_pauses_resumes_and_deletes_a_job(site: &Site) {
+pub(crate) fn an_operator_runs_pauses_resumes_and_deletes_a_job(site: &Site) {
     let job = || site.json("status jobs")["jobs"][0].clone();
     let mut service = site.start("a", "hactl run --job mail --cron '0 0 29 2 *' -- sh -c 'test ! -e broken'");
     site.wait("the next time", || job()["next_due"].is_string());

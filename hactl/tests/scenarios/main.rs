@@ -23,11 +23,13 @@ mod operator;
 mod parent;
 mod partitions;
 mod released;
+mod released_routes;
 mod render;
 mod rollouts;
 mod setup;
 mod site;
 mod templates;
+mod two_releases;
 mod upgrade;
 mod work_sets;
 
@@ -43,13 +45,15 @@ use site::{Site, Store};
 const THREADS: usize = 8;
 
 /// The short selection. It needs no server and no root.
-const SHORT: [&str; 6] = [
+const SHORT: [&str; 8] = [
     "failover::a_late_write_changes_nothing::file",
     "input::bad_input_names_its_remedy_and_touches_no_store::file",
     "operator::a_job_goes_on_after_a_kill_in_mid_run::file",
     "operator::an_item_can_be_buried_timed_out_paused_and_shown::file",
     "operator::serve_has_one_session_and_reads_its_file_again::file",
     "released::each_command_of_2ca5d23_answers_as_it_did::file",
+    "released::each_command_of_a4be32a_answers_as_it_did::file",
+    "released::each_route_of_a4be32a_answers_as_it_did::file",
 ];
 
 /// The scenarios that start or administer etcd themselves.
@@ -102,6 +106,7 @@ fn main() -> ExitCode {
         ("parent", parent::SCENARIOS),
         ("partitions", partitions::SCENARIOS),
         ("released", released::SCENARIOS),
+        ("released", released_routes::SCENARIOS),
         ("render", render::SCENARIOS),
         ("rollouts", rollouts::SCENARIOS),
         ("setup", setup::SCENARIOS),

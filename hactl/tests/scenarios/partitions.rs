@@ -174,7 +174,7 @@ fn a_partition_moves_only_when_its_command_is_dead(site: &Site) {
     );
 }
 
-fn weights_checks_and_drains_apply(site: &Site) {
+pub(crate) fn weights_checks_and_drains_apply(site: &Site) {
     site.write("fit", "");
     let _a = member(site, "a", "--partitions p/4 --weight 3 --check 'test -e fit' --check-every 200ms");
     let _b = member(site, "b", "--partitions p/4");

@@ -3,7 +3,7 @@
 //! `commands.txt` has commands, each behind `$ `, with what the release printed on standard output.
 //! `? N` gives an exit code other than 0. The commands run in their order on the dump of that
 //! release. JSON may gain fields. In it `"<text>"` and `"<number>"` stand for values that differ
-//! between runs, and `"<more>"` ends a list that may grow.
+//! between runs, and `"<more>"` ends a list that may grow. A line that ends with `…` may go on.
 
 use ha::runtime::{LocalProcesses, Processes};
 use ha_conformance::released::{BOOT, NAMESPACE};
@@ -13,42 +13,88 @@ use crate::site::{Site, text};
 
 crate::scenarios! {
     each_command_of_2ca5d23_answers_as_it_did on FILE,
+    each_command_of_a4be32a_answers_as_it_did on FILE,
     json_may_gain_fields_and_may_lose_or_change_none on FILE,
 }
 
-const DUMP: &str = include_str!("../../../tests/released/2ca5d23/local.sql");
-const COMMANDS: &str = include_str!("../released/2ca5d23/commands.txt");
+/// What one release is pinned by.
+pub(crate) struct Pin {
+    dump: &'static str,
+    commands: &'static str,
+    /// The files that its commands read, by name.
+    files: &'static [(&'static str, &'static str)],
+}
+
+const OF_2CA5D23: Pin = Pin {
+    dump: include_str!("../../../tests/released/2ca5d23/local.sql"),
+    commands: include_str!("../released/2ca5d23/commands.txt"),
+    files: &[
+        ("all.toml", include_str!("../released/2ca5d23/hactl.toml")),
+        ("all.j2", include_str!("../released/2ca5d23/all.j2")),
+    ],
+};
+
+pub(crate) const OF_A4BE32A: Pin = Pin {
+    dump: include_str!("../../../tests/released/a4be32a/local.sql"),
+    commands: include_str!("../released/a4be32a/commands.txt"),
+    files: &[
+        ("all.toml", include_str!("../released/a4be32a/hactl.toml")),
+        ("all.j2", include_str!("../released/a4be32a/all.j2")),
+        ("packs.state", include_str!("../released/a4be32a/packs.state")),
+    ],
+};
 
 /// Fills the file of `site` with what processes of 2ca5d23 left, while they were running.
 pub(crate) fn load_dump(site: &Site) {
-    let dump = DUMP.replace(BOOT, &LocalProcesses::new().process().boot.unwrap());
-    rusqlite::Connection::open(site.path("store.db")).unwrap().execute_batch(&dump).unwrap();
+    OF_2CA5D23.load(site);
 }
 
 pub(crate) fn each_command_of_2ca5d23_answers_as_it_did(site: &Site) {
-    load_dump(site);
-    site.write("all.toml", include_str!("../released/2ca5d23/hactl.toml"));
-    site.write("all.j2", include_str!("../released/2ca5d23/all.j2"));
-    let exchanges: Vec<&str> = COMMANDS.split("\n$ ").skip(1).collect();
-    assert!(exchanges.len() > 40, "commands are missing");
-    for exchange in exchanges {
-        let mut lines: Vec<&str> =
-            exchange.lines().filter(|it| !it.is_empty() && !it.starts_with('#')).collect();
-        let command = lines.remove(0);
-        let code = lines.pop_if(|line| line.starts_with("? ")).map_or(0, |line| line[2..].parse().unwrap());
-        let output =
-            site.run(&format!("HA_NAMESPACE={NAMESPACE} sh -c {}", shlex::try_quote(command).unwrap()));
-        let (printed, said) = (text(&output.stdout), text(&output.stderr));
-        assert_eq!(output.status.code(), Some(code), "{command}\n{printed}{said}");
-        assert_eq!(printed.lines().count(), lines.len(), "{command}\n{printed}{said}");
-        for (released, today) in lines.iter().zip(printed.lines()) {
-            let read = |line: &str| serde_json::from_str(line).unwrap_or_else(|_| Value::from(line));
-            assert!(
-                keeps(&read(released), &read(today)),
-                "{command}\nreleased: {released}\ntoday:    {today}"
-            );
+    OF_2CA5D23.check_commands(site);
+}
+
+pub(crate) fn each_command_of_a4be32a_answers_as_it_did(site: &Site) {
+    OF_A4BE32A.check_commands(site);
+}
+
+impl Pin {
+    pub(crate) fn load(&self, site: &Site) {
+        let dump = self.dump.replace(BOOT, &LocalProcesses::new().process().boot.unwrap());
+        rusqlite::Connection::open(site.path("store.db")).unwrap().execute_batch(&dump).unwrap();
+    }
+
+    fn check_commands(&self, site: &Site) {
+        self.load(site);
+        self.files.iter().for_each(|(name, text)| site.write(name, text));
+        let exchanges: Vec<&str> = self.commands.split("\n$ ").skip(1).collect();
+        assert!(exchanges.len() > 40, "commands are missing");
+        for mut lines in exchanges.into_iter().map(pinned_lines) {
+            let command = lines.remove(0);
+            let code =
+                lines.pop_if(|line| line.starts_with("? ")).map_or(0, |line| line[2..].parse().unwrap());
+            let output =
+                site.run(&format!("HA_NAMESPACE={NAMESPACE} sh -c {}", shlex::try_quote(command).unwrap()));
+            let (printed, said) = (text(&output.stdout), text(&output.stderr));
+            assert_eq!(output.status.code(), Some(code), "{command}\n{printed}{said}");
+            assert_eq!(printed.lines().count(), lines.len(), "{command}\n{printed}{said}");
+            for (released, today) in lines.iter().zip(printed.lines()) {
+                assert!(keeps_line(released, today), "{command}\nreleased: {released}\ntoday:    {today}");
+            }
         }
     }
+}
+
+/// The lines of a pin that are neither empty nor comments.
+pub(crate) fn pinned_lines(text: &str) -> Vec<&str> {
+    text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect()
+}
+
+/// As [`keeps`], for a line of JSON or of text.
+pub(crate) fn keeps_line(released: &str, today: &str) -> bool {
+    let read = |line: &str| serde_json::from_str(line).unwrap_or_else(|_| Value::from(line));
+    released
+        .strip_suffix('…')
+        .map_or_else(|| keeps(&read(released), &read(today)), |start| today.starts_with(start))
 }
 
 /// Whether a script that reads `released` finds the same in `today`.

@@ -116,7 +116,7 @@ fn judge(site: &Site, flags: &str) -> Vec<&'static str> {
     NODES.into_iter().filter(|node| !before.contains(&format!("has {node} v2"))).collect()
 }
 
-fn a_publisher_waits_for_all_live_nodes_or_for_a_quorum(site: &Site) {
+pub(crate) fn a_publisher_waits_for_all_live_nodes_or_for_a_quorum(site: &Site) {
     let [_a, _b, mut c] = three_nodes(site);
     assert_eq!(judge(site, "--at-a-time all"), [""; 0], "unsafe: the publisher did not wait for these");
 
@@ -145,7 +145,7 @@ fn the_judge_catches_a_publisher_that_does_not_wait(site: &Site) {
     assert!(judge(site, "--no-wait").contains(&"c"));
 }
 
-fn a_failed_check_stops_all_later_nodes_though_the_node_and_the_publisher_die(site: &Site) {
+pub(crate) fn a_failed_check_stops_all_later_nodes_though_the_node_and_the_publisher_die(site: &Site) {
     let [_a, mut b, mut c] = three_nodes(site);
     site.write("b.refuses", "v2");
     site.write("a.hold", "");

@@ -30,6 +30,8 @@ pub(crate) const REDIS: &[Store] = &[Store::Redis];
 pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
 pub(crate) const BOTH_AND_POSTGRES: &[Store] = &[Store::File, Store::Etcd, Store::Postgres];
 pub(crate) const ALL: &[Store] = &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis];
+pub(crate) const ALL_AND_POSTGRES: &[Store] =
+    &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres];
 
 /// A service with a grandchild that has left its session. The whole tree shares one `flock`, so the
 /// kernel itself tells the next service whether any part of it still runs.

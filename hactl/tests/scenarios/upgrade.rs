@@ -16,49 +16,83 @@ use crate::operator::{
     an_item_can_be_buried_timed_out_paused_and_shown, each_item_is_done_once_or_a_dead_letter,
     five_crontabs_run_a_job_once_in_each_interval, status_shows_the_holder_and_the_waiters_in_their_order,
 };
-use crate::released::each_command_of_2ca5d23_answers_as_it_did;
-use crate::site::{ALL, Half, Site, Store};
+use crate::released::{each_command_of_2ca5d23_answers_as_it_did, each_command_of_a4be32a_answers_as_it_did};
+use crate::released_routes::each_route_of_a4be32a_answers_as_it_did;
+use crate::site::{ALL_AND_POSTGRES, Half, Site, Store};
+use crate::two_releases::{
+    a_leader_stays_while_the_other_release_arrives, workers_of_both_keep_the_limits_and_the_headers,
+};
 
-/// The variable that names the program of the release.
-const RELEASED: &str = "HA_TEST_RELEASED_HACTL";
+/// The variables that name the commit of the release, and its program.
+const COMMIT: &str = "HA_TEST_RELEASE";
+const PROGRAM: &str = "HA_TEST_RELEASED_HACTL";
 
 crate::scenarios! {
+    a_leader_stays_while_the_other_release_arrives on ALL_AND_POSTGRES,
     an_address_is_never_on_two_hosts_and_the_client_follows on BOTH needs ["root", "ip"],
-    a_transfer_and_a_drain_give_the_command_its_time on ALL,
-    each_item_is_done_once_or_a_dead_letter on ALL,
-    an_item_can_be_buried_timed_out_paused_and_shown on ALL,
-    five_crontabs_run_a_job_once_in_each_interval on ALL,
-    a_job_goes_on_after_a_kill_in_mid_run on ALL,
-    status_shows_the_holder_and_the_waiters_in_their_order on ALL,
+    a_transfer_and_a_drain_give_the_command_its_time on ALL_AND_POSTGRES,
+    each_item_is_done_once_or_a_dead_letter on ALL_AND_POSTGRES,
+    an_item_can_be_buried_timed_out_paused_and_shown on ALL_AND_POSTGRES,
+    five_crontabs_run_a_job_once_in_each_interval on ALL_AND_POSTGRES,
+    a_job_goes_on_after_a_kill_in_mid_run on ALL_AND_POSTGRES,
+    status_shows_the_holder_and_the_waiters_in_their_order on ALL_AND_POSTGRES,
+}
+
+/// The scenarios for what 2ca5d23 does not have.
+mod from_a4be32a {
+    use crate::jobs::an_operator_runs_pauses_resumes_and_deletes_a_job;
+    use crate::partitions::weights_checks_and_drains_apply;
+    use crate::rollouts::{
+        a_failed_check_stops_all_later_nodes_though_the_node_and_the_publisher_die,
+        a_publisher_waits_for_all_live_nodes_or_for_a_quorum,
+    };
+    use crate::two_releases::each_release_counts_the_uses_of_the_other;
+
+    crate::scenarios! {
+        each_release_counts_the_uses_of_the_other on ALL_AND_POSTGRES,
+        an_operator_runs_pauses_resumes_and_deletes_a_job on ALL_AND_POSTGRES,
+        weights_checks_and_drains_apply on ALL_AND_POSTGRES,
+        a_publisher_waits_for_all_live_nodes_or_for_a_quorum on ALL_AND_POSTGRES,
+        a_failed_check_stops_all_later_nodes_though_the_node_and_the_publisher_die on ALL_AND_POSTGRES,
+    }
 }
 
 pub(crate) fn trials() -> Vec<Trial> {
-    let Some(program) = std::env::var_os(RELEASED).map(PathBuf::from) else {
+    let Some(program) = std::env::var_os(PROGRAM).map(PathBuf::from) else {
         let why = "needs the hactl of a release, which `cargo xtask soak upgrade` builds";
         return vec![trial("upgrade::all", &[], || ()).with_ignored_flag(true).with_kind(why)];
     };
+    let is_2ca5d23 = std::env::var(COMMIT).ok().is_none_or(|commit| commit == "2ca5d23");
+    let later = if is_2ca5d23 { &[] } else { from_a4be32a::SCENARIOS };
     let mut trials = Vec::new();
-    for scenario in SCENARIOS {
+    for scenario in SCENARIOS.iter().chain(later) {
         for store in scenario.stores {
             trials.extend([Half::Odd, Half::Even].map(|half| mixed(scenario, *store, program.clone(), half)));
         }
     }
     // The commands of the operator are in the even half.
-    trials.extend(ALL.iter().map(|store| {
+    let mut add = |name: &str, store: Store, half: Half, run: fn(&Site)| {
         let program = program.clone();
-        trial(
-            format!("upgrade::{store}::workers::a_released_one_beside_new_ones_loses_nothing"),
-            &[],
-            move || {
-                a_released_worker_beside_new_ones_loses_nothing(
-                    &Site::new(*store).with_release(program, Half::Odd),
-                );
-            },
-        )
-    }));
-    trials.push(trial("upgrade::file::the_release_itself_answers_as_it_is_pinned", &[], || {
-        each_command_of_2ca5d23_answers_as_it_did(&Site::new(Store::File).with_release(program, Half::Even));
-    }));
+        let name = format!("upgrade::{store}::{name}::{half:?}").to_lowercase();
+        trials.push(trial(name, &[], move || run(&Site::new(store).with_release(program, half))));
+    };
+    let pinned = "the_release_itself_answers_as_it_is_pinned";
+    if is_2ca5d23 {
+        let name = "workers::a_released_one_beside_new_ones_loses_nothing";
+        ALL_AND_POSTGRES
+            .iter()
+            .for_each(|store| add(name, *store, Half::Odd, a_released_worker_beside_new_ones_loses_nothing));
+        add(pinned, Store::File, Half::Even, each_command_of_2ca5d23_answers_as_it_did);
+    } else {
+        let name = "workers::both_keep_the_limits_and_the_headers";
+        for (store, half) in
+            ALL_AND_POSTGRES.iter().flat_map(|store| [(*store, Half::Odd), (*store, Half::Even)])
+        {
+            add(name, store, half, workers_of_both_keep_the_limits_and_the_headers);
+        }
+        add(pinned, Store::File, Half::Even, each_command_of_a4be32a_answers_as_it_did);
+        add(&format!("{pinned}_over_http"), Store::File, Half::Even, each_route_of_a4be32a_answers_as_it_did);
+    }
     trials
 }
 

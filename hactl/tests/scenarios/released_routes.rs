@@ -1,0 +1,94 @@
+//! What clients of a release get over HTTP: the routes of the console, and those of `--listen`.
+//!
+//! `routes.txt` has servers, each behind `$ ` and followed by its requests. They run in their order
+//! on the dump of that release.
+//!
+//! | line | meaning |
+//! |---|---|
+//! | `> METHOD PATH BODY` | a request; the body is JSON, or is left out |
+//! | `+ NAME: VALUE` | a header of that request |
+//! | `< STATUS TYPE` | the status of the answer, and its content type where that counts |
+//! | any other | a line of the body, compared as in `commands.txt` |
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
+use std::time::Duration;
+
+use crate::released::{OF_A4BE32A, keeps_line, pinned_lines};
+use crate::site::Site;
+
+crate::scenarios! {
+    each_route_of_a4be32a_answers_as_it_did on FILE,
+}
+
+/// A stream of events has no end. No pinned line comes later than this.
+const LINES_MAX: usize = 2_000;
+const SILENCE_MAX: Duration = Duration::from_secs(90);
+
+pub(crate) fn each_route_of_a4be32a_answers_as_it_did(site: &Site) {
+    OF_A4BE32A.load(site);
+    site.write("token", "0123456789abcdef");
+    let routes = include_str!("../released/a4be32a/routes.txt");
+    assert!(routes.matches("\n> ").count() > 30, "requests are missing");
+    for (number, server) in routes.split("\n$ ").skip(1).enumerate() {
+        // The name is in the even half, as that of the operator.
+        let (node, mut exchanges) = (format!("server{number}0"), server.split("\n> "));
+        let _server = site.start(&node, pinned_lines(exchanges.next().unwrap())[0]);
+        let address = address_of(site, &node);
+        for exchange in exchanges.map(pinned_lines) {
+            // A server may not be ready yet, and a GET can be repeated.
+            site.wait(exchange[0], || {
+                let Err(difference) = compare(&address, &exchange) else { return true };
+                assert!(exchange[0].starts_with("GET "), "{}\n{difference}", exchange[0]);
+                site.write("difference.log", &difference);
+                false
+            });
+        }
+    }
+}
+
+/// The address that the server on `node` has printed.
+fn address_of(site: &Site, node: &str) -> String {
+    let find = || {
+        let log = site.read(&format!("{node}.log"));
+        let rest = log.split_once("http://")?.1;
+        Some(rest[..rest.find(['/', '\n'])?].to_owned())
+    };
+    site.wait(&format!("the address of {node}"), || find().is_some());
+    find().unwrap()
+}
+
+/// Sends the request of `exchange`, and says what its answer lacks.
+fn compare(address: &str, exchange: &[&str]) -> Result<(), String> {
+    let (request, answer) = exchange.split_at(exchange.iter().position(|it| it.starts_with("< ")).unwrap());
+    let mut lines = send(address, request).lines().map(Result::unwrap);
+    let head: Vec<String> = lines.by_ref().take_while(|line| !line.is_empty()).collect();
+    let kind = head.iter().find_map(|line| line.strip_prefix("content-type: ")).unwrap_or_default();
+    let status = format!("< {} {kind}", &head[0][9..12]);
+    if !status.starts_with(answer[0]) {
+        return Err(format!("released: {}\ntoday:    {status}", answer[0]));
+    }
+    let (mut body, mut missing, mut last) = (lines.take(LINES_MAX), answer[1..].to_vec(), String::new());
+    while let Some(released) = missing.first() {
+        let Some(line) = body.next() else { return Err(format!("released: {released}\ntoday:    {last}")) };
+        missing.retain(|released| !keeps_line(released, line.strip_prefix("data: ").unwrap_or(&line)));
+        last = line;
+    }
+    Ok(())
+}
+
+/// With HTTP/1.0 the body comes as it is, and not in chunks.
+fn send(address: &str, request: &[&str]) -> BufReader<TcpStream> {
+    let mut words = request[0].splitn(3, ' ');
+    let [method, path, body] = [(); 3].map(|()| words.next().unwrap_or_default());
+    let mut headers: Vec<&str> = request[1..].iter().map(|line| line.strip_prefix("+ ").unwrap()).collect();
+    if !headers.iter().any(|header| header.starts_with("Host:")) {
+        headers.push("Host: localhost");
+    }
+    let (headers, length) = (headers.join("\r\n"), body.len());
+    let content = format!("Content-Type: application/json\r\nContent-Length: {length}\r\n\r\n{body}");
+    let mut stream = TcpStream::connect(address).unwrap();
+    stream.set_read_timeout(Some(SILENCE_MAX)).unwrap();
+    stream.write_all(format!("{method} {path} HTTP/1.0\r\n{headers}\r\n{content}").as_bytes()).unwrap();
+    BufReader::new(stream)
+}

@@ -1,0 +1,75 @@
+//! Nodes of two releases take turns, so that each goes on from what the other has stored.
+//!
+//! Node `a` runs one release and node `b` the other. `upgrade.rs` makes the trials, for the releases
+//! that have limits.
+
+use std::thread::sleep;
+use std::time::Duration;
+
+use rustix::process::Signal;
+
+use crate::site::{Running, Site};
+
+/// How long a worker gets to exceed a limit.
+const CHANCE: Duration = Duration::from_secs(1);
+
+/// `a` is the first process in the store, so its release writes the layout that `b` finds.
+pub(crate) fn a_leader_stays_while_the_other_release_arrives(site: &Site) {
+    let mut a = site.candidate("a", "");
+    site.wait_for_start(0);
+    let mut b = site.candidate("b", "");
+    site.wait_until_standing("b");
+    // In this time `a` has to renew its session, on the layout that `b` has left.
+    sleep(site.ttl());
+    assert_eq!(site.lines("journal").len(), 1, "the leader was disturbed:\n{}", site.read("a.log"));
+    a.signal(Signal::TERM);
+    assert_eq!(site.wait_for_start(1).node, "b");
+    let _a = site.candidate("a", "");
+    site.wait_until_standing("a");
+    b.signal(Signal::KILL);
+    assert_eq!(site.wait_for_start(2).node, "a");
+}
+
+pub(crate) fn each_release_counts_the_uses_of_the_other(site: &Site) {
+    let acquire = |node: &str, timeout: &str| {
+        site.start(node, &format!("hactl rate acquire mails 4/1h --timeout {timeout}")).code(site)
+    };
+    assert_eq!(["a", "b", "a", "b"].map(|node| acquire(node, "60s")), [0; 4]);
+    assert_eq!(["a", "b", "a"].map(|node| acquire(node, "1s")), [1; 3], "unsafe: the rate is exceeded");
+}
+
+pub(crate) fn workers_of_both_keep_the_limits_and_the_headers(site: &Site) {
+    site.write(
+        "work",
+        "echo $1 $HA_ITEM $HA_HEADER_TRACE >>journal; until [ -e go-$1 ]; do sleep 0.05; done",
+    );
+    site.ok("hactl work-set configure w --max-running 1 --rate-limit 3/1h");
+    let add = |id: &str| site.ok(&format!("hactl work-set add w {id} --header trace=t{id}"));
+    add("1");
+    let mut a = worker(site, "a");
+    site.wait_for_text("journal", "a 1 t1");
+    add("2");
+    let mut b = worker(site, "b");
+    sleep(CHANCE);
+    assert_eq!(site.lines("journal"), ["a 1 t1"], "unsafe: two items run");
+
+    // `b` rescues the item of `a`, and uses up the rate.
+    site.write("go-b", "");
+    a.signal(Signal::KILL);
+    site.ok("hactl work-set wait w --timeout 80s");
+    b.signal(Signal::TERM);
+    assert_eq!(b.code(site), 0);
+    add("3");
+    let _workers = ["a", "b"].map(|node| worker(site, node));
+    sleep(CHANCE);
+    let mut attempts = site.lines("journal");
+    attempts.sort_unstable();
+    assert_eq!(attempts, ["a 1 t1", "b 1 t1", "b 2 t2"]);
+}
+
+fn worker(site: &Site, node: &str) -> Running {
+    let worker = site.start(node, &format!("hactl work-set run w --parallel 2 -- sh work {node}"));
+    let name = format!("{node}/w/{}", worker.0.id());
+    site.wait(&name, || site.json("status work-sets w").to_string().contains(&name));
+    worker
+}
