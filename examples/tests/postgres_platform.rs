@@ -29,12 +29,15 @@ fn the_platform_passes_its_verification_on_one_database_and_fails_it_without_fen
     let data = server.folder().path();
     fs::write(data.join("sensors.json"), SENSORS).unwrap();
     fs::write(data.join("timers.json"), TIMERS).unwrap();
+    // `cargo xtask soak upgrade` names the platform of an earlier release.
+    let beside = std::env::var("HA_TEST_BESIDE").ok();
     for (name, sabotage, code) in [("sound", &[][..], 0), ("broken", &["--sabotage", "open-gate"], 1)] {
         let output = server.folder().path().join(name);
         let mut platform = Command::new(env!("CARGO_BIN_EXE_platform"));
         platform
             .args(["--url", &url, "--ttl", "4", "--patience", "15"])
             .args(sabotage)
+            .args(beside.iter().flat_map(|program| ["--beside", program]))
             .arg("--data")
             .arg(data)
             .arg("--output")

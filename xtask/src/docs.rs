@@ -12,7 +12,7 @@ use crate::workspace::{Workspace, missing_is_a_failure};
 pub(crate) const LISTING: &str = "docs/public-api.txt";
 
 /// Their builds need `protoc` or Kerberos. They add no public item.
-const FEATURES_WITH_TOOLS: [&str; 2] = ["etcd-client", "kerberos"];
+pub(crate) const FEATURES_WITH_TOOLS: [&str; 2] = ["etcd-client", "kerberos"];
 
 /// Builds the pages of all crates, and the same as JSON.
 pub(crate) fn build(workspace: &Workspace) -> Result<Verdict, Failure> {

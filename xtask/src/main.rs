@@ -82,9 +82,9 @@ cargo xtask <command>
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
   release             what must pass before a release, beside ci: audit, package, soak deb, soak upgrade, soak fuzz
   soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
-  soak upgrade [workers] [store ..]
-                      runs the platform and hactl beside those of earlier releases: local, etcd, zk, redis;
-                      with `workers`, only a released worker beside new ones on one work-set
+  soak upgrade [workers] [release ..] [store ..]
+                      runs the platform and hactl beside those of earlier releases, such as a4be32a, on
+                      local, etcd, zk, redis and postgres; with `workers`, only released workers beside new ones
   soak failover       breaks the primary of ha-postgres in 50 rounds; needs root for its network namespaces
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
@@ -127,10 +127,10 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
             let seconds = seconds.parse().map_err(Failure::because("read the number of seconds"))?;
             soak::fuzz(&Workspace::load()?, seconds)
         }
-        ["soak", "upgrade", "workers", stores @ ..] => {
-            soak::upgrade(&Workspace::load()?, soak::Part::Workers, stores)
+        ["soak", "upgrade", "workers", choice @ ..] => {
+            soak::upgrade(&Workspace::load()?, soak::Part::Workers, choice)
         }
-        ["soak", "upgrade", stores @ ..] => soak::upgrade(&Workspace::load()?, soak::Part::All, stores),
+        ["soak", "upgrade", choice @ ..] => soak::upgrade(&Workspace::load()?, soak::Part::All, choice),
         ["soak", name] => soak::by_name(&Workspace::load()?, name),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::apt::create_directory;
+use crate::docs::FEATURES_WITH_TOOLS;
 use crate::failure::Failure;
 use crate::manifest::Manifest;
 use crate::stage::Verdict;
@@ -20,11 +21,47 @@ pub(crate) struct Release {
     needs_protoc: bool,
     /// Whether its processes can share a namespace on Redis with today's.
     pub(crate) shares_redis: bool,
+    pub(crate) has_postgres: bool,
+    /// Whether it has the profile and the features of today's tests. Its build then takes their
+    /// compiled dependencies.
+    shares_dependencies: bool,
 }
 
-pub(crate) const RELEASES: [Release; 2] = [
-    Release { commit: "7cf2303", programs: &["examples"], needs_protoc: true, shares_redis: false },
-    Release { commit: "2ca5d23", programs: &["examples", "hactl"], needs_protoc: false, shares_redis: true },
+pub(crate) const RELEASES: [Release; 3] = [
+    Release {
+        commit: "7cf2303",
+        programs: &["examples"],
+        needs_protoc: true,
+        shares_redis: false,
+        has_postgres: false,
+        shares_dependencies: false,
+    },
+    Release {
+        commit: "2ca5d23",
+        programs: &["examples", "hactl"],
+        needs_protoc: false,
+        shares_redis: true,
+        has_postgres: false,
+        shares_dependencies: false,
+    },
+    Release {
+        commit: "a4be32a",
+        programs: &["examples", "examples/ha-postgres", "examples/tiny-backend", "hactl"],
+        needs_protoc: false,
+        shares_redis: true,
+        has_postgres: true,
+        shares_dependencies: true,
+    },
+];
+
+/// The packages of a release that the profile of the tests would optimise.
+const OPTIMISED: [&str; 6] = [
+    "ha-core",
+    "ha-backend-etcd",
+    "ha-backend-local",
+    "ha-backend-postgres",
+    "ha-backend-redis",
+    "ha-backend-zk",
 ];
 
 /// Checks that the programs of each release compile, unchanged, against today's libraries.
@@ -38,15 +75,22 @@ pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure
         let today = read(&workspace.root().join("Cargo.toml"))?;
         let then =
             command::capture(git(workspace).args(["show", &format!("{}:Cargo.toml", release.commit)]))?;
-        let attempt = || Failure::because(format!("write a workspace in {}", folder.display()));
-        fs::write(folder.join("Cargo.toml"), manifest(&today, &then, &members, workspace.root()))
-            .map_err(attempt())?;
-        fs::write(folder.join("Cargo.lock"), read(&workspace.root().join("Cargo.lock"))?)
-            .map_err(attempt())?;
-        let mut check = workspace.cargo(["check", "--workspace", "--all-features", "--bins"]);
+        write(&folder.join("Cargo.toml"), &manifest(&today, &then, &members, workspace.root()))?;
+        write(&folder.join("Cargo.lock"), &read(&workspace.root().join("Cargo.lock"))?)?;
+        let mut check = workspace.cargo(["check", "--workspace"]);
+        for member in &members {
+            check.args(feature_flags(&Manifest::parse(&read(&folder.join(member).join("Cargo.toml"))?)));
+        }
         command::run(check.current_dir(&folder).env("CARGO_TARGET_DIR", workspace.target()))?;
     }
     Ok(Verdict::Passed)
+}
+
+/// The flags that turn on each feature of `package` whose build needs no further tool.
+fn feature_flags(package: &Manifest) -> Vec<String> {
+    let name = package.package_name().unwrap_or_default();
+    let features = package.table("features").filter(|(feature, _)| !FEATURES_WITH_TOOLS.contains(feature));
+    features.map(|(feature, _)| format!("--features={name}/{feature}")).collect()
 }
 
 /// A root manifest for the `members` of a release: its own dependencies, but today's libraries and
@@ -77,6 +121,9 @@ impl Release {
     /// them.
     pub(crate) fn build(self, workspace: &Workspace, features: &[&str]) -> Result<PathBuf, Failure> {
         let folder = workspace.target().join("released").join(self.commit);
+        if self.shares_dependencies {
+            return self.build_as_tests(workspace, &folder);
+        }
         self.extract(workspace, &folder, &[])?;
         let mut build =
             workspace.cargo(["build", "--locked", "--package", "ha-examples", "--bin", "platform"]);
@@ -96,6 +143,32 @@ impl Release {
         Ok(target.join("debug"))
     }
 
+    /// Builds both programs for all stores, and compiles only the crates of the release itself.
+    ///
+    /// Cargo keeps what it compiles beside today's tests, and puts only the programs into `folder`.
+    /// Before 1.91 it knows no build directory, and compiles everything in `folder`.
+    fn build_as_tests(self, workspace: &Workspace, folder: &Path) -> Result<PathBuf, Failure> {
+        let (target, programs) = (folder.join("target"), folder.join("target/debug"));
+        // A commit does not change, so its programs stay good, also in a copy of `folder`.
+        if ["platform", "hactl"].iter().all(|name| programs.join(name).is_file()) {
+            println!("{} is built: {}", self.commit, programs.display());
+            return Ok(programs);
+        }
+        self.extract(workspace, folder, &[])?;
+        let root = folder.join("Cargo.toml");
+        write(&root, &with_commit_in_version(&read(&root)?, self.commit)?)?;
+        // With an example to build, cargo takes the features of the tests.
+        create_directory(&folder.join("xtask/examples"))?;
+        write(&folder.join("xtask/examples/empty.rs"), "//! Does nothing.\nfn main() {}\n")?;
+        // The lock file keeps all versions but those of the members.
+        let mut build = workspace.cargo(["build", "--workspace", "--profile", "test", "--example", "empty"]);
+        build.args(["--bin", "platform", "--bin", "hactl"]);
+        build.args(OPTIMISED.map(|package| format!("--config=profile.test.package.{package}.opt-level=0")));
+        build.current_dir(folder).env("CARGO_INCREMENTAL", "0");
+        command::run(build.env("CARGO_TARGET_DIR", target).env("CARGO_BUILD_BUILD_DIR", workspace.target()))?;
+        Ok(programs)
+    }
+
     /// Writes its `paths` into `folder`; without any, the whole tree.
     fn extract(self, workspace: &Workspace, folder: &Path, paths: &[&str]) -> Result<(), Failure> {
         create_directory(folder)?;
@@ -107,6 +180,20 @@ impl Release {
     }
 }
 
+/// The root manifest of a release with a version such as `0.1.0+a4be32a`. With today's version,
+/// cargo would take the crates of one tree for those of the other.
+fn with_commit_in_version(root: &str, commit: &str) -> Result<String, Failure> {
+    let manifest = Manifest::parse(root);
+    let Some(version) = manifest.strings("workspace.package", "version").pop() else {
+        return Err(Failure::new(format!("the root manifest of {commit} has no version of the workspace")));
+    };
+    Ok(root.replacen(
+        &format!("\nversion = \"{version}\""),
+        &format!("\nversion = \"{version}+{commit}\""),
+        1,
+    ))
+}
+
 fn git(workspace: &Workspace) -> Command {
     let mut git = Command::new("git");
     git.current_dir(workspace.root());
@@ -115,6 +202,10 @@ fn git(workspace: &Workspace) -> Command {
 
 fn read(path: &Path) -> Result<String, Failure> {
     fs::read_to_string(path).map_err(Failure::because(format!("read {}", path.display())))
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    fs::write(path, text).map_err(Failure::because(format!("write {}", path.display())))
 }
 
 #[cfg(test)]
@@ -131,5 +222,19 @@ mod tests {
         assert_eq!(written.strings("workspace.dependencies", "ha-core"), ["/today/ha-core"]);
         assert_eq!(written.strings("workspace.dependencies", "toml"), ["0.8"]);
         assert_eq!(written.value("profile.dev", "debug"), Some("false"));
+    }
+
+    #[test]
+    fn the_crates_of_a_release_get_a_version_of_their_own_that_their_users_accept() {
+        let root = "[workspace.package]\nversion = \"0.1.0\"\n[workspace.dependencies]\nx = { version = \"0.1.0\" }\n";
+        let written = with_commit_in_version(root, "abc").unwrap();
+        assert_eq!(written, root.replacen("0.1.0", "0.1.0+abc", 1));
+        assert!(with_commit_in_version("[workspace]\n", "abc").is_err());
+    }
+
+    #[test]
+    fn old_programs_are_checked_with_each_feature_that_needs_no_tool() {
+        let package = Manifest::parse("[package]\nname = \"p\"\n[features]\nkerberos = []\nzk = []\n");
+        assert_eq!(feature_flags(&package), ["--features=p/zk"]);
     }
 }

@@ -17,7 +17,7 @@ pub(crate) const FUZZ_SECONDS: u64 = 600;
 /// How many seeds each fuzz target runs in one process, far within its limit on processor time.
 const SEEDS_PER_BATCH: u64 = 50_000;
 
-const STORES: &[&str] = &["local", "etcd", "zk", "redis"];
+const STORES: &[&str] = &["local", "etcd", "zk", "redis", "postgres"];
 
 /// Runs all fuzz targets with the same seeds each time.
 pub(crate) fn fuzz_stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
@@ -71,34 +71,74 @@ pub(crate) enum Part {
     Workers,
 }
 
-/// Runs old and new processes side by side on each of `stores`, or on all: the platform beside that
-/// of each release, and `hactl` beside each released one.
-pub(crate) fn upgrade(workspace: &Workspace, part: Part, stores: &[&str]) -> Result<(), Failure> {
-    if let Some(unknown) = stores.iter().find(|store| !STORES.contains(store)) {
-        return Err(Failure::new(format!("unknown store `{unknown}`; there are {}", STORES.join(", "))));
-    }
-    let stores = if stores.is_empty() { STORES } else { stores };
-    let servers: Vec<&str> = stores.iter().copied().filter(|store| *store != "local").collect();
+/// Runs old and new processes side by side: the platform beside that of a release, and `hactl`
+/// beside a released one. `choice` names releases and stores. Where it names none, all are taken.
+pub(crate) fn upgrade(workspace: &Workspace, part: Part, choice: &[&str]) -> Result<(), Failure> {
+    let rounds = plan(part, choice)?;
     setup::run(workspace)?;
-    let releases: Vec<Release> =
-        RELEASES.into_iter().filter(|it| part == Part::All || it.has_hactl()).collect();
-    for release in &releases {
-        let programs = release.build(workspace, &servers)?;
-        for store in stores {
-            if part == Part::All {
-                platform_beside(workspace, *release, &programs.join("platform"), store)?;
-            }
-            if release.has_hactl() {
-                let only = if part == Part::Workers { "workers::" } else { "" };
-                let scenarios =
-                    format!("upgrade::{}::{only}", if *store == "local" { "file" } else { store });
-                let old = ("HA_TEST_RELEASED_HACTL", &*programs.join("hactl").display().to_string());
-                suite::soak(workspace, "hactl_scenarios", &[old], &["--test-threads", "4", &scenarios])?;
-            }
+    let mut summary = String::new();
+    for Round { release, stores, lacking } in rounds {
+        if !stores.is_empty() {
+            beside(workspace, part, release, &stores)?;
+            summary += &format!("\npassed beside {}: {}", release.commit, stores.join(", "));
+        }
+        if !lacking.is_empty() {
+            summary +=
+                &format!("\nskipped beside {}, which lacks it: {}", release.commit, lacking.join(", "));
         }
     }
-    let commits: Vec<&str> = releases.iter().map(|it| it.commit).collect();
-    println!("\npassed on {}, beside {}", stores.join(", "), commits.join(" and "));
+    println!("{summary}");
+    Ok(())
+}
+
+/// One release, and the chosen stores that it has and lacks.
+#[derive(Debug)]
+struct Round {
+    release: Release,
+    stores: Vec<&'static str>,
+    lacking: Vec<&'static str>,
+}
+
+fn plan(part: Part, choice: &[&str]) -> Result<Vec<Round>, Failure> {
+    let commits = RELEASES.map(|release| release.commit);
+    if let Some(unknown) = choice.iter().find(|word| !STORES.contains(word) && !commits.contains(word)) {
+        let (stores, commits) = (STORES.join(", "), commits.join(", "));
+        return Err(Failure::new(format!(
+            "unknown store or release `{unknown}`; there are {stores}, and {commits}"
+        )));
+    }
+    let is_chosen =
+        |name: &str, all: &[&str]| choice.contains(&name) || !all.iter().any(|it| choice.contains(it));
+    let round = |release: Release| {
+        let chosen = STORES.iter().copied().filter(|store| is_chosen(store, STORES));
+        let (stores, lacking) = chosen.partition(|store| *store != "postgres" || release.has_postgres);
+        Round { release, stores, lacking }
+    };
+    let releases = RELEASES.into_iter().filter(|it| is_chosen(it.commit, &commits));
+    let rounds: Vec<Round> = releases.filter(|it| part == Part::All || it.has_hactl()).map(round).collect();
+    if rounds.iter().all(|round| round.stores.is_empty()) {
+        return Err(Failure::new(
+            "nothing would run: that release lacks the store, or `hactl`; name a later one",
+        ));
+    }
+    Ok(rounds)
+}
+
+fn beside(workspace: &Workspace, part: Part, release: Release, stores: &[&str]) -> Result<(), Failure> {
+    let servers: Vec<&str> = stores.iter().copied().filter(|store| *store != "local").collect();
+    let programs = release.build(workspace, &servers)?;
+    let hactl = programs.join("hactl").display().to_string();
+    for store in stores {
+        if part == Part::All {
+            platform_beside(workspace, release, &programs.join("platform"), store)?;
+        }
+        if release.has_hactl() {
+            let only = if part == Part::Workers { "workers::" } else { "" };
+            let scenarios = format!("upgrade::{}::{only}", if *store == "local" { "file" } else { store });
+            let old = [("HA_TEST_RELEASE", release.commit), ("HA_TEST_RELEASED_HACTL", &hactl)];
+            suite::soak(workspace, "hactl_scenarios", &old, &["--test-threads", "4", &scenarios])?;
+        }
+    }
     Ok(())
 }
 
@@ -127,10 +167,36 @@ fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &
 mod tests {
     use super::*;
 
+    /// Each release with its stores, and behind `-` those that it skips.
+    fn planned(part: Part, choice: &[&str]) -> Vec<String> {
+        let line =
+            |it: Round| format!("{} {} -{}", it.release.commit, it.stores.join(","), it.lacking.join(","));
+        plan(part, choice).unwrap().into_iter().map(line).collect()
+    }
+
     #[test]
-    fn an_unknown_store_is_refused_with_the_known_ones() {
-        let failure =
-            upgrade(&Workspace::load().unwrap(), Part::All, &["zookeeper"]).unwrap_err().to_string();
-        assert_eq!(failure, "unknown store `zookeeper`; there are local, etcd, zk, redis");
+    fn an_unknown_word_is_refused_with_the_known_ones() {
+        let failure = plan(Part::All, &["zookeeper"]).unwrap_err().to_string();
+        assert!(
+            failure.contains("`zookeeper`; there are local, etcd, zk, redis, postgres, and 7cf2303"),
+            "{failure}"
+        );
+    }
+
+    #[test]
+    fn a_release_and_a_store_are_chosen_in_any_order() {
+        assert_eq!(planned(Part::All, &["postgres", "a4be32a"]), ["a4be32a postgres -"]);
+        assert_eq!(planned(Part::All, &["a4be32a"]), ["a4be32a local,etcd,zk,redis,postgres -"]);
+        assert_eq!(planned(Part::All, &[]).len(), RELEASES.len());
+    }
+
+    #[test]
+    fn a_release_skips_a_store_that_it_lacks_and_a_run_of_nothing_fails() {
+        assert_eq!(
+            planned(Part::Workers, &["zk", "postgres"])[..2],
+            ["2ca5d23 zk -postgres", "a4be32a zk,postgres -"]
+        );
+        assert!(plan(Part::All, &["2ca5d23", "postgres"]).is_err());
+        assert!(plan(Part::Workers, &["7cf2303"]).is_err());
     }
 }
