@@ -216,8 +216,7 @@ class Uses(Crate):
         self.say(f"#[derive(Debug)]\nstruct Own{mark};")
         self.require(path, trait, f"Own{mark}")
         for each in map(self.item, trait["items"]):
-            ((kind, inner),) = each["inner"].items()
-            if kind == "function":
+            if "function" in each["inner"]:
                 self.call(f"<Own{mark} as {path}>::{each['name']}", each, f"Own{mark}")
                 self.lines[-1] = self.lines[-1].replace(f"Own{mark}::", f"<Own{mark} as {path}>::")
 
