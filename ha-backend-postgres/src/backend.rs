@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::backend::{self, CheckedSession, EndReason, SessionContext, SessionProtocol, lock};
-use ha_core::runtime::Backoff;
+use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome, Page,
     Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
@@ -18,6 +18,7 @@ use crate::client::{Dialer, Servers};
 use crate::commit::PostgresSession;
 use crate::config::{Failover, PostgresConfig};
 use crate::error::malformed;
+use crate::examine::{self, Examination};
 use crate::read;
 use crate::session::{Namespace, SessionInner};
 use crate::watch::Watches;
@@ -50,6 +51,17 @@ impl PostgresBackend {
             capabilities: Arc::new(capabilities),
             namespaces: Arc::default(),
         }
+    }
+
+    /// Asks the primary about what the guarantees depend on. It installs and changes nothing.
+    ///
+    /// # Errors
+    /// `Unavailable` if no primary answers, and `Denied` if it refuses the role.
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    pub async fn examine(&self, runtime: Arc<dyn Runtime>) -> Result<Examination, Error> {
+        examine::primary(&Dialer::new(Arc::clone(&self.servers), runtime)?).await
     }
 
     fn namespace(&self, request: &SessionRequest) -> Arc<Namespace> {

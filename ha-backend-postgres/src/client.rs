@@ -56,7 +56,8 @@ pub(crate) struct Connection {
 /// What a server says without being asked.
 #[derive(Debug, Default)]
 pub(crate) struct Signals {
-    pub(crate) has_warning: AtomicBool,
+    /// The server has warned that a commit did not wait for its standby.
+    pub(crate) has_skipped_standby: AtomicBool,
     pub(crate) bell: Notify,
     pub(crate) closed: CancellationToken,
 }
@@ -263,7 +264,11 @@ impl Signals {
             AsyncMessage::Notification(_) => self.bell.notify_one(),
             AsyncMessage::Notice(notice) if notice.parsed_severity() == Some(Severity::Warning) => {
                 tracing::warn!(warning = notice.message(), "the PostgreSQL server warns");
-                self.has_warning.store(true, Ordering::SeqCst);
+                // Most warnings share one code, and their texts are translated. So the source file
+                // tells them apart. A warning without one may be that of the standby.
+                if notice.file().is_none_or(|file| file.contains("syncrep")) {
+                    self.has_skipped_standby.store(true, Ordering::SeqCst);
+                }
             }
             _ => {}
         }

@@ -43,6 +43,7 @@
 //
 //   config, error, keys    what the user says, what can fail, what is stored
 //   tls, client, schema    connections to the primary; the SQL in `sql/`, and its installation
+//   examine                what `hactl doctor` asks the server
 //   session                one call of a procedure; the renewal and the end of a session
 //   txn, batch             a transaction as arguments; many of them in one call
 //   read, watch            pages; watches
@@ -54,6 +55,7 @@ mod client;
 mod commit;
 mod config;
 mod error;
+mod examine;
 #[cfg(test)]
 mod fuzz_test;
 mod keys;
@@ -66,3 +68,4 @@ mod watch;
 
 pub use backend::PostgresBackend;
 pub use config::PostgresConfig;
+pub use examine::Examination;

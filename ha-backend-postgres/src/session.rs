@@ -212,12 +212,12 @@ impl SessionInner {
         arguments
             .extend(call.arguments.iter().map(|(value, of)| (&**value as &(dyn ToSql + Sync), of.clone())));
         let (text, operation) = (call.text(&self.config().schema), call.operation);
-        connection.signals.has_warning.store(false, Ordering::SeqCst);
+        connection.signals.has_skipped_standby.store(false, Ordering::SeqCst);
         let row = connection
             .answer(operation, call.timeout, connection.client.query_typed_one(&text, &arguments))
             .await?;
         // A cancelled wait for the standby ends in a success with a warning.
-        if failover == Failover::Sync && connection.signals.has_warning.load(Ordering::SeqCst) {
+        if failover == Failover::Sync && connection.signals.has_skipped_standby.load(Ordering::SeqCst) {
             return Err(connection
                 .error(ErrorKind::Unavailable, operation)
                 .because("the server has warned that it did not wait for its standby; is that connected?"));

@@ -8,34 +8,41 @@
 -- 3. It passes the barrier: it waits, without those locks, until all earlier WAL is durable.
 --
 -- A procedure answers after its last commit, so a client that stops reading holds no lock.
+--
+-- An upgrade runs this file and the other files of routines again. Sessions of users run the
+-- routines with their own settings, so a literal with a backslash has the form E'...'.
 
-create function ha.span(micros bigint) returns interval language sql immutable as $$
+-- The formats that this schema serves. Format 2 has the tables and calls of 1, and other routines
+-- behind them.
+create or replace function ha.formats() returns int[] language sql immutable as $$ select array[1, 2] $$;
+
+create or replace function ha.span(micros bigint) returns interval language sql immutable as $$
     select micros * interval '1 microsecond'
 $$;
 
-create function ha.micros(span interval) returns bigint language sql immutable as $$
+create or replace function ha.micros(span interval) returns bigint language sql immutable as $$
     select (date_part('epoch', span) * 1e6)::bigint
 $$;
 
-create function ha.hash(bytes bytea) returns int language sql immutable as $$
+create or replace function ha.hash(bytes bytea) returns int language sql immutable as $$
     select hashtext(encode(bytes, 'hex'))
 $$;
 
 -- Locks are taken in this order: the namespace, recipes, gates. The lock of a namespace has the
 -- number 0. A recipe is the first two segments of a collection, and shares one of 256 locks.
 -- Commits of one recipe become visible in the order of their revisions. Other commits commute.
-create function ha.recipe_lock(recipe bytea) returns int language sql immutable as $$
+create or replace function ha.recipe_lock(recipe bytea) returns int language sql immutable as $$
     select 1 + (ha.hash(recipe) & 255)
 $$;
 
 -- Transactions of users hold the gates of an entry and of its owner shared while they commit. Row
 -- locks alone are not fair: shared ones that overlap would keep a release out for ever.
-create function ha.gate(place bytea, name bytea) returns bigint language sql immutable as $$
+create or replace function ha.gate(place bytea, name bytea) returns bigint language sql immutable as $$
     select hashtextextended(encode(place || name, 'hex'), 0)
 $$;
 
 -- Begins a deciding transaction. `mode` is that of the lock of the namespace.
-create function ha.prepare(space bytea, mode text) returns void language plpgsql as $$
+create or replace function ha.prepare(space bytea, mode text) returns void language plpgsql as $$
 begin
     -- A cached plan outlives the time in which a table was small, so each has to use its index.
     perform set_config('synchronous_commit', 'off', true), set_config('lock_timeout', '2s', true),
@@ -48,12 +55,13 @@ begin
         end;
 end $$;
 
-create view ha.trusted as
+create or replace view ha.trusted as
     select n.* from ha.namespace n join ha.witness w using (space)
-    where w.started = pg_postmaster_start_time() and w.home = 'ha.entry'::regclass::oid
-      and w.xmin = w.born::xid;
+    where w.started = pg_postmaster_start_time() and w.xmin = w.born::xid and w.home = (
+        select (pg_relation_filenode('ha.entry')::bigint # d.xmin::text::bigint)::oid
+        from pg_database d where datname = current_database());
 
-create function ha.look(c ha.caller) returns ha.state language plpgsql as $$
+create or replace function ha.look(c ha.caller) returns ha.state language plpgsql as $$
 declare state ha.state;
 begin
     select n.generation, n.hold_until, n.due, s.deadline, s.epoch into state
@@ -64,13 +72,13 @@ begin
 end $$;
 
 -- Whether the namespace needs a new generation, or a session may have run out.
-create function ha.is_due(state ha.state, for_others bool) returns bool language sql as $$
+create or replace function ha.is_due(state ha.state, for_others bool) returns bool language sql as $$
     select state.generation is null or (for_others and state.due < clock_timestamp())
         or (state.deadline < clock_timestamp() and state.hold_until < clock_timestamp()) is true
 $$;
 
 -- Begins a generation of one namespace, and writes its witness.
-create function ha.certify(named bytea, until timestamptz, ttl interval) returns void
+create or replace function ha.certify(named bytea, until timestamptz, ttl interval) returns void
 language plpgsql as $$
 begin
     insert into ha.namespace as n values (named, nextval('ha.revision'), until, ttl, '-infinity')
@@ -78,11 +86,13 @@ begin
         hold_until = greatest(n.hold_until, until), due = excluded.due;
     delete from ha.witness where space = named;
     insert into ha.witness
-    values (named, pg_postmaster_start_time(), 'ha.entry'::regclass, pg_current_xact_id());
+    select named, pg_postmaster_start_time(),
+        (pg_relation_filenode('ha.entry')::bigint # d.xmin::text::bigint)::oid, pg_current_xact_id()
+    from pg_database d where datname = current_database();
 end $$;
 
 -- Ends the watchers that have run out, those of a session, or all. Returns them, to be rung.
-create function ha.dismiss(named bytea, before timestamptz, of_session bigint) returns bigint[]
+create or replace function ha.dismiss(named bytea, before timestamptz, of_session bigint) returns bigint[]
 language plpgsql as $$
 declare gone bigint[];
 begin
@@ -97,7 +107,7 @@ end $$;
 
 -- The server may have forgotten grants. Nothing is granted until their holders have given up, and
 -- revisions go on above the forgotten ones.
-create function ha.begin_generation(c ha.caller) returns bigint[] language plpgsql as $$
+create or replace function ha.begin_generation(c ha.caller) returns bigint[] language plpgsql as $$
 declare
     ttl interval := ha.span(c.hold);
     longest interval := (select n.longest from ha.namespace n where space = c.space);
@@ -123,7 +133,7 @@ begin
 end $$;
 
 -- Writes the mail of one change. Returns the watchers to be rung.
-create function ha.tell(at_place bytea, named bytea, born bigint, changed bigint) returns bigint[]
+create or replace function ha.tell(at_place bytea, named bytea, born bigint, changed bigint) returns bigint[]
 language plpgsql as $$
 declare bells bigint[];
 begin
@@ -137,7 +147,7 @@ begin
 end $$;
 
 -- Ends a session, and deletes its entries at one revision. The namespace is locked exclusively.
-create function ha.finish(named bytea, ended bigint) returns bigint[] language plpgsql as $$
+create or replace function ha.finish(named bytea, ended bigint) returns bigint[] language plpgsql as $$
 declare bells bigint[]; e record; changed bigint;
 begin
     delete from ha.session where id = ended and space = named;
@@ -154,7 +164,7 @@ begin
 end $$;
 
 -- Does what is due. The namespace is locked exclusively.
-create function ha.tend(c ha.caller) returns bigint[] language plpgsql as $$
+create or replace function ha.tend(c ha.caller) returns bigint[] language plpgsql as $$
 declare state ha.state := ha.look(c); bells bigint[]; ended bigint; retry timestamptz;
 begin
     if not ha.is_due(state, true) then return null; end if;
@@ -185,7 +195,7 @@ end $$;
 --
 -- It admits the outboxes of the caller's work-sets for a quarter of a second. If rows are left
 -- then, it still admits those with the `ids` that the call is going to read.
-create procedure ha.enter(c ha.caller, mode text, inout state ha.state, inout bells bigint[],
+create or replace procedure ha.enter(c ha.caller, mode text, inout state ha.state, inout bells bigint[],
     ids bytea[] default '{}') language plpgsql as $$
 declare base bytea; only_ids bytea[]; has_more bool;
 begin
@@ -219,14 +229,14 @@ begin
     end if;
 end $$;
 
-create function ha.is_lost(c ha.caller, state ha.state) returns bool language sql immutable as $$
+create or replace function ha.is_lost(c ha.caller, state ha.state) returns bool language sql immutable as $$
     select c.session is not null and state.deadline is null
 $$;
 
 -- Commits, rings, and passes the barrier. It puts the state of the store in front of `numbers`:
 -- whether the session is lost, its epoch, the generation, the revision, and the microseconds until
 -- the hold ends and until a session can run out.
-create procedure ha.leave(c ha.caller, state ha.state, bells bigint[], inout numbers bigint[])
+create or replace procedure ha.leave(c ha.caller, state ha.state, bells bigint[], inout numbers bigint[])
 language plpgsql as $$
 declare clock timestamptz := clock_timestamp();
 begin

@@ -2,7 +2,7 @@
 -- Commits, pages and watches.
 
 -- An entry as `keys.rs` reads it. `tag` says which page or watch it belongs to.
-create function ha.pack(tag bigint, created bigint, modified bigint, owner bigint, name bytea, value bytea)
+create or replace function ha.pack(tag bigint, created bigint, modified bigint, owner bigint, name bytea, value bytea)
 returns bytea language sql immutable as $$
     select int8send(tag) || int8send(created) || int8send(modified) || int8send(coalesce(owner, 0))
         || int2send(length(name)::int2) || name || value
@@ -11,7 +11,7 @@ $$;
 -- Reads the pages with the numbers `wanted`, which are their tags. A sort is n: by name after the
 -- page's name, 1: only that name, o: oldest first, y: youngest first. The caller knows that no
 -- entry is older than the page's `low`, so the scan passes no dead rows there.
-create function ha.pages(wanted int[], places bytea[], sorts "char"[], names bytea[],
+create or replace function ha.pages(wanted int[], places bytea[], sorts "char"[], names bytea[],
     lows bigint[], highs bigint[], limits int[]) returns bytea[] language plpgsql as $$
 declare entries bytea[];
 begin
@@ -48,14 +48,15 @@ end $$;
 -- whose transaction has none. Returns the watchers to be rung.
 --
 -- A subquery finds each row. The plan of a join would suit the size that the table once had.
-create function ha.apply(session bigint, first int, last int, txns int[], revisions bigint[],
+create or replace function ha.apply(session bigint, first int, last int, txns int[], revisions bigint[],
     kinds "char"[], places bytea[], names bytea[], contents bytea[]) returns bigint[]
 language plpgsql as $$
-declare bells bigint[]; changed int[]; has_items bool;
+declare bells bigint[]; changed int[]; has_items bool; locked bigint;
 begin
     if kinds[first:last] && '{U,D}' then
-        select array_agg(step), bool_or(places[step] like '%\377item\377'), count(pg_advisory_xact_lock(gate))
-        into changed, has_items
+        select array_agg(step), bool_or(places[step] like E'%\\377item\\377'),
+            count(pg_advisory_xact_lock(gate))
+        into changed, has_items, locked
         from (select step, ha.gate(places[step], names[step]) gate from generate_series(first, last) step
               where kinds[step] in ('U', 'D') and revisions[txns[step]] is not null order by gate) gates;
     end if;
@@ -104,7 +105,7 @@ end $$;
 --
 -- The numbers are the revisions of the transactions, then their verdicts: 0 if it is applied, -1 if
 -- the hold refuses it, or its failed step. A batch of an old epoch or generation gets no numbers.
-create procedure ha.commit(c ha.caller, epoch bigint, recipes bytea[], rounds int[],
+create or replace procedure ha.commit(c ha.caller, epoch bigint, recipes bytea[], rounds int[],
     operations bigint[], grants bool[], last_steps int[], last_pages int[],
     txns int[], kinds "char"[], places bytea[], names bytea[], stamps bigint[], contents bytea[],
     page_places bytea[], sorts "char"[], page_names bytea[], lows bigint[], highs bigint[], limits int[],
@@ -159,21 +160,22 @@ begin
 end $$;
 
 -- The segments that follow `prefix`, from the place `start` on: one descent of the index for each.
-create procedure ha.collections(c ha.caller, prefix bytea, start bytea, most int,
+-- Commits go on meanwhile. A segment that has entries all the time is found in any case.
+create or replace procedure ha.collections(c ha.caller, prefix bytea, start bytea, most int,
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[]; rest bytea; segment bytea;
 begin
     -- A work-set may have nothing but its outbox yet.
     c.work_sets := array(select distinct work_set from ha.outbox
-        where work_set >= prefix and work_set < prefix || '\xff'::bytea and position > 0);
-    call ha.enter(c, 'exclusive', state, bells);
+        where work_set >= prefix and work_set < prefix || E'\\xff'::bytea and position > 0);
+    call ha.enter(c, 'shared', state, bells);
     for turn in 1 .. most loop
         select substr(place, length(prefix) + 1) into rest from ha.entry
-        where place > start and place < prefix || '\xff'::bytea order by place limit 1;
+        where place > start and place < prefix || E'\\xff'::bytea order by place limit 1;
         exit when not found;
-        segment := substr(rest, 1, position('\xff'::bytea in rest) - 1);
+        segment := substr(rest, 1, position(E'\\xff'::bytea in rest) - 1);
         entries := entries || ha.pack(0, 0, 0, 0, segment, '');
-        start := prefix || segment || '\xffff'::bytea;
+        start := prefix || segment || E'\\xffff'::bytea;
     end loop;
     call ha.leave(c, state, bells, numbers);
 end $$;
@@ -184,7 +186,7 @@ end $$;
 -- watch, and that of a snapshot is its position in `begun`. A removal has its negative revision as
 -- `modified`. The one number is the `oldest` sender for the next call; the first call has none. A
 -- watcher that the store does not know any more gets no number.
-create procedure ha.follow(c ha.caller, me bigint, oldest bigint, ended bigint[],
+create or replace procedure ha.follow(c ha.caller, me bigint, oldest bigint, ended bigint[],
     begun bigint[], recipes bytea[], places bytea[], names bytea[],
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[]; until timestamptz; life interval := '30s';

@@ -4,7 +4,8 @@
 
 -- Reads a stored item: eight numbers, two texts, and the payload with its headers. The first text of
 -- a done item is the end of its retention, in hexadecimal milliseconds.
-create function ha.read_item(value bytea, out until text, out payload bytea) language plpgsql immutable as $$
+create or replace function ha.read_item(value bytea, out until text, out payload bytea)
+language plpgsql immutable as $$
 declare n bigint[] := '{0,0}';
 begin
     for field in 1 .. 9 loop
@@ -16,49 +17,82 @@ begin
 end $$;
 
 -- Whether an item is done or cancelled: it begins with the format 1 and the stage 1.
-create function ha.has_ended(value bytea) returns bool language sql immutable as $$
-    select substr(value, 1, 2) = '\x0101'
+create or replace function ha.has_ended(value bytea) returns bool language sql immutable as $$
+    select substr(value, 1, 2) = E'\\x0101'
 $$;
 
 -- The guards of a claim. The first one is that of its item.
-create function ha.claim_guards(namespace text, fence text) returns ha.guard[] language plpgsql stable as $$
+create or replace function ha.claim_guards(namespace text, fence text) returns ha.guard[]
+language plpgsql stable as $$
 declare guards ha.guard[] := ha.guards(namespace, fence);
 begin
-    if (guards[1]).place not like '%\377work\377%\377item\377'::bytea or (guards[1]).modified is null then
+    if (guards[1]).place not like E'%\\377work\\377%\\377item\\377'::bytea
+        or (guards[1]).modified is null then
         raise invalid_parameter_value using message = 'this is not the fence of a claim',
             hint = 'Other grants have check_fence. In a combined fence the claim comes first.';
     end if;
     return guards;
 end $$;
 
--- The result with which a transaction has completed the item of this claim, or null.
-create function ha.result(namespace text, fence text) returns jsonb language plpgsql
-security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
-declare item ha.guard := (ha.claim_guards(namespace, fence))[1];
+-- The result with which this transaction or an earlier one has completed the item of this claim,
+-- or null.
+--
+-- It must take no predicate lock. One on a page of `ha.completed` or on `ha.pending` would make
+-- serializable transactions fail each other, although their items differ.
+create or replace function ha.result(namespace text, fence text) returns jsonb language plpgsql
+security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_tidscan = on as $$
+declare
+    item ha.guard := (ha.claim_guards(namespace, fence))[1];
+    own tid[] := nullif(current_setting(
+        format('toolkit.marks_%s_%s', 'ha.pending'::regclass::oid, ha.hash(item.name) & 63), true), '');
+    mark jsonb;
 begin
-    return (select result from ha.completed where place = item.place and name = item.name);
+    select p.result into mark from ha.pending p
+    where p.ctid = any (own) and (p.guards[1]).place = item.place and (p.guards[1]).name = item.name;
+    if found then return mark; end if;
+    if current_setting('transaction_isolation') <> 'serializable'
+        or current_setting('transaction_read_only')::bool then
+        return (select c.result from ha.completed c where c.place = item.place and c.name = item.name);
+    end if;
+    -- An insertion finds the row that it conflicts with, and takes no predicate lock for that. It
+    -- is rolled back, so that it holds up no later claim. No mark is an empty array.
+    begin
+        insert into ha.completed as c values (item.place, item.name, '[]')
+        on conflict (place, name) do update set result = jsonb_build_array(c.result)
+        returning c.result -> 0 into mark;
+        raise sqlstate 'HA003';
+    exception when sqlstate 'HA003' then
+        return mark;
+    end;
 end $$;
 
 -- Like check_fence, and marks the item at COMMIT. Returns false if it has that mark already.
-create function ha.complete(namespace text, fence text, result jsonb default 'null') returns bool
+create or replace function ha.complete(namespace text, fence text, result jsonb default 'null') returns bool
 language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
-declare guards ha.guard[] := ha.claim_guards(namespace, fence); gates bigint[] := ha.require(guards);
+declare
+    guards ha.guard[] := ha.claim_guards(namespace, fence); gates bigint[] := ha.require(guards);
+    -- Lists the rows of `ha.pending` with the marks of this transaction, for `ha.result`. A rollback
+    -- to a savepoint resets it too. There are several lists, to keep each short in a large batch.
+    list text :=
+        format('toolkit.marks_%s_%s', 'ha.pending'::regclass::oid, ha.hash((guards[1]).name) & 63);
+    address tid;
 begin
     if octet_length(convert_to(result::text, 'UTF8')) > 32768 then
         raise program_limit_exceeded using message = 'a result has at most 32768 bytes of JSON';
     end if;
-    if exists (select from ha.completed where place = (guards[1]).place and name = (guards[1]).name) then
+    if ha.result(namespace, fence) is not null then
         -- The caller is going to skip its work. If it writes anyway, the fence holds for that too.
         insert into ha.pending values (guards, gates, null);
         return false;
     end if;
-    insert into ha.pending values (guards, gates, coalesce(result, 'null'));
+    insert into ha.pending values (guards, gates, coalesce(result, 'null')) returning ctid into address;
+    perform set_config(list, (nullif(current_setting(list, true), '')::tid[] || address)::text, true);
     return true;
 end $$;
 
 -- Deletes the marks of the items that `steps` are about to end, remove or replace. A removal has an
 -- empty content. A retry, a rescue and a redrive keep the payload, and so the mark.
-create function ha.unmark(steps int[], places bytea[], names bytea[], contents bytea[]) returns void
+create or replace function ha.unmark(steps int[], places bytea[], names bytea[], contents bytea[]) returns void
 language plpgsql as $$
 begin
     delete from ha.completed where ctid = any (array(
@@ -71,7 +105,7 @@ begin
 end $$;
 
 -- Adds an item if the transaction commits. It writes only the outbox, so it locks no work-set.
-create function ha.add(namespace text, work_set text, id text, payload jsonb) returns void
+create or replace function ha.add(namespace text, work_set text, id text, payload jsonb) returns void
 language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
     -- The text of a jsonb never ends in white space. The core reserves that part of a payload.
@@ -94,7 +128,7 @@ end $$;
 
 -- Counts items that have become ready, of which `renewed` were done. A worker that takes this tally
 -- over compares only `created`, so it is replaced, not updated.
-create function ha.count_admitted(tallies bytea, changed bigint, ready bigint, renewed bigint)
+create or replace function ha.count_admitted(tallies bytea, changed bigint, ready bigint, renewed bigint)
 returns bigint[] language plpgsql as $$
 declare earlier bytea; n bigint[];
 begin
@@ -105,7 +139,7 @@ begin
         ready := ready + n[1] / 2;
         renewed := renewed + ((ha.read_number(earlier, n[2]::int + 1))[1] + 1) / 2;
     end if;
-    insert into ha.entry values (tallies, 'sql', changed, changed, null, '\x01'::bytea
+    insert into ha.entry values (tallies, 'sql', changed, changed, null, E'\\x01'::bytea
         || ha.number(2 * ready) || ha.number(0) || ha.number(greatest(2 * renewed - 1, 0)) || ha.number(0));
     return ha.tell(tallies, 'sql', changed, changed);
 end $$;
@@ -113,7 +147,7 @@ end $$;
 -- Turns rows of the outbox into open items and one list in `ready`, as the core would write them.
 -- It takes the first rows, or those with `only_ids`. A row is dropped if its id exists, unless that
 -- item has ended and its retention is over.
-create function ha.admit(space bytea, base bytea, only_ids bytea[], out rung bigint[], out is_full bool)
+create or replace function ha.admit(space bytea, base bytea, only_ids bytea[], out rung bigint[], out is_full bool)
 language plpgsql as $$
 declare
     items bytea := base || ha.place('item'); ready bytea := base || ha.place('ready');
@@ -138,7 +172,8 @@ begin
         list := coalesce(list, convert_to(format('127-%s-sql.%s',
             lpad(to_hex(ha.micros(new.added - to_timestamp(0)) / 1000), 12, '0'), to_hex(changed)), 'UTF8'));
         insert into ha.entry as e values (items, new.id, changed, changed, null,
-            '\x0100000000000000'::bytea || ha.number(length(list)) || list || '\x00'::bytea || new.payload)
+            E'\\x0100000000000000'::bytea || ha.number(length(list)) || list
+                || E'\\x00'::bytea || new.payload)
         on conflict (place, name) do update set value = excluded.value, modified = changed
         where case when ha.has_ended(e.value) then (ha.read_item(e.value)).until < clock collate "C" end
         returning created into born;
@@ -152,12 +187,7 @@ begin
     if count = 0 then return; end if;
     insert into ha.entry
     values (ready, list, changed, changed, null,
-        '\x01'::bytea || ha.number(bytes) || ha.number(count) || ids);
+        E'\\x01'::bytea || ha.number(bytes) || ha.number(count) || ids);
     rung := rung || ha.tell(ready, list, changed, changed)
         || ha.count_admitted(base || ha.place('tally'), changed, count, renewed);
 end $$;
-
--- Revisions begin at the time in microseconds, so they grow beyond those of a dropped schema.
-select setval('ha.revision', ha.micros(clock_timestamp() - to_timestamp(0)));
-select ha.certify('', to_timestamp(0), '0');
-revoke execute on all routines in schema ha from public;

@@ -2,7 +2,7 @@
 -- The life of a session. Each procedure answers with `numbers` and `entries`.
 
 -- Opens the session `id`. Without one it shows that an observer can work.
-create procedure ha.open(c ha.caller, id bigint, node bytea, micros bigint,
+create or replace procedure ha.open(c ha.caller, id bigint, node bytea, micros bigint,
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[]; ttl interval := ha.span(micros);
 begin
@@ -17,7 +17,7 @@ end $$;
 
 -- It locks only the row of the session, so it waits for no commit. It also deletes the receipts
 -- that the process needs no more.
-create procedure ha.renew(c ha.caller, needless_from bigint, needed_from bigint,
+create or replace procedure ha.renew(c ha.caller, needless_from bigint, needed_from bigint,
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[];
 begin
@@ -30,7 +30,7 @@ begin
 end $$;
 
 -- Ends the caller's session, or another one.
-create procedure ha.end_session(c ha.caller, ended bigint,
+create or replace procedure ha.end_session(c ha.caller, ended bigint,
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[];
 begin
@@ -42,7 +42,7 @@ begin
 end $$;
 
 -- Leaves the epoch `stale`. The lock waits for the commits that were admitted in it.
-create procedure ha.fence(c ha.caller, stale bigint,
+create or replace procedure ha.fence(c ha.caller, stale bigint,
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[];
 begin
@@ -53,7 +53,7 @@ begin
 end $$;
 
 -- Answers with the revision at which an operation was applied, if it was.
-create procedure ha.find(c ha.caller, sought bigint,
+create or replace procedure ha.find(c ha.caller, sought bigint,
     out numbers bigint[], out entries bytea[]) language plpgsql as $$
 declare state ha.state; bells bigint[];
 begin

@@ -11,9 +11,6 @@ begin
     end if;
 end $$;
 
--- The formats that this schema serves. A later release adds routines, and its format here.
-create function ha.formats() returns int[] language sql immutable as $$ select array[1] $$;
-
 -- Without a cache, its values follow the order of the calls.
 create sequence ha.revision cache 1;
 -- Setting it always writes WAL, and leaves no dead row.
@@ -29,8 +26,10 @@ create table ha.namespace (
 );
 
 -- A row proves that the server has forgotten nothing of a namespace. A crash, a promotion and a
--- physical restore empty the table. A restart changes `started`. A restored dump changes `home`,
--- or writes the row in another transaction than `born`.
+-- physical restore empty the table. A restart changes `started`. A restored dump writes the row in
+-- another transaction than `born`. `home` combines the file of `ha.entry` with the version of the
+-- database's row in the catalog. It changes when the table is truncated, and when the database is
+-- copied or renamed.
 create unlogged table ha.witness (
     space   bytea primary key,
     started timestamptz not null,
@@ -122,6 +121,13 @@ create table ha.completed (
     result jsonb not null,
     primary key (place, name)
 );
+
+-- One condition of a fence. Without `modified` the entry may have any value.
+create type ha.guard as (place bytea, name bytea, created bigint, modified bigint);
+
+-- A row lives within one transaction, and makes its COMMIT check the guards again.
+create unlogged table ha.pending (guards ha.guard[] not null, gates bigint[] not null, result jsonb)
+with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
 
 -- What every call says about its sender.
 create type ha.caller as (

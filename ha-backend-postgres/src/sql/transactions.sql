@@ -1,24 +1,25 @@
 
 -- Fences in the transactions of users: `check_fence`, and the check at their COMMIT.
 
-create function ha.place(variadic segments text[]) returns bytea language sql stable as $$
-    select string_agg(convert_to(segment, 'UTF8') || '\xff'::bytea, '' order by position)
+create or replace function ha.place(variadic segments text[]) returns bytea language sql stable as $$
+    select string_agg(convert_to(segment, 'UTF8') || E'\\xff'::bytea, '' order by position)
     from unnest(segments) with ordinality parts (segment, position)
 $$;
 
 -- The core stores a number with seven bits in each byte, the lowest first.
-create function ha.number(n bigint) returns bytea language plpgsql immutable as $$
+create or replace function ha.number(n bigint) returns bytea language plpgsql immutable as $$
 declare bytes bytea := '';
 begin
     while n > 127 loop
-        bytes := bytes || set_byte('\x00', 0, (n & 127 | 128)::int);
+        bytes := bytes || set_byte(E'\\x00', 0, (n & 127 | 128)::int);
         n := n >> 7;
     end loop;
-    return bytes || set_byte('\x00', 0, n::int);
+    return bytes || set_byte(E'\\x00', 0, n::int);
 end $$;
 
 -- The number at the offset `at`, and the offset behind it.
-create function ha.read_number(bytes bytea, at int) returns bigint[] language plpgsql immutable as $$
+create or replace function ha.read_number(bytes bytea, at int) returns bigint[]
+language plpgsql immutable as $$
 declare n bigint := 0; byte bigint;
 begin
     for step in 0 .. 8 loop
@@ -30,11 +31,9 @@ begin
     raise invalid_parameter_value using message = 'this is not the whole text of a fence';
 end $$;
 
--- One condition of a fence. Without `modified` the entry may have any value.
-create type ha.guard as (place bytea, name bytea, created bigint, modified bigint);
-
 -- Reads the text of a `Fence`.
-create function ha.guards(namespace text, fence text) returns ha.guard[] language plpgsql stable as $$
+create or replace function ha.guards(namespace text, fence text) returns ha.guard[]
+language plpgsql stable as $$
 declare guards ha.guard[]; g ha.guard; bytes bytea; n bigint[]; is_of_state bool; parts int;
 begin
     fence := lower(btrim(fence, E' \t\r\n'));
@@ -53,7 +52,7 @@ begin
         g.place := '';
         g.name := convert_to(namespace, 'UTF8');
         for part in 0 .. parts loop
-            g.place := g.place || g.name || '\xff'::bytea;
+            g.place := g.place || g.name || E'\\xff'::bytea;
             n := ha.read_number(bytes, n[2]::int);
             n[1] := least(n[1], length(bytes));
             g.name := substr(bytes, n[2]::int + 1, n[1]::int);
@@ -73,14 +72,14 @@ begin
     return guards;
 end $$;
 
-create function ha.refuse() returns void language plpgsql as $$
+create or replace function ha.refuse() returns void language plpgsql as $$
 begin
     raise 'the grant is not held any more' using errcode = 'HA001',
         hint = 'Roll back and stop the work. If this happens every time, check the namespace.';
 end $$;
 
 -- Fails unless the guards hold now. It locks nothing. Returns the gates of their entries and owners.
-create function ha.require(guards ha.guard[]) returns bigint[] language plpgsql as $$
+create or replace function ha.require(guards ha.guard[]) returns bigint[] language plpgsql as $$
 declare g ha.guard; session bigint; gates bigint[];
 begin
     foreach g in array guards loop
@@ -93,13 +92,9 @@ begin
     return gates;
 end $$;
 
--- A row lives within one transaction, and makes its COMMIT check the guards again.
-create unlogged table ha.pending (guards ha.guard[] not null, gates bigint[] not null, result jsonb)
-with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
-
 -- From here to the end of the COMMIT no process can release, expire or take over the grant.
-create function ha.at_commit() returns trigger language plpgsql
-security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
+create or replace function ha.at_commit() returns trigger language plpgsql
+security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_tidscan = on as $$
 declare g ha.guard;
 begin
     -- SET CONSTRAINTS can run this early. A client that freezes then must not keep the locks.
@@ -125,13 +120,8 @@ begin
     return null;
 end $$;
 
-create constraint trigger at_commit after insert on ha.pending
-    deferrable initially deferred for each row execute function ha.at_commit();
--- Also with session_replication_role = replica.
-alter table ha.pending enable always trigger at_commit;
-
 -- Fails now if the grant is gone, and makes COMMIT fail if it is gone by then.
-create function ha.check_fence(namespace text, fence text) returns void language plpgsql
+create or replace function ha.check_fence(namespace text, fence text) returns void language plpgsql
 security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
 declare guards ha.guard[] := ha.guards(namespace, fence);
 begin

@@ -9,12 +9,12 @@ use std::time::Duration;
 use ha_conformance::CommitFault;
 use ha_conformance::servers::Test;
 use ha_conformance::servers::testbed::run;
-use ha_core::spi::{Collection, Entry, Name, Page, Txn};
+use ha_core::spi::{Collection, CollectionPage, Entry, Name, Page, Txn};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::gateway::Gateway;
-use crate::server::sql;
+use crate::server::{client, sql};
 use crate::site::{key, session, soon, start, take, things, through, until, write};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("commits", run:
@@ -24,6 +24,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("commits", run:
     a_warning_of_the_server_fails_no_renewal_that_needs_no_standby,
     a_crash_under_load_loses_no_answered_commit,
     a_client_that_freezes_while_it_sends_or_reads_holds_no_lock,
+    a_listing_of_collections_holds_up_no_commit,
 );
 
 /// A gateway on which the next commits meet the faults that the test pushes, the last one first.
@@ -171,4 +172,26 @@ async fn a_client_that_freezes_while_it_sends_or_reads_holds_no_lock() {
     until(&server, "exists (select from pg_stat_activity where wait_event = 'ClientWrite')").await;
     assert_eq!(sql(&server, "select count(*) from pg_locks where locktype = 'advisory'"), "0");
     write(&*other, take("a")).await;
+}
+
+async fn a_listing_of_collections_holds_up_no_commit() {
+    let server = start(&[]);
+    let url = format!("{}?timeout=60s", server.url());
+    let (lister, writer, obstacle) = (session(&url).await, session(&url).await, client(&server.url()).await);
+    // The listing admits this item, and stands still in the middle of that.
+    sql(
+        &server,
+        "select ha.add('faults', 'jobs', 'a', '1'); \
+         create function stand() returns trigger language plpgsql set lock_timeout = 0 \
+         as 'begin perform pg_advisory_xact_lock(7); return null; end'; \
+         create trigger stand after delete on ha.outbox execute function stand()",
+    );
+    obstacle.batch_execute("select pg_advisory_lock(7)").await.unwrap();
+    let listing =
+        tokio::spawn(async move { lister.collections(CollectionPage::below(&[], 10).unwrap()).await });
+    until(&server, "exists (select from pg_locks where objid = 7 and not granted)").await;
+    soon("the commit is answered", write(&*writer, take("a"))).await;
+    assert!(!listing.is_finished());
+    drop(obstacle);
+    assert!(listing.await.unwrap().unwrap().names().iter().any(|name| name.as_str() == "work"));
 }

@@ -1,13 +1,11 @@
-//! Servers that forget: restarts, promotions and restored backups, and the standby that prevents
-//! it.
+//! Servers that forget: restarts and promotions, and the standby that prevents it.
 
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ha_conformance::servers::Test;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::{LONG, run};
-use ha_conformance::servers::{Program, Test, need};
 use ha_core::ErrorKind;
 use ha_core::spi::{Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
 
@@ -19,25 +17,24 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("failover", run:
     a_restart_and_a_crash_begin_a_generation,
     a_promotion_begins_a_generation,
     a_promoted_standby_that_lacks_the_namespace_holds_grants_back,
-    a_recovery_to_a_point_in_time_begins_a_generation,
-    a_restored_dump_begins_a_generation,
     a_holder_goes_on_after_a_restart,
     a_demoted_first_host_is_left,
     without_its_synchronous_standby_nothing_is_acknowledged_or_shown,
     retries_without_the_standby_use_up_no_connections,
+    another_warning_is_not_taken_for_a_missing_standby,
 );
 
 /// The ttl of the holders, which is the length of the hold.
 const HOLD: Duration = Duration::from_secs(6);
 
 /// A grant, and the generation in which it was made.
-struct Earlier {
+pub(crate) struct Earlier {
     stamp: Stamp,
     generation: u64,
 }
 
 /// Has a new process take the grant `name` once the store gives it. Returns whether it had to wait.
-async fn grant(server: &Postgres, name: &str) -> (Earlier, bool) {
+pub(crate) async fn grant(server: &Postgres, name: &str) -> (Earlier, bool) {
     let session = open(&server.url(), HOLD).await.unwrap();
     let mut was_held = false;
     let asking = async {
@@ -60,7 +57,7 @@ async fn grant(server: &Postgres, name: &str) -> (Earlier, bool) {
 
 /// Checks that a process that knows nothing of `earlier` gets `name` only after a hold, in a newer
 /// generation, and with a larger token.
-async fn is_noticed(server: &Postgres, name: &str, earlier: &Earlier) -> Earlier {
+pub(crate) async fn is_noticed(server: &Postgres, name: &str, earlier: &Earlier) -> Earlier {
     let (later, was_held) = grant(server, name).await;
     assert!(was_held, "the grant was made at once");
     assert!(later.generation > earlier.generation);
@@ -110,42 +107,6 @@ async fn a_promoted_standby_that_lacks_the_namespace_holds_grants_back() {
     sql(&primary, &format!("set role app; {}", crate::server::config(&primary.url()).schema_sql()));
     let lost = promote_behind(&primary, &standby).await;
     is_noticed(&standby, "lost", &lost).await;
-}
-
-async fn a_recovery_to_a_point_in_time_begins_a_generation() {
-    let server = start(&[]);
-    let archive = server.folder().path().display();
-    server.stop();
-    let restored = server.copy();
-    server.configure(&["archive_mode = on", &format!("archive_command = 'cp %p {archive}/%f'")]);
-    server.launch();
-    grant(&server, "kept").await;
-    sql(&server, "select pg_create_restore_point('before')");
-    let (lost, _) = grant(&server, "lost").await;
-    server.stop();
-    let command = format!("restore_command = 'cp {archive}/%f %p'");
-    restored.configure(&[&command, "recovery_target_name = 'before'", "recovery_target_action = promote"]);
-    restored.write("recovery.signal", b"");
-    restored.launch();
-    until(&restored, "not pg_is_in_recovery()").await;
-    assert_eq!(sql(&restored, "select string_agg(encode(name, 'escape'), ' ') from ha.entry"), "kept");
-    is_noticed(&restored, "lost", &lost).await;
-}
-
-async fn a_restored_dump_begins_a_generation() {
-    let [dump, restore] = ["pg_dump-15", "pg_restore-15"].map(|name| need(Program::find(name)));
-    let server = need(Postgres::start(Postgres::OLDEST, &[]));
-    let (url, file) = (server.url(), server.folder().path().join("dump"));
-    let run = |program: &Program, arguments: &[&str]| {
-        let output =
-            Command::new(program.path()).args(["-d", &url]).args(arguments).arg(&file).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-    };
-    grant(&server, "kept").await;
-    run(&dump, &["--format=custom", "--file"]);
-    let (lost, _) = grant(&server, "lost").await;
-    run(&restore, &["--clean", "--single-transaction"]);
-    is_noticed(&server, "lost", &lost).await;
 }
 
 async fn a_holder_goes_on_after_a_restart() {
@@ -232,4 +193,16 @@ async fn retries_without_the_standby_use_up_no_connections() {
         session.renew().await.unwrap_err();
     }
     until(&primary, "count(*) = 1 from pg_stat_activity where usename = 'app' and state = 'active'").await;
+}
+
+async fn another_warning_is_not_taken_for_a_missing_standby() {
+    let (primary, _standby) = synchronous().await;
+    let session = session(&format!("{}?failover=sync&timeout=20s", primary.url())).await;
+    sql(
+        &primary,
+        "create function warn() returns trigger language plpgsql \
+         as $$ begin raise warning 'the database must be vacuumed'; return null; end $$; \
+         create trigger warn after update on ha.session execute function warn()",
+    );
+    session.renew().await.unwrap();
 }

@@ -13,12 +13,15 @@ mod items;
 mod once;
 mod opening;
 mod released;
+mod restore;
 #[path = "../support/server.rs"]
 mod server;
+mod sessions;
 mod site;
 mod soak;
 mod tls;
 mod transactions;
+mod upgrade;
 mod watches;
 
 use std::process::ExitCode;
@@ -37,6 +40,9 @@ fn main() -> ExitCode {
         items::TESTS,
         released::TESTS,
         failover::TESTS,
+        restore::TESTS,
+        sessions::TESTS,
+        upgrade::TESTS,
         commits::TESTS,
         holders::TESTS,
         opening::TESTS,

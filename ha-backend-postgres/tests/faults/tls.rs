@@ -1,20 +1,24 @@
 //! Each `sslmode` means what it means in libpq.
 
 use std::fs;
+use std::sync::Arc;
 
+use ha_backend_postgres::PostgresBackend;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::run;
 use ha_conformance::servers::{Authority, Proxy, Test, need};
 use ha_core::ErrorKind::Denied;
+use ha_core::runtime::TokioRuntime;
 
 use crate::opening::refused;
-use crate::server::sql;
-use crate::site::{session, start};
+use crate::server::{config, sql};
+use crate::site::{session, start, until};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("tls", run:
     each_sslmode_encrypts_and_verifies_as_in_libpq,
     a_login_binds_itself_to_the_channel_or_shows_a_certificate,
     only_the_weak_modes_accept_a_server_without_tls,
+    an_examination_says_whether_the_server_is_verified_and_replicated,
 );
 
 const CLIENTS: &str = "\
@@ -107,4 +111,24 @@ async fn only_the_weak_modes_accept_a_server_without_tls() {
         assert!(!is_encrypted(&server, &format!("{}?sslmode={mode}", server.url())).await);
     }
     refused(&format!("{}?sslmode=require", server.url()), Denied, "turn `ssl` on").await;
+}
+
+async fn an_examination_says_whether_the_server_is_verified_and_replicated() {
+    let examine = async |url: &str| {
+        let runtime = Arc::new(TokioRuntime::current().unwrap());
+        PostgresBackend::new(config(url)).examine(runtime).await.unwrap()
+    };
+    let authority = need(Authority::new());
+    let server = encrypting(&authority).await;
+    for mode in ["prefer", "require", "verify-ca", "verify-full"] {
+        let url =
+            format!("{}?sslmode={mode}&sslrootcert={}", server.url(), authority.certificate().display());
+        let found = examine(&url).await;
+        assert_eq!((found.is_verified, found.is_replicated), (mode == "verify-full", false), "{mode}");
+    }
+    let primary = start(&[]);
+    let _standby = primary.standby();
+    until(&primary, "exists (select from pg_stat_replication)").await;
+    let found = examine(&format!("postgres://app@/app?host={}", primary.folder().path().display())).await;
+    assert!(found.is_verified && found.is_replicated && !found.needs_upgrade, "{found:?}");
 }

@@ -26,7 +26,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions", run:
     the_program_of_the_guide_bills_each_order_once,
 );
 
-const LEVELS: [&str; 3] = ["read committed", "repeatable read", "serializable"];
+pub(crate) const LEVELS: [&str; 3] = ["read committed", "repeatable read", "serializable"];
 
 /// A server with a table for the rows of users.
 pub(crate) fn shop() -> Postgres {

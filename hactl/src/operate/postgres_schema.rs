@@ -11,11 +11,18 @@ pub(crate) struct Options {
     /// Prints instead the grants that let this role use the installed store
     #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new())]
     role: Option<String>,
+    /// Prints instead the SQL that upgrades the store of an earlier release
+    #[arg(long, conflicts_with = "role")]
+    upgrade: bool,
 }
 
 pub(crate) fn run(settings: &Settings, options: &Options) -> Result<()> {
     let url = settings.config.url.as_ref().ok_or_else(|| Failure::usage("give a postgres:// URL"))?;
     let config = PostgresConfig::from_url(url).map_err(Failure::usage)?;
-    let sql = options.role.as_ref().map_or_else(|| config.schema_sql(), |role| config.grants_sql(role));
+    let sql = match &options.role {
+        Some(role) => config.grants_sql(role),
+        None if options.upgrade => config.upgrade_sql(),
+        None => config.schema_sql(),
+    };
     output::line(format_args!("begin;\n{sql}commit;"))
 }

@@ -119,6 +119,11 @@ fn the_sql_for_postgres_needs_no_server(site: &Site) {
     assert!(store.contains("create table \"shop\".entry"), "{store}");
     let grants = site.ok(&format!("{command} --role app"));
     assert!(grants.contains("on schema \"shop\" to \"app\"") && !grants.contains("create"), "{grants}");
+    let upgrade = site.ok(&format!("{command} --upgrade"));
+    assert!(
+        upgrade.contains("replace view \"shop\".trusted") && !upgrade.contains("create table"),
+        "{upgrade}"
+    );
 }
 
 fn completions_and_manual_pages_need_no_store(site: &Site) {

@@ -1,0 +1,12 @@
+
+-- The end of an installation.
+
+create constraint trigger at_commit after insert on ha.pending
+    deferrable initially deferred for each row execute function ha.at_commit();
+-- Also with session_replication_role = replica.
+alter table ha.pending enable always trigger at_commit;
+
+-- Revisions begin at the time in microseconds, so they grow beyond those of a dropped schema.
+select setval('ha.revision', ha.micros(clock_timestamp() - to_timestamp(0)));
+select ha.certify('', to_timestamp(0), '0');
+revoke execute on all routines in schema ha from public;
