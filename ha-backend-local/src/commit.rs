@@ -4,13 +4,15 @@
 //! [`CommitProtocol`](ha_core::backend::CommitProtocol).
 
 use ha_core::{Error, ErrorKind};
-use rusqlite::Connection;
+use rusqlite::Error::SqliteFailure;
+use rusqlite::{Connection, ffi};
 
 use crate::error::{Failure, is_busy};
 use crate::liveness::deadline;
 use crate::queue::{Job, Refusal};
 use crate::shared::Shared;
 use crate::sqlite::Checkpoints;
+use crate::sqlite::schema::Predecessor;
 use crate::txn::{EarlierReleases, Effects, WriteTxn};
 
 const COMMIT: &str = "commit";
@@ -134,10 +136,32 @@ fn run(
     releases: &mut EarlierReleases,
 ) -> rusqlite::Result<Effects> {
     let mut transaction = WriteTxn::begin(connection, shared.clock)?;
+    let recorded = shared.gate.recorded();
+    if transaction.revision() < recorded {
+        transaction.resume(forgotten(shared, recorded)?)?;
+    }
     jobs.iter_mut().try_for_each(|job| job.run(&mut transaction))?;
+    let revision = transaction.revision();
     let done = transaction.end(releases)?;
     connection.prepare_cached("COMMIT")?.execute([])?;
+    if revision > recorded {
+        shared.gate.record(revision);
+    }
     Ok(done)
+}
+
+/// What a database has forgotten that was at `revision` before it was restored.
+fn forgotten(shared: &Shared, revision: i64) -> rusqlite::Result<Predecessor> {
+    tracing::warn!(
+        store = %shared.config.path.display(),
+        "the local store went back to an earlier state; its sessions end, and grants wait for their deadlines"
+    );
+    let latest = deadline::latest_deadline(&shared.folder, shared.boot, shared.clock);
+    // Without the deadlines the batch fails, and the next one tries again.
+    let latest = latest.map_err(|error| {
+        SqliteFailure(ffi::Error::new(ffi::SQLITE_IOERR), Some(format!("it was restored, and: {error}")))
+    })?;
+    Ok(Predecessor { hold_until: latest.unwrap_or_default(), revision })
 }
 
 fn failed(shared: &Shared, error: rusqlite::Error) -> Error {

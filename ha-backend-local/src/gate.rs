@@ -3,9 +3,13 @@
 //! The gate is an `fcntl` lock, which belongs to a *process* and not to a descriptor. The kernel
 //! releases it when the process dies, even if a forked child still has the descriptor. A process
 //! never opens the file twice, because closing any descriptor of it releases the lock.
+//!
+//! The file also holds the revision of the latest commit. A database that is behind it was
+//! restored.
 
 use std::fs::File;
 use std::io;
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::thread;
 use std::time::Duration;
@@ -54,6 +58,23 @@ impl Gate {
                 result => return Ok(result.map(|()| GateGuard(self))?),
             }
         }
+    }
+
+    /// Records that the database has reached `revision`. The caller is inside, and has committed.
+    pub(crate) fn record(&self, revision: i64) {
+        // The second copy exposes a read in the middle of this write.
+        let copies = [revision.to_le_bytes(), (!revision).to_le_bytes()];
+        if let Err(error) = self.0.write_all_at(copies.as_flattened(), 0) {
+            tracing::debug!(%error, "cannot record the revision; a restore may go unnoticed");
+        }
+    }
+
+    /// A revision that the database has reached, or 0. An earlier release records none.
+    pub(crate) fn recorded(&self) -> i64 {
+        let mut copies = [[0; 8]; 2];
+        let is_read = self.0.read_exact_at(copies.as_flattened_mut(), 0).is_ok();
+        let [revision, inverse] = copies.map(i64::from_le_bytes);
+        if is_read && revision == !inverse { revision } else { 0 }
     }
 
     /// The other process that is inside, if any. Zero is one of another pid namespace.

@@ -5,6 +5,9 @@
 //! their grants. The file `mark` in it names the files that were used last. From it a process
 //! learns whether to hold grants back, above which revision to go on, and whether the files belong
 //! together.
+//!
+//! A backup that is written over the database keeps its inode. The writer finds that by the
+//! revision that the [gate](crate::gate) records.
 
 use std::fs;
 use std::io::{self, Write};

@@ -129,15 +129,16 @@ impl LocalSession {
         query: impl FnOnce(&Connection, Revision, Lineage) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Error> {
         let number = self.lease.as_ref().map(|lease| lease.number);
-        let clock = self.store.shared.clock;
+        let shared = Arc::clone(&self.store.shared);
         let read = move |reader: &mut ReadConnection| {
+            let recorded = shared.gate.recorded();
             reader.read(|connection, state| {
                 if let Some(number) = number
-                    && !is_alive(connection, number)?
+                    && (state.revision < recorded || !is_alive(connection, number)?)
                 {
                     return Err(lost(number, LIST).into());
                 }
-                query(connection, keys::revision(state.revision), state.lineage(clock))
+                query(connection, keys::revision(state.revision), state.lineage(shared.clock))
             })
         };
         self.read(LIST, read).await
@@ -294,8 +295,10 @@ fn renew(
         return Err(shared.explain_end(lost(number, RENEW)).into());
     }
     let renewed = renewed.map_err(fail)?;
+    // It is read before the database, so only a restored one is behind it.
+    let recorded = shared.gate.recorded();
     let checked = reader.read(|connection, state| {
-        if is_alive(connection, number)? {
+        if state.revision >= recorded && is_alive(connection, number)? {
             Ok(state.lineage(shared.clock))
         } else {
             Err(lost(number, RENEW).into())

@@ -12,7 +12,7 @@ use crate::keys::{self, Place, SessionNumber};
 use crate::notify::Recipients;
 use crate::read::{self, Incarnation};
 use crate::sqlite::changes;
-use crate::sqlite::schema::{self, State};
+use crate::sqlite::schema::{self, Predecessor, State};
 
 /// How many revisions back changes stay listed. A reader that is further behind reads new
 /// snapshots.
@@ -76,6 +76,18 @@ impl<'a> WriteTxn<'a> {
         self.effects.recipients.is_everyone =
             membership != self.loaded.membership || releases.has_earlier_release;
         Ok(self.effects)
+    }
+
+    /// The revision of the latest change.
+    pub(crate) fn revision(&self) -> i64 {
+        self.state.revision
+    }
+
+    /// Makes a restored database go on from `predecessor`, its own later state.
+    pub(crate) fn resume(&mut self, predecessor: Predecessor) -> rusqlite::Result<()> {
+        schema::resume(self.connection, predecessor)?;
+        self.state = State::load(self.connection)?;
+        Ok(())
     }
 
     /// The present moment, which is later than the taking of the write lock.

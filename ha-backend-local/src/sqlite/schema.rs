@@ -56,6 +56,9 @@ const TABLES: &str = "
     ) STRICT, WITHOUT ROWID;
 ";
 
+const END_ALL_SESSIONS: &str =
+    "DELETE FROM entries WHERE owner IS NOT NULL; DELETE FROM sessions; DELETE FROM changes;";
+
 /// The single row of the table `store`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct State {
@@ -209,15 +212,24 @@ pub(crate) fn begin_boot(
     predecessor: Predecessor,
 ) -> Result<(), Failure> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    transaction.execute_batch(
-        "DELETE FROM entries WHERE owner IS NOT NULL; DELETE FROM sessions; DELETE FROM changes;",
-    )?;
+    transaction.execute_batch(END_ALL_SESSIONS)?;
     transaction.execute(
         "UPDATE store SET revision = max(revision + ?1, ?2), boot = ?3, hold_until = ?4",
         params![BOOT_STEP, predecessor.first_revision(), boot, predecessor.hold_until.0.cast_signed()],
     )?;
     transaction.execute("UPDATE store SET trimmed = revision, membership = revision", [])?;
     Ok(transaction.commit()?)
+}
+
+/// Ends the sessions of a database that has gone back to an earlier state, and raises its revision
+/// above the forgotten ones. `connection` has the write lock.
+pub(crate) fn resume(connection: &Connection, predecessor: Predecessor) -> rusqlite::Result<()> {
+    connection.execute_batch(END_ALL_SESSIONS)?;
+    connection.execute(
+        "UPDATE store SET revision = ?1, trimmed = ?1, membership = ?1, hold_until = max(hold_until, ?2)",
+        params![predecessor.first_revision(), predecessor.hold_until.0.cast_signed()],
+    )?;
+    Ok(())
 }
 
 /// Joins a store that other processes use under another id of this boot.

@@ -17,6 +17,7 @@ mod moved;
 mod power;
 mod processes;
 mod released;
+mod restore;
 mod site;
 mod soak;
 mod start;
@@ -85,6 +86,7 @@ fn main() -> ExitCode {
         cut::TESTS,
         files::TESTS,
         moved::TESTS,
+        restore::TESTS,
         power::TESTS,
         disk::TESTS,
         released::TESTS,
