@@ -205,13 +205,16 @@ impl SessionInner {
         let renewed = connection.keep_alive(grant.lease).await?;
         self.client.verify_cluster(member, floor, renewed.header)?;
         let floor = self.client.rollback.known();
-        let (header, found) = connection.read(Read::revisions(self.record.clone())).await?;
+        let (header, found) = connection.read(Read::key(self.record.clone())).await?;
         self.client.verify(member, floor, header)?;
         self.stale_filter.note(header.revision, self.client.now());
         let unproven =
             |reason| Err(Failure::new(FailureKind::Unknown, format_args!("{}: {reason}", member.address())));
         if found.kvs.is_empty() {
             Err(Failure::new(FailureKind::LeaseNotFound, "the record of the session is gone"))
+        } else if found.kvs.iter().any(|record| record.lease != grant.lease) {
+            // The keys were put back from a dump, which may lack what the session holds.
+            Err(Failure::new(FailureKind::LeaseNotFound, "the record of the session has lost its lease"))
         } else if !renewed.is_known {
             unproven("the member does not know the lease, but the session's record exists")
         } else if renewed.header.term != header.term {

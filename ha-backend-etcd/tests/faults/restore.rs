@@ -1,14 +1,17 @@
 //! A cluster that is restored from a backup forgets what was granted since.
 
+use std::process::Command;
 use std::time::Duration;
 
+use ha_backend_etcd::client::messages::RangeRequest;
 use ha_conformance::servers::etcd::Etcd;
 use ha_core::election::Observation;
-use ha_core::{Coordinator, CoordinatorBuilder, LossReason};
+use ha_core::spi::{Collection, Name, Naming, Txn};
+use ha_core::{Coordinator, CoordinatorBuilder, ErrorKind, LossReason};
 
 use super::Test;
 use super::bare::ask;
-use super::operator::{ROOT, etcdctl, protect, put};
+use super::operator::{Operator, ROOT, etcdctl, protect, put};
 use super::site;
 
 pub(crate) const TESTS: &[Test] = &[
@@ -16,6 +19,8 @@ pub(crate) const TESTS: &[Test] = &[
     ("restore::a_process_that_logged_in_before_gets_over_a_restored_backup", logged_in),
     ("restore::a_process_without_a_session_gets_over_a_restored_backup", away),
     ("restore::a_backup_that_lacks_one_commit_and_looks_like_the_same_cluster_is_noticed", one_lost),
+    ("restore::a_copied_data_folder_ends_all_grants_and_no_token_comes_again", copied_folder),
+    ("restore::keys_that_are_put_back_from_a_dump_end_the_sessions_that_they_name", copied_keys),
 ];
 
 /// So long that holders still believe when the cluster is back.
@@ -173,5 +178,45 @@ fn one_lost() {
         for node in [node, other] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
+    });
+}
+
+fn copied_folder() {
+    let etcd = site::start(Etcd::builder());
+    site::runtime().block_on(async {
+        let (member, node) = (etcd.member(0), node(&etcd, "node").await);
+        let backup = member.data().with_extension("backup");
+        member.stop();
+        assert!(Command::new("cp").arg("-aT").arg(member.data()).arg(&backup).status().unwrap().success());
+        member.resume();
+        let forgotten = node.mutex("forgotten").unwrap().acquire().await.unwrap();
+        member.kill();
+        std::fs::remove_dir_all(member.data()).unwrap();
+        std::fs::rename(backup, member.data()).unwrap();
+        let since = tokio::time::Instant::now();
+        member.start();
+        tokio::time::timeout(site::LONG, forgotten.lost()).await.expect("it goes on believing");
+        let next = node.mutex("forgotten").unwrap().acquire_timeout(site::LONG).await.unwrap();
+        assert!(next.token() > forgotten.token());
+        assert!(since.elapsed() >= TTL, "it was granted before all holders had given up");
+    });
+}
+
+/// The revision goes on, and the lease lives. Only the record of the session shows the restore.
+fn copied_keys() {
+    let etcd = site::start(Etcd::builder());
+    site::runtime().block_on(async {
+        let holder = site::session(&*site::connect(&site::url(&etcd)), "holder").await;
+        let all = RangeRequest { key: b"/ha/".into(), range_end: b"/ha0".into(), ..RangeRequest::default() };
+        let dump = ask(&etcd, all).await.kvs;
+        let key = Collection::parse(&["things"]).unwrap().key(Name::parse("forgotten").unwrap());
+        let taken = holder.commit(Txn::new().create_owned(key, "", Naming::Reusable)).await.unwrap();
+        assert!(taken.is_committed());
+        Operator::new(&etcd).does("del --prefix /ha/");
+        for entry in dump {
+            ask(&etcd, put(entry.key, entry.value)).await;
+        }
+        let renewal = holder.renew().await;
+        assert_eq!(renewal.expect_err("it goes on believing").kind(), ErrorKind::SessionLost);
     });
 }
