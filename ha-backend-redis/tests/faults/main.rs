@@ -12,6 +12,7 @@ mod gateway;
 mod mailboxes;
 mod refusals;
 mod released;
+mod restore;
 #[path = "../support/servers.rs"]
 mod servers;
 mod site;
@@ -39,6 +40,7 @@ fn main() -> ExitCode {
         dropped::TESTS,
         refusals::TESTS,
         tokens::TESTS,
+        restore::TESTS,
         released::TESTS,
         mailboxes::TESTS,
     ];

@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ha_backend_zk::raw::Client;
 use ha_conformance::servers::zookeeper::{Member, ZooKeeper};
-use ha_core::Coordinator;
+use ha_core::spi::{Collection, Name, Naming, Txn};
+use ha_core::{Coordinator, ErrorKind};
 
 use super::Test;
 use super::site::{self, LONG};
@@ -12,6 +14,7 @@ use super::site::{self, LONG};
 pub(crate) const TESTS: &[Test] = &[
     ("restore::a_restored_ensemble_ends_all_grants_and_no_token_comes_again", ensemble),
     ("restore::a_restored_server_ends_all_grants_and_no_token_comes_again", alone),
+    ("restore::a_tree_that_is_put_back_from_a_copy_ends_the_sessions_that_it_names", copied_tree),
 ];
 
 /// So long that holders still believe in their grants when the servers are back.
@@ -93,5 +96,38 @@ fn restored(members: usize) {
         for node in [first, other, late] {
             drop(node.shutdown(Duration::from_secs(10)).await);
         }
+    });
+}
+
+/// The nodes of the store with their data, each before its children.
+async fn tree(client: &Client) -> Vec<(String, Vec<u8>)> {
+    let (mut nodes, mut open) = (Vec::new(), vec!["/faults".to_owned()]);
+    while let Some(path) = open.pop() {
+        open.extend(client.children(&path).await.unwrap().iter().map(|name| format!("{path}/{name}")));
+        let data = client.read(&path).await.unwrap().unwrap().data;
+        nodes.push((path, data));
+    }
+    nodes
+}
+
+fn copied_tree() {
+    let zookeeper = site::servers(1);
+    site::runtime().block_on(async {
+        let url = site::url(&zookeeper);
+        let holder = site::session(&*site::connect(&url), "holder").await;
+        let client = Client::connect(&zookeeper.addresses(), LONG).await.unwrap();
+        let copy = tree(&client).await;
+        let key = Collection::parse(&["things"]).unwrap().key(Name::parse("forgotten").unwrap());
+        let taken = holder.commit(Txn::new().create_owned(key, "", Naming::Reusable)).await.unwrap();
+        assert!(taken.is_committed());
+        for (path, _) in tree(&client).await.iter().rev() {
+            // The holder may have closed its session already, which deletes what it owns.
+            drop(client.delete(path).await);
+        }
+        for (path, data) in copy {
+            client.create(&path, &data).await.unwrap();
+        }
+        let renewal = holder.renew().await;
+        assert_eq!(renewal.expect_err("it goes on believing").kind(), ErrorKind::SessionLost);
     });
 }
