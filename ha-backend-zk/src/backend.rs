@@ -85,6 +85,26 @@ impl ZkBackend {
         Self { config: Arc::new(config), rollback: Arc::new(rollback), tick: Arc::default() }
     }
 
+    /// Whether a server of the ensemble has a release that can lose data, so that two processes can
+    /// hold the same lock. It is `None` unless one says so, or all tell their release. Over TLS the
+    /// servers are not asked.
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    pub async fn can_lose_data(&self) -> Option<bool> {
+        let settings = self.config.settings().ok().filter(|settings| settings.tls.is_none())?;
+        let mut verdict = Some(false);
+        for server in &settings.servers {
+            let description = timeout(OPEN_PATIENCE, ask(server, "srvr")).await;
+            match description.ok().and_then(|description| release(&description.ok()?)) {
+                Some(release) if release < SOUND => return Some(true),
+                Some(_) => {}
+                None => verdict = None,
+            }
+        }
+        verdict
+    }
+
     /// One attempt to open a session. A failed or dropped attempt leaves at most a marker, and its
     /// session is closed. So no later attempt can mistake that session's nodes for its own.
     async fn try_open(

@@ -6,6 +6,7 @@ use ha::Scheme;
 use ha::spi::{Capabilities, Scope, Txn};
 use serde_json::json;
 
+use super::promises::{self, Promise};
 use super::{Operator, bench};
 use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, Table};
@@ -44,7 +45,7 @@ enum Passed {
 
 pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> {
     let mut findings: Findings = options.vip.iter().map(|vip| ("address", can_be_set(vip))).collect();
-    let as_json = settings.flags.json;
+    let (as_json, mut kept) = (settings.flags.json, Vec::new());
     let wanted = settings.ttl();
     if forgets_ttls(&settings) {
         settings.config.ttl = Some(wanted.max(OWN_TTL));
@@ -54,11 +55,12 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
             let ttl = wanted.min(node.granted_ttl().unwrap_or(wanted));
             let operator = Operator { settings, node };
             examine(&operator, &options, ttl, &mut findings).await;
+            kept = guarantees(&operator, &mut findings).await;
             settings::leave(&operator.node).await;
         }
         Err(error) => findings.push(("store", Err(advise(error)))),
     }
-    report(findings, as_json)
+    report(findings, &kept, as_json)
 }
 
 fn can_be_set(vip: &Vip) -> Result<Passed> {
@@ -77,8 +79,8 @@ fn forgets_ttls(settings: &Settings) -> bool {
     matches!(scheme, Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))
 }
 
-/// Prints the findings, and fails as the first check has that failed.
-fn report(findings: Findings, as_json: bool) -> Result<()> {
+/// Prints the findings, and fails as the first check has that failed. A promise fails nothing.
+fn report(findings: Findings, promises: &[Promise], as_json: bool) -> Result<()> {
     let (mut table, mut objects) = (Table::new(&["CHECK", "RESULT", "FINDING"]), Vec::new());
     for (check, finding) in &findings {
         let (result, text) = match finding {
@@ -91,7 +93,11 @@ fn report(findings: Findings, as_json: bool) -> Result<()> {
         objects
             .push(json!({ "check": check, "ok": finding.is_ok(), "warning": is_warning, "finding": text }));
     }
-    output::show(as_json, json!({ "checks": objects }), table)?;
+    for promise in promises {
+        let result = if promise.met == Some(true) { "ok" } else { "warning" };
+        table.row(&[&promise.promise, &result, &promise.finding]);
+    }
+    output::show(as_json, json!({ "checks": objects, "promises": promises }), table)?;
     match findings.into_iter().find_map(|(check, finding)| Some((check, finding.err()?))) {
         Some((check, failure)) if has_one_reader() => {
             Err(Failure::new(failure.cause, format_args!("the check {check:?} has failed")))
@@ -147,6 +153,21 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
     if node.health().recovering {
         findings.push(("grants", Ok(Passed::Warning(wait_for_grants(operator).await))));
     }
+}
+
+/// Says which promises the store meets. It adds a finding for a store that needs an upgrade.
+async fn guarantees(operator: &Operator, findings: &mut Findings) -> Vec<Promise> {
+    const UPGRADE: &str = "the store has the routines of an earlier release, which miss a database that is \
+                           restored from a template; as its owner, run what `hactl postgres-schema --upgrade` prints";
+    let Ok((_, url)) = operator.settings.config.clone().into_builder() else { return Vec::new() };
+    let servers = promises::ask_servers(&url, operator.node.runtime()).await;
+    if servers.needs_upgrade {
+        findings.push(("schema", Ok(Passed::Warning(UPGRADE.to_owned()))));
+    }
+    vec![
+        promises::one_holder(&url, operator.node.capabilities(), servers),
+        promises::verified_server(&url, servers),
+    ]
 }
 
 /// Says how long the store holds back grants. Only its refusal of one tells that.

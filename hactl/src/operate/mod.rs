@@ -7,6 +7,7 @@ mod json_text;
 mod partitions;
 #[cfg(feature = "postgres")]
 mod postgres_schema;
+mod promises;
 mod rate;
 mod rollout;
 mod status;

@@ -22,6 +22,7 @@ mod old_worker;
 mod operator;
 mod parent;
 mod partitions;
+mod promises;
 mod released;
 mod released_routes;
 mod render;
@@ -105,6 +106,7 @@ fn main() -> ExitCode {
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("partitions", partitions::SCENARIOS),
+        ("promises", promises::SCENARIOS),
         ("released", released::SCENARIOS),
         ("released", released_routes::SCENARIOS),
         ("render", render::SCENARIOS),

@@ -1,0 +1,169 @@
+//! Whether a store, as it is set up, keeps the promises that depend on its settings.
+//!
+//! The table in the README, "Settings that the guarantees need", says the same in words.
+
+use std::sync::Arc;
+
+use ha::runtime::Runtime;
+use ha::spi::Capabilities;
+use ha::{Scheme, StoreUrl};
+use serde::Serialize;
+
+/// One promise, as `doctor` prints it.
+#[derive(Debug, Serialize)]
+#[expect(clippy::struct_field_names, reason = "the fields are the keys of the JSON")]
+pub(super) struct Promise {
+    pub(super) promise: &'static str,
+    /// `None` if `hactl` cannot find out.
+    pub(super) met: Option<bool>,
+    pub(super) finding: &'static str,
+}
+
+/// What only the backend or its servers can say. `None` means that they have not.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Servers {
+    /// Of ZooKeeper.
+    can_lose_data: Option<bool>,
+    /// Of PostgreSQL, as are the rest.
+    is_replicated: Option<bool>,
+    is_verified: Option<bool>,
+    pub(super) needs_upgrade: bool,
+}
+
+pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Servers {
+    #[cfg(feature = "zk")]
+    if let Ok(config) = ha_backend_zk::ZkConfig::from_url(url) {
+        let can_lose_data = ha_backend_zk::ZkBackend::new(config).can_lose_data().await;
+        return Servers { can_lose_data, ..Servers::default() };
+    }
+    #[cfg(feature = "postgres")]
+    if let Ok(config) = ha_backend_postgres::PostgresConfig::from_url(url) {
+        let backend = ha_backend_postgres::PostgresBackend::new(config);
+        match backend.examine(Arc::clone(&runtime)).await {
+            Ok(found) => {
+                return Servers {
+                    can_lose_data: None,
+                    is_replicated: Some(found.is_replicated),
+                    is_verified: Some(found.is_verified),
+                    needs_upgrade: found.needs_upgrade,
+                };
+            }
+            Err(error) => tracing::warn!(%error, "the server does not say how it is set up"),
+        }
+    }
+    // A build without those backends uses neither.
+    _ = (url, runtime);
+    Servers::default()
+}
+
+/// Whether two processes never hold the same thing at once, also while a server is replaced.
+pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: Servers) -> Promise {
+    let (met, finding) = match url.scheme() {
+        Scheme::Memory | Scheme::Local => (Some(true), "one holder among the processes of this machine"),
+        Scheme::Etcd | Scheme::Etcds => (Some(true), "one holder, also while a member of etcd fails"),
+        Scheme::Zk | Scheme::Zks => match servers.can_lose_data {
+            Some(false) => (Some(true), "one holder, also while a server of ZooKeeper fails"),
+            Some(true) => {
+                (Some(false), "two can hold a lock after ZooKeeper changes its leader; run 3.9.4 or later")
+            }
+            None => {
+                (None, "one holder needs ZooKeeper 3.9.4 or later, and not all servers tell their release")
+            }
+        },
+        Scheme::Postgres => one_holder_on_postgres(url, servers),
+        Scheme::Custom => (Some(capabilities.exclusive_in_failover), "as its backend declares"),
+        _ if !capabilities.exclusive_in_failover => (
+            Some(false),
+            "two can hold a lock while a replaced primary still answers; remove acks from the URL",
+        ),
+        _ if url.option("first_use") == Some("grant") => (
+            Some(false),
+            "two can hold a lock after the server comes back empty; remove first_use=grant from the URL",
+        ),
+        _ => (Some(true), "one holder, also while the primary is replaced or comes back empty"),
+    };
+    Promise { promise: "one-holder", met, finding }
+}
+
+fn one_holder_on_postgres(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'static str) {
+    match (url.option("failover"), servers.is_replicated) {
+        (Some("sync"), _) => (Some(true), "one holder, if only a synchronous standby is ever promoted"),
+        (Some("none"), Some(false)) => (Some(true), "one holder: the server has no standby"),
+        (Some("none"), _) => (
+            None,
+            "the URL says failover=none, and the server may have a standby; one holder only if none is promoted",
+        ),
+        _ => (
+            Some(false),
+            "two can hold a lock after a standby is promoted; use a synchronous one and add failover=sync to \
+             the URL, or add failover=none if none is ever promoted",
+        ),
+    }
+}
+
+/// Whether a connection proves that it leads to the right server.
+pub(super) fn verified_server(url: &StoreUrl, servers: Servers) -> Promise {
+    let names_its_servers = url.option("ca").or(url.option("domain")).is_some();
+    let (met, finding) = match url.scheme() {
+        Scheme::Memory | Scheme::Local | Scheme::RedisUnix => {
+            (Some(true), "the store is reached without a network")
+        }
+        Scheme::Postgres => match servers.is_verified {
+            Some(true) => (Some(true), "sslmode=verify-full, or a socket of this machine, proves the server"),
+            met => (met, "only sslmode=verify-full proves the server; add it to the URL, with sslrootcert"),
+        },
+        Scheme::RedissSentinel | Scheme::RedissCluster if !names_its_servers => (
+            Some(false),
+            "the servers name the primary, and any host with a public certificate passes; add ca or domain to the URL",
+        ),
+        _ if url.is_tls() => (Some(true), "TLS verifies the certificate and the name of the server"),
+        _ => {
+            (Some(false), "the server is not verified, and nothing is encrypted; use etcds:, zks: or rediss:")
+        }
+    };
+    Promise { promise: "verified-server", met, finding }
+}
+
+#[cfg(test)]
+mod tests {
+    use ha::spi::Scope;
+
+    use super::*;
+
+    #[test]
+    fn one_holder_depends_on_the_url_and_on_what_the_servers_say() {
+        let (yes, no) = (Some(true), Some(false));
+        for (url, said, met) in [
+            ("zk://h", no, yes),
+            ("zk://h", yes, no),
+            ("zks://h?ca=/ca", None, None),
+            ("postgres://h", no, no),
+            ("postgres://h?failover=async", yes, no),
+            ("postgres://h?failover=sync", yes, yes),
+            ("postgres://h?failover=none", no, yes),
+            ("postgres://h?failover=none", yes, None),
+        ] {
+            let servers = Servers { can_lose_data: said, is_replicated: said, ..Servers::default() };
+            let found = one_holder(&url.parse().unwrap(), &Capabilities::new("any", Scope::Hosts), servers);
+            assert_eq!(found.met, met, "{url} {said:?}");
+        }
+    }
+
+    #[test]
+    fn a_server_is_verified_only_by_tls_with_a_name_that_the_url_gives() {
+        for (url, met) in [
+            ("etcd://h", false),
+            ("etcds://h", true),
+            ("zks://h?ca=/ca", true),
+            ("rediss://h", true),
+            ("redis+unix:///socket", true),
+            ("redis+cluster://h", false),
+            ("rediss+cluster://h", false),
+            ("rediss+cluster://h?domain=d", true),
+            ("rediss+sentinel://h/main", false),
+            ("rediss+sentinel://h/main?ca=/ca", true),
+        ] {
+            assert_eq!(verified_server(&url.parse().unwrap(), Servers::default()).met, Some(met), "{url}");
+        }
+    }
+}
