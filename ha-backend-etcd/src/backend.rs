@@ -86,6 +86,7 @@ fn capabilities() -> &'static Capabilities {
         // uncontended lock after 10,000 turns without a compaction (test profile).
         capabilities.remembers_names = true;
         capabilities.lists_collections = true;
+        capabilities.has_clock = true;
         // Gain of release notices: 1.5 times the hand-overs of a mutex among six nodes, and twice
         // as many at a round trip of 4 ms (test profile).
         capabilities.watches_tell_values = true;

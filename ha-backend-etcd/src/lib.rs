@@ -55,6 +55,7 @@ mod backend;
 mod batch;
 #[doc(hidden)]
 pub mod client;
+mod clock;
 mod commit;
 mod config;
 mod error;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use ha_core::backend::{self, EndReason, Retry, SessionContext, SessionProtocol, lock};
 use ha_core::runtime::{Instant, within};
 use ha_core::spi::{
-    Capabilities, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, SessionId,
-    Txn, WatchStream, WatchTarget,
+    Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal,
+    SessionId, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::mpsc;
@@ -46,6 +46,10 @@ impl SessionProtocol for SessionInner {
 
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         self.list_collections(&page).await.map_err(|failure| failure.into_error("list collections"))
+    }
+
+    async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
+        self.read_clock().await.map_err(|failure| failure.into_error("read the store's clock"))
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

@@ -141,6 +141,7 @@ fn capabilities() -> &'static Capabilities {
     static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
         let mut capabilities = Capabilities::new("local", Scope::Processes);
         capabilities.lists_collections = true;
+        capabilities.has_clock = true;
         // Gain: 1.14 times the rate of an uncontended lock (`mutex_uncontended`, release build).
         capabilities.commits_inline = true;
         capabilities.ttl_min = Ttl::MIN;

@@ -4,13 +4,14 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use futures_core::Stream;
 use ha_core::backend::{EndReason, Polled, SessionContext, SessionProtocol};
 use ha_core::runtime::within;
 use ha_core::spi::{
-    Capabilities, Collection, CollectionNames, CollectionPage, Lineage, Listing, Name, Operation, Outcome,
-    Page, Renewal, Revision, SessionId, Stamp, Txn, WatchEvent, WatchStream, WatchTarget,
+    Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing, Name,
+    Operation, Outcome, Page, Renewal, Revision, SessionId, Stamp, Txn, WatchEvent, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use rusqlite::Connection;
@@ -236,6 +237,12 @@ impl SessionProtocol for LocalSession {
             Ok(CollectionNames::new(names, next, revision, lineage))
         })
         .await
+    }
+
+    async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
+        let shared = &self.store.shared;
+        let time = Moment::default().until(shared.clock.now());
+        Ok(ClockReading::new(shared.boot.0.to_vec(), time, Duration::ZERO))
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

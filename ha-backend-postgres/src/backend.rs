@@ -9,8 +9,8 @@ use ha_core::Error;
 use ha_core::backend::{self, CheckedSession, EndReason, SessionContext, SessionProtocol, lock};
 use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{
-    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome, Page,
-    Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome,
+    Page, Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
 use crate::batch::{Batcher, LIST};
@@ -40,6 +40,7 @@ impl PostgresBackend {
     pub fn new(config: PostgresConfig) -> Self {
         let mut capabilities = Capabilities::new("postgres", Scope::Hosts);
         capabilities.lists_collections = true;
+        capabilities.has_clock = true;
         capabilities.watches_tell_values = true;
         // A promoted standby may lack commits, and the old primary may go on answering.
         let is_lossless = config.failover != Failover::Async;
@@ -133,6 +134,10 @@ impl SessionProtocol for PostgresSession {
 
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         read::collections(&self.inner, &page).await
+    }
+
+    async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
+        crate::clock::read(&self.inner).await
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

@@ -52,6 +52,7 @@
 mod backend;
 mod batch;
 mod client;
+mod clock;
 mod commit;
 mod config;
 mod error;

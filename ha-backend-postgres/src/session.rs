@@ -342,6 +342,11 @@ impl SessionInner {
 }
 
 impl Turn<'_> {
+    /// The connection, for a request that calls no procedure.
+    pub(crate) fn connection(&self) -> &Connection {
+        &self.connection
+    }
+
     /// Ends the turn without a request.
     pub(crate) fn pass(self) {
         self.session.keep(self.connection);

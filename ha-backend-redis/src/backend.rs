@@ -10,8 +10,8 @@ use ha_core::Error;
 use ha_core::backend::{CheckedSession, SessionContext, SessionProtocol, check_ttl, commit, lock};
 use ha_core::runtime::Backoff;
 use ha_core::spi::{
-    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome, Page,
-    Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome,
+    Page, Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
 use crate::client::{Channel, Client};
@@ -94,6 +94,7 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
     capabilities.linearizable_reads = false;
     capabilities.survives_failover = false;
     capabilities.lists_collections = true;
+    capabilities.has_clock = true;
     // A mailbox leaves out long values, but the release notice of a lock is short.
     // Gain: 1.3 times the hand-overs of a mutex among six nodes (test profile).
     capabilities.watches_tell_values = true;
@@ -148,6 +149,11 @@ impl SessionProtocol for RedisSession {
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         let operation = "list collections";
         self.inner.retry(operation, || read::collections(&self.inner, operation, &page)).await
+    }
+
+    async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
+        let operation = "read the store's clock";
+        self.inner.retry(operation, || read::clock(&self.inner, operation)).await
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

@@ -1,7 +1,11 @@
-//! Reads pages of entries, and names of collections. Each function makes one attempt.
+//! Reads pages of entries, names of collections, and the clock. Each function makes one attempt.
+
+use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::spi::{Collection, CollectionNames, CollectionPage, Listing, Order, Page, Revision};
+use ha_core::spi::{
+    ClockReading, Collection, CollectionNames, CollectionPage, Listing, Name, Order, Page, Revision,
+};
 
 use crate::keys::{self, digits};
 use crate::scripts::{Call, Script};
@@ -40,6 +44,16 @@ pub(crate) async fn collections(
     let answer = session.request(operation, &call).await?;
     let (names, next) = answer.names().map_err(|failure| failure.into_error(operation))?;
     Ok(CollectionNames::new(names, next, Revision::new(answer.revision), session.lineage()))
+}
+
+/// Reads the server's wall clock, which every answer carries. The generation identifies the clock,
+/// because each failover begins one.
+pub(crate) async fn clock(session: &SessionInner, operation: &'static str) -> Result<ClockReading, Error> {
+    let mut call = Call::new(Script::Read, session.caller());
+    page_arguments(&mut call, &Collection::parse(&["clock"])?, &Page::only(Name::parse("none")?), None);
+    let answer = session.request(operation, &call).await?;
+    let (clock, time) = (answer.generation.to_be_bytes().to_vec(), Duration::from_micros(answer.now));
+    Ok(ClockReading::new(clock, time, Duration::from_micros(1)))
 }
 
 /// Adds the arguments by which a script reads a page. A read-back without a bound shows nothing

@@ -10,8 +10,8 @@ use ha_core::backend::{
 };
 use ha_core::runtime::{Backoff, Instant, within};
 use ha_core::spi::{
-    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal,
-    Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page,
+    Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -58,6 +58,7 @@ static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
     // The backend does not trust a session that a restored backup still knows.
     capabilities.sessions_outlive_discontinuity = false;
     capabilities.lists_collections = true;
+    capabilities.has_clock = true;
     // A watch reports a write without the new value, which a mutex takes as its release notice. Six
     // nodes hand a mutex over 1.8 times as often with it (1 ms of delay each way, test profile).
     capabilities.watches_tell_touches = true;
@@ -247,6 +248,10 @@ impl SessionProtocol for SessionInner {
 
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         self.retry_read("list collections", || self.read_collections(&page)).await
+    }
+
+    async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
+        self.retry_read("read the store's clock", || self.read_clock()).await
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

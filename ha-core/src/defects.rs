@@ -163,6 +163,10 @@ defects! {
     // Rate limits.
     /// Uses begin although the answer to their write came after the grace.
     LateUseHandedOut,
+    /// The stored times of uses are compared with another clock of the store.
+    OtherClockBelieved,
+    /// A use gets the time of the last reading of the store's clock, which is before it began.
+    UseDatedByItsReading,
 
     // Slots.
     /// A process keeps a slot whose entry was lost or deleted.

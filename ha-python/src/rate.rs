@@ -26,4 +26,8 @@ impl RateLimit {
         let limit = self.0.get()?.clone();
         Ok(Operation::of(async move { limit.try_acquire().await }))
     }
+
+    fn shortage(&self) -> Result<Option<String>> {
+        Ok(self.0.get()?.shortage().map(|shortage| shortage.to_string()))
+    }
 }

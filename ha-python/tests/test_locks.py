@@ -139,5 +139,7 @@ def test_a_rate_limit_counts_the_uses_of_all_nodes(cluster):
     one, other = (cluster.open().rate_limit("mail", "3/1h") for _ in range(2))
     one.acquire(2)
     assert other.try_acquire() and not other.try_acquire()
+    with pytest.raises(hatk.Timeout, match="has room again in"):
+        other.acquire(timeout=0.05)
     with pytest.raises(hatk.Timeout):
         one.acquire(timeout=0.05)

@@ -72,6 +72,8 @@ pub enum Need {
     Fault(FaultKind),
     /// The harness can make the store forget commits, and the backend's sessions go on after that.
     Reconciliation,
+    /// The backend can read a clock of the store.
+    Clock,
 }
 
 impl Need {
@@ -88,6 +90,7 @@ impl Need {
             Self::Collections if !capabilities.lists_collections => {
                 Some("the backend cannot tell which collections there are".into())
             }
+            Self::Clock if !capabilities.has_clock => Some("the backend has no clock".into()),
             Self::Touches if !capabilities.watches_tell_touches => {
                 Some("the backend has no watches of touches".into())
             }

@@ -26,6 +26,8 @@ pub(super) enum Shape {
     Deletion,
     /// The status of a member. Only `etcd-client` decodes its list.
     Status,
+    /// The time that a lease has left. Only `etcd-client` decodes its list.
+    Countdown,
     /// A message without lists.
     Flat,
 }
@@ -34,9 +36,11 @@ impl Shape {
     /// The shape of the message in the field with this number, if that counts as a part.
     fn part(self, field: usize) -> Option<Self> {
         match (self, field) {
-            (Self::Range, 2) | (Self::Watch, 11) | (Self::Deletion, 3) | (Self::Status, 8) => {
-                Some(Self::Flat)
-            }
+            (Self::Range, 2)
+            | (Self::Watch, 11)
+            | (Self::Deletion, 3)
+            | (Self::Status, 8)
+            | (Self::Countdown, 5) => Some(Self::Flat),
             (Self::Txn, 3) => Some(Self::Operation),
             (Self::Operation, 1) => Some(Self::Range),
             (Self::Operation, 3) => Some(Self::Deletion),
@@ -64,6 +68,7 @@ fn allows(path: &str, answer: &[u8]) -> bool {
         "/etcdserverpb.KV/Txn" => Shape::Txn,
         "/etcdserverpb.Watch/Watch" => Shape::Watch,
         "/etcdserverpb.Maintenance/Status" => Shape::Status,
+        "/etcdserverpb.Lease/LeaseTimeToLive" => Shape::Countdown,
         _ => Shape::Flat,
     };
     parts(answer, shape, 0).is_some()

@@ -14,7 +14,8 @@ use super::etcd_client::CrateTransport;
 use super::grpc::OwnTransport;
 use super::login::{Login, LoginAt};
 use super::transport::{
-    Found, KeyRange, Read, Renewed, Token, Transport, TxnAnswer, TxnRequest, WatchOrder, WatchReader,
+    Countdown, Found, KeyRange, Read, Renewed, Token, Transport, TxnAnswer, TxnRequest, WatchOrder,
+    WatchReader,
 };
 use crate::config::{EtcdTls, EtcdTransport};
 use crate::error::{Failure, FailureKind};
@@ -123,6 +124,11 @@ impl Connection {
     /// Renews a lease once.
     pub(crate) async fn keep_alive(&self, lease: i64) -> Result<Renewed, Failure> {
         self.with_token(lease, |lease, token| self.transport.keep_alive(lease, token)).await
+    }
+
+    /// Asks how long a lease has left. The member passes that on to its leader.
+    pub(crate) async fn time_to_live(&self, lease: i64) -> Result<Countdown, Failure> {
+        self.with_token(lease, |lease, token| self.transport.time_to_live(lease, token)).await
     }
 
     /// The version of the member's software.

@@ -33,8 +33,9 @@ use tower::{BoxError, Service, ServiceExt as _, service_fn};
 
 use super::budget::{self, ANSWER_BYTES_MAX};
 use super::transport::{
-    Compare, Event, Found, Is, KeyRange, Kv, Lease, Read, Renewed, Sort, Step, Token, Transport, TxnAnswer,
-    TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed, unsigned, without_token,
+    Compare, Countdown, Event, Found, Is, KeyRange, Kv, Lease, Read, Renewed, Sort, Step, Token, Transport,
+    TxnAnswer, TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed, unsigned,
+    without_token,
 };
 use crate::rollback::Header;
 
@@ -112,6 +113,12 @@ impl Transport for CrateTransport {
             Err(error) => return Err(call.status(error)),
         }
         call.renewed.get().copied().ok_or_else(|| Status::internal("the renewal has no answer"))
+    }
+
+    async fn time_to_live(&self, lease: i64, token: Token) -> Result<Countdown, Status> {
+        let (call, mut client) = self.begin(token).await?;
+        let answer = client.lease_time_to_live(lease, None).await.map_err(|error| call.status(error))?.0;
+        Ok(Countdown { header: header(answer.header), granted: answer.granted_ttl, remaining: answer.ttl })
     }
 
     async fn status(&self, token: Token) -> Result<(Header, String), Status> {

@@ -18,8 +18,9 @@ use tonic::{Request, Status, Streaming};
 use super::budget::{self, ANSWER_BYTES_MAX};
 use super::messages as wire;
 use super::transport::{
-    Compare, Event, Found, Is, KeyRange, Kv, Lease, Read, Renewed, Sort, Step, Token, Transport, TxnAnswer,
-    TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed, unsigned, without_token,
+    Compare, Countdown, Event, Found, Is, KeyRange, Kv, Lease, Read, Renewed, Sort, Step, Token, Transport,
+    TxnAnswer, TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed, unsigned,
+    without_token,
 };
 use crate::rollback::Header;
 
@@ -154,6 +155,11 @@ impl Transport for OwnTransport {
 
     async fn keep_alive(&self, lease: i64, token: Token) -> Result<Renewed, Status> {
         call(&self.0, wire::LeaseKeepAliveRequest { id: lease }, token).await.map(renewed)
+    }
+
+    async fn time_to_live(&self, lease: i64, token: Token) -> Result<Countdown, Status> {
+        let answer = call(&self.0, wire::LeaseTimeToLiveRequest { id: lease }, token).await?;
+        Ok(Countdown { header: header(answer.header), granted: answer.granted_ttl, remaining: answer.ttl })
     }
 
     async fn status(&self, token: Token) -> Result<(Header, String), Status> {

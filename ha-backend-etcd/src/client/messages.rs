@@ -248,6 +248,23 @@ pub struct LeaseKeepAliveRequest {
     pub id: i64,
 }
 
+#[derive(Clone, Copy, PartialEq, Message)]
+pub struct LeaseTimeToLiveRequest {
+    #[prost(int64, tag = "1")]
+    pub id: i64,
+}
+
+#[derive(Clone, Copy, PartialEq, Message)]
+pub struct LeaseTimeToLiveResponse {
+    #[prost(message, optional, tag = "1")]
+    pub header: Option<Header>,
+    /// The seconds that remain; -1 if there is no such lease.
+    #[prost(int64, tag = "3")]
+    pub ttl: i64,
+    #[prost(int64, tag = "4")]
+    pub granted_ttl: i64,
+}
+
 #[derive(Clone, PartialEq, Message)]
 pub struct WatchRequest {
     #[prost(oneof = "WatchOrder", tags = "1, 2, 3")]
@@ -377,6 +394,7 @@ methods! {
     LeaseGrantRequest => LeaseResponse, "Lease/LeaseGrant";
     LeaseRevokeRequest => Done, "Lease/LeaseRevoke";
     LeaseKeepAliveRequest => LeaseResponse, "Lease/LeaseKeepAlive";
+    LeaseTimeToLiveRequest => LeaseTimeToLiveResponse, "Lease/LeaseTimeToLive";
     WatchRequest => WatchResponse, "Watch/Watch";
     AuthenticateRequest => AuthenticateResponse, "Auth/Authenticate";
     StatusRequest => StatusResponse, "Maintenance/Status";

@@ -27,8 +27,8 @@ pub(crate) use self::connection::{Connection, Endpoint};
 pub(crate) use self::endpoints::{Endpoints, Lane, Member};
 pub(crate) use self::login::Login;
 pub(crate) use self::transport::{
-    Compare, Event, Found, Is, KeyRange, Kv, Lease, Orders, Read, Sort, Step, TxnAnswer, TxnRequest,
-    WatchAnswer, WatchContent, WatchOrder, WatchReader,
+    Compare, Countdown, Event, Found, Is, KeyRange, Kv, Lease, Orders, Read, Sort, Step, TxnAnswer,
+    TxnRequest, WatchAnswer, WatchContent, WatchOrder, WatchReader,
 };
 use crate::error::{Failure, FailureKind};
 use crate::rollback::{Header, RollbackDetector, Verdict};
@@ -269,7 +269,7 @@ fn is_as_new(header: Header, floor: Header) -> bool {
 }
 
 /// Repeats a read after transient failures, until the deadline or the end of the session.
-async fn retry_read<T, F>(context: &SessionContext, attempt: impl Fn() -> F) -> Result<T, Failure>
+pub(crate) async fn retry_read<T, F>(context: &SessionContext, attempt: impl Fn() -> F) -> Result<T, Failure>
 where
     F: Future<Output = Result<T, Failure>>,
 {

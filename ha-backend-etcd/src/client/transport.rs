@@ -37,6 +37,8 @@ pub(super) trait Transport: Send + Sync {
     /// Uses a stream of one request, so that the answer cannot belong to an earlier renewal.
     async fn keep_alive(&self, lease: i64, token: Token) -> Result<Renewed, Status>;
 
+    async fn time_to_live(&self, lease: i64, token: Token) -> Result<Countdown, Status>;
+
     /// Returns the version of the member.
     async fn status(&self, token: Token) -> Result<(Header, String), Status>;
 
@@ -61,6 +63,15 @@ pub(crate) struct Renewed {
     pub(crate) header: Header,
     /// Whether the member knows the lease. A member of another cluster answers too.
     pub(crate) is_known: bool,
+}
+
+/// The time that the leader gives a lease, in seconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Countdown {
+    pub(crate) header: Header,
+    pub(crate) granted: i64,
+    /// Rounded down. It is negative if there is no such lease.
+    pub(crate) remaining: i64,
 }
 
 /// Removes the token from a refusal. A proxy may repeat it in the text or among the headers.

@@ -373,6 +373,7 @@ fn stat(status: zk::Stat) -> Stat {
     Stat {
         created: transaction(status.czxid),
         modified: transaction(status.mzxid),
+        modified_at: status.mtime,
         version: status.version,
         owner: status.ephemeral_owner,
         children: status.num_children,

@@ -339,6 +339,8 @@ pub(crate) struct Stat {
     pub(crate) created: u64,
     /// The transaction that wrote its data last.
     pub(crate) modified: u64,
+    /// The leader's wall clock at that transaction, in milliseconds since 1970.
+    pub(crate) modified_at: i64,
     /// Begins at 0 with each incarnation.
     pub(crate) version: i32,
     /// The session that the node vanishes with, or 0.

@@ -8,6 +8,7 @@
 //! only while no client is connected, so each new connection begins with a proof too.
 
 pub(crate) mod cache;
+mod clock;
 pub(crate) mod owned;
 
 use std::collections::BTreeSet;

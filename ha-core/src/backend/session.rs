@@ -11,8 +11,8 @@ use super::SessionContext;
 use crate::error::{Error, ErrorKind};
 use crate::names::Collection;
 use crate::spi::{
-    Capabilities, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session, SessionId, Txn,
-    WatchStream, WatchTarget,
+    Capabilities, ClockReading, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
+    SessionId, Txn, WatchStream, WatchTarget,
 };
 
 /// What a session does on its store. [`CheckedSession`] makes a [`Session`] of it.
@@ -59,6 +59,11 @@ pub trait SessionProtocol: Send + Sync + fmt::Debug + Sized + 'static {
         std::future::ready(Err(page.unsupported()))
     }
 
+    /// See [`Session::clock`]. By default it is `Unsupported`.
+    fn clock(self: &Arc<Self>) -> impl Future<Output = Result<ClockReading, Error>> + Send {
+        std::future::ready(Err(ClockReading::unsupported()))
+    }
+
     /// See [`Session::watch`].
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream;
 
@@ -74,7 +79,7 @@ pub trait SessionProtocol: Send + Sync + fmt::Debug + Sized + 'static {
 
 /// A [`Session`] that makes these checks around the calls of a [`SessionProtocol`]:
 ///
-/// * An observer neither renews, nor commits, nor ends other sessions.
+/// * An observer does not renew, commit, read the clock or end other sessions.
 /// * A transaction beyond the capabilities is refused before it is sent.
 /// * A session that is over starts nothing.
 /// * A read fails if the session ended meanwhile. The end deletes the session's entries, and the
@@ -130,6 +135,11 @@ impl<P: SessionProtocol> Session for CheckedSession<P> {
         self.0.check("list collections")?;
         let names = self.0.collections(page).await;
         self.0.check("list collections").and(names)
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.check_owner("read the store's clock")?;
+        self.0.clock().await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

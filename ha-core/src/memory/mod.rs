@@ -109,6 +109,7 @@ fn capabilities() -> &'static Capabilities {
         capabilities.expiry_slack = Duration::from_millis(50);
         capabilities.operations_max = 1_000;
         capabilities.lists_collections = true;
+        capabilities.has_clock = true;
         capabilities.commits_inline = true;
         capabilities.watches_tell_values = true;
         capabilities.watches_tell_touches = true;

@@ -18,8 +18,8 @@ use crate::memory::store::{NamespaceId, Store, Wakes};
 use crate::memory::watch::Watch;
 use crate::runtime::Runtime;
 use crate::spi::{
-    Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session, SessionId,
-    SessionRequest, Txn, WatchStream, WatchTarget,
+    ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
+    SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
 /// A session on a memory store.
@@ -61,6 +61,11 @@ impl Session for MemorySession {
 
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
         faults::request(&self.inner, Request::List, |inner| inner.collections(&page)).await
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.inner.refuse_observer(Request::Clock)?;
+        faults::request(&self.inner, Request::Clock, SessionInner::clock).await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {
@@ -163,6 +168,12 @@ impl SessionInner {
         self.alive(Request::List, |namespace, _| Ok(namespace.collections(page)))
     }
 
+    /// The sessions of a store share the clock of their runtimes.
+    fn clock(&self) -> Result<ClockReading, Error> {
+        let time = self.runtime.now().since_start();
+        self.alive(Request::Clock, |_, _| Ok(ClockReading::new("memory", time, Duration::ZERO)))
+    }
+
     pub(super) fn end(&self, other: &SessionId) -> Result<(), Error> {
         self.alive(Request::End, |namespace, wakes| {
             namespace.end_session(other, wakes);
@@ -229,6 +240,7 @@ pub(super) enum Request {
     Renew,
     Commit,
     List,
+    Clock,
     End,
     Close,
 }
@@ -240,6 +252,7 @@ impl Request {
             Self::Renew => "renew session",
             Self::Commit => "commit",
             Self::List => "list",
+            Self::Clock => "read the store's clock",
             Self::End => "end another session",
             Self::Close => "close session",
         }

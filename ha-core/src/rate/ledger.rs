@@ -4,7 +4,7 @@
 //! adds a batch if the young ones leave room for it. Its write requires the entry to be unchanged,
 //! so no two processes spend the same room.
 //!
-//! # Why no wall clock is needed
+//! # Ages
 //!
 //! The entry stores ages, not times. A writer measures them when it sends its request, and a reader
 //! counts on from the arrival of its answer, each on its own monotonic clock. The request comes
@@ -15,17 +15,33 @@
 //! has a negative age, the *grace*. If the answer takes longer than that, the uses are not handed
 //! out.
 //!
-//! The time that a process has counted since the last write ends with that process. So while the
-//! rate has no room, the process *saves* the ages now and then: it writes them without a new batch.
+//! # Times
+//!
+//! Ages miss the time between a write and the next look at the entry. So a writer also stores, in
+//! the same commit, the [`Times`] of the batches on the store's clock. Each is an upper bound. A
+//! process that finds a batch late reads that clock, and *dates* the batch by the difference. It
+//! uses only times that it knew before it asked, so a clock that goes back makes no batch older.
+//!
+//! An id means the same batch for as long as the entry exists. So a time stays true when another
+//! process writes the ledger alone. A batch without a time on the present clock keeps its age.
+//!
+//! What a process has counted for such a batch ends with that process. So while the rate has no
+//! room, the process *saves* the ledger: it writes it without a new batch. It does so at once if
+//! that adds times, and otherwise once a minute.
 
 use std::time::Duration;
 
+use bytes::Bytes;
+
 use super::Rate;
+use super::clock::{Sample, StoreClock, micros, whole_micros};
+use super::times::Times;
 use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
-use crate::names::Key;
-use crate::spi::{Entry, Naming, Operation, Stamp};
+use crate::names::{Key, Name};
+use crate::spi::{ClockReading, Entry, Naming, Operation, Page, Stamp};
 use crate::time::Instant;
+use crate::view::View;
 
 /// The first byte of the value: the version of its format.
 const FORMAT: u64 = 1;
@@ -35,6 +51,8 @@ const BATCHES: usize = 64;
 const DRIFT: i64 = 1_000;
 /// A process that finds no room saves the ages once it has known the entry for this long.
 const SAVE_AFTER: Duration = Duration::from_secs(60);
+/// A batch that is seen within this time of its write, or within the grace, is not worth dating.
+const PROMPT: Duration = Duration::from_millis(100);
 
 /// This process's copy of the ledger.
 #[derive(Debug)]
@@ -48,6 +66,17 @@ pub(crate) struct Ledger {
     grace: Duration,
     grace_min: Duration,
     save_at: Instant,
+    /// When the copy was last known to be current.
+    current_at: Option<Instant>,
+    /// The entry of the times, if there was one.
+    times: Option<(Stamp, Times)>,
+    clock: StoreClock,
+    /// Whether batches were found late since the clock was last asked.
+    is_undated: bool,
+    /// The times that the reading under way dates the batches by.
+    dating: Option<Times>,
+    /// Whether the store's clock has jumped ahead since this process last wrote the times.
+    has_jumped: bool,
 }
 
 /// The value of the entry.
@@ -68,6 +97,8 @@ struct Batch {
     span: i64,
     /// They began no later than this, on the clock of this process.
     begun: i64,
+    /// Whether this process has found it late and has not dated it. It may be much older.
+    is_undated: bool,
 }
 
 /// A write of the ledger that is under way.
@@ -76,18 +107,39 @@ pub(crate) struct Charge {
     uses: Uses,
     /// The id of the new batch, if there is one.
     id: Option<u64>,
+    /// The times, if the write has them.
+    times: Option<Times>,
     sent: Instant,
 }
 
 impl Ledger {
     /// `grace` is the time for an answer. It grows while the store is slower.
     pub(crate) fn new(key: Key, grace: Duration) -> Self {
-        let save_at = Instant::from_start(SAVE_AFTER);
-        Self { key, stamp: None, uses: Uses::default(), unused: None, grace, grace_min: grace, save_at }
+        Self {
+            key,
+            stamp: None,
+            uses: Uses::default(),
+            unused: None,
+            grace,
+            grace_min: grace,
+            save_at: Instant::from_start(SAVE_AFTER),
+            current_at: None,
+            times: None,
+            clock: StoreClock::default(),
+            is_undated: false,
+            dating: None,
+            has_jumped: false,
+        }
     }
 
     pub(crate) fn key(&self) -> &Key {
         &self.key
+    }
+
+    /// The page of the ledger's collection that has the ledger and its times.
+    pub(crate) fn page() -> Page {
+        // It leaves room for entries that a later release adds.
+        Page::by_name(8)
     }
 
     pub(crate) fn stamp(&self) -> Option<&Stamp> {
@@ -100,14 +152,47 @@ impl Ledger {
 
     /// Drops the copy. After a rollback, the same ids can mean other batches.
     pub(crate) fn forget(&mut self) {
-        (self.stamp, self.uses, self.unused) = (None, Uses::default(), None);
+        self.forget_uses();
+        (self.times, self.current_at) = (None, None);
     }
 
-    /// Takes in the entry as it has just arrived from the store.
-    pub(crate) fn observe(&mut self, entry: Option<&Entry>, now: Instant) {
-        let Some(entry) = entry else { return self.forget() };
+    fn forget_uses(&mut self) {
+        (self.stamp, self.uses, self.unused) = (None, Uses::default(), None);
+        (self.is_undated, self.dating) = (false, None);
+    }
+
+    /// Takes in the [`page`](Self::page) as it has just arrived from the store.
+    pub(crate) fn observe(&mut self, entries: &[Entry], now: Instant) {
+        let find = |key: &Key| entries.iter().find(|entry| entry.key() == key);
+        match find(&self.key) {
+            Some(entry) => self.adopt(entry, self.is_late(now), now),
+            None => self.forget_uses(),
+        }
+        self.times = find(&times_key(&self.key)).map(times_of);
+        self.current_at = Some(now);
+    }
+
+    /// Takes in the view of a watch, which may lag. `is_change` says that the watch has reported a
+    /// write as it happened. Returns whether the view has the ledger.
+    pub(crate) fn observe_watched(&mut self, view: &View, is_change: bool, now: Instant) -> bool {
+        let Some(entry) = view.get(&self.key).filter(|_| view.is_known()) else { return false };
+        self.adopt(entry, !is_change && self.is_late(now), now);
+        let known = self.times.as_ref().map(|(stamp, _)| stamp.modified());
+        if let Some(newer) = view.get(&times_key(&self.key)).filter(|it| Some(it.stamp().modified()) > known)
+        {
+            self.times = Some(times_of(newer));
+        }
+        true
+    }
+
+    /// Whether a write that this process finds now may be long ago.
+    fn is_late(&self, now: Instant) -> bool {
+        self.current_at.is_none_or(|at| at + PROMPT.max(self.grace) < now)
+    }
+
+    fn adopt(&mut self, entry: &Entry, is_late: bool, now: Instant) {
         match &self.stamp {
-            Some(known) if !known.is_same_incarnation(entry.stamp()) => self.forget(),
+            Some(known) if !known.is_same_incarnation(entry.stamp()) => self.forget_uses(),
             Some(known) if known == entry.stamp() || known.modified() > entry.stamp().modified() => return,
             _ => {}
         }
@@ -115,12 +200,86 @@ impl Ledger {
         let mut uses = Uses::decode(entry.value(), micros(now)).unwrap_or_default();
         for batch in &mut uses.batches {
             if let Some(known) = self.uses.batches.iter().find(|known| known.id == batch.id) {
-                batch.begun = batch.begun.min(known.begun);
+                (batch.begun, batch.is_undated) = (batch.begun.min(known.begun), known.is_undated);
+            } else {
+                batch.is_undated = is_late;
+                self.is_undated |= is_late;
             }
         }
         uses.batches.sort_by_key(|batch| batch.begun);
         (self.stamp, self.uses, self.save_at) = (Some(entry.stamp().clone()), uses, now + SAVE_AFTER);
     }
+
+    // The store's clock ---------------------------------------------------------------------------
+
+    /// Whether the next decision has to wait until batches are dated.
+    pub(crate) fn awaits_dating(&self, now: Instant) -> bool {
+        self.clock.is_asked() || (self.is_undated && self.clock.may_ask(now))
+    }
+
+    /// Whether the answer of the store's clock is outstanding.
+    pub(crate) fn is_asking_clock(&self) -> bool {
+        self.clock.is_asked()
+    }
+
+    /// Returns whether the caller has to read the store's clock for [`on_clock`](Self::on_clock).
+    /// That is so if batches are to be dated, or if a batch is to be added without a fresh reading.
+    pub(crate) fn ask_clock(&mut self, adds_batch: bool, now: Instant) -> bool {
+        let is_needed = self.is_undated || (adds_batch && self.clock.fresh(now).is_none());
+        if !is_needed || !self.clock.may_ask(now) {
+            return false;
+        }
+        self.clock.ask(now);
+        self.dating = self.is_undated.then(|| self.stored_times().cloned().unwrap_or_default());
+        self.is_undated = false;
+        true
+    }
+
+    /// Takes in the reading of the store's clock; `None` if there is none.
+    pub(crate) fn on_clock(&mut self, reading: Option<&ClockReading>, now: Instant) {
+        self.has_jumped |= self.clock.on_answer(reading, now);
+        let Some(times) = self.dating.take() else { return };
+        let Some(sample) = self.clock.latest().filter(|_| reading.is_some()) else {
+            self.is_undated = true;
+            return;
+        };
+        let is_usable = self.is_comparable(&times, sample);
+        for batch in &mut self.uses.batches {
+            let stored = times.begun.get(&batch.id).filter(|_| is_usable);
+            // A much later time shows that the clock has gone back.
+            let latest = sample.time_of_uses(batch.begun).saturating_add(sample.tolerance());
+            if let Some(stored) = stored.filter(|stored| **stored <= latest) {
+                (batch.begun, batch.is_undated) = (batch.begun.min(sample.own_time_by(*stored)), false);
+            } else if batch.is_undated {
+                self.save_at = now;
+            }
+        }
+        self.uses.batches.sort_by_key(|batch| batch.begun);
+    }
+
+    /// The stored times, if they were written together with this incarnation of the ledger.
+    fn stored_times(&self) -> Option<&Times> {
+        let (ledger, (stamp, times)) = (self.stamp.as_ref()?, self.times.as_ref()?);
+        (ledger.created()..=ledger.modified()).contains(&stamp.modified()).then_some(times)
+    }
+
+    fn is_comparable(&self, times: &Times, sample: &Sample) -> bool {
+        planted(Bug::OtherClockBelieved) || (times.clock == sample.clock && !self.has_jumped)
+    }
+
+    /// The times for a write of `uses`. A stored time is passed on, because each conversion between
+    /// the two clocks makes a batch a little younger.
+    fn times_for(&self, uses: &Uses, sample: &Sample) -> Times {
+        let stored = self.stored_times().filter(|times| self.is_comparable(times, sample));
+        let time_of = |batch: &Batch| {
+            let own = sample.time_of_uses(batch.begun);
+            let stored = stored.and_then(|times| times.begun.get(&batch.id));
+            (batch.id, stored.map_or(own, |stored| own.min(*stored)))
+        };
+        Times { clock: sample.clock.clone(), begun: uses.batches.iter().map(time_of).collect() }
+    }
+
+    // Room ----------------------------------------------------------------------------------------
 
     /// How many uses may begin now.
     pub(crate) fn room(&self, rate: Rate, now: Instant) -> u32 {
@@ -130,14 +289,25 @@ impl Ledger {
 
     /// When there is room for `uses`, unless another process takes it.
     pub(crate) fn room_at(&self, rate: Rate, uses: u32) -> Instant {
-        let mut count = uses;
-        let in_the_way = self.counted().rev().find(|batch| {
-            count = count.saturating_add(batch.count);
-            count > rate.count()
-        });
-        let end = in_the_way.map_or(0, |batch| batch.end(span_of(rate)));
+        let end = self.in_the_way(rate, uses).map_or(0, |batch| batch.end(span_of(rate)));
         Instant::from_start(Duration::from_micros(u64::try_from(end).unwrap_or(0)))
     }
+
+    /// Whether the room for `uses` depends on a batch that may be older than is proven.
+    pub(crate) fn is_cautious(&self, rate: Rate, uses: u32) -> bool {
+        self.in_the_way(rate, uses).is_some_and(|batch| batch.is_undated)
+    }
+
+    /// The youngest batch that has to end before there is room for `uses`.
+    fn in_the_way(&self, rate: Rate, uses: u32) -> Option<&Batch> {
+        let mut count = uses;
+        self.counted().rev().find(|batch| {
+            count = count.saturating_add(batch.count);
+            count > rate.count()
+        })
+    }
+
+    // Writes --------------------------------------------------------------------------------------
 
     /// When the ages are to be saved next.
     pub(crate) fn save_at(&self) -> Instant {
@@ -155,25 +325,31 @@ impl Ledger {
 
     /// Builds the write that adds `count` uses. Without a rate it only saves the ages, which
     /// makes the write of any other process fail.
-    pub(crate) fn charge(&self, rate: Option<Rate>, count: u32, now: Instant) -> (Operation, Charge) {
+    pub(crate) fn charge(&self, rate: Option<Rate>, count: u32, now: Instant) -> (Vec<Operation>, Charge) {
         let span = rate.map_or(0, span_of);
         let is_young = |batch: &&Batch| micros(now) < batch.end(batch.span.max(span));
         let batches = self.counted().filter(is_young).copied().collect();
         let mut uses = Uses { last_id: self.uses.last_id, batches };
         uses.merge_down_to(BATCHES - 1);
         let id = rate.map(|_| uses.add(count, span, micros(now + self.grace)));
-        let value = uses.encode(micros(now)).into();
-        let operation = match self.stamp.clone() {
-            Some(stamp) => Operation::Update { stamp, value },
-            None => {
-                Operation::Create { key: self.key.clone(), value, owned: false, naming: Naming::Reusable }
-            }
-        };
-        (operation, Charge { uses, id, sent: now })
+        let sample = self.clock.fresh(now).filter(|_| !uses.batches.is_empty());
+        let times = sample.map(|sample| self.times_for(&uses, sample));
+        let mut operations = vec![write(self.key.clone(), self.stamp(), uses.encode(micros(now)).into())];
+        if let Some(times) = &times {
+            let stamp = self.times.as_ref().map(|(stamp, _)| stamp);
+            operations.push(write(times_key(&self.key), stamp, times.encode().into()));
+        }
+        (operations, Charge { uses, id, times, sent: now })
     }
 
-    /// Takes in the answer to a write that was applied. Returns whether its uses may begin now.
-    pub(crate) fn on_charged(&mut self, charge: Charge, stamp: Option<Stamp>, now: Instant) -> bool {
+    /// Takes in the answer to a write that was applied. `stamps` begins with those of its
+    /// operations. Returns whether its uses may begin now.
+    pub(crate) fn on_charged(&mut self, charge: Charge, stamps: &[Option<Stamp>], now: Instant) -> bool {
+        let [stamp, of_times] = [0, 1].map(|at| stamps.get(at).cloned().flatten());
+        if let Some(times) = charge.times {
+            (self.times, self.has_jumped) = (of_times.map(|stamp| (stamp, times)), false);
+        }
+        self.current_at = Some(now);
         let took = now.saturating_since(charge.sent);
         let is_in_time = charge.id.is_none() || took <= self.grace;
         (self.stamp, self.uses, self.save_at) = (stamp, charge.uses, now + SAVE_AFTER);
@@ -220,7 +396,7 @@ impl Uses {
     fn add(&mut self, count: u32, span: i64, begun: i64) -> u64 {
         self.last_id = self.last_id.wrapping_add(1);
         let at = self.batches.partition_point(|batch| batch.begun <= begun);
-        self.batches.insert(at, Batch { id: self.last_id, count, span, begun });
+        self.batches.insert(at, Batch { id: self.last_id, count, span, begun, is_undated: false });
         self.last_id
     }
 
@@ -261,18 +437,32 @@ impl Uses {
         let mut uses = Self { last_id: reader.number()?, batches: Vec::new() };
         while !reader.is_empty() && uses.batches.len() < BATCHES {
             let (id, count, span) = (reader.number()?, reader.small()?, reader.number()?.try_into().ok()?);
-            uses.batches.push(Batch { id, count, span, begun: now.checked_sub(reader.signed()?)? });
+            let begun = now.checked_sub(reader.signed()?)?;
+            uses.batches.push(Batch { id, count, span, begun, is_undated: false });
         }
         reader.is_empty().then_some(uses)
     }
 }
 
-fn micros(at: Instant) -> i64 {
-    (at.nanos() / 1_000).cast_signed()
+/// The key of the times of the ledger at `ledger`.
+fn times_key(ledger: &Key) -> Key {
+    ledger.collection().key(Name::internal("times"))
+}
+
+/// An unreadable entry dates no batch, and the next write replaces it.
+fn times_of(entry: &Entry) -> (Stamp, Times) {
+    (entry.stamp().clone(), Times::decode(entry.value()).unwrap_or_default())
+}
+
+fn write(key: Key, stamp: Option<&Stamp>, value: Bytes) -> Operation {
+    match stamp.cloned() {
+        Some(stamp) => Operation::Update { stamp, value },
+        None => Operation::Create { key, value, owned: false, naming: Naming::Reusable },
+    }
 }
 
 fn span_of(rate: Rate) -> i64 {
-    i64::try_from(rate.span().as_micros()).unwrap_or(i64::MAX)
+    whole_micros(rate.span())
 }
 
 #[cfg(test)]

@@ -4,17 +4,20 @@
 //! [rate limit](crate::work_set::WorkSet::set_rate_limit) of its own. The
 //! [guide](crate::guide::limits) explains both.
 
-// `ledger` is the stored record of recent uses, and says why no wall clock is needed. `state` keeps
-// the callers of this process in a queue in front of it.
+// `ledger` is the stored record of recent uses, and says why none is taken to be older than it is.
+// `times` is its companion entry, and `clock` converts between the store's clock and the own one.
+// `state` keeps the callers of this process in a queue in front of the ledger.
 
+pub(crate) mod clock;
 #[cfg(test)]
 mod fuzz_test;
 pub(crate) mod ledger;
 mod state;
+mod times;
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -26,7 +29,8 @@ use crate::report::Reading;
 use crate::session::{Client, Lifetime, Shared};
 use crate::setting;
 use crate::spi::Txn;
-use state::{ACQUIRE, Answer, Request, State, Want};
+use crate::sync::lock;
+use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 
 /// Lets at most *n* uses begin in every sliding span of time, on all nodes together.
 ///
@@ -48,14 +52,16 @@ use state::{ACQUIRE, Answer, Request, State, Want};
 /// ```
 ///
 /// # Guarantees
-/// * No span of the rate's length has more uses than its count. No wall clock takes part.
+/// * No span of the rate's length has more uses than its count. No wall clock of a node takes part.
+/// * A use stops counting after its span, also if no process ran in the meantime.
 /// * A use still counts after its process has died or shut down. A restart gives no new allowance.
 /// * The callers of one process are served in order. Waiting costs a write a minute.
 ///
 /// # Not promised
-/// * That the full rate is reached. Time counts only while a process knows the uses, so a new
-///   process takes them to be as old as their last writer has seen them. A program that starts for
-///   one call has to use [`acquire`](Self::acquire), and can wait for a whole span.
+/// * That the full rate is reached. If the store's clock cannot prove the age of a use, as after a
+///   failover, the use counts for up to one more span. [`shortage`](Self::shortage) says so.
+/// * The limit while the wall clock of a Redis, PostgreSQL or ZooKeeper server is stepped forward.
+///   The [guide](crate::guide::limits#the-stores-clock) has the details.
 /// * That a caller acts at once. A process that is frozen after `acquire` makes its call later.
 /// * A rollback of the store forgets the uses that it has lost.
 #[derive(Clone)]
@@ -67,7 +73,7 @@ pub struct RateLimit {
 
 impl RateLimit {
     pub(crate) fn new(shared: &Arc<Shared>, name: &Name, rate: Rate) -> Self {
-        let make = || (State::new(name.clone(), key(name)), Callers::default());
+        let make = || (State::new(name.clone(), key(name)), RateCallers::default());
         Self { engine: Engine::of(shared, "rate limit", name, make), rate }
     }
 
@@ -117,6 +123,17 @@ impl RateLimit {
         self.ask(1, false).await
     }
 
+    /// Says why the latest caller in this process found no room, and for how long. It is `None` if
+    /// that caller found room, or once the time has passed. It sends no request.
+    ///
+    /// Call it after a refusal or a timeout, for an error message or a `Retry-After` header.
+    #[must_use]
+    pub fn shortage(&self) -> Option<Shortage> {
+        let Full { until, is_cautious } = (*lock(&self.engine.callers.full))?;
+        let remaining = until.saturating_since(self.engine.shared().runtime().now());
+        (!remaining.is_zero()).then_some(Shortage { remaining, is_cautious })
+    }
+
     /// Forgets all uses, and so leaves nothing of this rate limit in the store.
     ///
     /// # Errors
@@ -126,9 +143,11 @@ impl RateLimit {
     /// The uses may or may not be forgotten.
     pub async fn reset(&self) -> Result<(), Error> {
         let (shared, key) = (self.engine.shared(), key(self.engine.name()));
-        if let Some(entry) = Reading::begin(shared).one(&key).await? {
+        let entries = Reading::begin(shared).all(key.collection()).await?;
+        if !entries.is_empty() {
+            let txn = entries.iter().fold(Txn::new(), |txn, entry| txn.delete(entry.stamp().clone()));
             // After a conflict, another process has reset it.
-            drop(Client::of(shared).commit(Txn::new().delete(entry.stamp().clone())).await?);
+            drop(Client::of(shared).commit(txn).await?);
         }
         self.engine.request(Request::Reread);
         Ok(())
@@ -143,7 +162,7 @@ impl RateLimit {
         }
         let request = |caller| Request::Acquire(Want { caller, uses, rate, waits });
         let cancel = |caller| Request::Cancel { caller };
-        self.engine.call_or_cancel(ACQUIRE, &self.engine.callers, request, cancel).await
+        self.engine.call_or_cancel(ACQUIRE, &self.engine.callers.answers, request, cancel).await
     }
 }
 
@@ -153,16 +172,62 @@ impl fmt::Debug for RateLimit {
     }
 }
 
-impl Driver for State {
-    type Callers = Callers<bool>;
+/// The callers of one rate limit, and why the latest one has found no room.
+#[derive(Default)]
+struct RateCallers {
+    answers: Callers<bool>,
+    full: Mutex<Option<Full>>,
+}
 
-    fn deliver(engine: &Arc<Engine<Self>>, Answer { caller, result }: Answer, _: Option<&Arc<Lifetime>>) {
-        engine.callers.answer(caller, result);
+impl Driver for State {
+    type Callers = RateCallers;
+
+    fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
+        match delivery {
+            Delivery::Answer { caller, result } => engine.callers.answers.answer(caller, result),
+            Delivery::Full(full) => *lock(&engine.callers.full) = full,
+            Delivery::ReadClock => clock::read_clock(engine, life, Request::Clock),
+        }
     }
 }
 
 fn key(name: &Name) -> Key {
     Collection::of("rate", &[name]).key(Name::internal("uses"))
+}
+
+/// Why a [`RateLimit`] has no room. Its text is a clause for an error message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Shortage {
+    remaining: Duration,
+    is_cautious: bool,
+}
+
+impl Shortage {
+    /// The time until there is room, unless another caller takes it.
+    #[must_use]
+    pub fn remaining(self) -> Duration {
+        self.remaining
+    }
+
+    /// Whether the uses in the way may be older than the store's clock can prove. The wait may then
+    /// be longer than the rate demands.
+    #[must_use]
+    pub fn is_cautious(self) -> bool {
+        self.is_cautious
+    }
+}
+
+impl fmt::Display for Shortage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the rate has room again in {:.1} s", self.remaining.as_secs_f64().max(0.1))?;
+        if self.is_cautious {
+            f.write_str(
+                "; the earlier uses may be older, but the store's clock cannot prove it, as after a failover, \
+                 a restart of the store or an upgrade; wait, or reset the rate limit",
+            )?;
+        }
+        Ok(())
+    }
 }
 
 /// A count of uses in a span of time. As text it is `100/1m`, or `10/s`.

@@ -2,7 +2,8 @@
 //!
 //! The callers stand in a queue. One write of the [ledger](super::ledger) serves as many of the
 //! first ones as it has room for. After a conflict the process reads the ledger, and tries again. A
-//! write whose outcome stays unknown can waste uses, but hands out none.
+//! write whose outcome stays unknown can waste uses, but hands out none. Before it decides, the
+//! process reads the store's clock if the ledger asks for that.
 //!
 //! While the first caller waits for room, the process watches the ledger. So it learns of each use
 //! as early as the other processes do. They all wait a little longer than they must, each by a
@@ -18,7 +19,7 @@ use crate::engine::{Context, Input, Machine, Output, Pending, SAMPLE, SessionSta
 use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
 use crate::session::closed;
-use crate::spi::{Listing, Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::spi::{ClockReading, Listing, Outcome, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::view::View;
 
@@ -40,6 +41,8 @@ pub(super) enum Request {
     },
     /// This process has deleted the ledger.
     Reread,
+    /// The answer to [`Delivery::ReadClock`].
+    Clock(Option<ClockReading>),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -51,14 +54,24 @@ pub(super) struct Want {
     pub(super) waits: bool,
 }
 
-/// Whether the uses of a caller may begin.
 #[derive(Debug)]
-pub(super) struct Answer {
-    pub(super) caller: u64,
-    pub(super) result: Result<bool, Error>,
+pub(super) enum Delivery {
+    /// Whether the uses of a caller may begin.
+    Answer { caller: u64, result: Result<bool, Error> },
+    /// Why the latest caller has found no room; `None` once there is room.
+    Full(Option<Full>),
+    /// The driver has to read the store's clock.
+    ReadClock,
 }
 
-type Outputs = Vec<Output<Answer>>;
+/// The rate has no room for the first caller before `until`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Full {
+    pub(super) until: Instant,
+    pub(super) is_cautious: bool,
+}
+
+type Outputs = Vec<Output<Delivery>>;
 
 #[derive(Debug)]
 pub(super) struct State {
@@ -76,6 +89,8 @@ pub(super) struct State {
     watch: Option<View>,
     /// When the first caller gets its turn, or the ages are saved before that.
     turn_at: Option<Instant>,
+    /// What was last delivered as [`Delivery::Full`].
+    full: Option<Full>,
 }
 
 #[derive(Debug)]
@@ -91,7 +106,7 @@ enum Purpose {
 
 impl Machine for State {
     type Request = Request;
-    type Delivery = Answer;
+    type Delivery = Delivery;
 
     const SERVES_WORK: bool = true;
 
@@ -104,7 +119,11 @@ impl Machine for State {
                 self.wants.push_back(want);
             }
             Input::Request(Request::Cancel { caller }) => self.wants.retain(|want| want.caller != caller),
-            Input::Request(Request::Reread) => self.must_read = true,
+            Input::Request(Request::Reread) => {
+                self.must_read = true;
+                self.report(None, out);
+            }
+            Input::Request(Request::Clock(reading)) => self.ledger.on_clock(reading.as_ref(), now),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
             Input::Stale { tag } => drop(self.pending.take(tag)),
@@ -155,6 +174,7 @@ impl State {
             has_new_try: false,
             watch: None,
             turn_at: None,
+            full: None,
         }
     }
 
@@ -166,7 +186,7 @@ impl State {
         }
         match listing {
             Ok(listing) => {
-                self.ledger.observe(listing.entries().first(), now);
+                self.ledger.observe(listing.entries(), now);
                 (self.must_read, self.has_new_try) = (false, false);
             }
             Err(error) => self.on_failed(&error, now, out),
@@ -176,15 +196,15 @@ impl State {
     fn on_committed(&mut self, tag: u64, outcome: Result<Outcome, Error>, now: Instant, out: &mut Outputs) {
         let Some(Purpose::Charge { charge, rate, mut uses }) = self.pending.take(tag) else { return };
         match outcome.map(Outcome::committed) {
-            Ok(Some(mut committed)) => {
-                if !self.ledger.on_charged(charge, committed.stamps.pop().flatten(), now) {
+            Ok(Some(committed)) => {
+                if !self.ledger.on_charged(charge, &committed.stamps, now) {
                     return;
                 }
                 // A caller that has come since can use the share of one that has left.
                 while let Some(&want) = self.wants.front().filter(|it| it.rate == rate && it.uses <= uses) {
                     uses -= want.uses;
                     self.wants.pop_front();
-                    out.push(Output::Deliver(Answer { caller: want.caller, result: Ok(true) }));
+                    out.push(Output::Deliver(Delivery::Answer { caller: want.caller, result: Ok(true) }));
                 }
             }
             Ok(None) => self.must_read = true,
@@ -205,11 +225,11 @@ impl State {
 
     fn on_watched(&mut self, event: WatchEvent, now: Instant) {
         let Some(view) = &mut self.watch else { return };
+        let is_change = matches!(event, WatchEvent::Changed { .. });
         view.apply(event);
-        match view.entries().next() {
-            Some(entry) if view.is_known() => self.ledger.observe(Some(entry), now),
+        if !self.ledger.observe_watched(view, is_change, now) {
             // The ledger was deleted, or the watch lags.
-            _ => self.must_read = true,
+            self.must_read = true;
         }
     }
 
@@ -221,25 +241,33 @@ impl State {
         let has_waited = self.turn_at.take().is_some();
         let Some(first) = self.wants.front().copied() else { return self.watch(false, out) };
         let session = &self.session;
-        if session.is_down() || session.is_on_hold() || session.is_backing_off() || !self.pending.is_empty() {
+        let is_busy = !self.pending.is_empty() || self.ledger.is_asking_clock();
+        if session.is_down() || session.is_on_hold() || session.is_backing_off() || is_busy {
             return;
         }
         let room = self.ledger.room(first.rate, now);
         if self.must_read || (room < first.uses && self.has_new_try && self.watch.is_none()) {
-            let key = self.ledger.key();
-            return self.pending.list(Purpose::Read, key.collection(), Page::only(key.name().clone()), out);
+            return self.pending.list(Purpose::Read, self.ledger.key().collection(), Ledger::page(), out);
         }
-        if room >= first.uses && !has_waited {
-            return self.charge(first.rate, room, now, out);
+        let room_at = self.ledger.room_at(first.rate, first.uses);
+        let turn_at = room_at + self.stagger();
+        let is_turn = room >= first.uses && (!has_waited || turn_at <= now);
+        if self.ledger.ask_clock(is_turn, now) {
+            return out.push(Output::Deliver(Delivery::ReadClock));
         }
-        let turn_at = self.ledger.room_at(first.rate, first.uses) + self.stagger();
-        if room >= first.uses && turn_at <= now {
+        let is_cautious = self.ledger.is_cautious(first.rate, first.uses);
+        self.report((room < first.uses).then_some(Full { until: room_at, is_cautious }), out);
+        if is_turn {
             return self.charge(first.rate, room, now, out);
         }
         if room < first.uses && self.ledger.take_save(now) {
-            let (operation, charge) = self.ledger.charge(None, 0, now);
+            let (operations, charge) = self.ledger.charge(None, 0, now);
             let purpose = Purpose::Charge { charge, rate: first.rate, uses: 0 };
-            return self.pending.commit(purpose, Txn::new().operation(operation), out);
+            return self.pending.commit(
+                purpose,
+                operations.into_iter().fold(Txn::new(), Txn::operation),
+                out,
+            );
         }
         self.answer(|want| !want.waits, || Ok(false), out);
         if first.waits {
@@ -260,9 +288,15 @@ impl State {
             }
             uses += want.uses;
         }
-        let (operation, charge) = self.ledger.charge(Some(rate), uses, now);
-        let txn = Txn::new().operation(operation).granting();
+        let (operations, charge) = self.ledger.charge(Some(rate), uses, now);
+        let txn = operations.into_iter().fold(Txn::new(), Txn::operation).granting();
         self.pending.commit(Purpose::Charge { charge, rate, uses }, txn, out);
+    }
+
+    fn report(&mut self, full: Option<Full>, out: &mut Outputs) {
+        if std::mem::replace(&mut self.full, full) != full {
+            out.push(Output::Deliver(Delivery::Full(full)));
+        }
     }
 
     /// A part of the grace that differs by process, and with each write of the ledger.
@@ -276,7 +310,8 @@ impl State {
     fn watch(&mut self, is_wanted: bool, out: &mut Outputs) {
         if is_wanted && self.watch.is_none() {
             self.watch = Some(View::default());
-            out.push(Output::Watch { slot: WATCH, target: WatchTarget::Entry(self.ledger.key().clone()) });
+            let target = WatchTarget::Collection(self.ledger.key().collection().clone());
+            out.push(Output::Watch { slot: WATCH, target });
         } else if !is_wanted && self.watch.take().is_some() {
             out.push(Output::Unwatch { slot: WATCH });
         }
@@ -305,7 +340,9 @@ impl State {
         out: &mut Outputs,
     ) {
         let meant = self.wants.iter().filter(|want| is_meant(want));
-        out.extend(meant.map(|want| Output::Deliver(Answer { caller: want.caller, result: result() })));
+        out.extend(
+            meant.map(|want| Output::Deliver(Delivery::Answer { caller: want.caller, result: result() })),
+        );
         self.wants.retain(|want| !is_meant(want));
     }
 }

@@ -23,7 +23,8 @@ pub enum Scope {
 /// **Limits** bound what a caller may ask for: [`scope`](Self::scope), [`ttl_min`](Self::ttl_min),
 /// [`ttl_max`](Self::ttl_max), [`ttl_step`](Self::ttl_step),
 /// [`operations_max`](Self::operations_max), [`value_bytes_max`](Self::value_bytes_max),
-/// [`ends_sessions`](Self::ends_sessions) and [`lists_collections`](Self::lists_collections).
+/// [`ends_sessions`](Self::ends_sessions), [`lists_collections`](Self::lists_collections) and
+/// [`has_clock`](Self::has_clock).
 ///
 /// **Failure behaviour** describes what happens when a process or a server fails:
 /// [`validity_per_mille`](Self::validity_per_mille), [`expiry_slack`](Self::expiry_slack),
@@ -93,6 +94,9 @@ pub struct Capabilities {
     /// Whether [`Session::collections`](super::Session::collections) works. If not, no process can
     /// list which collections exist. Everything else still works.
     pub lists_collections: bool,
+    /// Whether [`Session::clock`](super::Session::clock) works. If not, the uses of a rate limit
+    /// age only while a process knows them.
+    pub has_clock: bool,
     /// Whether the first poll of a commit may run on any thread. That poll must usually finish the
     /// commit or send it to the store. It must take no more than some ten microseconds, plus one
     /// for each entry.
@@ -148,6 +152,7 @@ impl Capabilities {
             remembers_names: false,
             ends_sessions: true,
             lists_collections: false,
+            has_clock: false,
             commits_inline: false,
             watches_tell_values: false,
             watches_tell_touches: false,

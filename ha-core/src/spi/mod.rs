@@ -24,6 +24,7 @@
 
 mod backend;
 mod capabilities;
+mod clock;
 mod entry;
 mod read;
 mod session;
@@ -33,6 +34,7 @@ mod watch;
 
 pub use backend::{Backend, SessionRequest};
 pub use capabilities::{Capabilities, Scope};
+pub use clock::ClockReading;
 pub use entry::{Entry, Naming, Revision, SessionId, Stamp};
 pub use read::{CollectionNames, CollectionPage, Cursor, Listing, Order, Page};
 pub use session::{Renewal, Session};

@@ -8,8 +8,8 @@ use async_trait::async_trait;
 use crate::error::Error;
 use crate::names::Collection;
 use crate::spi::{
-    CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, SessionId, Txn, WatchStream,
-    WatchTarget,
+    ClockReading, CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, SessionId, Txn,
+    WatchStream, WatchTarget,
 };
 
 /// A successful renewal. The authority that expires sessions considered the session alive when it
@@ -180,6 +180,28 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// The call only reads, so dropping it has no effect.
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
         Err(page.unsupported())
+    }
+
+    /// Reads the clock of the store. Rate limits use it to count the time in which no process ran.
+    /// The core calls it only if the [capabilities](super::Capabilities::has_clock) allow that.
+    ///
+    /// # Guarantees
+    /// * The clock showed the time at some instant during this call.
+    /// * A clock may stand still or go back, but it does not run ahead. Between two readings with
+    ///   the same id, it advances by no more than the time that has passed, plus a thousandth. A
+    ///   backend that reads a wall clock documents that it relies on the operator for this.
+    /// * All sessions of a namespace read the same clock. When another clock takes its place, as
+    ///   after a failover, the id changes.
+    ///
+    /// # Errors
+    /// * `Unavailable` or `Denied`.
+    /// * `SessionLost` or `Closed` once the session is over.
+    /// * `Unsupported` for an observer, or if the capabilities do not allow the call.
+    ///
+    /// # Cancel safety
+    /// The call changes no entry, so dropping it has no effect.
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        Err(ClockReading::unsupported())
     }
 
     /// Watches an entry or a collection until the stream is dropped or the session is over.

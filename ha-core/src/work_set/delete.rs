@@ -180,9 +180,10 @@ impl Rest {
             lists.extend(reading.all(collection).await?);
         }
         let mut settings = Vec::new();
-        for key in [&keys.settings, &keys.cancellations, &keys.ledger, &standing_key(Kind::WorkSet, name)] {
+        for key in [&keys.settings, &keys.cancellations, &standing_key(Kind::WorkSet, name)] {
             settings.extend(reading.one(key).await?);
         }
+        settings.extend(reading.all(keys.ledger.collection()).await?);
         let (workers, tallies) = (reading.all(&keys.workers).await?, reading.all(&keys.tallies).await?);
         Ok(Self { workers, lists, tallies, settings })
     }

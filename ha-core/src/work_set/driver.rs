@@ -9,6 +9,7 @@ use super::state::{Delivery, Existing, NewClaim, Request, State, Want};
 use crate::defects::{Bug, planted};
 use crate::engine::{Callers, Driver, Engine, Grants};
 use crate::error::Error;
+use crate::rate::clock::read_clock;
 use crate::session::{Grant, Lifetime, LossReason};
 use crate::spi::Guard;
 
@@ -52,6 +53,7 @@ impl Driver for State {
                 callers.grants.get(claim).inspect(|grant| grant.end_by(at + WATCHDOG_DELAY));
             }
             Delivery::Lost { claim, reason } => end_grant(engine, claim, reason),
+            Delivery::ReadClock => read_clock(engine, life, Request::Clock),
         }
     }
 }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from . import _native
+from ._errors import Timeout
 from ._handle import Handle, M, waits
 from ._values import Duration, whole
 
@@ -16,8 +17,17 @@ class RateLimit(Handle[M]):
 
     @waits
     async def acquire(self, uses: int = 1, *, timeout: Duration | None = None) -> None:
-        """Waits until the rate allows this many uses, and takes them."""
-        await self._call(self._limit.acquire(whole("a number of uses", uses)), timeout)
+        """Waits until the rate allows this many uses, and takes them.
+
+        A `Timeout` says when the rate has room again.
+        """
+        try:
+            await self._call(self._limit.acquire(whole("a number of uses", uses)), timeout)
+        except Timeout as error:
+            shortage = self._limit.shortage()
+            if shortage is None:
+                raise
+            raise Timeout(f"{error}: {shortage}") from None
 
     @waits
     async def try_acquire(self) -> bool:

@@ -39,9 +39,10 @@ impl Command {
                 let (limit, timeout) =
                     (operator.node.rate_limit(&name, rate)?, timeout.unwrap_or(Duration::MAX));
                 let Ok(acquired) = tokio::time::timeout(timeout, limit.acquire_many(uses)).await else {
+                    let why = limit.shortage().map(|shortage| format!(": {shortage}")).unwrap_or_default();
                     return Err(Failure::new(
                         Cause::No,
-                        format_args!("{name:?} has no room after {timeout:?}"),
+                        format_args!("{name:?} has no room after {timeout:?}{why}"),
                     ));
                 };
                 acquired?;

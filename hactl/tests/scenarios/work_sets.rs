@@ -204,6 +204,7 @@ fn scripts_share_a_rate_until_it_is_reset(site: &Site) {
     assert_eq!(site.ok("hactl rate acquire mails 3/1h --uses 2"), "");
     assert_eq!(site.json("rate acquire mails 3/H")["uses"], 1);
     site.fails("hactl rate acquire mails 3/1h --timeout 300ms", 1, "\"mails\" has no room after 300ms");
+    site.fails("hactl rate acquire mails 3/1h --timeout 1s", 1, "after 1s: the rate has room again in");
     site.fails("hactl rate acquire mails 3/1h --uses 4", 2, "ask for 1 to 3");
     site.fails("hactl rate acquire mails 0/s", 2, "use at least 1");
     site.ok("hactl rate reset mails");

@@ -11,6 +11,7 @@ use crate::faults::{CommitFault, Fault, FaultKind};
 use crate::fixtures::{Context, Counting, Counts, name};
 
 // What a case needs of the backend.
+pub(super) const CLOCK: Need = Need::Clock;
 pub(super) const COLLECTIONS: Need = Need::Collections;
 pub(super) const ENDS_SESSIONS: Need = Need::EndsSessions;
 pub(super) const LINEARIZABLE: Need = Need::LinearizableReads;
@@ -81,4 +82,13 @@ pub(super) fn assert_rate_kept(times: &[Duration], rate: Rate) {
 /// Panics without a message in the output of the tests.
 pub(super) fn panic_quietly() -> ! {
     std::panic::resume_unwind(Box::new("on purpose"))
+}
+
+/// Sleeps until the store's clock can prove that `span` has passed since a use. The call that made
+/// the use `took` so long, which bounds its grace and the error of its time. Needs [`CLOCK`].
+pub(super) async fn outlast(cx: &Context, span: Duration, took: Duration) {
+    /// More than the least grace of a work-set.
+    const GRACE: Duration = Duration::from_millis(300);
+    let resolution = cx.session().await.clock().await.unwrap().resolution();
+    tokio::time::sleep(span + resolution * 2 + took * 4 + GRACE).await;
 }

@@ -47,6 +47,7 @@ const REGISTRY: &[&[Case]] = &[
     contract::reads::CASES,
     contract::names::CASES,
     contract::collections::CASES,
+    contract::clock::CASES,
     contract::sessions::CASES,
     contract::expiry::CASES,
     contract::watch::CASES,

@@ -9,15 +9,16 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use ha_core::rate::{Rate, RateLimit};
-use ha_core::spi::{Collection, Entry, Session};
+use ha_core::spi::{Collection, Entry, Session, Txn};
 use ha_core::{Coordinator, ErrorKind};
 use tokio::task::JoinSet;
 
 use super::common::{
-    COLLECTIONS, COMMITS, CUT, CUT_REPLIES, RECONCILIATION, assert_rate_kept, counted_node, script_commits,
+    CLOCK, COLLECTIONS, COMMITS, CUT, CUT_REPLIES, RECONCILIATION, assert_rate_kept, counted_node, outlast,
+    script_commits,
 };
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, DAY, HOUR, Stopwatch, WallClock, name, poll_once};
+use crate::fixtures::{Context, Counting, DAY, HOUR, Stopwatch, WallClock, name, poll_once};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -32,6 +33,10 @@ crate::case::cases! {
     the_uses_of_a_dead_process_outlast_its_session { guarantee: "G271", needs: [COLLECTIONS] }
     callers_are_served_in_order_and_one_that_leaves_uses_nothing { guarantee: "G272" }
     a_busy_process_does_not_starve_another { guarantee: "G272" }
+    a_program_that_starts_for_one_call_gets_what_is_due { guarantee: "G331", needs: [CLOCK] }
+    processes_that_take_turns_below_the_rate_are_not_refused { guarantee: "G331", needs: [CLOCK] }
+    a_use_without_a_time_counts_from_the_first_look_and_the_refusal_says_so { guarantee: "G333", needs: [CLOCK] }
+    the_times_of_older_uses_do_not_shorten_a_use_without_one { guarantee: "G333", needs: [CLOCK] }
 }
 
 /// The name of the rate limit in these cases.
@@ -215,4 +220,71 @@ async fn a_busy_process_does_not_starve_another(cx: Context) {
         cx.until("the busy process is served", 20, async || served.load(Ordering::SeqCst) > before).await;
         cx.within("the other process is served", 20, other.acquire()).await.unwrap();
     }
+}
+
+/// Runs a program that tries one use. Returns whether it was served, and how long the call took.
+async fn try_and_end(cx: &Context, node: Coordinator, span: Duration) -> (bool, Duration) {
+    let since = Stopwatch::start();
+    let tried = (limit(&node, 1, span).try_acquire().await.unwrap(), since.elapsed());
+    node.shutdown(cx.ttl() * 20).await.unwrap();
+    tried
+}
+
+/// Connects a node that writes the ledger without times, as earlier releases do.
+async fn clockless_node(cx: &Context) -> Coordinator {
+    let (backend, _) = Counting::with_less(cx.connect_as("old"), |able| able.has_clock = false);
+    cx.builder_on(backend, "old").connect().await.unwrap()
+}
+
+async fn a_program_that_starts_for_one_call_gets_what_is_due(cx: Context) {
+    let (is_served, took) = try_and_end(&cx, cx.node("cron").await, SPAN).await;
+    assert!(is_served);
+    outlast(&cx, SPAN, took).await;
+    assert!(try_and_end(&cx, cx.node("cron").await, SPAN).await.0, "a use counts after its span");
+
+    let node = cx.node("cron").await;
+    let hourly = limit(&node, 1, HOUR);
+    assert!(!hourly.try_acquire().await.unwrap());
+    let shortage = hourly.shortage().unwrap();
+    assert!(!shortage.is_cautious() && shortage.remaining() > HOUR / 2, "{shortage}");
+    hourly.reset().await.unwrap();
+    assert_eq!(hourly.shortage(), None);
+}
+
+async fn processes_that_take_turns_below_the_rate_are_not_refused(cx: Context) {
+    let nodes = [cx.node("a").await, cx.node("b").await];
+    let [a, b] = nodes.each_ref().map(|node| limit(node, 1, SPAN));
+    for limit in [&a, &b] {
+        let since = Stopwatch::start();
+        assert!(limit.try_acquire().await.unwrap());
+        outlast(&cx, SPAN, since.elapsed()).await;
+    }
+    assert!(a.try_acquire().await.unwrap());
+}
+
+async fn a_use_without_a_time_counts_from_the_first_look_and_the_refusal_says_so(cx: Context) {
+    assert!(try_and_end(&cx, clockless_node(&cx).await, HOUR).await.0);
+    let (node, since) = (cx.node("first").await, Stopwatch::start());
+    let hourly = limit(&node, 1, HOUR);
+    assert!(!hourly.try_acquire().await.unwrap());
+    let (shortage, took) = (hourly.shortage().unwrap(), since.elapsed());
+    assert!(shortage.is_cautious() && shortage.to_string().contains("cannot prove"), "{shortage}");
+    node.shutdown(cx.ttl() * 20).await.unwrap();
+    // The refused call has given the use a time.
+    outlast(&cx, SPAN, took).await;
+    assert!(try_and_end(&cx, cx.node("second").await, SPAN).await.0);
+}
+
+async fn the_times_of_older_uses_do_not_shorten_a_use_without_one(cx: Context) {
+    let (old, node) = (clockless_node(&cx).await, cx.node("node").await);
+    let (_, took) = try_and_end(&cx, cx.node("first").await, SPAN).await;
+    outlast(&cx, SPAN, took).await;
+    // The ledger of the next use has the same ids, and the times of the first one stay.
+    let judge = cx.session().await;
+    let uses = ledger(&judge).await.into_iter().find(|entry| entry.key().name().as_str() == "uses");
+    judge.apply(Txn::new().delete(uses.unwrap().stamp().clone())).await;
+    let since = Stopwatch::start();
+    cx.within("the old node is served", 20, limit(&old, 1, SPAN).acquire()).await.unwrap();
+    cx.within("the new node is served", 20, limit(&node, 1, SPAN).acquire()).await.unwrap();
+    assert!(since.elapsed() >= SPAN, "the second use began after {:?}", since.elapsed());
 }

@@ -7,8 +7,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::runtime::Runtime;
 use ha_core::spi::{
-    Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session, SessionId, Txn,
-    WatchStream, WatchTarget,
+    ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
+    SessionId, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
@@ -95,6 +95,10 @@ impl Session for FaultySession {
 
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
         self.link.call(&*self.runtime, LIST, self.session.collections(page)).await
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.link.call(&*self.runtime, LIST, self.session.clock()).await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

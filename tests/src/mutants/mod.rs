@@ -24,8 +24,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{
-    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome, Page,
-    Renewal, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome,
+    Page, Renewal, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
 use crate::faults::Faults;
@@ -231,6 +231,10 @@ impl Session for MutantSession {
 
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
         self.defect.collections(&self.session, page).await
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.session.clock().await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

@@ -11,8 +11,8 @@ use async_trait::async_trait;
 use futures_core::Stream;
 use ha_core::Error;
 use ha_core::spi::{
-    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page,
-    Renewal, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing,
+    Outcome, Page, Renewal, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget,
 };
 
 /// The node that [renews blindly](Defect::RenewsBlindly). All other nodes renew correctly.
@@ -113,6 +113,10 @@ impl Session for BrokenSession {
 
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
         self.session.collections(page).await
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.session.clock().await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

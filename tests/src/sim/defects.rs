@@ -218,7 +218,9 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::LimitedClaimsRace
         | Bug::NewLimitMissed
         | Bug::DeletedBesideItems
-        | Bug::LateUseHandedOut => Some(Subject::Workers),
+        | Bug::LateUseHandedOut
+        | Bug::OtherClockBelieved
+        | Bug::UseDatedByItsReading => Some(Subject::Workers),
         _ => None,
     }
 }

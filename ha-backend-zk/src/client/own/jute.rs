@@ -360,7 +360,7 @@ impl Decoder {
 
     fn stat(&mut self) -> Result<Stat, Malformed> {
         let (created, modified) = (self.long()?, self.long()?);
-        let _times = (self.long()?, self.long()?);
+        let (_created_at, modified_at) = (self.long()?, self.long()?);
         let version = self.int()?;
         let _other_versions = (self.int()?, self.int()?);
         let owner = self.long()?;
@@ -370,6 +370,7 @@ impl Decoder {
         Ok(Stat {
             created: transaction(created),
             modified: transaction(modified),
+            modified_at,
             version,
             owner,
             children,

@@ -93,7 +93,7 @@ impl Counters {
     pub(super) fn count_request(&self, request: Request) {
         match request {
             Request::Renew => self.renewals.add(),
-            Request::List => self.lists.add(),
+            Request::List | Request::Clock => self.lists.add(),
             Request::End | Request::Close => self.sessions_ended.add(),
             Request::Commit => {}
         }

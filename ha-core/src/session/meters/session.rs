@@ -14,8 +14,8 @@ use super::recording::Meters;
 use crate::error::{Effect, Error};
 use crate::runtime::{Instant, Runtime};
 use crate::spi::{
-    Collection, CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, Renewal, Revision, Session,
-    SessionId, Txn, WatchEvent, WatchStream, WatchTarget,
+    ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, Renewal,
+    Revision, Session, SessionId, Txn, WatchEvent, WatchStream, WatchTarget,
 };
 use crate::sync::lock;
 
@@ -125,6 +125,13 @@ impl Session for Measured {
         }
         self.note("list", sent, &names, "ok");
         names
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        let sent = self.runtime.now();
+        let reading = self.session.clock().await;
+        self.note("list", sent, &reading, "ok");
+        reading
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

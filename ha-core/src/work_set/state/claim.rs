@@ -275,6 +275,9 @@ impl Claimer {
         if self.is_empty() || has_nothing || !may_claim || !has_joined {
             return false;
         }
+        if self.has_candidates() && self.throttle.waits_for_clock(core, context.now, out) {
+            return false;
+        }
         let Some((step, txn)) = self.next_request(core, context) else { return false };
         core.send(Purpose::Claim(step), txn, out);
         true

@@ -108,7 +108,7 @@ use crate::log;
 use crate::names::Name;
 use crate::session::commands::{Commands, Restraint};
 use crate::session::{LossReason, closed};
-use crate::spi::{Capabilities, Committed, Conflict, Outcome, Txn, WatchEvent};
+use crate::spi::{Capabilities, ClockReading, Committed, Conflict, Outcome, Txn, WatchEvent};
 use crate::time::Instant;
 use crate::visible::Visible;
 
@@ -152,6 +152,8 @@ pub(super) enum Request {
     Flush { caller: u64 },
     /// A runner has ended. Without other callers, the process is no worker from now on.
     Retire,
+    /// The answer to [`Delivery::ReadClock`].
+    Clock(Option<ClockReading>),
 }
 
 /// An answer to a call, with one element for each of its items, or the news of a lost claim.
@@ -173,6 +175,8 @@ pub(super) enum Delivery {
     Deadline { claim: u64, at: Instant },
     /// A claim has ended against the will of its holder.
     Lost { claim: u64, reason: LossReason },
+    /// The driver has to read the store's clock for the rate limit.
+    ReadClock,
 }
 
 type Outputs = Vec<Output<Delivery>>;
@@ -402,6 +406,7 @@ impl State {
             Request::Edit { caller, ids, edit } => self.editor.push(caller, ids, edit),
             Request::Flush { caller } => self.settler.flush(caller),
             Request::Retire => self.claimer.retire(),
+            Request::Clock(reading) => self.claimer.throttle.on_clock(reading.as_ref(), now),
         }
         self.settler.expire_overdue(core, now, out);
     }

@@ -8,20 +8,22 @@
 //! changes the ledger. So at the commit the sum is no larger than the worker has read.
 //!
 //! A worker that finds items but no room does not poll. It watches the tallies, or waits for the
-//! time that the ledger names. During a long wait it saves the ledger's ages.
+//! time that the ledger names. During a long wait it saves the ledger's ages. Before it
+//! claims or waits, it reads the store's clock if the ledger asks for that.
 
 use std::time::Duration;
 
 use super::shares::Share;
-use super::{Core, Outputs, TALLY_WATCH};
+use super::{Core, Delivery, Outputs, TALLY_WATCH};
 use crate::defects::{Bug, planted};
 use crate::engine::Output;
 use crate::log;
 use crate::names::Key;
 use crate::rate::ledger::{Charge, Ledger};
-use crate::spi::{Committed, Listing, Page, Txn, WatchEvent, WatchTarget};
+use crate::spi::{ClockReading, Committed, Listing, Page, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::view::View;
+use crate::visible::Visible;
 use crate::work_set::record::Tally;
 
 /// The least time for the answer to a claim under a rate limit. A later one gives the items back.
@@ -54,7 +56,7 @@ enum Wait {
     ForRoom { turn: Option<Instant> },
 }
 
-/// The write of the ledger in a claim that is under way, and the index of its operation.
+/// The write of the ledger in a claim that is under way, and the index of its first operation.
 #[derive(Debug)]
 pub(super) struct Toll {
     charge: Charge,
@@ -107,13 +109,13 @@ impl Throttle {
     pub(super) fn read(&mut self, txn: Txn, core: &Core) -> Txn {
         let ledger = self.ledger.key();
         self.has_news = false;
-        txn.read_back(ledger.collection().clone(), Page::only(ledger.name().clone()))
+        txn.read_back(ledger.collection().clone(), Ledger::page())
             .read_back(core.keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT))
     }
 
     pub(super) fn on_read(&mut self, ledger: &Listing, tallies: &Listing, core: &Core, now: Instant) {
         let before = self.ledger.stamp().cloned();
-        self.ledger.observe(ledger.entries().first(), now);
+        self.ledger.observe(ledger.entries(), now);
         // The two reads are not one instant. The tallies count only for a ledger that was known
         // before, so a changed one takes another search.
         let is_sound =
@@ -133,8 +135,16 @@ impl Throttle {
             return false;
         }
         match core.control.settings().rate_limit.filter(|rate| self.ledger.room(*rate, now) == 0) {
+            Some(_) if self.ledger.awaits_dating(now) => return false,
             Some(rate) => {
                 self.must_save = self.ledger.take_save(now);
+                if self.must_save && self.ledger.is_cautious(rate, 1) {
+                    tracing::info!(
+                        work_set = %Visible(&core.name),
+                        wait = ?self.ledger.room_at(rate, 1).saturating_since(now),
+                        "items wait for the rate, because the store's clock cannot prove the age of earlier claims"
+                    );
+                }
                 self.wait = Wait::ForRate(self.ledger.room_at(rate, 1).min(self.ledger.save_at()));
             }
             None if self.tallies.is_some() => {
@@ -152,6 +162,21 @@ impl Throttle {
 
     // Claims --------------------------------------------------------------------------------------
 
+    /// Has the store's clock read if the next claim needs it. Returns whether it has to wait.
+    pub(super) fn waits_for_clock(&mut self, core: &Core, now: Instant, out: &mut Outputs) -> bool {
+        if core.control.settings().rate_limit.is_none() {
+            return false;
+        }
+        if self.ledger.ask_clock(self.allowance(core, now) > 0, now) {
+            out.push(Output::Deliver(Delivery::ReadClock));
+        }
+        self.ledger.is_asking_clock()
+    }
+
+    pub(super) fn on_clock(&mut self, reading: Option<&ClockReading>, now: Instant) {
+        self.ledger.on_clock(reading, now);
+    }
+
     /// Adds the write of the ledger to a claim of `items` items, if a limit applies.
     pub(super) fn charge(&self, txn: &mut Txn, items: usize, core: &Core, now: Instant) -> Option<Toll> {
         let settings = core.control.settings();
@@ -161,17 +186,18 @@ impl Throttle {
         if planted(Bug::LimitedClaimsRace) {
             return None;
         }
-        let (operation, charge) = self.ledger.charge(settings.rate_limit, items as u32, now);
-        txn.push(operation);
-        Some(Toll { charge, at: txn.operations().len() - 1, items })
+        let (operations, charge) = self.ledger.charge(settings.rate_limit, items as u32, now);
+        let at = txn.operations().len();
+        operations.into_iter().for_each(|operation| txn.push(operation));
+        Some(Toll { charge, at, items })
     }
 
     /// Returns whether the answer has come in time for the items to begin.
     pub(super) fn on_charged(&mut self, toll: Toll, committed: &Committed, now: Instant) -> bool {
-        let stamp = committed.stamps.get(toll.at).cloned().flatten();
+        let stamps = committed.stamps.get(toll.at..).unwrap_or_default();
         self.claimed = self.claimed.map(|claimed| claimed.saturating_add(toll.items));
         let has_uses = toll.charge.has_uses();
-        let is_in_time = self.ledger.on_charged(toll.charge, stamp, now);
+        let is_in_time = self.ledger.on_charged(toll.charge, stamps, now);
         if is_in_time && has_uses {
             self.ledger.on_begun(now);
         }
@@ -186,9 +212,9 @@ impl Throttle {
 
     /// Builds the request that saves the ages, if that is due. It is a claim of no items.
     pub(super) fn save(&mut self, now: Instant) -> Option<(Toll, Txn)> {
-        let (operation, charge) =
+        let (operations, charge) =
             std::mem::take(&mut self.must_save).then(|| self.ledger.charge(None, 0, now))?;
-        Some((Toll { charge, at: 0, items: 0 }, Txn::new().operation(operation)))
+        Some((Toll { charge, at: 0, items: 0 }, operations.into_iter().fold(Txn::new(), Txn::operation)))
     }
 
     pub(super) fn next_wake(&self) -> Option<Instant> {

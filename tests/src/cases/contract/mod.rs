@@ -12,12 +12,14 @@
 //! | [`reads`] | `reads::` | listings and read-backs |
 //! | [`names`] | `names::` | awkward names and values |
 //! | [`collections`] | `collections::` | finding collections by a prefix |
+//! | [`clock`] | `clock::` | the clock of the store |
 //! | [`sessions`] | `sessions::` | owned entries, closing, ending, observers |
 //! | [`expiry`] | `expiry::` | sessions that are not renewed |
 //! | [`watch`] | `watch::` | snapshots, changes, gaps and slow consumers |
 //! | [`exactly_once`] | `exactly_once::` | lost requests, lost replies and dropped commits |
 //! | [`rollback`] | `discontinuity::` | generations, and the hold after a rollback |
 
+pub(super) mod clock;
 pub(super) mod collections;
 pub(super) mod exactly_once;
 pub(super) mod expiry;

@@ -11,7 +11,9 @@ use ha_core::work_set::{Failure, Retry, Settings};
 
 use super::handlers::Handlers;
 use super::{add, counts, drained, part, work};
-use crate::cases::common::{COMMITS, RECONCILIATION, assert_rate_kept, counted_node, script_commits};
+use crate::cases::common::{
+    CLOCK, COMMITS, RECONCILIATION, assert_rate_kept, counted_node, outlast, script_commits,
+};
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, DAY, HOUR, Stopwatch, WallClock};
 use crate::verbs::{Verbs, refused};
@@ -23,6 +25,7 @@ crate::case::cases! {
     the_limit_holds_after_a_rollback_of_a_cancellation { guarantee: "G251", needs: [RECONCILIATION] }
     attempts_keep_the_rate_though_wall_clocks_jump { guarantee: "G252" }
     late_and_lost_answers_keep_both_limits { guarantee: "G252", needs: [COMMITS] }
+    a_new_worker_claims_at_once_after_an_idle_span { guarantee: "G332", needs: [CLOCK] }
     running_workers_follow_each_change_and_wait_without_requests { guarantee: "G253" }
     a_limit_holds_for_the_next_claim_by_hand { guarantee: "G253" }
     a_limit_of_zero_is_refused_and_unreadable_limits_stop_the_workers { guarantee: "G253" }
@@ -141,6 +144,27 @@ async fn late_and_lost_answers_keep_both_limits(cx: Context) {
     }
     assert_rate_kept(&times, rate);
     assert_eq!(drained(&cx, &producer).await, [0, 0, 5, 0]);
+}
+
+async fn a_new_worker_claims_at_once_after_an_idle_span(cx: Context) {
+    let (old, rate) = (cx.node("old").await, Rate::new(2, Duration::from_millis(200)).unwrap());
+    work(&old).set_rate_limit(Some(rate)).await.unwrap();
+    add(&work(&old), 5).await;
+    let since = Stopwatch::start();
+    let claims = cx.within("the first items are claimed", 20, work(&old).next(5)).await.unwrap();
+    let took = since.elapsed();
+    assert_eq!(claims.len(), 2);
+    drop(claims);
+    old.shutdown(cx.ttl() * 20).await.unwrap();
+    outlast(&cx, rate.span(), took).await;
+
+    let new = cx.node("new").await;
+    let worker = work(&new);
+    let claims = worker.claim(5).await.unwrap();
+    assert_eq!(claims.len(), 2, "claims count after their span");
+    // The clock does not make the new claims older than they are.
+    worker.set_rate_limit(Some(Rate::new(2, HOUR).unwrap())).await.unwrap();
+    assert!(work(&cx.node("third").await).claim(5).await.unwrap().is_empty());
 }
 
 async fn running_workers_follow_each_change_and_wait_without_requests(cx: Context) {

@@ -111,6 +111,7 @@ impl Play for State {
             }
             Delivery::Deadline { .. } => News::Nothing,
             Delivery::Lost { claim, .. } => News::Ended { grant: claim },
+            Delivery::ReadClock => panic!("these tests set no rate limit"),
         }
     }
 }

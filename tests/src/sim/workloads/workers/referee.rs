@@ -11,8 +11,8 @@
 //! | Q7 | no open item is deleted or loses its list; a dead letter is deleted only after the stored retention | G260, G261 |
 //! | Q8 | a process has no more valid handlers than its concurrency | G247, G262 |
 //! | Q9 | a claim and the valid claims before it are no more than the limit that was stored at its commit | G251, G253 |
-//! | Q10 | no span has more attempts than the stored rate allows | G252, G253 |
-//! | Q11 | no span has more uses than the rate limit allows, and the callers of a process are served in order | G270, G271, G272 |
+//! | Q10 | no span has more attempts than the stored rate allows | G252, G253, G332 |
+//! | Q11 | no span has more uses than the rate limit allows, and the callers of a process are served in order | G270, G271, G272, G333 |
 //! | Q12 | in the end each item has ended, each call is answered, expired dead letters are gone, and the deleted work-set has no entry | G251, G258, G260, G261, G272 |
 //!
 //! The exceptions are those of the guide. Q2 and Q9 do not count a claim whose item was cancelled,

@@ -11,15 +11,15 @@ use async_trait::async_trait;
 use ha_core::memory::Copy;
 use ha_core::runtime::{BoxFuture, Runtime};
 use ha_core::spi::{
-    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Committed, Conflict, Listing,
-    Outcome, Page, Renewal, Revision, Scope, Session, SessionId, SessionRequest, Txn, WatchStream,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Committed, Conflict,
+    Listing, Outcome, Page, Renewal, Revision, Scope, Session, SessionId, SessionRequest, Txn, WatchStream,
     WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
 use super::server::{Reply, Server, ServerSession};
-use super::watch;
+use super::{clock, watch};
 use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::plan::Plan;
@@ -70,6 +70,7 @@ impl SimBackend {
         let mut capabilities = Capabilities::new("sim", Scope::Hosts);
         capabilities.ttl_min = Duration::from_millis(100);
         capabilities.lists_collections = true;
+        capabilities.has_clock = true;
         capabilities.takes = plan.takes();
         capabilities.watches_tell_values = plan.watches_tell_values();
         capabilities.watches_tell_touches = plan.watches_tell_touches();
@@ -400,6 +401,15 @@ impl Session for SimSession {
         let (next, revision) = (found.next().cloned(), found.revision());
         self.0.saw(revision);
         Ok(CollectionNames::new(found.into_names(), next, revision, lineage))
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        if clock::is_without(self.id()) {
+            return Err(Error::new(ErrorKind::Unsupported, "read the clock").because("this session has none"));
+        }
+        let session = Arc::clone(&self.0.at_server);
+        let read = async move { session.inner.clock().await.map(|exact| clock::distort(&exact)) };
+        self.0.wire.call(&*self.0.runtime, read).await.ok_or_else(|| unavailable("read the clock"))?
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

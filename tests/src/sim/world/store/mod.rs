@@ -2,8 +2,10 @@
 //!
 //! The `server` applies requests on a node of its own. The `client` is the backend that a
 //! coordinator receives, and handles timeouts as a real one does. `watch` carries watches between
-//! the two. The planted defects of the store have their hooks in these files.
+//! the two, and `clock` is what the store's clock shows. The planted defects of the store have
+//! their hooks in these files.
 
 pub(crate) mod client;
+mod clock;
 pub(crate) mod server;
 mod watch;

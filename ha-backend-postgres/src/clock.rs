@@ -1,0 +1,33 @@
+//! The wall clock of the server. The time of the server's start identifies it, so a failover or a
+//! restart begins another clock.
+
+use std::time::Duration;
+
+use ha_core::Error;
+use ha_core::spi::ClockReading;
+
+use crate::error::malformed;
+use crate::session::SessionInner;
+
+const OPERATION: &str = "read the store's clock";
+const QUERY: &str = "/* read the clock */ select \
+    (extract(epoch from pg_catalog.pg_postmaster_start_time()) * 1000000)::int8, \
+    (extract(epoch from pg_catalog.clock_timestamp()) * 1000000)::int8";
+
+pub(crate) async fn read(session: &SessionInner) -> Result<ClockReading, Error> {
+    session.retry(OPERATION, || attempt(session)).await
+}
+
+async fn attempt(session: &SessionInner) -> Result<ClockReading, Error> {
+    let turn = session.turn(OPERATION).await?;
+    let query = turn.connection().client.query_typed_one(QUERY, &[]);
+    let row = turn.connection().answer(OPERATION, session.config().timeout, query).await?;
+    turn.pass();
+    let micros = |column: usize| u64::try_from(row.try_get::<_, i64>(column).ok()?).ok();
+    let (Some(started), Some(now)) = (micros(0), micros(1)) else { return Err(malformed(OPERATION)) };
+    Ok(ClockReading::new(
+        started.to_be_bytes().to_vec(),
+        Duration::from_micros(now),
+        Duration::from_micros(1),
+    ))
+}
