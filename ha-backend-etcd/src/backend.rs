@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::backend::{CheckedSession, EndReason, Retry, SessionContext, check_ttl, lock, session_record};
+use ha_core::log;
 use ha_core::runtime::Backoff;
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
@@ -294,7 +295,7 @@ async fn check_version(client: &Client) -> Result<(), Error> {
         Ok(text) => Version::parse(&text).map_or(Ok(()), |version| version.check(member.address())),
         Err(failure) => {
             // With authentication on, some releases tell their version only to root.
-            tracing::info!(member = member.address(), %failure, "the server does not tell its version, which is not checked");
+            log::info!(member = member.address(), %failure, "the server does not tell its version, which is not checked");
             Ok(())
         }
     }
@@ -309,7 +310,7 @@ fn abandon(session: Arc<SessionInner>) {
     let revoking = async move {
         let Some(grant) = session.grant else { return };
         if let Err(failure) = session.revoke(grant.lease).await {
-            tracing::debug!(session = %session.id(), %failure, "the unused lease is left to its ttl");
+            log::debug!(session = %session.id(), %failure, "the unused lease is left to its ttl");
         }
     };
     runtime.spawn("etcd-abandon", Box::pin(revoking));
@@ -397,7 +398,7 @@ async fn ask_until_answered(session: Weak<SessionInner>, mut silent: Vec<Endpoin
         if clusters.keys().any(|cluster| *cluster != ours)
             && let Err(error) = check_hosts(&session.client, patience).await
         {
-            tracing::error!(session = %session.id(), %error, "the session ends");
+            log::error!(session = %session.id(), %error, "the session ends");
             session.end(MIXED);
             return;
         }
@@ -498,7 +499,7 @@ impl Version {
                 )));
         }
         if !self.is_recommended() {
-            tracing::warn!(
+            log::warn!(
                 member,
                 version = format_args!("{major}.{minor}.{patch}"),
                 "this etcd has known defects in leases, watches and reads; 3.5.28, 3.6.9 or later is recommended"

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use ha_core::Error;
 use ha_core::backend::{EndReason, OpSlots, SessionContext, WatchSender, fence_off, lock};
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant, Runtime};
 use ha_core::spi::{Capabilities, Lineage, SessionId, WatchTarget};
 use tokio::sync::mpsc;
@@ -141,7 +142,7 @@ impl SessionInner {
         if self.grant.is_none() {
             self.end(EndReason::RolledBack);
         } else if let Ok(epoch) = Box::pin(fence_off(self, self.context.epoch())).await {
-            tracing::debug!(session = %self.id(), epoch, "the history continues");
+            log::debug!(session = %self.id(), epoch, "the history continues");
         }
     }
 
@@ -160,7 +161,7 @@ impl SessionInner {
         let Some(grant) = self.grant else { return };
         let mut backoff = Backoff::patient();
         while let Err(failure) = self.revoke(grant.lease).await {
-            tracing::debug!(session = %self.id(), %failure, "cannot end the session yet");
+            log::debug!(session = %self.id(), %failure, "cannot end the session yet");
             backoff.wait(&**self.runtime()).await;
         }
     }

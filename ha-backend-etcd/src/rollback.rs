@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use ha_core::Error;
 use ha_core::backend::{RollbackState, lock};
+use ha_core::log;
 use ha_core::runtime::Instant;
 use ha_core::spi::{Lineage, Txn};
 
@@ -141,7 +142,7 @@ impl State {
 
     fn roll_back(&mut self, answer: Header, now: Instant) {
         if answer.cluster != self.cluster {
-            tracing::warn!(
+            log::warn!(
                 known = format_args!("{:x}", self.cluster),
                 "another cluster has replaced the known one: {:x}",
                 answer.cluster

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::backend::{self, EndReason, Retry, SessionContext, SessionProtocol, lock};
+use ha_core::log;
 use ha_core::runtime::{Instant, within};
 use ha_core::spi::{
     Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal,
@@ -152,7 +153,7 @@ impl SessionInner {
             if !failure.is_transient() || is_last && (open == 0 || is_late) {
                 return Err(failure.into_error(RENEW));
             }
-            tracing::debug!(session = %self.id(), %failure, "another member is asked to renew");
+            log::debug!(session = %self.id(), %failure, "another member is asked to renew");
         }
     }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::backend::{CheckedSession, SessionContext, check_ttl, lock};
+use ha_core::log;
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind, Ttl};
 use rusqlite::{Connection, OpenFlags};
@@ -285,7 +286,7 @@ fn create_files(path: &Path, before: Inodes) -> std::io::Result<()> {
 fn share(shared: &Shared) {
     let path = &shared.config.path;
     if access::has_readers(path) {
-        tracing::warn!(
+        log::warn!(
             store = %path.display(),
             "users who may not write the local store can read it, and can block all commits by a lock; \
              use `chmod` on it and on its -wal and -shm"

@@ -3,6 +3,7 @@
 //! No reply can be lost between a process and its file. So the backend needs no
 //! [`CommitProtocol`](ha_core::backend::CommitProtocol).
 
+use ha_core::log;
 use ha_core::{Error, ErrorKind};
 use rusqlite::Error::SqliteFailure;
 use rusqlite::{Connection, ffi};
@@ -92,7 +93,7 @@ fn batch(shared: &Shared, connection: &mut Connection, releases: &mut EarlierRel
             return Done { jobs, effects };
         }
         Err(error) if jobs.len() == 1 => return refuse(jobs, &failed(shared, error)),
-        Err(error) => tracing::debug!(%error, "a batch was rolled back; its jobs run one by one"),
+        Err(error) => log::debug!(%error, "a batch was rolled back; its jobs run one by one"),
     }
     let mut all = Done::default();
     for job in jobs {
@@ -152,7 +153,7 @@ fn run(
 
 /// What a database has forgotten that was at `revision` before it was restored.
 fn forgotten(shared: &Shared, revision: i64) -> rusqlite::Result<Predecessor> {
-    tracing::warn!(
+    log::warn!(
         store = %shared.config.path.display(),
         "the local store went back to an earlier state; its sessions end, and grants wait for their deadlines"
     );

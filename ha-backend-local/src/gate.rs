@@ -19,6 +19,7 @@ use rustix::io::Errno;
 use rustix::process::{Flock, FlockOffsetType, FlockType, fcntl_getlk};
 
 use crate::files::access;
+use ha_core::log;
 
 /// The pause after the kernel has reported a deadlock.
 const CIRCLE: Duration = Duration::from_millis(1);
@@ -65,7 +66,7 @@ impl Gate {
         // The second copy exposes a read in the middle of this write.
         let copies = [revision.to_le_bytes(), (!revision).to_le_bytes()];
         if let Err(error) = self.0.write_all_at(copies.as_flattened(), 0) {
-            tracing::debug!(%error, "cannot record the revision; a restore may go unnoticed");
+            log::debug!(%error, "cannot record the revision; a restore may go unnoticed");
         }
     }
 
@@ -94,7 +95,7 @@ impl Gate {
 impl Drop for GateGuard<'_> {
     fn drop(&mut self) {
         if let Err(error) = fcntl_lock(&self.0.0, FlockOperation::Unlock) {
-            tracing::error!(%error, "cannot leave the gate of the local store: no other process can write");
+            log::error!(%error, "cannot leave the gate of the local store: no other process can write");
         }
     }
 }

@@ -25,6 +25,7 @@ use rustix::io::Errno;
 use crate::files::access;
 use crate::files::mounts::{BLOCK, keep_in_place};
 use crate::keys::Place;
+use ha_core::log;
 
 /// How often a process polls while it hears its bells.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -123,7 +124,7 @@ impl Notifier {
             return;
         }
         if let Err(error) = self.common.write_all_at(b"!", 0) {
-            tracing::debug!(%error, "cannot ring the bell of the local store; other processes see the commit later");
+            log::debug!(%error, "cannot ring the bell of the local store; other processes see the commit later");
         }
     }
 
@@ -158,7 +159,7 @@ impl Listener {
             Ok::<_, Errno>(instance)
         };
         let instance = listen().inspect_err(|error| {
-            tracing::warn!(%error, "no inotify for the local store, so this process polls it every {POLL_INTERVAL_FAST:?}; raise \
+            log::warn!(%error, "no inotify for the local store, so this process polls it every {POLL_INTERVAL_FAST:?}; raise \
                 fs.inotify.max_user_instances");
         });
         let (heard, missing, replaced) = Default::default();
@@ -178,7 +179,7 @@ impl Listener {
         // ATTRIB reports the deletion of a file that is still open.
         let gone = WatchFlags::MOVE_SELF | WatchFlags::DELETE_SELF | WatchFlags::ATTRIB;
         if let Err(error) = inotify::add_watch(instance, path, gone) {
-            tracing::debug!(%error, "cannot watch the file of the local store; a move is noticed later");
+            log::debug!(%error, "cannot watch the file of the local store; a move is noticed later");
         }
     }
 
@@ -219,7 +220,7 @@ impl Listener {
                 Err(_) if self.has_warned => return true,
                 Err(error) => {
                     self.has_warned = true;
-                    tracing::warn!(%error, "cannot listen to a bell of the local store, so this process polls it every \
+                    log::warn!(%error, "cannot listen to a bell of the local store, so this process polls it every \
                         {POLL_INTERVAL_FAST:?}; look at fs.inotify.max_user_watches, and at the disk");
                     return true;
                 }

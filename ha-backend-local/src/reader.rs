@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ha_core::log;
 use ha_core::spi::{Change, WatchTarget};
 use rusqlite::{Connection, OpenFlags};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -101,7 +102,7 @@ fn open(shared: &Shared) -> Option<Connection> {
             match opened {
                 Ok(connection) => return Some(connection),
                 Err(error) => {
-                    tracing::warn!(%error, "the local store cannot be opened for reading");
+                    log::warn!(%error, "the local store cannot be opened for reading");
                     shared.end_moved();
                 }
             }
@@ -174,7 +175,7 @@ impl Reader {
             }
             Err(failure) => {
                 self.failures = self.failures.saturating_add(1);
-                tracing::debug!(?failure, attempt = self.failures, "the local store cannot be read");
+                log::debug!(?failure, attempt = self.failures, "the local store cannot be read");
                 if self.failures == ATTEMPTS {
                     self.shared.dispatcher.resync_all(true);
                 }

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use ha_core::backend::{EndReason, SessionContext, lock};
+use ha_core::log;
 use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
 use ha_core::{Error, ErrorKind};
 
@@ -183,7 +184,7 @@ impl Shared {
         if self.over.set(refusal.clone()).is_err() {
             return;
         }
-        tracing::warn!(store = %self.config.path.display(), reason = refusal.reason, "the local store is given up");
+        log::warn!(store = %self.config.path.display(), reason = refusal.reason, "the local store is given up");
         self.writes.refuse(refusal);
         let sessions: Vec<SessionKey> = lock(&self.sessions).keys().copied().collect();
         sessions.into_iter().for_each(|session_key| self.unregister(session_key, EndReason::Lost));

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use ha_core::log;
 use ha_core::runtime::{Runtime, within};
 use ha_core::tls::TlsClient;
 use ha_core::{Error, ErrorKind};
@@ -77,9 +78,7 @@ impl Servers {
         let is_far = |endpoint: &Endpoint| matches!(endpoint, Endpoint::Tcp(host, _) if !is_near(host));
         let is_exposed = !self.config.tls.is_chosen && self.config.endpoints.iter().any(is_far);
         if is_exposed && !self.has_warned.swap(true, Ordering::Relaxed) {
-            tracing::warn!(
-                "the identity of the PostgreSQL server is not verified; choose an sslmode in the url"
-            );
+            log::warn!("the identity of the PostgreSQL server is not verified; choose an sslmode in the url");
         }
     }
 }
@@ -263,7 +262,7 @@ impl Signals {
         match message {
             AsyncMessage::Notification(_) => self.bell.notify_one(),
             AsyncMessage::Notice(notice) if notice.parsed_severity() == Some(Severity::Warning) => {
-                tracing::warn!(warning = notice.message(), "the PostgreSQL server warns");
+                log::warn!(warning = notice.message(), "the PostgreSQL server warns");
                 // Most warnings share one code, and their texts are translated. So the source file
                 // tells them apart. A warning without one may be that of the standby.
                 if notice.file().is_none_or(|file| file.contains("syncrep")) {

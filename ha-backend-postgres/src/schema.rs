@@ -3,6 +3,7 @@
 use std::error::Error as _;
 use std::time::Duration;
 
+use ha_core::log;
 use ha_core::{Error, ErrorKind};
 use tokio_postgres::error::SqlState;
 
@@ -143,7 +144,7 @@ async fn upgrade_or_warn(connection: &Connection, config: &PostgresConfig) -> Re
     } else {
         "the url says migrate=no".to_owned()
     };
-    tracing::warn!(
+    log::warn!(
         schema = config.schema,
         reason,
         "the store has the routines of an earlier release, which miss a database that is restored from \

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::backend::{WatchBuffer, WatchNotice, WatchSender, watch_channel};
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{Change, Collection, Lineage, Name, WatchStream, WatchTarget};
 use ha_core::{Error, ErrorKind};
@@ -150,7 +151,7 @@ impl Follower {
             }
             let Err(error) = self.follow_as_one_watcher().await else { continue };
             self.session.context.end().check(WATCH).ok()?;
-            tracing::debug!(session = %self.session.context.id(), %error, "the watches are interrupted");
+            log::debug!(session = %self.session.context.id(), %error, "the watches are interrupted");
             self.obey_all();
             for watch in self.watches.values_mut() {
                 watch.interrupt(self.session.lineage());

@@ -8,6 +8,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::backend::{CheckedSession, SessionContext, SessionProtocol, check_ttl, commit, lock};
+use ha_core::log;
 use ha_core::runtime::Backoff;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome,
@@ -255,13 +256,13 @@ fn warn_of_hold(session: &SessionInner, answer: &Answer, request: &SessionReques
     }
     let (namespace, hold, at) = (&request.namespace, answer.hold, &session.config().site);
     if answer.is_first_use() {
-        tracing::warn!(
+        log::warn!(
             ?namespace, ?hold, %at,
             "this namespace is new, or its server was emptied, which looks the same: the first grants wait this long; say \
              first_use=grant if no server is ever emptied while services run"
         );
     } else {
-        tracing::warn!(
+        log::warn!(
             ?namespace, ?hold, %at,
             "the server was restarted, replaced or emptied and may have forgotten grants, or the namespace is new: new grants \
              wait this long"

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
 
 use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, OpSlots, fence_off, lock};
+use ha_core::log;
 use ha_core::spi::{
     Capabilities, Committed, Conflict, Entry, Key, Lineage, Listing, Operation, Outcome, Page, Revision,
     Stamp, Txn, Wanted,
@@ -118,7 +119,7 @@ impl CommitProtocol for RedisSession {
         let slot = format!("{:04}", pending.slot.number());
         let call = Call::new(Script::Find, self.inner.caller()).with(slot);
         let mark = self.inner.request(COMMIT, &call).await?.mark().map_err(|failure| {
-            tracing::error!(session = %self.inner.id(), %failure, "cannot resolve a commit");
+            log::error!(session = %self.inner.id(), %failure, "cannot resolve a commit");
             failure.into_error(COMMIT)
         })?;
         Ok(pending.plan.applied_at(mark).map(Revision::new))

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use futures_core::Stream;
 use ha_core::backend::EndReason;
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant, within};
 use ha_core::spi::{WatchEvent, WatchTarget};
 
@@ -51,7 +52,7 @@ pub(crate) async fn read_mailbox(session: Arc<SessionInner>) {
             (failures, backoff) = (0, Backoff::urgent());
         }
         failures += 1;
-        tracing::debug!(session = %session.id(), %failure, "the mailbox cannot be read");
+        log::debug!(session = %session.id(), %failure, "the mailbox cannot be read");
         if failures == 1 {
             // One broken connection interrupts no watch, since the next one reads on from there.
             continue;
@@ -208,7 +209,7 @@ pub(crate) async fn read_target(session: Arc<SessionInner>, id: WatchId) {
             Ok(Taken::Again) => {}
             Ok(Taken::Done) => return,
             Err(failure) => {
-                tracing::debug!(session = %session.id(), %failure, "cannot read the target of a watch");
+                log::debug!(session = %session.id(), %failure, "cannot read the target of a watch");
                 // The reader of the mailbox does not notice a server that only refuses to write.
                 if failure.kind == FailureKind::Refused && !std::mem::replace(&mut was_refused, true) {
                     session.dispatcher.interrupt_one(id);

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha_core::backend::{EndReason, Retry, SessionContext, lock};
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant, Runtime, within};
 use ha_core::spi::{Lineage, Renewal, SessionId};
 use ha_core::{Error, ErrorKind};
@@ -270,7 +271,7 @@ impl SessionInner {
             return Ok(answer);
         }
         if self.config().acks == Acks::All && self.client.vouch(channel.primary()).await {
-            tracing::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is well");
+            log::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is well");
             return Ok(answer);
         }
         // The primary may have been replaced. The next connection looks for the present one.
@@ -298,7 +299,7 @@ impl SessionInner {
             let ending = async {
                 let mut backoff = Backoff::urgent();
                 while let Err(failure) = session.call(&session.requests, &call).await {
-                    tracing::debug!(session = %session.id(), %failure, "cannot end the session yet");
+                    log::debug!(session = %session.id(), %failure, "cannot end the session yet");
                     backoff.wait(&**session.runtime()).await;
                 }
             };
@@ -420,7 +421,7 @@ pub(crate) async fn end_expired_sessions(session: Arc<SessionInner>) {
             Ok(true) => backoff = Backoff::patient(),
             Ok(false) => backoff.wait(&*runtime).await,
             Err(failure) => {
-                tracing::debug!(session = %session.id(), %failure, "cannot check for expired sessions");
+                log::debug!(session = %session.id(), %failure, "cannot check for expired sessions");
                 backoff.wait(&*runtime).await;
             }
         }

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
 use ha_core::backend::{Polled, WatchBuffer, lock};
+use ha_core::log;
 use ha_core::runtime::Instant;
 use ha_core::spi::{Change, Collection, Entry, Lineage, Name, Revision, WatchEvent, WatchTarget};
 use tokio::sync::Notify;
@@ -359,7 +360,7 @@ impl WatchDispatcher {
             (told, unreadable)
         };
         if unreadable {
-            tracing::error!(revision, "the mailbox reports a malformed entry");
+            log::error!(revision, "the mailbox reports a malformed entry");
         }
         wake(wakers);
     }

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use ha_core::backend::{
     self, CheckedSession, EndReason, SessionContext, SessionProtocol, check_ttl, session_record,
 };
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant, within};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page,
@@ -339,7 +340,7 @@ async fn inspect_servers(settings: &Settings) -> Option<Duration> {
     for server in &settings.servers {
         let Ok(description) = ask(server, "srvr").await else { continue };
         if let Some([major, minor, patch]) = release(&description).filter(|release| *release < SOUND) {
-            tracing::warn!(
+            log::warn!(
                 server,
                 version = format_args!("{major}.{minor}.{patch}"),
                 "ZooKeeper {major}.{minor}.{patch} can lose data when its leader changes, and then two \

@@ -21,6 +21,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use ha_core::backend::{Retry, SessionContext};
+use ha_core::log;
 use ha_core::runtime::{Instant, Runtime, within};
 
 pub(crate) use self::connection::{Connection, Endpoint};
@@ -107,7 +108,7 @@ impl Client {
         });
         match &result {
             Err(failure) if failure.is_transient() => {
-                tracing::debug!(member = member.address(), %failure, "request failed");
+                log::debug!(member = member.address(), %failure, "request failed");
                 // One address can stand for several members, and only a new connection reaches
                 // another one. With TLS, the client's certificate may have been renewed.
                 if member.has_tls() || failure.kind == FailureKind::Refused {
@@ -236,7 +237,7 @@ impl Client {
                     answer.cluster, floor.cluster
                 ),
             );
-            tracing::warn!(%failure, "the answer is ignored; does the address still belong to a member?");
+            log::warn!(%failure, "the answer is ignored; does the address still belong to a member?");
             return Err(failure);
         }
         self.doubts.fetch_add(1, Ordering::Relaxed);

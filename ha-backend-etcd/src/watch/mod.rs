@@ -11,6 +11,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use ha_core::backend::{WatchBuffer, WatchNotice, lock, watch_channel};
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{WatchStream, WatchTarget};
 use tokio::sync::mpsc;
@@ -152,7 +153,7 @@ impl Dispatcher {
         let (orders, reader) = match opened.await {
             Ok(opened) => opened,
             Err(failure) => {
-                tracing::debug!(session = %session.id(), member = member.address(), %failure, "cannot watch yet");
+                log::debug!(session = %session.id(), member = member.address(), %failure, "cannot watch yet");
                 return None;
             }
         };
@@ -170,7 +171,7 @@ impl Dispatcher {
                 () = self.session.context.end().begun() => return Exit::Finished,
                 answer = on.reader.next() => match answer {
                     Ok(answer) if self.is_stale(&answer) => {
-                        tracing::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches sends stale events");
+                        log::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches sends stale events");
                         self.session.client.endpoints.failed(&on.member, self.session.client.now());
                         return Exit::Broken;
                     }
@@ -181,7 +182,7 @@ impl Dispatcher {
                         }
                     }
                     Err(failure) => {
-                        tracing::debug!(session = %self.session.id(), member = on.member.address(), %failure, "the stream of watches broke");
+                        log::debug!(session = %self.session.id(), member = on.member.address(), %failure, "the stream of watches broke");
                         self.session.client.endpoints.failed(&on.member, self.session.client.now());
                         return Exit::Broken;
                     }
@@ -223,7 +224,7 @@ impl Dispatcher {
                 on.orders.send(WatchOrder::Progress).is_ok()
             }
             Probe::Asked { .. } => {
-                tracing::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches is silent or behind");
+                log::warn!(session = %self.session.id(), member = on.member.address(), "the stream of watches is silent or behind");
                 self.session.client.endpoints.failed(&on.member, now);
                 false
             }

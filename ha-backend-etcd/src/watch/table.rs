@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::backend::{EndReason, WatchBuffer, WatchSender};
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{Revision, Stamp, WatchTarget};
 use tokio::sync::mpsc;
@@ -250,7 +251,7 @@ impl WatchTable {
             WatchContent::Progress => true,
             WatchContent::Created => {
                 let Some(at) = self.ordered.iter().position(|wire_id| *wire_id == answer.id) else {
-                    tracing::error!(
+                    log::error!(
                         session = %self.session.id(), id = answer.id, ordered = ?self.ordered.front(),
                         "the server gave a watch another id than requested, so no waiter is woken; \
                          connect to the members without a proxy"
@@ -295,7 +296,7 @@ impl WatchTable {
             // needs.
             return wire_id != Some(RECORD);
         };
-        tracing::warn!(session = %self.session.id(), reason, "the server ended a watch");
+        log::warn!(session = %self.session.id(), reason, "the server ended a watch");
         if watch.interrupted() {
             watch.buffer.update(WatchBuffer::interrupt);
         }
@@ -529,7 +530,7 @@ fn fetch<F>(
                     return;
                 }
                 Err(failure) => {
-                    tracing::debug!(session = %session.id(), %failure, task, "a read for a watch failed")
+                    log::debug!(session = %session.id(), %failure, task, "a read for a watch failed")
                 }
             }
             backoff.wait(&**session.runtime()).await;

@@ -9,6 +9,7 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::Path;
 
+use ha_core::log;
 use ha_core::{Error, ErrorKind};
 use rustix::fs::OFlags;
 use rustix::io::Errno;
@@ -42,7 +43,7 @@ pub(crate) fn keep_readers_out(file: &File) -> io::Result<()> {
 /// Gives a file or folder to the users who may write `model`, as far as this user may do so.
 pub(crate) fn share(file: &File, model: &Path) {
     if let Err(error) = try_share(file, model) {
-        tracing::debug!(model = %model.display(), %error, "a file of the local store keeps its owner or mode");
+        log::debug!(model = %model.display(), %error, "a file of the local store keeps its owner or mode");
     }
 }
 

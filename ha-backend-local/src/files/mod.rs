@@ -7,6 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ha_core::log;
 use ha_core::{Error, ErrorKind};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, UTIME_NOW, utimensat};
 
@@ -88,6 +89,6 @@ fn touch(path: &Path) {
     let now = Timespec { tv_sec: 0, tv_nsec: UTIME_NOW };
     let times = Timestamps { last_access: now, last_modification: now };
     if let Err(error) = utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW) {
-        tracing::debug!(path = %path.display(), %error, "cannot refresh the time of a file of the local store");
+        log::debug!(path = %path.display(), %error, "cannot refresh the time of a file of the local store");
     }
 }

@@ -22,6 +22,7 @@ use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
 use ha_core::backend::lock;
+use ha_core::log;
 
 use crate::clock::{Boot, MachineClock, Moment};
 use crate::files::access;
@@ -139,7 +140,7 @@ pub(crate) fn inspect(folder: &Path, number: SessionNumber) -> Evidence {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Evidence::Nothing,
         // The file belongs to another user, or this process may open no more files.
         Err(error) => {
-            tracing::debug!(session = number.text(), %error, "cannot read the deadline of a session");
+            log::debug!(session = number.text(), %error, "cannot read the deadline of a session");
             fs::symlink_metadata(&path)
                 .and_then(|found| found.modified())
                 .map_or(Evidence::Nothing, Evidence::Written)
@@ -152,7 +153,7 @@ pub(crate) fn remove(folder: &Path, number: SessionNumber) {
     if let Err(error) = fs::remove_file(path(folder, number))
         && error.kind() != io::ErrorKind::NotFound
     {
-        tracing::debug!(session = number.text(), %error, "cannot remove the file of a session that is over");
+        log::debug!(session = number.text(), %error, "cannot remove the file of a session that is over");
     }
 }
 

@@ -16,6 +16,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha_core::backend::lock;
+use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::tls::TlsClient;
 use redis::Value;
@@ -139,7 +140,7 @@ impl Topology {
         let mut known = lock(&self.known);
         // Another session may have noticed it first.
         if let Some(now) = known.primary.as_mut().filter(|now| std::ptr::eq(&***now, primary)) {
-            tracing::info!(url = %primary.address, "the url leads to another dialer than before");
+            log::info!(url = %primary.address, "the url leads to another dialer than before");
             *now = Arc::new(Primary::only(primary.address.clone()));
             primary.leave();
         }
@@ -277,7 +278,7 @@ impl State {
             return Arc::clone(primary);
         }
         if let Some(before) = &self.primary {
-            tracing::info!(before = %before.address, now = %latest.address, "the primary is another one");
+            log::info!(before = %before.address, now = %latest.address, "the primary is another one");
             before.leave();
         }
         let primary = Arc::new(Primary::new(latest));
@@ -367,7 +368,7 @@ async fn ask(dialer: &Dialer, candidates: Vec<Address>, question: &Question, eno
         match answer {
             Ok(report) => asked.reports.push(report),
             Err(failure) => {
-                tracing::debug!(%failure, "cannot ask for the primary");
+                log::debug!(%failure, "cannot ask for the primary");
                 // A refusal says more than silence.
                 if asked.failure.is_none() || !failure.is_transient() {
                     asked.failure = Some(failure);

@@ -26,6 +26,7 @@ use super::servers::{ConnectError, Handshake, Server, Servers, Settings, Transpo
 use super::watches::Scope;
 use super::{Connection, Reply, Request};
 use crate::error::{Failure, FailureKind};
+use ha_core::log;
 
 /// How many requests may be in flight, and how many bytes of them. A renewal waits behind no more.
 const IN_FLIGHT_MAX: usize = 512;
@@ -163,7 +164,7 @@ impl<T: Transport> SessionTask<T> {
                     error
                 }
             };
-            tracing::debug!(server = %server.address, %error, "the connection broke");
+            log::debug!(server = %server.address, %error, "the connection broke");
             self.publish(Status::Disconnected, None);
             // The callers hear of it after the change of the state, so that they can see that
             // change.
@@ -229,7 +230,7 @@ impl<T: Transport> SessionTask<T> {
                 Err(ConnectError::SessionOver) => return None,
                 Err(ConnectError::Failed(latest)) => failure = latest,
             }
-            tracing::debug!(%failure, "no server takes the session yet");
+            log::debug!(%failure, "no server takes the session yet");
             self.state.send_if_modified(|state| {
                 state.last_failure = Some(failure.clone());
                 false

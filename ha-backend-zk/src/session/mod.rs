@@ -19,6 +19,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha_core::backend::{EndReason, OpSlots, Retry, SessionContext, lock};
+use ha_core::log;
 use ha_core::runtime::{Instant, within};
 use ha_core::spi::{Lineage, Renewal, SessionId};
 use ha_core::{Error, ErrorKind};
@@ -347,7 +348,7 @@ impl SessionInner {
         match state.status {
             Status::Ended => Some(EndReason::Lost),
             Status::Connected if ttl.is_some_and(|ttl| state.granted < ttl) => {
-                tracing::error!(
+                log::error!(
                     session = %self.context.id(), ?ttl, granted = ?state.granted,
                     "the servers grant a shorter ttl than before, so all grants are given up; \
                      was maxSessionTimeout lowered, or does it differ among the servers?"
@@ -402,7 +403,7 @@ impl SessionInner {
         loop {
             let deadline = *lock(&self.deadline);
             if deadline <= self.context.now() {
-                tracing::warn!(session = %self.context.id(), "the session was not renewed for its ttl");
+                log::warn!(session = %self.context.id(), "the session was not renewed for its ttl");
                 return self.end(EndReason::Lost);
             }
             tokio::select! {
@@ -418,7 +419,7 @@ impl SessionInner {
         if !self.context.end().begin(reason) {
             return;
         }
-        tracing::debug!(session = %self.context.id(), %reason, "the session ends");
+        log::debug!(session = %self.context.id(), %reason, "the session ends");
         let session = Arc::clone(self);
         self.context.spawn("zk-end", async move {
             let changes = lock(&session.connection).take().map(|connection| connection.changes());

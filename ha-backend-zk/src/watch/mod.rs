@@ -13,6 +13,7 @@ use std::task::{Context, Poll, ready};
 
 use futures_core::Stream;
 use ha_core::backend::EndReason;
+use ha_core::log;
 use ha_core::runtime::{Backoff, BoxFuture};
 use ha_core::spi::{Change, Key, Revision, WatchEvent, WatchStream, WatchTarget};
 
@@ -101,7 +102,7 @@ impl Watch {
             // A read on the next connection may be older than an earlier event.
             Ok(_) => Some(WatchEvent::Interrupted),
             Err(failure) => {
-                tracing::debug!(session = %self.session.context.id(), %failure, "a watch starts again");
+                log::debug!(session = %self.session.context.id(), %failure, "a watch starts again");
                 Some(WatchEvent::Interrupted)
             }
         }
@@ -125,7 +126,7 @@ impl Watch {
             }
             Ok(Some(_outdated)) => {}
             Err(failure) => {
-                tracing::debug!(session = %self.session.context.id(), %failure, "cannot watch yet");
+                log::debug!(session = %self.session.context.id(), %failure, "cannot watch yet");
                 self.backoff.wait(&**self.session.context.runtime()).await;
             }
         }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 
 use crate::defects::{Bug, planted};
 use crate::engine::{Driver, Engine};
+use crate::log;
 use crate::runtime::within;
 use crate::session::Lifetime;
 use crate::spi::ClockReading;
@@ -125,7 +126,7 @@ pub(crate) fn read_clock<D: Driver>(
         let reading = async {
             let _permit = life.throttle().pass(false).await?;
             let reading = life.session().clock().await;
-            reading.inspect_err(|error| tracing::debug!(%error, "a rate goes without the store's clock")).ok()
+            reading.inspect_err(|error| log::debug!(%error, "a rate goes without the store's clock")).ok()
         };
         let reading = within(&**reader.shared().runtime(), PATIENCE, reading).await.flatten();
         reader.request(answer(reading));

@@ -17,6 +17,7 @@ use super::jute::{self, Decoder};
 use super::{Credentials, LOGIN_NUMBER, OwnTransport, Socket};
 use crate::client::servers::{ConnectError, Handshake, Login, Servers, Settings, Transport};
 use crate::error::{FailureKind, code};
+use ha_core::log;
 
 /// What a server mixes into passwords.
 const SALT: i64 = 0xB341_5C00;
@@ -51,7 +52,7 @@ pub(crate) async fn close_remote_session(settings: &Arc<Settings>, session: i64)
                 return close_after_login(settings, credentials).await;
             }
             Ok(outcome) => return outcome,
-            Err(error) => tracing::debug!(server, %error, "cannot end a session on this server"),
+            Err(error) => log::debug!(server, %error, "cannot end a session on this server"),
         }
     }
     RemoteClose::Unanswered

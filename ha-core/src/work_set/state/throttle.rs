@@ -139,7 +139,7 @@ impl Throttle {
             Some(rate) => {
                 self.must_save = self.ledger.take_save(now);
                 if self.must_save && self.ledger.is_cautious(rate, 1) {
-                    tracing::info!(
+                    log::info!(
                         work_set = %Visible(&core.name),
                         wait = ?self.ledger.room_at(rate, 1).saturating_since(now),
                         "items wait for the rate, because the store's clock cannot prove the age of earlier claims"
