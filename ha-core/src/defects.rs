@@ -7,8 +7,7 @@
 /// Defines [`Bug`] and the list of its variants.
 macro_rules! defects {
     ($($(#[$doc:meta])* $name:ident,)*) => {
-        /// A defect of the core. Those of locks, elections and rollbacks are the variants that
-        /// failed in the models of their protocols; N1 to X4 name those of partitions.
+        /// A defect of the core. N1 to X4 name those of partitions.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[non_exhaustive]
         pub enum Bug {

@@ -23,7 +23,7 @@
 //!
 //! An entry serves at most one grant, so each holder has its own token. No other process uses its
 //! name (C3), and the machine deletes no entry before its creation is resolved (C1). Decision
-//! records 2 and 4 in `docs/adr` summarise the model-checked protocols.
+//! records 2 and 4 in `docs/adr` summarise the protocols.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;

@@ -90,7 +90,7 @@ async fn so_can_the_run_of_a_job(cx: Context) {
         until(&node, |health| health.closing).await;
         call_back(&node, "report", held).await
     });
-    shut_down_under(&cx, &node, &begun, runs).await;
+    Box::pin(shut_down_under(&cx, &node, &begun, runs)).await;
     let last = operator.inspect().job("report").await.unwrap().found.unwrap().last_run.unwrap();
     assert!(last.finished.is_some() && last.failure.is_none(), "{last:?}");
 }
