@@ -50,6 +50,8 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
                     "`{module}` ({floor}) imports `{target}` ({above}), which stands above it; \
                      move what both need down"
                 ),
+                // An exported macro has no other path.
+                None if source.code().contains(&format!("macro_rules! {target} ")) => continue,
                 None => format!("import `{target}` from the module that defines it, not from the root"),
             };
             problems.push(file.problem(line, message));

@@ -248,8 +248,8 @@ fn a_claim_that_others_ended_is_found_when_the_store_forgets_that() {
     let mut scene: Scene<State> = Scene::of(2);
     let (first, second) = claim_both(&mut scene);
     scene.call(1, 1, Request::Edit { caller: 1, ids: vec![item()], edit: Edit::Remove });
-    scene.settle();
-    // The process learns that the first item was removed, and completes the second one.
+    scene.settle_but(0);
+    // The process learns from a conflict that the first item was removed, and completes the second.
     scene.call(0, 2, complete(2, first, item()));
     scene.call(0, 3, complete(3, second, other()));
     let completes = |txn: &Txn| txn.operations().iter().any(|operation| *operation.key().name() == other());
