@@ -91,8 +91,10 @@ fn a_command_finishes_and_calls_hactl_in_a_stop_and_in_a_drain(site: &Site) {
     for (node, item) in [("a", "stopped"), ("b", "drained")] {
         site.ok(&format!("hactl work-set add {item} {item} 1"));
         site.ok(&format!("hactl work-set add {item} later 2"));
-        let mut worker =
-            site.start(node, &format!("hactl work-set run {item} --max-failures 1 --finish 1h -- sh work"));
+        let mut worker = site.start(
+            node,
+            &format!("hactl --verbose work-set run {item} --max-failures 1 --finish 1h -- sh work"),
+        );
         site.wait_for_text("begun", item);
         if item == "stopped" {
             worker.signal(Signal::TERM);
