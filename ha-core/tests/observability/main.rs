@@ -4,6 +4,8 @@
 mod alerts;
 mod attempts;
 mod doubting;
+#[cfg(unix)]
+mod overrun;
 mod recorder;
 mod traced;
 
