@@ -13,6 +13,7 @@ use crate::workspace::Workspace;
 mod floors;
 mod guarantees;
 mod lint_exceptions;
+mod logging;
 mod machine_names;
 mod manifests;
 mod select_order;
@@ -26,6 +27,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("manifests", manifests::check),
     ("floors", floors::check),
     ("select order", select_order::check),
+    ("logging", logging::check),
     ("lint exceptions", lint_exceptions::check),
     ("unfinished work", unfinished::check),
     ("machine names", machine_names::check),
