@@ -1,12 +1,13 @@
-//! Services that use the toolkit, and a chaos rig that breaks them.
+//! Services that use the toolkit.
 //!
 //! * **To copy** (`src/to_copy`): [`service`] is the skeleton of a daemon, and [`daemons`] has nine
 //!   daemons built on it.
 //! * **A first look** (`src/first_look`): short programs that show one recipe each. They use
 //!   [`fencing`], [`garbage`], [`policy`], [`rules`] and [`stand_in`].
-//! * **The chaos rig** (`src/chaos_rig`): [`platform`] runs the daemons, breaks them, and verifies
-//!   their records.
 
+// The rig is a test, so its sources are with the tests. This package compiles it because its
+// program, `platform`, contains the daemons.
+#[path = "../../tests/chaos_rig/mod.rs"]
 mod chaos_rig;
 mod first_look;
 mod to_copy;

@@ -122,7 +122,6 @@ fn tokens_of_a_journal_never_go_back_whoever_writes() {
 fn answer(receiver: &Receiver, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(receiver.address()).unwrap();
     stream.write_all(request).unwrap();
-    stream.shutdown(std::net::Shutdown::Write).unwrap();
     let mut answer = String::new();
     stream.read_to_string(&mut answer).unwrap();
     answer.lines().next().unwrap_or_default().to_owned()
@@ -135,7 +134,7 @@ fn a_receiver_takes_nothing_that_it_does_not_understand() {
     assert_eq!(send(receiver.address(), token(9), "a line").unwrap(), 204);
     assert_eq!(send(receiver.address(), token(8), "late").unwrap(), 409);
     for request in [
-        &b""[..],
+        &b"no request\r\n\r\n"[..],
         b"GET / HTTP/1.1\r\n\r\n",
         b"POST / HTTP/1.1\r\ncontent-length: 1\r\n\r\nx",
         b"POST / HTTP/1.1\r\nfencing-token: 10\r\n\r\nx",

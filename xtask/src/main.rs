@@ -71,7 +71,7 @@ cargo xtask <command>
                       measures beside other libraries on the same server; needs a JDK, python3, node and npm.
                       Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill
   bench peers report  writes the tables and the chart of docs/performance.md from the last three runs
-  package             packs the crates, and runs the platform and the program of the README from the packages alone
+  package             packs the crates, and runs the program of the README from the packages alone
   deb [--profile name | --binary file]
                       builds the Debian package of hactl below target/deb, by default from a release build
   soak deb [--profile name | --binary file]

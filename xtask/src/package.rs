@@ -18,27 +18,23 @@ const SERVICE: &str = "readme-service";
 /// How long a process may take for what it does within a second on an idle machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Packs what can be published, then builds and runs the platform and the program of the README from the packages alone.
+/// Packs what can be published, then builds and runs the program of the README from the packages
+/// alone.
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     let mut package = workspace.cargo(["package", "--workspace", "--no-verify"]);
-    package.args(["--exclude", "xtask", "--exclude", "ha-backend-tiny", "--exclude", "ha-python"]);
+    let unpublished = workspace.packages()?.iter().filter(|it| !it.is_published);
+    package.args(unpublished.flat_map(|it| ["--exclude", &it.name]));
     command::run(package.args(["--allow-dirty", "--quiet"]))?;
 
     let folder = Folder::new()?;
     let packages = unpack(workspace, &folder.0)?;
     write_workspace(workspace, &folder.0, &packages)?;
-    // The programs below use few of the packages. A file that another one lacks shows only here.
+    // The program below uses few of the packages. A file that another one lacks shows only here.
     let mut check = cargo_in(workspace, &folder.0);
     check.env("PROTOC", crate::setup::protoc(workspace)?).envs(crate::kerberos::set_up(workspace)?);
     command::run(check.args(["check", "--workspace", "--all-features"]))?;
-    // The folder of the workspace has most of what these are built from.
-    let mut build = cargo_in(workspace, &folder.0);
-    build.args(["build", "--package", SERVICE, "--package", "ha-examples"]);
-    command::run(build.args(["--bin", SERVICE, "--bin", "platform"]))?;
-
-    let programs = workspace.target().join("debug");
-    command::run(Command::new(programs.join("platform")).current_dir(&folder.0))?;
-    hand_over(&programs.join(SERVICE), &folder.0)?;
+    command::run(cargo_in(workspace, &folder.0).args(["build", "--package", SERVICE]))?;
+    hand_over(&workspace.target().join("debug").join(SERVICE), &folder.0)?;
     println!("\npackaged and run: {}", packages.join(", "));
     Ok(())
 }
@@ -66,8 +62,8 @@ impl Drop for Folder {
 fn unpack(workspace: &Workspace, folder: &Path) -> Result<Vec<String>, Failure> {
     let root = Manifest::parse(&read(&workspace.root().join("Cargo.toml"))?);
     let version = root.strings("workspace.package", "version").concat();
-    let names = workspace.manifests().iter().filter_map(Manifest::package_name);
-    let names: Vec<String> = names.filter(|name| *name != "xtask").map(str::to_owned).collect();
+    let published = workspace.packages()?.iter().filter(|it| it.is_published);
+    let names: Vec<String> = published.map(|it| it.name.clone()).collect();
     for name in &names {
         let file = workspace.target().join("package").join(format!("{name}-{version}.crate"));
         // With the present time on each file: a package has the same one for ever, by which cargo would take changed sources for built.

@@ -2,8 +2,8 @@
 //!
 //! [`service`] is the skeleton that every daemon needs: settings, a session, probes and a clean
 //! stop. [`daemons`] has nine daemons on that skeleton, and each shows one way to share work among
-//! nodes. `bin/` has their `main` functions, one line each. Nothing here depends on the other two
-//! folders.
+//! nodes. `bin/` has their `main` functions, one line each. Nothing here depends on the rest of
+//! this crate.
 
 pub mod daemons;
 pub mod service;

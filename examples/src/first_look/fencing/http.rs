@@ -1,21 +1,26 @@
-//! An HTTP service that appends fenced writes to a journal. It is minimal on purpose: a real
-//! service would use a web framework.
+//! An HTTP service that appends fenced writes to a journal.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use anyhow::{Context as _, bail, ensure};
+use axum::Router;
+use axum::body::to_bytes;
+use axum::extract::{Request, State};
+use axum::http::header::{CONNECTION, CONTENT_LENGTH};
+use axum::http::{Method, StatusCode};
+use axum::response::IntoResponse;
 use ha::Token;
+use tokio_util::sync::CancellationToken;
 
 use super::{Journal, Refusal};
 
-/// The size limits of a request's head and body, in bytes.
-const HEAD_MAX: u64 = 8 * 1024;
-const BODY_MAX: u64 = 64 * 1024;
-/// The timeout of each connect, read and write.
+/// The largest body of a request, in bytes.
+const BODY_MAX: usize = 64 * 1024;
+/// How long a connect, a response or the body of a request may take.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Accepts `POST` requests with a header `fencing-token`. The status is 204 if the line was
@@ -23,29 +28,32 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub struct Receiver {
     address: SocketAddr,
-    stopped: Arc<AtomicBool>,
+    stop: CancellationToken,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Receiver {
-    /// Serves `journal` on a free port of this machine.
+    /// Serves `journal` on a free port of this machine, from a thread of its own.
     ///
     /// # Errors
     /// `Failed` when it cannot open a port or start a thread.
     pub fn start(journal: Journal) -> Result<Self, Refusal> {
-        let listener = TcpListener::bind(("127.0.0.1", 0)).map_err(Refusal::failed)?;
-        let address = listener.local_addr().map_err(Refusal::failed)?;
-        let stopped = Arc::new(AtomicBool::new(false));
-        let stop = Arc::clone(&stopped);
-        let serve = move || {
-            for client in listener.incoming().take_while(|_| !stop.load(Ordering::Acquire)).flatten() {
-                // A broken connection affects only its own client.
-                drop(answer(&journal, client));
+        Self::spawn(Router::new().fallback(receive).with_state(Arc::new(journal))).map_err(Refusal::failed)
+    }
+
+    fn spawn(routes: Router) -> std::io::Result<Self> {
+        let listener = TcpListener::bind(("127.0.0.1", 0))?;
+        listener.set_nonblocking(true)?;
+        let (address, stop) = (listener.local_addr()?, CancellationToken::new());
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let serve = async { axum::serve(tokio::net::TcpListener::from_std(listener)?, routes).await };
+        let serve = stop.clone().run_until_cancelled_owned(serve);
+        let thread = std::thread::Builder::new().name("receiver".into()).spawn(move || {
+            if let Some(Err(error)) = runtime.block_on(serve) {
+                tracing::error!("the receiver has stopped: {error}");
             }
-        };
-        let thread =
-            std::thread::Builder::new().name("receiver".into()).spawn(serve).map_err(Refusal::failed)?;
-        Ok(Self { address, stopped, thread: Some(thread) })
+        })?;
+        Ok(Self { address, stop, thread: Some(thread) })
     }
 
     /// Returns the address on which the receiver listens.
@@ -58,65 +66,41 @@ impl Receiver {
 impl Drop for Receiver {
     /// Stops the server, so that its journal can be opened again.
     fn drop(&mut self) {
-        self.stopped.store(true, Ordering::Release);
-        // This connection wakes the thread. If it fails, the thread has stopped listening already.
-        drop(TcpStream::connect(self.address));
+        self.stop.cancel();
         if let Some(thread) = self.thread.take() {
             drop(thread.join());
         }
     }
 }
 
-fn answer(journal: &Journal, client: TcpStream) -> std::io::Result<()> {
-    client.set_read_timeout(Some(TIMEOUT))?;
-    client.set_write_timeout(Some(TIMEOUT))?;
-    let (status, body) = match request(&client) {
-        Ok((token, text)) => match journal.append(token, &text) {
-            Ok(()) => ("204 No Content", String::new()),
-            Err(refusal @ Refusal::Stale(_)) => ("409 Conflict", refusal.to_string()),
-            Err(refusal) => ("500 Internal Server Error", refusal.to_string()),
+async fn receive(State(journal): State<Arc<Journal>>, request: Request) -> impl IntoResponse {
+    let (status, body) = match token_and_text(request).await {
+        Ok((token, text)) => match append(journal, token, text).await {
+            Ok(()) => (StatusCode::NO_CONTENT, String::new()),
+            Err(refusal @ Refusal::Stale(_)) => (StatusCode::CONFLICT, refusal.to_string()),
+            Err(refusal) => (StatusCode::INTERNAL_SERVER_ERROR, refusal.to_string()),
         },
-        Err(reason) => ("400 Bad Request", reason),
+        Err(reason) => (StatusCode::BAD_REQUEST, format!("{reason:#}")),
     };
-    write!(&client, "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}", body.len())
+    // `send` reads until the connection closes.
+    (status, [(CONNECTION, "close")], body)
 }
 
-/// Reads the token and the body of a request.
-fn request(client: &TcpStream) -> Result<(Token, String), String> {
-    let mut head = BufReader::new(client).take(HEAD_MAX);
-    let (mut token, mut length) = (None, None);
-    for number in 0.. {
-        let mut line = String::new();
-        let read = head.read_line(&mut line).map_err(|error| error.to_string())?;
-        if read == 0 {
-            return Err("the request ends in its head, or its head is too long".into());
-        }
-        let line = line.trim_end();
-        if number == 0 && !line.starts_with("POST ") {
-            return Err("only POST is supported".into());
-        }
-        if line.is_empty() {
-            break;
-        }
-        match line.split_once(':').map(|(name, value)| (name.to_ascii_lowercase(), value.trim())) {
-            Some((name, value)) if name == "fencing-token" => {
-                let parsed = value.parse::<Token>().map_err(|error| error.to_string())?;
-                if token.replace(parsed).is_some() {
-                    return Err("there are two fencing tokens".into());
-                }
-            }
-            Some((name, value)) if name == "content-length" => {
-                length = value.parse::<u64>().ok().filter(|length| *length <= BODY_MAX);
-            }
-            _ => {}
-        }
-    }
-    let token = token.ok_or("a header `fencing-token` is missing")?;
-    let length = length.ok_or("a header `content-length` is missing, or it is too long")?;
-    let mut body = String::new();
-    head.set_limit(length);
-    head.read_to_string(&mut body).map_err(|error| error.to_string())?;
-    if body.len() as u64 == length { Ok((token, body)) } else { Err("the body is truncated".into()) }
+async fn token_and_text(request: Request) -> anyhow::Result<(Token, String)> {
+    ensure!(request.method() == Method::POST, "only POST is supported");
+    let token = match Vec::from_iter(request.headers().get_all("fencing-token"))[..] {
+        [token] => token.to_str()?.parse()?,
+        _ => bail!("the request needs exactly one header `fencing-token`"),
+    };
+    let length = request.headers().get(CONTENT_LENGTH).context("a header `content-length` is missing")?;
+    ensure!(length.to_str()?.parse::<usize>()? <= BODY_MAX, "the body is longer than {BODY_MAX} bytes");
+    let body = tokio::time::timeout(TIMEOUT, to_bytes(request.into_body(), BODY_MAX)).await;
+    Ok((token, String::from_utf8(body.context("the body is incomplete")??.into())?))
+}
+
+/// An append waits for the disk, so it leaves the thread of the server.
+async fn append(journal: Arc<Journal>, token: Token, text: String) -> Result<(), Refusal> {
+    tokio::task::spawn_blocking(move || journal.append(token, &text)).await.map_err(Refusal::failed)?
 }
 
 /// Sends a line to a receiver, and returns the status of the response.

@@ -29,7 +29,6 @@
 
 pub mod child;
 pub mod database;
-mod recorder;
 mod settings;
 
 use std::collections::BTreeMap;
@@ -45,6 +44,7 @@ use axum::{Json, Router};
 use ha::election::Election;
 use ha::group::{Membership, Profile};
 use ha::{Coordinator, Heartbeat, probe};
+use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
@@ -53,7 +53,6 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use database::Database;
-use recorder::Recorder;
 pub use settings::{Settings, Span};
 
 /// How often a daemon feeds its heartbeat, checks its database, and retries to connect or listen.
@@ -180,12 +179,13 @@ pub struct Service {
     incarnation: Arc<AtomicU64>,
     is_withdrawn: Arc<AtomicBool>,
     versions: watch::Sender<BTreeMap<&'static str, u64>>,
-    recorder: Recorder,
+    metrics: PrometheusHandle,
 }
 
 impl Service {
     async fn start(settings: Settings, alive: Heartbeat, stopping: CancellationToken) -> Result<Self> {
-        let recorder = Recorder::install()?;
+        let metrics = PrometheusBuilder::new().install_recorder()?;
+        tokio::spawn(drain_histograms(metrics.clone()));
         let database = Database::open(&settings.database)?;
         let has_database = Heartbeat::new(DATABASE_AWAY)?;
         tokio::spawn(watch_database(database.clone(), has_database.clone()));
@@ -211,7 +211,7 @@ impl Service {
             incarnation,
             is_withdrawn,
             versions: watch::Sender::default(),
-            recorder,
+            metrics,
         })
     }
 
@@ -295,11 +295,11 @@ impl Service {
             Some(answer) => (status(answer.status()), Json(json!(answer.body()))),
             None => (StatusCode::NOT_FOUND, Json(json!({ "error": "this service has no lasting leader" }))),
         };
-        let recorder = self.recorder.clone();
+        let metrics = self.metrics.clone();
         Router::new()
             .route("/health", get(health))
             .route("/leader", get(leader))
-            .route("/metrics", get(async move || recorder.render()))
+            .route("/metrics", get(async move || metrics.render()))
     }
 
     async fn listen(&self, routes: Router) -> Result<()> {
@@ -366,6 +366,14 @@ impl Service {
         if let Some(token) = membership.incarnation() {
             self.incarnation.store(token.as_u64(), Ordering::Relaxed);
         }
+    }
+}
+
+/// Without this, the exporter keeps each sample of a histogram until the next scrape.
+async fn drain_histograms(metrics: PrometheusHandle) {
+    loop {
+        sleep(BEAT_INTERVAL).await;
+        metrics.run_upkeep();
     }
 }
 

@@ -107,7 +107,7 @@ impl Host {
         let client = Client::new(Duration::from_secs(1));
         let is_writing = async || {
             let (_, metrics) = client.get(&format!("http://{address}/metrics")).await.ok()?;
-            metrics.as_str()?.contains("service_changes_in_flight{} 1").then_some(())
+            metrics.as_str()?.lines().any(|line| line == "service_changes_in_flight 1").then_some(())
         };
         // Wait twice: the first write in flight may have committed just before the lock was taken.
         for _ in 0..2 {
