@@ -14,7 +14,7 @@ use ha_core::runtime::{Runtime, within};
 use ha_core::tls::TlsClient;
 use ha_core::{Error, ErrorKind};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpStream, UnixStream};
+use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio_postgres::config::SslMode as Offer;
 use tokio_postgres::error::Severity;
@@ -179,9 +179,15 @@ impl Dialer {
         let mut startup = self.startup();
         let made = match endpoint {
             // As in libpq, a socket of this machine has no TLS.
+            #[cfg(unix)]
             Endpoint::Socket(path) => {
-                let stream = UnixStream::connect(path).await.map_err(unreachable)?;
+                let stream = tokio::net::UnixStream::connect(path).await.map_err(unreachable)?;
                 startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))
+            }
+            #[cfg(not(unix))]
+            Endpoint::Socket(_) => {
+                let reason = "this system has no Unix sockets; name a host in the URL";
+                return Err(at(endpoint, ErrorKind::Unsupported, operation).because(reason));
             }
             Endpoint::Tcp(host, port) => {
                 let stream = TcpStream::connect((host.as_str(), *port)).await.map_err(unreachable)?;

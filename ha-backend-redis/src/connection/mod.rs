@@ -25,7 +25,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Cmd, RedisConnectionInfo, RedisWrite as _, Value};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpStream, UnixStream, lookup_host};
+use tokio::net::{TcpStream, lookup_host};
 use tokio::task::unconstrained;
 use tokio_util::sync::CancellationToken;
 
@@ -212,7 +212,13 @@ async fn connect(
     random: u64,
 ) -> io::Result<Box<dyn Duplex>> {
     let (host, port) = match address {
-        Address::Socket(path) => return Ok(Box::new(UnixStream::connect(path).await?)),
+        #[cfg(unix)]
+        Address::Socket(path) => return Ok(Box::new(tokio::net::UnixStream::connect(path).await?)),
+        #[cfg(not(unix))]
+        Address::Socket(_) => {
+            let reason = "this system has no Unix sockets; name a host in the URL";
+            return Err(io::Error::new(io::ErrorKind::Unsupported, reason));
+        }
         Address::Tcp { host, port } => (host.as_str(), *port),
     };
     let mut addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
