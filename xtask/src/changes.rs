@@ -8,10 +8,10 @@ use std::process::Command;
 
 use crate::failure::Failure;
 use crate::packages::{Kind, Package, Program, dependents};
-use crate::stage::Tier;
+use crate::stage::{Tier, group_of};
 use crate::suite::{ONLY_IN_SOAKS, SUITES};
 use crate::workspace::Workspace;
-use crate::{alerts, command, docs};
+use crate::{alerts, api, command};
 
 /// A part of the library of `examples`, outside of its folder.
 const CHAOS_RIG: &str = "tests/chaos_rig";
@@ -112,7 +112,7 @@ impl<'a> Changes<'a> {
 
     fn add_library(&mut self, packages: &'a [Package], changed: &'a Package) {
         self.lints.insert("doc");
-        self.lints.extend(changed.library.is_some().then_some("api"));
+        self.beyond.extend((changed.is_published && changed.library.is_some()).then_some("api"));
         for package in dependents(packages, &changed.name) {
             self.programs.extend(package.programs.iter().filter(|program| program.is_quick));
             self.docs.extend(package.library.is_some().then_some(package.folder.as_path()));
@@ -143,8 +143,8 @@ impl<'a> Changes<'a> {
 
     fn add_stages(&mut self, package: &Package) {
         let is_own = |name: &str| package.programs.iter().any(|program| program.name == name);
-        let suites = SUITES.iter().filter(|suite| suite.runs(Tier::Ci).any(|run| is_own(run.program)));
-        self.beyond.extend(suites.map(|suite| suite.stage));
+        let suites = SUITES.iter().filter(|suite| suite.runs(Tier::Full).any(|run| is_own(run.program)));
+        self.beyond.extend(suites.map(|suite| group_of(suite.stage)));
         self.beyond.extend((package.name == crate::hatk::FOLDER).then_some("hatk"));
         self.beyond.extend((package.name == crate::console::FOLDER).then_some("console"));
     }
@@ -161,7 +161,7 @@ fn lints_of(file: &Path) -> Vec<&'static str> {
         ("python", crate::python::is_python(file)),
         ("javascript", has_extension(file, "mjs")),
         ("alerts", file.starts_with(alerts::FOLDER)),
-        ("api", file == Path::new(docs::LISTING) || file.starts_with("xtask/api")),
+        ("api", file == Path::new(api::LISTING)),
     ];
     lints.into_iter().filter_map(|(name, is_needed)| is_needed.then_some(name)).collect()
 }
@@ -224,7 +224,7 @@ mod tests {
     fn a_backend_needs_its_own_tests_and_those_of_its_users_and_no_others() {
         for file in ["ha-backend-redis/src/lib.rs", "ha-backend-redis/src/scripts/commit.lua"] {
             let checks = checks(file);
-            for needed in ["api", "ha_backend_redis", "redis_conformance", "hactl_scenarios", "connect"] {
+            for needed in ["doc", "ha_backend_redis", "redis_conformance", "hactl_scenarios", "connect"] {
                 assert!(checks.contains(needed), "{file} needs {needed}: {checks}");
             }
             for needless in ["ha_core", "etcd", "memory", "sim", "redis_faults", "xtask", "tree"] {

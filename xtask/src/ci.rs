@@ -1,81 +1,100 @@
 //! `cargo xtask ci`: the checks of each landing, and with `--full` those on every setup.
 
 use crate::failure::Failure;
+use crate::full::{self, Mode};
+use crate::stage::Tier::{Ci, Full};
 use crate::stage::{self, Stage, Tier, Verdict};
 use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{
-    alerts, console, dependencies, docs, examples, hatk, javascript, kerberos, lints, python, quick,
-    released, setup, sim, soak, tidy,
+    alerts, api, console, dependencies, docs, examples, hatk, javascript, kerberos, lints, model, package,
+    portability, python, quick, released, setup, sim, soak, tidy,
 };
 
-const STAGES: &[Stage] = &[
+const FIRST: &[Stage] = &[
     Stage::new("test", |workspace, _| quick::stage(workspace)),
     Stage::new("tidy", |workspace, _| tidy::run(workspace)),
     Stage::new("fmt", |workspace, _| lints::fmt(workspace)),
     Stage::new("tree", |workspace, _| dependencies::run(workspace)),
     // After this stage no test waits for cargo, which the stages beside them keep busy.
-    Stage::new("build", |workspace, tier| suite::build(workspace, &SUITES, tier).map(|()| Verdict::Passed)),
+    Stage::new("build", |workspace, tier| suite::build(workspace, SUITES, tier).map(|()| Verdict::Passed))
+        .only_in(Ci),
     Stage::new("clippy", |workspace, _| lints::clippy_with_etcd_client(workspace)).beside_others(),
     Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
-    Stage::new("api", |workspace, _| docs::check_api(workspace)).beside_others(),
     Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),
     Stage::new("javascript", |workspace, _| javascript::run(workspace)).beside_others(),
     Stage::new("fuzz", soak::fuzz_stage).beside_others(),
     Stage::new("sim", sim::stage).beside_others(),
-    Stage::new("setup", |workspace, _| setup::run(workspace)),
+    Stage::new("setup", |workspace, _| setup::run(workspace)).only_in(Ci),
     Stage::new("alerts", |workspace, _| alerts::run(workspace)),
-    Stage::new("examples", |workspace, tier| suite::EXAMPLES.run(workspace, tier)),
-    Stage::new("hactl", |workspace, tier| suite::HACTL.run(workspace, tier)),
     Stage::new("console", console::stage),
-    Stage::new("local", |workspace, tier| suite::LOCAL.run(workspace, tier)),
-    Stage::new("launchers", |workspace, tier| suite::LAUNCHERS.run(workspace, tier)).only_in_full(),
-    Stage::new("etcd", |workspace, tier| suite::ETCD.run(workspace, tier)),
-    Stage::new("zk", |workspace, tier| suite::ZK.run(workspace, tier)),
-    Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in_full(),
-    Stage::new("redis", |workspace, tier| suite::REDIS.run(workspace, tier)),
-    Stage::new("postgres", postgres),
-    Stage::new("hatk", hatk::stage),
-    Stage::new("wheel", |workspace, _| hatk::wheel_stage(workspace)).only_in_full(),
-    Stage::new("readme", |workspace, _| examples::run(workspace)).only_in_full(),
-    Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in_full(),
 ];
+
+const LAST: &[Stage] = &[
+    Stage::new("hatk", hatk::stage),
+    Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in(Full),
+    Stage::new("model", |workspace, _| model::stage(workspace)).only_in(Full),
+    Stage::new("wheel", |workspace, _| hatk::wheel_stage(workspace)).only_in(Full),
+    Stage::new("readme", |workspace, _| examples::run(workspace)).only_in(Full),
+    Stage::new("package", |workspace, _| package::run(workspace).map(|()| Verdict::Passed)).only_in(Full),
+    Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in(Full),
+    Stage::new("api", |workspace, _| api::check_listing(workspace)).only_in(Full),
+    Stage::new("semver", |workspace, _| api::check_semver(workspace)).only_in(Full),
+    Stage::new("msrv", |workspace, _| portability::oldest_rust(workspace)).only_in(Full),
+    Stage::new("targets", |workspace, _| portability::other_systems(workspace)).only_in(Full),
+];
+
+pub(crate) fn stages() -> Vec<Stage> {
+    let suites = SUITES.iter().copied().map(Stage::of);
+    FIRST.iter().copied().chain(suites).chain(LAST.iter().copied()).collect()
+}
 
 /// Runs the stages that `arguments` choose, and ends with the minutes of each.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
-    let (stages, tier) = choose(arguments)?;
+    let Choice { stages, tier, mode } = choose(arguments)?;
     if missing_is_a_failure() {
         println!("HA_TEST_REQUIRE=1: what a test needs and does not find is a failure");
     }
-    let report = stage::run(workspace, &stages, tier);
-    println!("\n{}", report.table());
-    report.into_result(if tier == Tier::Full { "ci --full" } else { "ci" })?;
+    if tier == Full {
+        full::run(workspace, &stages, mode)?;
+    } else {
+        let report = stage::run(workspace, &stages, tier);
+        println!("\n{}", report.table());
+        report.into_result("ci")?;
+    }
     println!("passed: {}", [&["ci"], arguments].concat().join(" "));
     Ok(())
 }
 
-fn postgres(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    if tier == Tier::Full {
-        setup::around_postgres(workspace)?;
-    }
-    suite::POSTGRES.run(workspace, tier)
+#[derive(Debug)]
+struct Choice {
+    stages: Vec<Stage>,
+    tier: Tier,
+    mode: Mode,
 }
 
-/// Reads `[--full] [--skip STAGE].. [STAGE]..`. A stage that is named runs in either tier.
-fn choose(arguments: &[&str]) -> Result<(Vec<Stage>, Tier), Failure> {
-    let (mut tier, mut names, mut skipped) = (Tier::Ci, Vec::new(), Vec::new());
+/// Reads `[--full [--again | --table]] [--skip STAGE].. [STAGE]..`. A stage that is named in whole
+/// runs in either tier.
+fn choose(arguments: &[&str]) -> Result<Choice, Failure> {
+    let (mut tier, mut mode, mut names, mut skipped) = (Ci, Mode::Resume, Vec::new(), Vec::new());
     let mut arguments = arguments.iter().copied();
     while let Some(argument) = arguments.next() {
         match argument {
-            "--full" => tier = Tier::Full,
+            "--full" => tier = Full,
+            "--again" => mode = Mode::Again,
+            "--table" => mode = Mode::Table,
             "--skip" => skipped.push(arguments.next().ok_or_else(|| Failure::new("--skip needs a stage"))?),
             name => names.push(name),
         }
     }
-    stage::select(STAGES, &skipped)?;
-    let mut stages = stage::select(STAGES, &names)?;
-    stages.retain(|stage| !skipped.contains(&stage.name) && (stage.from <= tier || !names.is_empty()));
-    Ok((stages, tier))
+    if tier == Ci && mode != Mode::Resume {
+        return Err(Failure::new("only the full check remembers its parts; add --full"));
+    }
+    stage::select(&stages(), &skipped)?;
+    let mut stages = stage::select(&stages(), &names)?;
+    stages.retain(|stage| stage.is_in(tier) || names.contains(&stage.name));
+    stages.retain(|stage| !skipped.iter().any(|name| stage.is_called(name)));
+    Ok(Choice { stages, tier, mode })
 }
 
 #[cfg(test)]
@@ -83,33 +102,37 @@ mod tests {
     use super::*;
 
     fn chosen(arguments: &[&str]) -> (Vec<&'static str>, Tier) {
-        let (stages, tier) = choose(arguments).unwrap();
+        let Choice { stages, tier, .. } = choose(arguments).unwrap();
         (stages.iter().map(|stage| stage.name).collect(), tier)
     }
 
     #[test]
-    fn the_full_check_has_every_stage_and_every_suite() {
+    fn the_full_check_has_every_stage_that_does_not_only_prepare_others() {
         let (names, tier) = chosen(&["--full"]);
-        assert_eq!((names.len(), tier), (STAGES.len(), Tier::Full));
-        assert!(SUITES.iter().all(|suite| names.contains(&suite.stage)));
+        let left_out: Vec<&str> =
+            stages().iter().map(|it| it.name).filter(|it| !names.contains(it)).collect();
+        assert_eq!((left_out, tier), (vec!["build", "setup"], Full));
     }
 
     #[test]
     fn a_stage_of_the_full_check_runs_only_there_or_by_its_name() {
         let (names, tier) = chosen(&["--skip", "test"]);
-        assert!(
-            tier == Tier::Ci
-                && names.contains(&"etcd")
-                && !names.contains(&"test")
-                && !names.contains(&"released")
-        );
-        assert_eq!(chosen(&["launchers"]), (vec!["launchers"], Tier::Ci));
-        assert_eq!(chosen(&["zk", "--full"]), (vec!["zk"], Tier::Full));
+        assert!(tier == Ci && names.contains(&"etcd-single"));
+        assert!(["test", "released", "etcd-platform"].iter().all(|name| !names.contains(name)));
+        assert_eq!(chosen(&["launchers"]), (vec!["launchers"], Ci));
+        assert_eq!(chosen(&["zk-single", "--full"]), (vec!["zk-single"], Full));
+    }
+
+    #[test]
+    fn the_name_of_a_group_chooses_its_stages_of_the_tier() {
+        assert_eq!(chosen(&["hactl"]).0, ["hactl-scenarios"]);
+        assert_eq!(chosen(&["--full", "hactl"]).0, ["hactl-scenarios", "hactl-stores"]);
+        assert!(chosen(&["--full", "--skip", "zk"]).0.iter().all(|name| !name.starts_with("zk")));
     }
 
     #[test]
     fn a_misspelt_stage_or_flag_is_refused() {
-        for arguments in [&["--ful"][..], &["--skip", "tset"], &["--skip"]] {
+        for arguments in [&["--ful"][..], &["--skip", "tset"], &["--skip"], &["--again"]] {
             assert!(choose(arguments).is_err(), "{arguments:?}");
         }
     }

@@ -3,6 +3,7 @@
 //! The stage of each landing needs no wheel. It takes the library from the build of the tests, and
 //! lays the package out in a folder as an installer would.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,7 +13,7 @@ use crate::failure::Failure;
 use crate::python::Environment;
 use crate::stage::{Tier, Verdict};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{command, setup};
+use crate::{command, conda, setup};
 
 pub(crate) const FOLDER: &str = "ha-python";
 
@@ -41,9 +42,9 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         python.env("PYTHONPATH", &site).envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1")));
         python
     };
-    run_tests(workspace, python)?;
+    let late = run_tests(workspace, python)?;
     command::run(python().args(["-m", "mypy.stubtest", "--concise", "hatk._native"]))?;
-    Ok(Verdict::Passed)
+    Ok(Verdict::passed_with(late))
 }
 
 /// Installs the package as users do: from a wheel, from git, and on other Pythons.
@@ -67,7 +68,8 @@ pub(crate) fn benchmark(workspace: &Workspace) -> Result<Command, Failure> {
 }
 
 /// Runs both halves at once. Tests in real time can be late then, so failed ones get a second try.
-fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Result<(), Failure> {
+/// Returns their names.
+fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Result<Vec<String>, Failure> {
     let cache = |half: usize| own(workspace, &format!("pytest-{half}"));
     let pytest = |half: usize, arguments: &[&str]| {
         let mut python = python();
@@ -79,16 +81,19 @@ fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Resu
         pytest(half, &["--continue-on-collection-errors"])
     };
     let first_tries: [_; 2] = beside(|| first_try(0), || first_try(1)).into();
+    let mut late = Vec::new();
     for (half, first) in first_tries.into_iter().enumerate() {
+        let Err(failure) = first else { continue };
         // After a crash pytest lists no test as failed.
-        if first.is_err() && cache(half).join("v/cache/lastfailed").exists() {
-            pytest(half, &["-rA", "--last-failed"])?;
-            println!("the tests above passed only alone, at the second try; look into it");
-        } else {
-            first?;
+        let listed = fs::read(cache(half).join("v/cache/lastfailed")).unwrap_or_default();
+        let failed: BTreeMap<String, bool> = serde_json::from_slice(&listed).unwrap_or_default();
+        if failed.is_empty() {
+            return Err(failure);
         }
+        pytest(half, &["-rA", "--last-failed"])?;
+        late.extend(failed.into_keys());
     }
-    Ok(())
+    Ok(late)
 }
 
 fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
@@ -184,22 +189,23 @@ fn check_installations(workspace: &Workspace, outside: &Path) -> Result<Verdict,
 fn test_on_other_pythons(workspace: &Workspace, wheel: &Path, outside: &Path) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
     build_as_tests(workspace)?;
-    let mut verdict = Verdict::Passed;
+    let (mut late, mut skipped) = (Vec::new(), None);
     for (version, requirements) in PYTHONS {
         let Some(python) = python_of(workspace, version)? else {
             let why = format!("the tests on Python {version} need python{version} or micromamba");
             if missing_is_a_failure() {
                 return Err(Failure::new(why));
             }
-            verdict = Verdict::Skipped(why);
+            skipped = Some(Verdict::Skipped(why));
             continue;
         };
         let environment = Environment::create(&python, outside.join(version))?;
         let requirements = workspace.root().join(FOLDER).join("tests").join(requirements);
         command::run(environment.pip().arg(wheel).arg("-r").arg(requirements))?;
-        run_tests(workspace, || python_for_tests(workspace, &environment))?;
+        let tests = run_tests(workspace, || python_for_tests(workspace, &environment))?;
+        late.extend(tests.iter().map(|test| format!("Python {version} {test}")));
     }
-    Ok(verdict)
+    Ok(skipped.filter(|_| late.is_empty()).unwrap_or_else(|| Verdict::passed_with(late)))
 }
 
 fn run_first_program(package: &Path, environment: &Environment, folder: &Path) -> Result<(), Failure> {
@@ -213,18 +219,11 @@ fn run_first_program(package: &Path, environment: &Environment, folder: &Path) -
 
 fn python_of(workspace: &Workspace, version: &str) -> Result<Option<PathBuf>, Failure> {
     let name = format!("python{version}");
-    let prefix = own(workspace, &name);
-    let runs = |program: &Path| command::succeeds(Command::new(program).arg("--version"));
-    if runs(Path::new(&name)) {
+    if command::succeeds(Command::new(&name).arg("--version")) {
         return Ok(Some(name.into()));
     }
-    let fetched = prefix.join("bin").join(name);
-    if !runs(&fetched) && runs(Path::new("micromamba")) {
-        let mut micromamba = Command::new("micromamba");
-        micromamba.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]).arg(&prefix);
-        command::run(micromamba.arg(format!("python={version}")))?;
-    }
-    Ok(runs(&fetched).then_some(fetched))
+    let environment = conda::environment(workspace, &name, &[format!("python={version}")])?;
+    Ok(environment.map(|folder| folder.join("bin").join(name)))
 }
 
 fn own(workspace: &Workspace, name: &str) -> PathBuf {

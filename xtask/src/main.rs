@@ -10,12 +10,14 @@ use crate::failure::Failure;
 use crate::workspace::Workspace;
 
 mod alerts;
+mod api;
 mod apt;
 mod bench;
 mod broker;
 mod changes;
 mod ci;
 mod command;
+mod conda;
 mod console;
 mod deb;
 mod dependencies;
@@ -24,16 +26,19 @@ mod examples;
 mod executables;
 mod failure;
 mod fix;
+mod full;
 mod hatk;
 mod javascript;
 mod kerberos;
 mod licences;
 mod lints;
 mod manifest;
+mod model;
 mod outcome;
 mod package;
 mod packages;
 mod peers;
+mod portability;
 mod python;
 mod quick;
 mod release;
@@ -44,6 +49,7 @@ mod sim;
 mod soak;
 mod stage;
 mod suite;
+mod table;
 mod tidy;
 mod transport;
 mod verify;
@@ -60,9 +66,11 @@ cargo xtask <command>
   ci [--skip stage] [stage ..]
                       before each landing: test, lints, docs, fuzzing, simulation, and the whole suite and
                       the faults on one setup of each backend
-  ci --full [stage ..]
-                      all of that on every setup, and the programs of earlier releases
-  api                 writes docs/public-api.txt; needs python3
+  ci --full [--again | --table] [part ..]
+                      all of that on every setup, and the programs of earlier releases, in parts of at most
+                      20 minutes. It leaves out parts that have passed for the present sources, except with
+                      --again; --table only shows what has run. `etcd` chooses all parts called `etcd-…`
+  api                 writes docs/public-api.txt, with cargo-public-api
   fetch tool ..       unpacks servers below target/tools, such as etcd, redis-server or zookeeper
   fix                 applies what clippy and rustfmt can mend by themselves
   bench [--check] [name [part ..]]
@@ -110,7 +118,7 @@ fn main() -> ExitCode {
 fn run(arguments: &[&str]) -> Result<(), Failure> {
     match arguments {
         ["test"] => quick::stage(&Workspace::load()?).map(drop),
-        ["api"] => docs::write_api(&Workspace::load()?),
+        ["api"] => api::write_listing(&Workspace::load()?),
         ["fetch", names @ ..] if !names.is_empty() => setup::fetch(&Workspace::load()?, names),
         ["verify", names @ ..] => verify::run(&Workspace::load()?, names),
         ["ci", names @ ..] => ci::run(&Workspace::load()?, names),

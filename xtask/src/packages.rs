@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+use crate::docs::FEATURES_WITH_TOOLS;
+
 #[derive(Debug)]
 pub(crate) struct Package {
     pub(crate) name: String,
@@ -44,6 +46,12 @@ impl Package {
     pub(crate) fn all_of(metadata: &Value) -> Vec<Self> {
         let root = Path::new(text(&metadata["workspace_root"]));
         list(&metadata["packages"]).iter().map(|package| Self::of(package, root)).collect()
+    }
+
+    /// The flags of cargo that turn on each of its features whose build needs no further tool.
+    pub(crate) fn feature_flags(&self) -> impl Iterator<Item = String> {
+        let features = self.features.iter().filter(|it| !FEATURES_WITH_TOOLS.contains(&it.as_str()));
+        features.map(|feature| format!("--features={}/{feature}", self.name))
     }
 
     fn of(package: &Value, root: &Path) -> Self {

@@ -52,8 +52,7 @@ const TESTS_PER_DOT: usize = 20;
 
 pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     let programs: Vec<&Program> = workspace.programs()?.filter(|program| program.is_quick).collect();
-    run(workspace, &programs, Some(&[]))?;
-    Ok(Verdict::Passed)
+    run(workspace, &programs, Some(&[]))
 }
 
 /// Runs `programs`. With `docs` it also runs the examples in the docs below these folders, or all.
@@ -61,7 +60,7 @@ pub(crate) fn run(
     workspace: &Workspace,
     programs: &[&Program],
     docs: Option<&[&Path]>,
-) -> Result<(), Failure> {
+) -> Result<Verdict, Failure> {
     let mut report = prepare(workspace, programs)?;
     let mut programs = programs.to_vec();
     programs.sort_by_key(|program| part_of(program));
@@ -80,7 +79,11 @@ pub(crate) fn run(
         })?;
     }
     println!("\n{}", report.table());
-    if report.failures.is_empty() { Ok(()) } else { Err(Failure::new(report.failures.join("\n"))) }
+    if report.failures.is_empty() {
+        Ok(Verdict::passed_with(report.late))
+    } else {
+        Err(Failure::new(report.failures.join("\n")))
+    }
 }
 
 /// Builds `programs`, and fetches their servers meanwhile.

@@ -154,9 +154,7 @@ impl Release {
             println!("{} is built: {}", self.commit, programs.display());
             return Ok(programs);
         }
-        self.extract(workspace, folder, &[])?;
-        let root = folder.join("Cargo.toml");
-        write(&root, &with_commit_in_version(&read(&root)?, self.commit)?)?;
+        self.sources(workspace)?;
         // With an example to build, cargo takes the features of the tests.
         create_directory(&folder.join("xtask/examples"))?;
         write(&folder.join("xtask/examples/empty.rs"), "//! Does nothing.\nfn main() {}\n")?;
@@ -167,6 +165,15 @@ impl Release {
         build.current_dir(folder).env("CARGO_INCREMENTAL", "0");
         command::run(build.env("CARGO_TARGET_DIR", target).env("CARGO_BUILD_BUILD_DIR", workspace.target()))?;
         Ok(programs)
+    }
+
+    /// Writes its whole tree, which can share a target directory with today's, and returns the root.
+    pub(crate) fn sources(self, workspace: &Workspace) -> Result<PathBuf, Failure> {
+        let folder = workspace.target().join("released").join(self.commit);
+        self.extract(workspace, &folder, &[])?;
+        let root = folder.join("Cargo.toml");
+        write(&root, &with_commit_in_version(&read(&root)?, self.commit)?)?;
+        Ok(folder)
     }
 
     /// Writes its `paths` into `folder`; without any, the whole tree.

@@ -200,7 +200,7 @@ const SERVERS: &[Tool] = &[
     },
 ];
 
-/// What only the full check of PostgreSQL starts. Its stage unpacks them.
+/// What only the full check of PostgreSQL starts.
 const AROUND_POSTGRES: &[Tool] = &[
     Tool {
         name: "pgbouncer",
@@ -228,8 +228,9 @@ const AROUND_POSTGRES: &[Tool] = &[
     },
 ];
 
-/// Unpacks PgBouncer, `pg_restore` and the newest PostgreSQL.
-pub(crate) fn around_postgres(workspace: &Workspace) -> Result<(), Failure> {
+/// Unpacks what `run` does, and also PgBouncer, `pg_restore` and the newest PostgreSQL.
+pub(crate) fn everything(workspace: &Workspace) -> Result<(), Failure> {
+    run(workspace)?;
     fetch(workspace, &AROUND_POSTGRES.iter().map(|tool| tool.name).collect::<Vec<_>>())
 }
 

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 
 use crate::command;
 use crate::failure::Failure;
+use crate::suite::Suite;
+use crate::table::Table;
 use crate::workspace::Workspace;
 
 /// How much a stage runs.
@@ -19,21 +21,34 @@ pub(crate) enum Tier {
     Full,
 }
 
-type Check = fn(&Workspace, Tier) -> Result<Verdict, Failure>;
+#[derive(Debug, Clone, Copy)]
+enum Check {
+    Function(fn(&Workspace, Tier) -> Result<Verdict, Failure>),
+    Suite(Suite),
+}
 
-/// One step of `verify` or `ci`.
+/// One step of `verify` or `ci`. Stages such as `etcd-single` and `etcd-setups` form a group, which
+/// has the name before the dash.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Stage {
     pub(crate) name: &'static str,
-    /// The first tier that has it.
-    pub(crate) from: Tier,
+    /// The only tier that has it, unless both do.
+    only_in: Option<Tier>,
     check: Check,
     is_beside: bool,
 }
 
 impl Stage {
-    pub(crate) const fn new(name: &'static str, check: Check) -> Self {
-        Self { name, from: Tier::Ci, check, is_beside: false }
+    pub(crate) const fn new(
+        name: &'static str,
+        check: fn(&Workspace, Tier) -> Result<Verdict, Failure>,
+    ) -> Self {
+        Self { name, only_in: None, check: Check::Function(check), is_beside: false }
+    }
+
+    pub(crate) fn of(suite: Suite) -> Self {
+        let only_in = suite.runs(Tier::Ci).next().is_none().then_some(Tier::Full);
+        Self { name: suite.stage, only_in, check: Check::Suite(suite), is_beside: false }
     }
 
     /// For a stage that only computes. It gets the processor time that the following stages leave,
@@ -42,17 +57,63 @@ impl Stage {
         Self { is_beside: true, ..self }
     }
 
-    pub(crate) const fn only_in_full(self) -> Self {
-        Self { from: Tier::Full, ..self }
+    pub(crate) const fn only_in(self, tier: Tier) -> Self {
+        Self { only_in: Some(tier), ..self }
     }
+
+    pub(crate) fn is_in(self, tier: Tier) -> bool {
+        self.only_in.is_none_or(|only| only == tier)
+    }
+
+    /// Whether `name` is its own or that of its group.
+    pub(crate) fn is_called(self, name: &str) -> bool {
+        self.name == name || group_of(self.name) == name
+    }
+
+    pub(crate) fn suite(self) -> Option<Suite> {
+        match self.check {
+            Check::Suite(suite) => Some(suite),
+            Check::Function(_) => None,
+        }
+    }
+
+    /// Runs it in this process, between two lines that name it.
+    pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Row {
+        let (name, tier, start) = (self.name, self.only_in.unwrap_or(tier), now());
+        println!("\n== {name}");
+        let result = match self.check {
+            Check::Function(check) => check(workspace, tier),
+            Check::Suite(suite) => suite.run(workspace, tier),
+        };
+        let took = now() - start;
+        match &result {
+            Ok(Verdict::Skipped(why)) => println!("== {name} skipped: {why}"),
+            Ok(_) => println!("== {name} passed in {:.1} s", took.as_secs_f64()),
+            Err(failure) => println!("== {name} failed after {:.1} s: {failure}", took.as_secs_f64()),
+        }
+        Row { stage: self, took, result }
+    }
+}
+
+pub(crate) fn group_of(stage: &str) -> &str {
+    stage.split_once('-').map_or(stage, |(group, _)| group)
 }
 
 /// How a stage ended that did not fail.
 #[derive(Debug)]
 pub(crate) enum Verdict {
     Passed,
+    /// These tests failed, and passed when they were tried again.
+    PassedAtSecondTry(Vec<String>),
     /// There was nothing to do, and why.
     Skipped(String),
+}
+
+impl Verdict {
+    /// The verdict of a stage in which the tests `late` needed a second try.
+    pub(crate) fn passed_with(late: Vec<String>) -> Self {
+        if late.is_empty() { Self::Passed } else { Self::PassedAtSecondTry(late) }
+    }
 }
 
 /// The stages that have run, with what became of each.
@@ -63,19 +124,20 @@ pub(crate) struct Report {
 }
 
 #[derive(Debug)]
-struct Row {
+pub(crate) struct Row {
     stage: Stage,
-    took: Duration,
-    result: Result<Verdict, Failure>,
+    pub(crate) took: Duration,
+    pub(crate) result: Result<Verdict, Failure>,
 }
 
 /// The stages with these names, in their own order; all of them when no name is given.
 pub(crate) fn select(stages: &[Stage], names: &[&str]) -> Result<Vec<Stage>, Failure> {
-    if let Some(unknown) = names.iter().find(|name| stages.iter().all(|stage| stage.name != **name)) {
+    if let Some(unknown) = names.iter().find(|name| stages.iter().all(|stage| !stage.is_called(name))) {
         let known: Vec<&str> = stages.iter().map(|stage| stage.name).collect();
         return Err(Failure::new(format!("unknown stage `{unknown}`; the stages are {}", known.join(", "))));
     }
-    Ok(stages.iter().filter(|stage| names.is_empty() || names.contains(&stage.name)).copied().collect())
+    let is_chosen = |stage: &&Stage| names.is_empty() || names.iter().any(|name| stage.is_called(name));
+    Ok(stages.iter().filter(is_chosen).copied().collect())
 }
 
 /// Runs the stages until one fails. Those that run beside others form a second line, which starts
@@ -107,25 +169,17 @@ pub(crate) fn run(workspace: &Workspace, stages: &[Stage], tier: Tier) -> Report
 
 impl Row {
     fn of(workspace: &Workspace, stage: Stage, tier: Tier) -> Self {
-        let (name, start) = (stage.name, now());
-        if stage.is_beside {
-            let result = run_in_background(workspace, name, tier);
-            return Self { stage, took: now() - start, result };
+        if !stage.is_beside {
+            return stage.run(workspace, tier);
         }
-        println!("\n== {name}");
-        let result = (stage.check)(workspace, tier);
-        let took = now() - start;
-        match &result {
-            Ok(Verdict::Passed) => println!("== {name} passed in {:.1} s", took.as_secs_f64()),
-            Ok(Verdict::Skipped(why)) => println!("== {name} skipped: {why}"),
-            Err(failure) => println!("== {name} failed after {:.1} s: {failure}", took.as_secs_f64()),
-        }
-        Self { stage, took, result }
+        let start = now();
+        let result = run_in_background(workspace, stage.name);
+        Self { stage, took: now() - start, result }
     }
 
     fn word(&self) -> &'static str {
         match self.result {
-            Ok(Verdict::Passed) => "passed",
+            Ok(Verdict::Passed | Verdict::PassedAtSecondTry(_)) => "passed",
             Ok(Verdict::Skipped(_)) => "skipped",
             Err(_) => "FAILED",
         }
@@ -133,12 +187,12 @@ impl Row {
 }
 
 /// Runs a stage of `ci` in a process of the lowest priority, with its output in a log.
-fn run_in_background(workspace: &Workspace, name: &str, tier: Tier) -> Result<Verdict, Failure> {
+fn run_in_background(workspace: &Workspace, name: &str) -> Result<Verdict, Failure> {
     let attempt = || Failure::because(format!("run the stage {name} beside others"));
     let output = File::create(workspace.log(name)).map_err(attempt())?;
     let mut nice = Command::new("nice");
     nice.args(["-n", "19"]).arg(std::env::current_exe().map_err(attempt())?).args(["ci", name]);
-    nice.args((tier == Tier::Full).then_some("--full")).stderr(output.try_clone().map_err(attempt())?);
+    nice.stderr(output.try_clone().map_err(attempt())?);
     let status = nice.stdout(output).status().map_err(attempt())?;
     command::check(&nice, status)?;
     let log = fs::read_to_string(workspace.log(name)).unwrap_or_default();
@@ -154,13 +208,15 @@ pub(crate) fn now() -> Instant {
 impl Report {
     /// The minutes of each stage, one row each.
     pub(crate) fn table(&self) -> String {
-        let minutes = |took: Duration| took.as_secs_f64() / 60.0;
-        let mut table = format!("{:<10} {:>8}  result\n", "stage", "minutes");
+        let mut table = Table::new("stage");
         for row in &self.rows {
             let beside = if row.stage.is_beside { ", beside the others" } else { "" };
-            table += &format!("{:<10} {:>8.1}  {}{beside}\n", row.stage.name, minutes(row.took), row.word());
+            table.add(row.stage.name, Some(row.took), &format!("{}{beside}", row.word()));
+            if let Ok(Verdict::PassedAtSecondTry(tests)) = &row.result {
+                table.add_second_tries(tests);
+            }
         }
-        table + &format!("{:<10} {:>8.1}\n", "total", minutes(self.took))
+        table.finish(self.took)
     }
 
     /// The failure of the stage that failed, with the command that repeats it alone.
@@ -194,6 +250,13 @@ mod tests {
     fn stages_run_in_their_own_order_whatever_the_order_of_the_names() {
         let chosen = select(STAGES, &["three", "one"]).unwrap();
         assert_eq!(chosen.iter().map(|stage| stage.name).collect::<Vec<_>>(), ["one", "three"]);
+    }
+
+    #[test]
+    fn a_test_that_needed_a_second_try_is_named_in_the_table() {
+        let stage = Stage::new("one", |_, _| Ok(Verdict::passed_with(vec!["mutex::late".to_owned()])));
+        let table = run(&Workspace::load().unwrap(), &[stage], Tier::Ci).table();
+        assert!(table.contains("only at the second try: mutex::late"), "{table}");
     }
 
     #[test]

@@ -11,7 +11,7 @@ use crate::packages::Program;
 use crate::stage::{Tier, Verdict};
 use crate::transport::Transport::{self, EtcdClient, ZookeeperClient};
 use crate::workspace::Workspace;
-use crate::{command, executables, second_try};
+use crate::{command, executables, second_try, setup};
 
 /// With this variable, a program that has a short selection runs all its tests.
 const ALL: (&str, &str) = ("HA_TEST_ALL", "1");
@@ -62,120 +62,124 @@ const fn alone(program: &'static str) -> Run {
     Run { threads: Some("1"), ..all(program) }
 }
 
-pub(crate) const EXAMPLES: Suite = Suite {
-    stage: "examples",
-    lanes: &[&[
-        Run { in_ci: Share::Named("the_platform_survives"), ..alone("platform") },
-        alone("fencing"),
-        alone("policy"),
-        alone("short"),
-        alone("work_sets"),
-    ]],
-};
-
 const fn scenarios_on(store: &'static str) -> Run {
     Run { variable: Some(("HA_TEST_STORE", store)), ..only_in_full("hactl_scenarios") }
 }
-
-pub(crate) const HACTL: Suite = Suite {
-    stage: "hactl",
-    lanes: &[&[
-        all("hactl_scenarios"),
-        // Each scenario has a Java runtime of its own.
-        Run { threads: Some("4"), ..scenarios_on("zk") },
-        scenarios_on("redis"),
-        scenarios_on("postgres"),
-    ]],
-};
-
-pub(crate) const LOCAL: Suite = Suite {
-    stage: "local",
-    lanes: &[&[
-        all("local_conformance"),
-        all("local_faults"),
-        Run { threads: Some("14"), ..all("local_daemons") },
-        short("tiny_conformance"),
-        all("tiny_faults"),
-    ]],
-};
-
-pub(crate) const ETCD: Suite = Suite {
-    stage: "etcd",
-    lanes: &[&[
-        all("etcd_conformance"),
-        only_in_full("etcd_conformance_3_5"),
-        short("etcd_conformance_cluster"),
-        short("etcd_faults"),
-        short("etcd_conformance").on(EtcdClient),
-        only_in_full("etcd_conformance_3_5").on(EtcdClient),
-        only_in_full("etcd_conformance_cluster").on(EtcdClient),
-        only_in_full("etcd_faults").on(EtcdClient),
-        only_in_full("ha_backend_etcd").on(EtcdClient),
-        only_in_full("etcd_platform"),
-        only_in_full("etcd_daemons"),
-        only_in_full("etcd_deployment"),
-    ]],
-};
-
-/// One lane: several Java runtimes take so much of two cores that sessions of other tests would
-/// end.
-pub(crate) const ZK: Suite = Suite {
-    stage: "zk",
-    lanes: &[&[
-        all("zk_conformance"),
-        only_in_full("zk_conformance_ensemble"),
-        all("zk_faults"),
-        short("zk_conformance").on(ZookeeperClient),
-        only_in_full("zk_conformance_ensemble").on(ZookeeperClient),
-        only_in_full("zk_faults").on(ZookeeperClient),
-        only_in_full("zk_platform"),
-        only_in_full("burst"),
-    ]],
-};
-
-pub(crate) const REDIS: Suite = Suite {
-    stage: "redis",
-    lanes: &[
-        &[
-            all("redis_conformance"),
-            short("redis_conformance_cluster"),
-            short("redis_conformance_sentinels"),
-            only_in_full("redis_conformance_valkey"),
-        ],
-        &[
-            short("redis_faults"),
-            all("redis_native"),
-            all("forks"),
-            all("tls"),
-            only_in_full("redis_platform"),
-        ],
-    ],
-};
 
 const fn on_the_newest_postgres(program: &'static str) -> Run {
     Run { variable: Some(("HA_TEST_POSTGRES", "newest")), ..only_in_full(program) }
 }
 
-pub(crate) const POSTGRES: Suite = Suite {
-    stage: "postgres",
-    lanes: &[&[
-        all("postgres_conformance"),
-        Run { in_ci: Share::Named("transactions::"), ..all("postgres_faults") },
-        short("postgres_failover"),
-        only_in_full("postgres_conformance_pooled"),
-        only_in_full("postgres_conformance_restricted"),
-        on_the_newest_postgres("postgres_conformance"),
-        on_the_newest_postgres("postgres_conformance_pooled"),
-        on_the_newest_postgres("postgres_conformance_restricted"),
-        on_the_newest_postgres("postgres_faults"),
-        only_in_full("postgres_platform"),
-    ]],
-};
+const fn suite(stage: &'static str, lanes: &'static [&'static [Run]]) -> Suite {
+    Suite { stage, lanes }
+}
 
-/// The tests of the launchers themselves. Every other stage of servers uses those.
-pub(crate) const LAUNCHERS: Suite = Suite { stage: "launchers", lanes: &[&[all("launchers")]] };
-
-pub(crate) const SUITES: [Suite; 8] = [EXAMPLES, HACTL, LOCAL, ETCD, ZK, REDIS, POSTGRES, LAUNCHERS];
+/// Each is a part of the full check, and takes at most 20 minutes on two cores.
+pub(crate) const SUITES: &[Suite] = &[
+    suite(
+        "examples",
+        &[&[
+            Run { in_ci: Share::Named("the_platform_survives"), ..alone("platform") },
+            alone("fencing"),
+            alone("policy"),
+            alone("short"),
+            alone("work_sets"),
+        ]],
+    ),
+    suite("hactl-scenarios", &[&[all("hactl_scenarios")]]),
+    suite(
+        "hactl-stores",
+        &[&[
+            // Each scenario has a Java runtime of its own.
+            Run { threads: Some("4"), ..scenarios_on("zk") },
+            scenarios_on("redis"),
+            scenarios_on("postgres"),
+        ]],
+    ),
+    suite(
+        "local",
+        &[&[
+            all("local_conformance"),
+            all("local_faults"),
+            Run { threads: Some("14"), ..all("local_daemons") },
+            short("tiny_conformance"),
+            all("tiny_faults"),
+        ]],
+    ),
+    // The tests of the launchers themselves. Every other stage of servers uses those.
+    suite("launchers", &[&[only_in_full("launchers")]]),
+    suite("etcd-single", &[&[all("etcd_conformance"), short("etcd_faults")]]),
+    suite("etcd-setups", &[&[only_in_full("etcd_conformance_3_5"), short("etcd_conformance_cluster")]]),
+    suite(
+        "etcd-client",
+        &[&[
+            short("etcd_conformance").on(EtcdClient),
+            only_in_full("etcd_faults").on(EtcdClient),
+            only_in_full("ha_backend_etcd").on(EtcdClient),
+        ]],
+    ),
+    suite(
+        "etcd-client-setups",
+        &[&[
+            only_in_full("etcd_conformance_3_5").on(EtcdClient),
+            only_in_full("etcd_conformance_cluster").on(EtcdClient),
+        ]],
+    ),
+    suite(
+        "etcd-platform",
+        &[&[only_in_full("etcd_platform"), only_in_full("etcd_daemons"), only_in_full("etcd_deployment")]],
+    ),
+    // One lane each: several Java runtimes take so much of two cores that sessions would end.
+    suite("zk-single", &[&[all("zk_conformance"), all("zk_faults")]]),
+    suite("zk-setups", &[&[only_in_full("zk_conformance_ensemble")]]),
+    suite(
+        "zk-client",
+        &[&[short("zk_conformance").on(ZookeeperClient), only_in_full("zk_faults").on(ZookeeperClient)]],
+    ),
+    suite("zk-client-setups", &[&[only_in_full("zk_conformance_ensemble").on(ZookeeperClient)]]),
+    suite("zk-platform", &[&[only_in_full("zk_platform")]]),
+    suite(
+        "redis",
+        &[
+            &[
+                all("redis_conformance"),
+                short("redis_conformance_cluster"),
+                short("redis_conformance_sentinels"),
+                only_in_full("redis_conformance_valkey"),
+            ],
+            &[
+                short("redis_faults"),
+                all("redis_native"),
+                all("forks"),
+                all("tls"),
+                only_in_full("redis_platform"),
+            ],
+        ],
+    ),
+    suite(
+        "postgres-single",
+        &[&[
+            all("postgres_conformance"),
+            Run { in_ci: Share::Named("transactions::"), ..all("postgres_faults") },
+            only_in_full("postgres_platform"),
+        ]],
+    ),
+    suite(
+        "postgres-setups",
+        &[&[only_in_full("postgres_conformance_pooled"), only_in_full("postgres_conformance_restricted")]],
+    ),
+    suite(
+        "postgres-newest",
+        &[&[
+            on_the_newest_postgres("postgres_conformance"),
+            on_the_newest_postgres("postgres_conformance_pooled"),
+            on_the_newest_postgres("postgres_conformance_restricted"),
+            on_the_newest_postgres("postgres_faults"),
+        ]],
+    ),
+    suite("postgres-failover", &[&[short("postgres_failover")]]),
+    suite("burst", &[&[only_in_full("burst")]]),
+];
 
 /// The programs that only `cargo xtask soak` runs.
 pub(crate) const ONLY_IN_SOAKS: [&str; 1] = ["crowd"];
@@ -190,15 +194,22 @@ impl Suite {
     }
 
     pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+        if tier == Tier::Full {
+            setup::everything(workspace)?;
+        }
         build(workspace, &[self], tier)?;
-        let mut late = Vec::new();
+        let (mut late, mut failures) = (Vec::new(), Vec::new());
         for (run, mut outcome) in self.run_lanes(workspace, tier)? {
-            late.extend(second_try::run(&mut outcome, || run.command(workspace, tier, None))?);
+            match second_try::run(&mut outcome, || run.command(workspace, tier, None)) {
+                Ok(tests) => late.extend(tests.iter().map(|test| format!("{} {test}", run.program))),
+                Err(failure) => failures.push(failure.to_string()),
+            }
         }
-        if !late.is_empty() {
-            println!("\npassed at the second try only: {}", late.join(", "));
+        if failures.is_empty() {
+            Ok(Verdict::passed_with(late))
+        } else {
+            Err(Failure::new(failures.join("; ")))
         }
-        Ok(Verdict::Passed)
     }
 
     /// The output of the first lane is shown as it comes, that of the others afterwards.
@@ -292,6 +303,15 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+    use crate::stage::group_of;
+
+    fn runs_of(group: &str, tier: Tier) -> Vec<Run> {
+        SUITES
+            .iter()
+            .filter(|suite| group_of(suite.stage) == group)
+            .flat_map(|suite| suite.runs(tier))
+            .collect()
+    }
 
     #[test]
     fn every_test_program_of_the_workspace_is_in_a_tier() {
@@ -308,10 +328,11 @@ mod tests {
 
     #[test]
     fn both_transports_of_a_backend_run_the_same_suite_and_faults_in_the_full_check() {
-        for (suite, transport) in [(ETCD, EtcdClient), (ZK, ZookeeperClient)] {
+        for (group, transport) in [("etcd", EtcdClient), ("zk", ZookeeperClient)] {
             let programs = |tier, transport| -> Vec<&str> {
-                let runs = suite.runs(tier).filter(|run| run.transport == transport).map(|run| run.program);
-                runs.filter(|name| name.contains("conformance") || name.ends_with("_faults")).collect()
+                let runs = runs_of(group, tier).into_iter().filter(|run| run.transport == transport);
+                let names = runs.map(|run| run.program);
+                names.filter(|name| name.contains("conformance") || name.ends_with("_faults")).collect()
             };
             assert_eq!(programs(Tier::Full, transport), programs(Tier::Full, Transport::Default));
             assert_eq!(programs(Tier::Ci, transport).len(), 1);
@@ -320,16 +341,13 @@ mod tests {
 
     #[test]
     fn each_backend_has_one_setup_in_whole_and_the_full_check_runs_all_of_each() {
-        for suite in [LOCAL, ETCD, ZK, REDIS, POSTGRES] {
-            let setups: Vec<Run> =
-                suite.runs(Tier::Ci).filter(|run| run.program.contains("conformance")).collect();
-            assert_eq!(
-                setups.iter().filter(|run| run.share(Tier::Ci) == Share::All).count(),
-                1,
-                "{setups:?}"
-            );
-            assert!(suite.runs(Tier::Ci).any(|run| run.program.ends_with("_faults")), "{}", suite.stage);
-            assert!(suite.runs(Tier::Full).all(|run| run.share(Tier::Full) == Share::All));
+        for group in ["local", "etcd", "zk", "redis", "postgres"] {
+            let runs = runs_of(group, Tier::Ci);
+            let is_whole =
+                |run: &&Run| run.program.contains("conformance") && run.share(Tier::Ci) == Share::All;
+            assert_eq!(runs.iter().filter(is_whole).count(), 1, "{runs:?}");
+            assert!(runs.iter().any(|run| run.program.ends_with("_faults")), "{group}");
+            assert!(runs_of(group, Tier::Full).iter().all(|run| run.share(Tier::Full) == Share::All));
         }
     }
 }

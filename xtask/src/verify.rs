@@ -4,7 +4,7 @@ use crate::changes::Changes;
 use crate::failure::Failure;
 use crate::stage::{self, Stage, Tier, Verdict};
 use crate::workspace::Workspace;
-use crate::{alerts, command, dependencies, docs, javascript, lints, python, quick, tidy};
+use crate::{alerts, api, command, dependencies, docs, javascript, lints, python, quick, tidy};
 
 /// Cheapest first, so that a mistake shows early.
 const LINTS: &[Stage] = &[
@@ -16,7 +16,7 @@ const LINTS: &[Stage] = &[
     Stage::new("alerts", |workspace, _| alerts::run(workspace)),
     Stage::new("clippy", |workspace, _| lints::clippy(workspace)),
     Stage::new("doc", |workspace, _| docs::build(workspace)),
-    Stage::new("api", |workspace, _| docs::check_api(workspace)),
+    Stage::new("api", |workspace, _| api::check_listing(workspace)),
 ];
 
 /// By their names these run whole, also what no change can break.

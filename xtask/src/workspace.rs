@@ -77,9 +77,17 @@ impl Workspace {
         if let Some(packages) = self.packages.get() {
             return Ok(packages);
         }
-        let metadata = command::capture(&mut self.cargo(["metadata", "--no-deps", "--format-version=1"]))?;
-        let metadata = serde_json::from_str(&metadata).map_err(Failure::because("read `cargo metadata`"))?;
-        Ok(self.packages.get_or_init(|| Package::all_of(&metadata)))
+        let packages = self.packages_in(&self.root)?;
+        Ok(self.packages.get_or_init(|| packages))
+    }
+
+    /// The members of the workspace in `root`.
+    pub(crate) fn packages_in(&self, root: &Path) -> Result<Vec<Package>, Failure> {
+        let mut cargo = self.cargo(["metadata", "--no-deps", "--format-version=1"]);
+        let metadata = command::capture(cargo.current_dir(root))?;
+        Ok(Package::all_of(
+            &serde_json::from_str(&metadata).map_err(Failure::because("read `cargo metadata`"))?,
+        ))
     }
 
     /// The test programs of all members.

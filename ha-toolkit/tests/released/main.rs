@@ -2,7 +2,7 @@
 //!
 //! | in the folder of a release | what it is |
 //! |---|---|
-//! | `api.rs` | a use of each public item that is new, written by `xtask/api` from the docs of that commit |
+//! | `api.rs` | a use of each public item that is new, generated from the docs of that commit |
 //! | `settings.rs` | features, URL options, variables and metrics, each by its name |
 //!
 //! That it compiles is most of the test. Nothing here is mended to fit a change: the change has to

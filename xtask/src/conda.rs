@@ -1,0 +1,31 @@
+//! Gets programs from conda-forge that Debian lacks in the right version.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+use crate::command;
+use crate::failure::Failure;
+use crate::workspace::Workspace;
+
+/// Installs `packages` below `target/tools`, unless that was done, and returns their folder.
+/// Returns `None` without `micromamba`.
+pub(crate) fn environment(
+    workspace: &Workspace,
+    name: &str,
+    packages: &[String],
+) -> Result<Option<PathBuf>, Failure> {
+    let folder = workspace.target().join("tools/conda").join(name);
+    let (done, wanted) = (folder.join("installed"), packages.join(" "));
+    if fs::read_to_string(&done).is_ok_and(|installed| installed == wanted) {
+        return Ok(Some(folder));
+    }
+    if !command::succeeds(Command::new("micromamba").arg("--version")) {
+        return Ok(None);
+    }
+    let mut micromamba = Command::new("micromamba");
+    micromamba.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]).arg(&folder);
+    command::run(micromamba.args(packages))?;
+    fs::write(&done, wanted).map_err(Failure::because(format!("write {}", done.display())))?;
+    Ok(Some(folder))
+}

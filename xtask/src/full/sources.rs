@@ -1,0 +1,72 @@
+//! Which files can change the result of a part.
+//!
+//! Tests read pages and settings of other packages, so every file counts that is not known to be
+//! unrelated.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::api::LISTING;
+use crate::failure::Failure;
+use crate::stage::{Stage, Tier};
+use crate::workspace::Workspace;
+
+/// Only `tidy` reads these, apart from the list of the API.
+const PROSE: [&str; 4] = ["CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs"];
+
+/// A hash of the names and contents of the files of `part`. It is the same on every machine.
+pub(super) fn hash(workspace: &Workspace, part: Stage) -> Result<String, Failure> {
+    let mut hash = sha1_smol::Sha1::new();
+    for file in files(workspace, part)? {
+        let content = fs::read(workspace.root().join(&file));
+        let content = content.map_err(Failure::because(format!("read {}", file.display())))?;
+        hash.update(format!("{} {}\n", file.display(), content.len()).as_bytes());
+        hash.update(&content);
+    }
+    Ok(hash.digest().to_string())
+}
+
+fn files(workspace: &Workspace, part: Stage) -> Result<Vec<PathBuf>, Failure> {
+    let mut unrelated: Vec<PathBuf> =
+        PROSE.iter().filter(|_| part.name != "tidy").map(PathBuf::from).collect();
+    if let Some(suite) = part.suite() {
+        for package in workspace.packages()? {
+            let is_own = |name: &str| package.programs.iter().any(|program| program.name == name);
+            if !suite.runs(Tier::Full).any(|run| is_own(run.program)) {
+                unrelated.extend(["tests", "benches"].map(|folder| package.folder.join(folder)));
+            }
+        }
+    }
+    let is_listing = |file: &Path| part.name == "api" && file == Path::new(LISTING);
+    let mut files = workspace.files()?;
+    files.retain(|file| is_listing(file) || !unrelated.iter().any(|path| file.starts_with(path)));
+    Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn reads(part: &str, file: &str) -> bool {
+        let part = crate::ci::stages().into_iter().find(|stage| stage.name == part).unwrap();
+        assert!(Workspace::load().unwrap().root().join(file).is_file(), "{file} is gone");
+        files(&Workspace::load().unwrap(), part).unwrap().contains(&file.into())
+    }
+
+    #[test]
+    fn the_part_of_a_store_depends_on_its_own_tests_and_on_no_others() {
+        for file in
+            ["ha-core/src/lib.rs", "Cargo.lock", "tests/src/lib.rs", "ha-backend-zk/tests/conformance.rs"]
+        {
+            assert!(reads("zk-single", file), "{file}");
+        }
+        assert!(!reads("zk-single", "ha-backend-etcd/tests/conformance.rs"));
+        assert!(reads("clippy", "ha-backend-etcd/tests/conformance.rs"));
+    }
+
+    #[test]
+    fn a_page_that_no_test_reads_concerns_only_tidy() {
+        assert!(reads("tidy", "docs/testing.md") && !reads("test", "docs/testing.md"));
+        assert!(reads("test", "README.md") && reads("api", LISTING));
+    }
+}

@@ -1,0 +1,78 @@
+//! Builds with the oldest Rust that the manifest promises, and checks for macOS and Windows.
+//!
+//! The compilers come from conda-forge, so neither stage needs `rustup`.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::failure::Failure;
+use crate::manifest::Manifest;
+use crate::stage::Verdict;
+use crate::workspace::{Workspace, missing_is_a_failure};
+use crate::{command, conda, setup};
+
+const TARGETS: [&str; 2] = ["aarch64-apple-darwin", "x86_64-pc-windows-msvc"];
+/// A release of which conda-forge has the standard library for each of the targets.
+const RUST_FOR_TARGETS: &str = "1.96.0";
+
+/// What the README promises beyond Linux. `ha-toolkit` brings the core and the backends.
+const PORTABLE: [&str; 2] = [
+    "--package=ha-toolkit --package=ha-console",
+    "--features=cron,etcd,metrics,postgres,redis,tower,zk,zookeeper-client",
+];
+
+/// Builds all libraries and programs, with each feature that needs no further tool.
+pub(crate) fn oldest_rust(workspace: &Workspace) -> Result<Verdict, Failure> {
+    let manifest = std::fs::read_to_string(workspace.root().join("Cargo.toml"));
+    let manifest = Manifest::parse(&manifest.map_err(Failure::because("read Cargo.toml"))?);
+    let version = manifest.strings("workspace.package", "rust-version").concat();
+    let Some(rust) = conda::environment(workspace, "rust-oldest", &[format!("rust={version}")])? else {
+        return without_micromamba();
+    };
+    let mut build = cargo(workspace, &rust, "oldest-rust");
+    build.args(["build", "--locked", "--workspace"]);
+    command::run(build.args(workspace.packages()?.iter().flat_map(|package| package.feature_flags())))?;
+    Ok(Verdict::Passed)
+}
+
+/// Checks the types for each target, and refuses warnings. Nothing is linked or run.
+pub(crate) fn other_systems(workspace: &Workspace) -> Result<Verdict, Failure> {
+    let libraries = TARGETS.map(|target| format!("rust-std-{target}={RUST_FOR_TARGETS}"));
+    let packages = [&[format!("rust={RUST_FOR_TARGETS}")], &libraries[..]].concat();
+    let Some(rust) = conda::environment(workspace, "rust-targets", &packages)? else {
+        return without_micromamba();
+    };
+    let compiler = idle_compiler(workspace)?;
+    for target in TARGETS {
+        let mut check = cargo(workspace, &rust, "other-systems");
+        check
+            .args(["check", "--locked", "--target", target])
+            .args(PORTABLE.iter().flat_map(|it| it.split(' ')));
+        check.env("TARGET_CC", &compiler).env("TARGET_AR", &compiler).env("RUSTFLAGS", "-D warnings");
+        command::run(&mut check)?;
+    }
+    Ok(Verdict::Passed)
+}
+
+/// The cargo in the folder `rust`, with a target directory of its own.
+fn cargo(workspace: &Workspace, rust: &Path, folder: &str) -> Command {
+    let mut cargo = Command::new(rust.join("bin/cargo"));
+    cargo.current_dir(workspace.root()).env("RUSTC", rust.join("bin/rustc"));
+    cargo.env("CARGO_TARGET_DIR", workspace.target().join(folder));
+    cargo
+}
+
+/// The build script of `aws-lc-sys` compiles C even for a check, and this machine lacks the headers
+/// of the other systems. A check reads none of its objects, so empty files do.
+fn idle_compiler(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    let path = workspace.target().join("tools/conda/idle-cc");
+    let script = "#!/bin/sh\nfor word; do\n  file=${word#-Fo}; file=${file#-out:}\n  \
+                  case $file in *.o | *.obj | *.a | *.lib) : >>\"$file\" ;; esac\ndone\n";
+    setup::write_script(&path, script)?;
+    Ok(path)
+}
+
+fn without_micromamba() -> Result<Verdict, Failure> {
+    let why = "this check gets its compiler with micromamba, which is missing";
+    if missing_is_a_failure() { Err(Failure::new(why)) } else { Ok(Verdict::Skipped(why.to_owned())) }
+}
