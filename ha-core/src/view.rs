@@ -6,7 +6,7 @@ use crate::names::Key;
 use crate::spi::{Change, Entry, Revision, Stamp, WatchEvent};
 
 /// The latest state that a watch has delivered. It is empty and unknown until the first snapshot.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct View {
     entries: BTreeMap<Key, Entry>,
     revision: Revision,

@@ -80,7 +80,7 @@ pub(super) enum OnDrain {
     Ignore,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Request {
     /// Stand until `caller` is elected.
     Campaign { caller: u64, candidacy: Candidacy },
@@ -135,7 +135,7 @@ pub(super) struct Elected {
 }
 
 /// The time without a leader that a grant ends, as this process saw it when it sent that grant.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Vacancy {
     pub(super) predecessor: Predecessor,
     pub(super) since: Option<Instant>,
@@ -143,7 +143,7 @@ pub(super) struct Vacancy {
 
 type Outputs = Vec<Output<Delivery>>;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct State {
     keys: Keys,
     node: Name,
@@ -167,14 +167,14 @@ pub(super) struct State {
     last_leadership: u64,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Waiter {
     caller: u64,
     candidacy: Candidacy,
 }
 
 /// The candidate entry of this process.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum Candidate {
     None,
     /// Its creation is under way.
@@ -194,7 +194,7 @@ enum Candidate {
 }
 
 /// The leader entry of this process.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum Lead {
     None,
     /// Its creation is under way.
@@ -238,7 +238,7 @@ enum Resignation {
 }
 
 /// The successor that the next resignation names.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Handover {
     candidate: Key,
     created: Revision,
@@ -262,7 +262,7 @@ impl Handover {
 }
 
 /// The two watches, and the latest state that they have shown.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Watches {
     are_open: bool,
     record: View,
@@ -294,7 +294,7 @@ impl Watches {
 }
 
 /// Why a request was sent.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum Purpose {
     /// Creates the candidate entry.
     Join,
@@ -311,7 +311,7 @@ enum Purpose {
 }
 
 /// A transfer whose target has yet to be found among the candidates.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Transfer {
     /// The leadership that the caller wants to hand over. A later one is not affected.
     leadership: u64,

@@ -101,6 +101,7 @@ pub(crate) trait Driver: Machine + Sized {
 
 /// An event for a machine.
 #[derive(Debug)]
+#[cfg_attr(test, derive(Clone))]
 pub(crate) enum Input<R> {
     /// A session is open. The machine grants nothing before `hold_until`.
     SessionUp { session: SessionId, hold_until: Option<Instant> },

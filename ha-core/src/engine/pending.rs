@@ -6,7 +6,7 @@ use crate::names::Collection;
 use crate::spi::{Page, Txn};
 
 /// Sends requests under growing tags, and keeps the purpose `T` of each until its answer arrives.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Pending<T> {
     /// A machine has few requests under way, so a search is cheaper than a map.
     requests: Vec<(u64, T)>,

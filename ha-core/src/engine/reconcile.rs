@@ -13,7 +13,7 @@ use crate::names::Name;
 use crate::spi::{Page, SessionId, Stamp};
 
 /// Tracks whether a machine has to scan, and whether the coordinator waits for that scan.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Reconciler {
     /// No scan is due, and the coordinator waits for none.
     #[default]
@@ -84,10 +84,10 @@ pub(crate) fn scan_page(session: &SessionId, limit: usize) -> Page {
 }
 
 /// Entries of the own session that the machine has to delete.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Orphans(Vec<Orphan>);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Orphan {
     stamp: Stamp,
     is_sent: bool,

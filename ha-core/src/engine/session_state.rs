@@ -5,7 +5,7 @@ use crate::spi::{Entry, SessionId};
 use crate::time::Instant;
 
 /// Tells a machine whether it may send requests and hand out grants.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct SessionState {
     phase: Phase,
     is_closing: bool,
@@ -16,7 +16,7 @@ pub(crate) struct SessionState {
     retry_at: Option<Instant>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 enum Phase {
     /// The coordinator has no session.
     #[default]

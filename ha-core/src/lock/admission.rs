@@ -18,7 +18,7 @@ const READERS: usize = 63;
 
 /// A check of the queue ahead of one entry, from the youngest to the oldest. It may take several
 /// pages.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Admission {
     kind: Kind,
     share: Share,

@@ -12,7 +12,7 @@ use crate::spi::{Revision, Stamp};
 use crate::time::{Instant, Timestamp};
 
 /// An entry of this process in the queue.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct QueueEntry {
     /// The number by which requests and deliveries name the entry.
     pub(super) id: u64,
@@ -29,7 +29,7 @@ pub(super) struct QueueEntry {
     pub(super) confirm_at: Option<Instant>,
 }
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Status {
     /// The creation is under way.
     Creating,
@@ -56,7 +56,7 @@ pub(super) enum Ahead {
 }
 
 /// The update that turns a writer into a reader.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Downgrade {
     pub(super) is_sent: bool,
     /// `None` if the update is repeated because a rollback has lost it.
@@ -157,7 +157,7 @@ impl QueueEntry {
 }
 
 /// All entries of this process in one queue. Those that wait are ordered by age.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct OwnEntries {
     entries: Vec<QueueEntry>,
     last_id: u64,
@@ -165,7 +165,7 @@ pub(super) struct OwnEntries {
 }
 
 /// An entry that is gone. Answers arrive in any order, so an older request may still show it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Tombstone {
     key: Key,
     /// The tag of the first request that cannot show the entry.

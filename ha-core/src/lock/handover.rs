@@ -35,7 +35,7 @@ const RETURNS_WITHIN: Duration = Duration::from_millis(5);
 const KEEP_FOR: Duration = Duration::from_millis(30);
 
 /// The speed mechanisms of one lock in one process.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Handover {
     kind: Kind,
     notices: Notices,
@@ -56,7 +56,7 @@ enum Notices {
 }
 
 /// Tracks whether callers ask again right after they release the mutex.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Returns {
     /// The latest release by a notice, until the next caller asks.
     released_at: Option<Instant>,

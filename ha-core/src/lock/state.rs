@@ -59,7 +59,7 @@ const MAX_WATCHES: usize = 8;
 /// The operation that the errors of a downgrade name.
 pub(super) const DOWNGRADE: &str = "downgrade write lock";
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Request {
     /// Wait for a share of the lock.
     Acquire { waiter: u64, share: Share, patience: Patience },
@@ -107,7 +107,7 @@ pub(super) enum Delivery {
 pub(super) type Outputs = Vec<Output<Delivery>>;
 
 /// One lock in one process.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct State {
     queue: Collection,
     kind: Kind,
@@ -122,7 +122,7 @@ pub(super) struct State {
 }
 
 /// Why a request was sent. The numbers are those of own entries.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Purpose {
     Create(u64),
     Leave(Leave),
@@ -149,7 +149,7 @@ struct Leave {
 }
 
 /// The result of the earlier pages of a scan.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Scan {
     found: Vec<Entry>,
     /// The revision of the first page.
@@ -1137,7 +1137,7 @@ impl State {
 }
 
 /// The callers that wait for a share, in the order of their calls.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Waiters {
     queue: VecDeque<Waiter>,
     /// The notes by waiter. A note outlasts a grant that could not be delivered.
@@ -1224,7 +1224,7 @@ impl Waiters {
     }
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Waiter {
     id: u64,
     share: Share,
@@ -1251,7 +1251,7 @@ impl Waiter {
 }
 
 /// The watches that run, each with its slot.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Watches(Vec<(u8, WatchTarget)>);
 
 impl Watches {

@@ -70,14 +70,14 @@ pub(super) struct Policy {
 }
 
 /// The time in which this process is the assignor.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Term {
     /// Fails once this process no longer leads the election.
     pub(super) leader: Guard,
     pub(super) policy: Policy,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Request {
     /// This process has won the election.
     Lead(Term),
@@ -102,7 +102,7 @@ pub(super) enum Delivery {
 
 type Outputs = Vec<Output<Delivery>>;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Assignor {
     /// The most records that one step writes.
     records_max: usize,
@@ -124,7 +124,7 @@ pub(super) struct Assignor {
 }
 
 /// How much the assignor knows of the plan entry and the records.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 enum Records {
     /// It has to read them before its next step.
     #[default]
@@ -136,7 +136,7 @@ enum Records {
 }
 
 /// Why a request was sent.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Purpose {
     ReadPlan,
     ReadRecords,
@@ -699,7 +699,7 @@ impl Effects {
 // The plan: where the partitions should be --------------------------------------------------------
 
 /// Whether the assignor has a plan.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Planning {
     /// It has to ask for one before its next step.
     Due,
@@ -735,7 +735,7 @@ fn problem(table: &Table, candidates: &[Candidate]) -> Problem {
 }
 
 /// The latest answer of the planner, and the inputs that it was made from.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Target {
     plan: Plan,
     /// The candidate in each seat of the plan.
@@ -784,7 +784,7 @@ impl Target {
 }
 
 /// A node that the planner may give partitions to.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Candidate {
     /// The name of its member entry. `None` for a node that is expected back from a restart.
     member: Option<Name>,
@@ -885,7 +885,7 @@ fn present_standbys(table: &Table, holder_seats: &[Option<u32>]) -> Vec<Vec<u32>
 // The members, as the watches show them -----------------------------------------------------------
 
 /// The four collections that the assignor watches while it leads.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Watches {
     keys: Keys,
     are_running: bool,
@@ -1039,7 +1039,7 @@ impl Watches {
 
 /// Since when the assignor waits for restarts and for drains. The store holds no times, so each
 /// assignor counts from the moment at which it first sees a wait.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Waits {
     /// Since when each member that has partitions is gone.
     gone: BTreeMap<Name, Instant>,

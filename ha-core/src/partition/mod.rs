@@ -25,6 +25,8 @@ mod driver;
 #[cfg(test)]
 mod fuzz_test;
 mod layout;
+#[cfg(test)]
+mod model_test;
 mod owner;
 mod ownership;
 pub mod planner;

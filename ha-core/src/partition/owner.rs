@@ -46,7 +46,7 @@ const ACK: u8 = 1;
 /// full page causes another scan.
 const SCAN_LIMIT: usize = 16;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Request {
     /// The service has joined with these options, and takes partitions from now on.
     Begin { count: u32, shrinks: bool, replaces: String },
@@ -88,7 +88,7 @@ pub(super) enum Delivery {
 
 type Outputs = Vec<Output<Delivery>>;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct OwnerState {
     keys: Keys,
     session: SessionState,
@@ -128,14 +128,14 @@ enum Intent {
 }
 
 /// A restart that the assignor has yet to store.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Announcement {
     caller: u64,
     within_ms: u64,
 }
 
 /// The entry of the acknowledgement.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum OwnAck {
     Absent,
     Stored {
@@ -147,7 +147,7 @@ enum OwnAck {
 }
 
 /// Why a request was sent.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Purpose {
     /// Updates the acknowledgement `before`, or creates one if that is `None`.
     WriteAck {
@@ -708,7 +708,7 @@ fn is_named_by(session: &SessionId, name: &Name) -> bool {
 }
 
 /// The record of the member as the owner knows it, and those of its grants that must not start.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct OwnRecord {
     /// `None` until the first read. A member that has no record yet counts as having an empty one.
     latest: Option<Assigned>,
@@ -828,7 +828,7 @@ impl OwnRecord {
 }
 
 /// The partitions that the owner has started and that the service has not stopped.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Runs(BTreeMap<u32, Run>);
 
 #[derive(Clone, Copy, Debug)]

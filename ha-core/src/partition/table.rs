@@ -47,7 +47,7 @@ pub(super) struct Holder {
 }
 
 /// The plan entry and all records, as they are once the latest step is committed.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Table {
     /// `None` while the store has no plan entry.
     plan_stamp: Option<Stamp>,

@@ -2,6 +2,7 @@
 //! processes.
 
 mod downgrades;
+mod exhaustive;
 mod interleavings;
 mod permits;
 mod queueing_ahead;
@@ -104,7 +105,7 @@ const MUTEX: u32 = u32::MAX;
 
 /// A semaphore with `PERMITS` permits, a read-write lock if that is 0, or a [`MUTEX`]. With
 /// `REUSES` it reuses the names of its entries.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Shared<const PERMITS: u32, const REUSES: bool = false>(State);
 
 impl<const PERMITS: u32, const REUSES: bool> Shared<PERMITS, REUSES> {

@@ -6,11 +6,15 @@
 //!
 //! A recipe implements [`Play`]. Each [`Process`] runs one machine against the shared [`Store`]. A
 //! [`Scene`] lets a test script the order of events. A [`World`] draws the order from a seed, and
-//! checks safety after each step.
+//! checks safety after each step. [`assert_holds`] tries every order of a [`Model`]: `network` has
+//! the events of the store and the sessions, and [`Script`] adds those of the callers.
 
+mod network;
 mod process;
 mod runtimes;
 mod scene;
+mod script;
+mod search;
 mod store;
 mod unreliable;
 mod world;
@@ -22,9 +26,14 @@ use crate::error::Error;
 use crate::runtime::Instant;
 use crate::spi::{Entry, Stamp};
 
+pub(crate) use network::{Bounds, Network, NetworkEvent};
 pub(crate) use process::Process;
 pub(crate) use runtimes::{Flag, Manual, TestRuntime, collection, key, next_now, poll_once};
 pub(crate) use scene::Scene;
+pub(crate) use script::{Call, Script};
+#[cfg(feature = "zoo")]
+pub(crate) use search::assert_caught;
+pub(crate) use search::{Model, assert_holds, fingerprint, is_thorough};
 pub(crate) use store::Store;
 pub(crate) use unreliable::{Connection, Unreliable};
 pub(crate) use world::{Faults, Random, World};
@@ -43,6 +52,12 @@ pub(crate) enum News<R> {
     Ended { grant: u64 },
     /// The delivery concerns no caller.
     Nothing,
+}
+
+/// A state machine that a [`Process`] can run.
+pub(crate) trait Hosted: Machine + Sized {
+    /// Hands `delivery` to the service in `process`.
+    fn deliver(process: &mut Process<Self>, delivery: Self::Delivery);
 }
 
 /// A recipe's state machine, as the scheduler of a world drives it.
@@ -85,4 +100,11 @@ pub(crate) trait Play: Machine + fmt::Debug + Sized {
 
     /// Translates a delivery.
     fn news(delivery: Self::Delivery) -> News<Self::Request>;
+}
+
+/// A search copies states, and those contain the errors that are on their way to a machine.
+impl Clone for Error {
+    fn clone(&self) -> Self {
+        self.duplicate()
+    }
 }

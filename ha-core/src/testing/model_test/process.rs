@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use super::store::TTL;
-use super::{News, Play, Random, Store};
+use super::{Hosted, News, Play, Random, Store};
 use crate::engine::{Context, Input, Output};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Collection, Key};
@@ -20,7 +20,7 @@ use crate::spi::{
 const VALIDITY: Duration = Duration::from_secs(9);
 
 /// A grant as its holder knows it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Held {
     pub(crate) grant: u64,
     pub(crate) token: u64,
@@ -29,11 +29,13 @@ pub(crate) struct Held {
     ended: bool,
 }
 
-pub(crate) struct Process<M: Play> {
+#[derive(Clone, Debug)]
+pub(crate) struct Process<M: Hosted> {
     pub(crate) machine: M,
     pub(crate) now: Instant,
     pub(crate) session: Option<SessionId>,
-    numbers: AtomicU64,
+    /// The counter behind unique names.
+    numbers: u64,
     valid_until: Instant,
     lineage: Lineage,
     reconciling: bool,
@@ -57,13 +59,13 @@ pub(crate) struct Process<M: Play> {
     pub(crate) granted: Vec<(Stamp, u64)>,
 }
 
-impl<M: Play> Process<M> {
-    pub(crate) fn new(node: usize) -> Self {
+impl<M: Hosted> Process<M> {
+    pub(crate) fn of(machine: M) -> Self {
         Self {
-            machine: M::create(node),
+            machine,
             now: Instant::from_start(Duration::ZERO),
             session: None,
-            numbers: AtomicU64::new(1),
+            numbers: 1,
             valid_until: Instant::from_start(Duration::ZERO),
             lineage: Lineage::default(),
             reconciling: false,
@@ -91,6 +93,11 @@ impl<M: Play> Process<M> {
     pub(crate) fn believed(&self) -> impl Iterator<Item = &Held> {
         let current = |held: &&Held| self.session.as_ref() == Some(&held.session) && !held.ended;
         self.held.iter().filter(current).filter(|_| self.is_valid())
+    }
+
+    /// Whether the process knows of the latest rollback of `store`.
+    pub(crate) fn knows_generation(&self, store: &Store) -> bool {
+        self.lineage.generation() == store.lineage().generation()
     }
 
     /// Whether the machine has reconciled after the latest rollback.
@@ -185,10 +192,24 @@ impl<M: Play> Process<M> {
 
     /// Delivers one queued watch event to the machine.
     pub(crate) fn hear(&mut self) {
-        let Some((slot, watch)) = self.watches.iter_mut().find(|(_, watch)| !watch.events.is_empty()) else {
-            return;
-        };
-        let (slot, event) = (*slot, watch.events.pop_front().unwrap());
+        let slot = self.unheard().next();
+        slot.into_iter().for_each(|slot| self.hear_in(slot));
+    }
+
+    /// The slots of the watches that have queued events.
+    pub(crate) fn unheard(&self) -> impl Iterator<Item = u8> {
+        self.watches.iter().filter(|(_, watch)| !watch.events.is_empty()).map(|(slot, _)| *slot)
+    }
+
+    /// The slots of the watches that have no queued event, although the store has news for them.
+    pub(crate) fn behind(&self, store: &Store) -> impl Iterator<Item = u8> {
+        let is_behind = |watch: &Watch| watch.events.is_empty() && watch.has_news(store);
+        self.watches.iter().filter(move |(_, watch)| is_behind(watch)).map(|(slot, _)| *slot)
+    }
+
+    /// Delivers the oldest queued event of the watch in `slot`.
+    pub(crate) fn hear_in(&mut self, slot: u8) {
+        let event = self.watches.get_mut(&slot).unwrap().events.pop_front().unwrap();
         let lineage = match &event {
             WatchEvent::Snapshot { lineage, .. } | WatchEvent::Changed { lineage, .. } => Some(*lineage),
             WatchEvent::Discontinuity(lineage) => Some(*lineage),
@@ -215,13 +236,72 @@ impl<M: Play> Process<M> {
         }
     }
 
-    // Callers -------------------------------------------------------------------------------------
+    // The machine ---------------------------------------------------------------------------------
+
+    pub(crate) fn feed(&mut self, input: Input<M::Request>) {
+        self.inbox.push_back(input);
+        self.empty_inbox();
+    }
+
+    pub(crate) fn empty_inbox(&mut self) {
+        let mut inputs = 0;
+        while let Some(input) = self.inbox.pop_front() {
+            inputs += 1;
+            assert!(inputs < 100, "the machine keeps itself busy");
+            let (mut out, numbers) = (Vec::new(), AtomicU64::new(self.numbers));
+            let context =
+                Context { now: self.now, wall: self.now.since_start(), numbers: &numbers, ttl: Some(TTL) };
+            self.machine.step(input, &context, &mut out);
+            self.numbers = numbers.into_inner();
+            out.into_iter().for_each(|output| self.carry_out(output));
+            let wake = self.machine.next_wake();
+            assert!(wake.is_none_or(|at| at > self.now), "the machine keeps a wake-up that is already due");
+        }
+    }
+
+    fn carry_out(&mut self, output: Output<M::Delivery>) {
+        match output {
+            Output::Commit { tag, txn } => {
+                self.requests.push(Request::Commit { tag, txn: txn.asked_in(self.lineage), answer: None })
+            }
+            Output::List { tag, collection, page } => {
+                self.requests.push(Request::List { tag, collection, page, answer: None });
+            }
+            Output::Watch { slot, target } => {
+                self.watches.insert(slot, Watch::new(target));
+            }
+            Output::Unwatch { slot } => drop(self.watches.remove(&slot)),
+            Output::Reconciled => {
+                self.reconciling = false;
+                self.extend();
+            }
+            Output::Deliver(delivery) => M::deliver(self, delivery),
+        }
+    }
+}
+
+impl<M: Play> Hosted for M {
+    fn deliver(process: &mut Process<Self>, delivery: Self::Delivery) {
+        process.on_news(M::news(delivery));
+    }
+}
+
+/// The callers of a recipe that hands out grants.
+impl<M: Play> Process<M> {
+    pub(crate) fn new(node: usize) -> Self {
+        Self::of(M::create(node))
+    }
+
+    /// Sends the request that `request` makes for a new caller, which waits for the answer.
+    pub(crate) fn call(&mut self, request: impl FnOnce(u64) -> M::Request) {
+        let caller = self.new_caller();
+        self.waiting.insert(caller);
+        self.feed(Input::Request(request(caller)));
+    }
 
     pub(crate) fn want(&mut self, random: &mut Random) {
-        let caller = self.new_caller();
-        let request = M::want(caller, random, self.now);
-        self.waiting.insert(caller);
-        self.feed(Input::Request(request));
+        let now = self.now;
+        self.call(|caller| M::want(caller, random, now));
     }
 
     pub(crate) fn give_up(&mut self, nth: usize) {
@@ -236,6 +316,10 @@ impl<M: Play> Process<M> {
         let caller = awaited.then(|| self.new_caller());
         self.waiting.extend(caller);
         self.feed(Input::Request(M::let_go(held.grant, caller)));
+    }
+
+    pub(crate) fn can_weaken(&self, nth: usize) -> bool {
+        self.held[nth].weight == M::CAPACITY && M::weaken(self.held[nth].grant, 0).is_some()
     }
 
     /// Downgrades the grant `nth`, if it has the full weight.
@@ -274,53 +358,7 @@ impl<M: Play> Process<M> {
         self.next_caller
     }
 
-    // The machine ---------------------------------------------------------------------------------
-
-    pub(crate) fn feed(&mut self, input: Input<M::Request>) {
-        self.inbox.push_back(input);
-        self.empty_inbox();
-    }
-
-    pub(crate) fn empty_inbox(&mut self) {
-        let mut inputs = 0;
-        while let Some(input) = self.inbox.pop_front() {
-            inputs += 1;
-            assert!(inputs < 100, "the machine keeps itself busy");
-            let mut out = Vec::new();
-            let context = Context {
-                now: self.now,
-                wall: self.now.since_start(),
-                numbers: &self.numbers,
-                ttl: Some(TTL),
-            };
-            self.machine.step(input, &context, &mut out);
-            out.into_iter().for_each(|output| self.carry_out(output));
-            let wake = self.machine.next_wake();
-            assert!(wake.is_none_or(|at| at > self.now), "the machine keeps a wake-up that is already due");
-        }
-    }
-
-    fn carry_out(&mut self, output: Output<M::Delivery>) {
-        match output {
-            Output::Commit { tag, txn } => {
-                self.requests.push(Request::Commit { tag, txn: txn.asked_in(self.lineage), answer: None })
-            }
-            Output::List { tag, collection, page } => {
-                self.requests.push(Request::List { tag, collection, page, answer: None });
-            }
-            Output::Watch { slot, target } => {
-                self.watches.insert(slot, Watch::new(target));
-            }
-            Output::Unwatch { slot } => drop(self.watches.remove(&slot)),
-            Output::Reconciled => {
-                self.reconciling = false;
-                self.extend();
-            }
-            Output::Deliver(delivery) => self.deliver(M::news(delivery)),
-        }
-    }
-
-    fn deliver(&mut self, news: News<M::Request>) {
+    fn on_news(&mut self, news: News<M::Request>) {
         match news {
             News::Granted { caller, grant, weight, stamp, undelivered } => {
                 if let Some(session) = self.usable(undelivered) {
@@ -375,7 +413,7 @@ impl<M: Play> Process<M> {
 }
 
 /// A pending commit or listing. It has an answer once it was executed or refused.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Request {
     Commit { tag: u64, txn: Txn, answer: Option<Result<Outcome, Error>> },
     List { tag: u64, collection: Collection, page: Page, answer: Option<Result<Listing, Error>> },
@@ -420,7 +458,7 @@ impl Request {
 }
 
 /// A watch, with the events that the machine has not received yet.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Watch {
     target: WatchTarget,
     /// The entries and the generation that the watch reported last.
@@ -432,6 +470,10 @@ struct Watch {
 impl Watch {
     fn new(target: WatchTarget) -> Self {
         Self { target, shown: None, events: VecDeque::new() }
+    }
+
+    fn has_news(&self, store: &Store) -> bool {
+        self.shown != Some((store.watched(&self.target).0, store.lineage().generation()))
     }
 
     /// Queues the events for the changes since the last call.

@@ -29,7 +29,7 @@ struct Table {
     sessions: BTreeMap<SessionId, Instant>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Store {
     table: Table,
     past: Vec<Table>,
@@ -65,6 +65,10 @@ impl Store {
         id
     }
 
+    pub(crate) fn sessions(&self) -> impl Iterator<Item = &SessionId> {
+        self.table.sessions.keys()
+    }
+
     pub(crate) fn is_alive(&self, session: &SessionId) -> bool {
         self.table.sessions.contains_key(session)
     }
@@ -87,6 +91,16 @@ impl Store {
         let due = self.table.sessions.iter().filter(|(_, until)| **until <= now);
         let due: Vec<SessionId> = due.map(|(id, _)| id.clone()).collect();
         due.iter().for_each(|id| self.end(id));
+    }
+
+    /// How many commits a rollback can lose.
+    pub(crate) fn forgettable(&self) -> usize {
+        self.past.len()
+    }
+
+    /// Makes all commits so far survive any rollback.
+    pub(crate) fn make_durable(&mut self) {
+        self.past.clear();
     }
 
     /// Rolls back the last `commits`. Entries and sessions that have ended since then come back.

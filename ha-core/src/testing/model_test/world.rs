@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::process::Request;
-use super::{Play, Process, Store};
+use super::{Hosted, Play, Process, Store};
 use crate::engine::Input;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::Instant;
@@ -19,27 +19,45 @@ pub(crate) struct Faults {
     pub(crate) forgetting: bool,
 }
 
-pub(crate) struct World<M: Play> {
+pub(crate) struct World<M: Hosted> {
     pub(crate) store: Store,
     pub(crate) processes: Vec<Process<M>>,
     pub(crate) now: Instant,
     random: Random,
     faults: Faults,
     /// Requests of lost sessions, which may still reach the store.
-    late: Vec<(SessionId, Request)>,
+    pub(super) late: Vec<(SessionId, Request)>,
     /// The newest token granted for each weight.
-    newest: BTreeMap<u64, u64>,
-    tokens: BTreeSet<u64>,
+    pub(super) newest: BTreeMap<u64, u64>,
+    pub(super) tokens: BTreeSet<u64>,
     pub(crate) grants: usize,
     /// The seed, for failure messages.
     seed: u64,
 }
 
-impl<M: Play> World<M> {
-    pub(crate) fn new(seed: u64, processes: usize, faults: Faults) -> Self {
+impl<M: Hosted> Clone for World<M>
+where
+    Process<M>: Clone,
+{
+    fn clone(&self) -> Self {
+        Self {
+            store: self.store.clone(),
+            processes: self.processes.clone(),
+            random: self.random.clone(),
+            late: self.late.clone(),
+            newest: self.newest.clone(),
+            tokens: self.tokens.clone(),
+            ..*self
+        }
+    }
+}
+
+impl<M: Hosted> World<M> {
+    /// Starts a process with a session for each of `machines`.
+    pub(super) fn of(seed: u64, machines: impl IntoIterator<Item = M>, faults: Faults) -> Self {
         let mut world = Self {
             store: Store::default(),
-            processes: (0..processes).map(Process::new).collect(),
+            processes: machines.into_iter().map(Process::of).collect(),
             now: Instant::from_start(Duration::ZERO),
             random: Random::new(seed),
             faults,
@@ -49,11 +67,33 @@ impl<M: Play> World<M> {
             grants: 0,
             seed,
         };
-        world.store.trusts_clients = faults.forgetting && seed.is_multiple_of(4);
-        for process in &mut world.processes {
-            process.is_slow = true;
-            process.open(&mut world.store);
+        world.processes.iter_mut().for_each(|process| process.open(&mut world.store));
+        world
+    }
+
+    pub(super) fn set_time(&mut self) {
+        self.store.expire(self.now);
+        for process in &mut self.processes {
+            process.now = self.now;
+            process.tick();
         }
+    }
+
+    /// Makes a process give up its session, which it returns. Its requests may still arrive.
+    pub(super) fn abandon(&mut self, at: usize) -> Option<SessionId> {
+        let process = &mut self.processes[at];
+        let unanswered: Vec<Request> = process.requests.drain(..).filter(|r| !r.is_answered()).collect();
+        let session = process.lose()?;
+        self.late.extend(unanswered.into_iter().map(|request| (session.clone(), request)));
+        Some(session)
+    }
+}
+
+impl<M: Play> World<M> {
+    pub(crate) fn new(seed: u64, processes: usize, faults: Faults) -> Self {
+        let mut world = Self::of(seed, (0..processes).map(M::create), faults);
+        world.store.trusts_clients = faults.forgetting && seed.is_multiple_of(4);
+        world.processes.iter_mut().for_each(|process| process.is_slow = true);
         world
     }
 
@@ -66,7 +106,7 @@ impl<M: Play> World<M> {
         self.drain();
     }
 
-    fn check(&mut self) {
+    pub(super) fn check(&mut self) {
         let seed = self.seed;
         for process in &mut self.processes {
             for (stamp, weight) in process.granted.drain(..) {
@@ -155,14 +195,6 @@ impl<M: Play> World<M> {
         self.set_time();
     }
 
-    fn set_time(&mut self) {
-        self.store.expire(self.now);
-        for process in &mut self.processes {
-            process.now = self.now;
-            process.tick();
-        }
-    }
-
     fn call(&mut self, at: usize, callers: usize) {
         let process = &mut self.processes[at];
         if self.random.one_in(8) {
@@ -201,10 +233,7 @@ impl<M: Play> World<M> {
     }
 
     fn lose(&mut self, at: usize) {
-        let process = &mut self.processes[at];
-        let unanswered: Vec<Request> = process.requests.drain(..).filter(|r| !r.is_answered()).collect();
-        let Some(session) = process.lose() else { return };
-        self.late.extend(unanswered.into_iter().map(|request| (session.clone(), request)));
+        let Some(session) = self.abandon(at) else { return };
         // Half of the time the process still reaches the store, and closes the session.
         if self.random.one_in(2) {
             self.store.end(&session);

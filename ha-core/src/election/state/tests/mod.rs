@@ -1,5 +1,6 @@
 //! Tests the protocol rule by rule, and in random interleavings of several processes.
 
+mod exhaustive;
 mod forgetting;
 mod interleavings;
 mod rules;
