@@ -102,16 +102,21 @@
 //! | benchmark a backend | `figures`, with the feature `servers` |
 
 #![expect(clippy::unwrap_used, clippy::missing_panics_doc, reason = "a case fails by panicking")]
+#![cfg_attr(test, expect(dead_code, unused_imports, unused_macros, reason = "the cases are left out"))]
 
+// Unit tests compile the crate a second time. They leave out the large modules, which the programs
+// in `tests/` check.
 mod case;
+#[cfg_attr(test, path = "runner/sample_cases.rs")]
 pub mod cases;
 mod faults;
-#[cfg(feature = "servers")]
+#[cfg(all(feature = "servers", not(test)))]
 pub mod figures;
 mod fixtures;
 mod harness;
 pub mod history;
 pub mod invariants;
+#[cfg(not(test))]
 pub mod mutants;
 mod random;
 #[cfg(feature = "servers")]
@@ -119,7 +124,7 @@ pub mod released;
 mod runner;
 #[cfg(feature = "servers")]
 pub mod servers;
-#[cfg(feature = "sim")]
+#[cfg(all(feature = "sim", not(test)))]
 pub mod sim;
 
 pub use case::{Case, CaseFuture, Need};

@@ -1,5 +1,6 @@
 //! Tests the suite: the named case must fail on each mutant, and pass without the defect.
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,8 +12,19 @@ use libtest_mimic::{Arguments, Failed, Trial};
 fn main() -> ExitCode {
     let mut arguments = Arguments::from_args();
     arguments.test_threads.get_or_insert(8);
-    let trials = mutants::all().map(|mutant| Trial::test(mutant.name, move || is_caught(mutant))).collect();
-    libtest_mimic::run(&arguments, trials).exit_code()
+    let trials = mutants::all().map(|mutant| Trial::test(mutant.name, move || is_caught(mutant)));
+    let names = Trial::test("names_are_sentences_that_occur_once", check_names);
+    libtest_mimic::run(&arguments, trials.chain([names]).collect()).exit_code()
+}
+
+fn check_names() -> Result<(), Failed> {
+    let is_sentence = |name: &str| name.split_once("::").is_some_and(|(_, it)| it.matches('_').count() >= 2);
+    if let Some(case) = cases::all().find(|case| !is_sentence(case.name)) {
+        return Err(format!("{} is no sentence in a module", case.name).into());
+    }
+    let mut seen = BTreeSet::new();
+    let mut names = cases::all().map(|case| case.name).chain(mutants::all().map(|mutant| mutant.name));
+    names.find(|name| !seen.insert(*name)).map_or(Ok(()), |name| Err(format!("{name} occurs twice").into()))
 }
 
 fn is_caught(mutant: &'static Mutant) -> Result<(), Failed> {

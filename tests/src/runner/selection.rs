@@ -68,8 +68,7 @@ mod tests {
 
     #[test]
     fn a_case_that_cannot_run_gives_way_to_the_next_one_of_its_guarantee() {
-        let of_jobs: Vec<_> = cases::all().filter(|case| case.guarantee == "G240").collect();
-        let chosen = one_per_guarantee(of_jobs.iter().copied(), |case| case.name != of_jobs[0].name);
-        assert!(chosen.iter().map(|case| case.name).eq([of_jobs[1].name]));
+        let chosen = one_per_guarantee(cases::all(), |case| case.name != "sample::first");
+        assert_eq!((chosen[0].name, chosen[1].guarantee), ("sample::second", "G2"));
     }
 }

@@ -1,4 +1,3 @@
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +9,6 @@ use crate::cases;
 use crate::faults::{FaultKind, Faults};
 use crate::fixtures::Context;
 use crate::harness::{Harness, MemoryHarness, Missing, Store};
-use crate::mutants;
 
 /// The in-memory backend without faults, and with a short bound.
 #[derive(Debug)]
@@ -91,7 +89,7 @@ fn a_wrong_number_of_ignored_cases_fails() {
         let conclusion = run("suite::", trials(&harness, Selection::All, 2, pinned));
         assert_eq!((conclusion.num_passed + conclusion.num_failed, conclusion.num_failed), (1, failed));
     }
-    let conclusion = run("discontinuity::the_generation", trials(&harness, Selection::All, 2, unmet));
+    let conclusion = run("sample::needs_a_rollback", trials(&harness, Selection::All, 2, unmet));
     assert_eq!((conclusion.num_ignored, conclusion.num_failed), (1, 0));
 }
 
@@ -102,19 +100,4 @@ fn a_missing_store_ignores_all_cases_or_fails_them_all() {
     assert_eq!((conclusion.num_ignored, conclusion.num_failed), (all, 0));
     let conclusion = run("", trials_without_store(Selection::All, "no server", true));
     assert_eq!((conclusion.num_ignored, conclusion.num_failed), (0, all));
-}
-
-#[test]
-fn names_are_sentences_that_occur_once() {
-    let mut names = BTreeSet::new();
-    for case in cases::all() {
-        let (module, sentence) = case.name.split_once("::").unwrap();
-        assert!(!module.is_empty() && sentence.matches('_').count() >= 2, "{}", case.name);
-        assert!(names.insert(case.name), "{} occurs twice", case.name);
-    }
-    let mut defects = BTreeSet::new();
-    for mutant in mutants::all() {
-        assert!(defects.insert(mutant.name), "{} occurs twice", mutant.name);
-        assert!(cases::find(mutant.caught_by).is_some(), "there is no case {}", mutant.caught_by);
-    }
 }

@@ -42,8 +42,8 @@ impl Program {
         directories.map(|directory| directory.join(name)).find(|file| file.is_file()).map(Self).ok_or_else(
             || {
                 Missing::new(format!(
-                    "{name} is not on this machine; `cargo xtask ci setup` unpacks it under \
-                 target/tools, or set {DIRECTORY} to its directory"
+                    "{name} is not on this machine; `cargo xtask ci setup` or `cargo xtask fetch {name}` \
+                     unpacks it under target/tools, or set {DIRECTORY} to its directory"
                 ))
             },
         )
