@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::failure::Failure;
-use crate::packages::{Kind, Package, Program, dependents};
+use crate::packages::{Kind, Package, Program, dependents, is_test_code};
 use crate::stage::{Tier, group_of};
 use crate::suite::{ONLY_IN_SOAKS, SUITES};
 use crate::workspace::Workspace;
@@ -90,17 +90,13 @@ impl<'a> Changes<'a> {
             return self.add_library(packages, package);
         }
         let inside = file.strip_prefix(&package.folder).unwrap_or(file);
-        let is_unit_test = inside
-            .with_extension("")
-            .iter()
-            .any(|part| part == "tests" || part.to_string_lossy().ends_with("_test"));
         let is_of_hatk = crate::python::is_python(file) && package.name == crate::hatk::FOLDER;
         let is_for_browser = inside.starts_with("tests") && package.name == crate::console::FOLDER;
         if is_of_hatk || is_for_browser {
             self.add_stages(package);
         } else if inside.starts_with("tests") {
             self.add_test(package, file);
-        } else if is_unit_test {
+        } else if is_test_code(inside) {
             self.add_unit_tests(package);
         } else if inside.starts_with("src") || is_manifest(file) {
             self.add_library(packages, package);
@@ -112,6 +108,7 @@ impl<'a> Changes<'a> {
 
     fn add_library(&mut self, packages: &'a [Package], changed: &'a Package) {
         self.lints.insert("doc");
+        self.add_unit_tests(changed);
         self.beyond.extend((changed.is_published && changed.library.is_some()).then_some("api"));
         for package in dependents(packages, &changed.name) {
             self.programs.extend(package.programs.iter().filter(|program| program.is_quick));
@@ -180,7 +177,7 @@ fn inclusions(workspace: &Workspace) -> Result<Vec<(PathBuf, PathBuf)>, Failure>
     Ok(inclusions)
 }
 
-fn package_of<'a>(packages: &'a [Package], file: &Path) -> Option<&'a Package> {
+pub(crate) fn package_of<'a>(packages: &'a [Package], file: &Path) -> Option<&'a Package> {
     let file = if file.starts_with(CHAOS_RIG) { Path::new("examples") } else { file };
     let around = packages.iter().filter(|package| file.starts_with(&package.folder));
     around.max_by_key(|package| package.folder.components().count())

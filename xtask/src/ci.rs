@@ -27,7 +27,7 @@ const FIRST: &[Stage] = &[
     Stage::new("sim", sim::stage).beside_others(),
     Stage::new("setup", |workspace, _| setup::run(workspace)).only_in(Ci),
     Stage::new("alerts", |workspace, _| alerts::run(workspace)),
-    Stage::new("console", console::stage),
+    Stage::new("console-browser", console::stage),
 ];
 
 const LAST: &[Stage] = &[

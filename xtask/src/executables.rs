@@ -32,14 +32,17 @@ pub(crate) fn build_on(
 ) -> Result<(), Failure> {
     let key = |source: &Path| (transport.build(), source.to_owned());
     let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
-    let missing: Vec<_> = programs.iter().filter(|it| !built.contains_key(&key(&it.source))).collect();
+    let mut missing: Vec<_> = programs.iter().filter(|it| !built.contains_key(&key(&it.source))).collect();
     if missing.is_empty() {
         return Ok(());
     }
     let mut cargo =
         transport.cargo(workspace, &["test", "--no-run", "--message-format=json-render-diagnostics"])?;
     // Cargo cannot choose among libraries without choosing packages, which would change the
-    // features.
+    // features. `--tests` chooses what plain `cargo test` runs, and `--lib` all libraries.
+    let is_every_quick_one = workspace.programs()?.all(|it| !it.is_quick || missing.contains(&&it));
+    cargo.args(is_every_quick_one.then_some("--tests"));
+    missing.retain(|program| !(is_every_quick_one && program.is_quick));
     if missing.iter().any(|program| program.kind == Kind::Library) {
         cargo.arg("--lib");
     }

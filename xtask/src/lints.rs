@@ -1,6 +1,7 @@
 //! rustfmt and clippy, on all code.
 
 use crate::failure::Failure;
+use crate::packages::{Kind, Program};
 use crate::stage::Verdict;
 use crate::transport::Transport;
 use crate::workspace::Workspace;
@@ -9,7 +10,8 @@ use crate::{command, kerberos};
 /// The arguments of two runs that reach every target. `--all-targets` leaves out the test programs
 /// that plain `cargo test` does not run. The stage `kerberos` lints its own.
 pub(crate) fn all_targets(workspace: &Workspace) -> Result<[Vec<&str>; 2], Failure> {
-    let slow = workspace.programs()?.filter(|program| !program.is_quick && program.name != kerberos::PROGRAM);
+    let is_slow = |program: &&Program| program.kind == Kind::Integration && !program.is_quick;
+    let slow = workspace.programs()?.filter(is_slow).filter(|program| program.name != kerberos::PROGRAM);
     Ok([vec!["--all-targets"], slow.flat_map(|program| ["--test", &program.name]).collect()])
 }
 

@@ -62,7 +62,7 @@ impl Package {
             let is_quick = target["test"] == true;
             let kind = match text(&target["kind"][0]) {
                 "test" => Kind::Integration,
-                "lib" if is_quick => Kind::Library,
+                "lib" => Kind::Library,
                 "bin" if is_quick => Kind::Binary,
                 _ => return None,
             };
@@ -98,6 +98,11 @@ pub(crate) fn dependents<'a>(packages: &'a [Package], changed: &'a str) -> Vec<&
         linked.insert(&next.name);
     }
     packages.iter().filter(|it| linked.contains(&*it.name) || uses(&it.dev_dependencies, &linked)).collect()
+}
+
+/// Whether only tests compile the file at this path within a package.
+pub(crate) fn is_test_code(inside: &Path) -> bool {
+    inside.with_extension("").iter().any(|part| part == "tests" || part.to_string_lossy().ends_with("_test"))
 }
 
 fn text(value: &Value) -> &str {

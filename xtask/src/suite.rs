@@ -79,6 +79,7 @@ pub(crate) const SUITES: &[Suite] = &[
     suite(
         "examples",
         &[&[
+            all("ha_examples"),
             Run { in_ci: Share::Named("the_platform_survives"), ..alone("platform") },
             alone("fencing"),
             alone("policy"),
@@ -86,6 +87,7 @@ pub(crate) const SUITES: &[Suite] = &[
             alone("work_sets"),
         ]],
     ),
+    suite("console-server", &[&[all("ha_console")]]),
     suite("hactl-scenarios", &[&[all("hactl_scenarios")]]),
     suite(
         "hactl-stores",
@@ -109,11 +111,14 @@ pub(crate) const SUITES: &[Suite] = &[
     // The tests of the launchers themselves. Every other stage of servers uses those.
     suite("launchers", &[&[only_in_full("launchers")]]),
     suite("etcd-single", &[&[all("etcd_conformance"), short("etcd_faults")]]),
-    suite("etcd-setups", &[&[only_in_full("etcd_conformance_3_5"), short("etcd_conformance_cluster")]]),
+    suite(
+        "etcd-setups",
+        &[&[only_in_full("etcd_conformance_3_5"), only_in_full("etcd_conformance_cluster")]],
+    ),
     suite(
         "etcd-client",
         &[&[
-            short("etcd_conformance").on(EtcdClient),
+            only_in_full("etcd_conformance").on(EtcdClient),
             only_in_full("etcd_faults").on(EtcdClient),
             only_in_full("ha_backend_etcd").on(EtcdClient),
         ]],
@@ -134,7 +139,10 @@ pub(crate) const SUITES: &[Suite] = &[
     suite("zk-setups", &[&[only_in_full("zk_conformance_ensemble")]]),
     suite(
         "zk-client",
-        &[&[short("zk_conformance").on(ZookeeperClient), only_in_full("zk_faults").on(ZookeeperClient)]],
+        &[&[
+            only_in_full("zk_conformance").on(ZookeeperClient),
+            only_in_full("zk_faults").on(ZookeeperClient),
+        ]],
     ),
     suite("zk-client-setups", &[&[only_in_full("zk_conformance_ensemble").on(ZookeeperClient)]]),
     suite("zk-platform", &[&[only_in_full("zk_platform")]]),
@@ -143,8 +151,8 @@ pub(crate) const SUITES: &[Suite] = &[
         &[
             &[
                 all("redis_conformance"),
-                short("redis_conformance_cluster"),
-                short("redis_conformance_sentinels"),
+                only_in_full("redis_conformance_cluster"),
+                only_in_full("redis_conformance_sentinels"),
                 only_in_full("redis_conformance_valkey"),
             ],
             &[
@@ -177,7 +185,7 @@ pub(crate) const SUITES: &[Suite] = &[
             on_the_newest_postgres("postgres_faults"),
         ]],
     ),
-    suite("postgres-failover", &[&[short("postgres_failover")]]),
+    suite("postgres-failover", &[&[all("ha_postgres"), short("postgres_failover")]]),
     suite("burst", &[&[only_in_full("burst")]]),
 ];
 
@@ -335,7 +343,6 @@ mod tests {
                 names.filter(|name| name.contains("conformance") || name.ends_with("_faults")).collect()
             };
             assert_eq!(programs(Tier::Full, transport), programs(Tier::Full, Transport::Default));
-            assert_eq!(programs(Tier::Ci, transport).len(), 1);
         }
     }
 

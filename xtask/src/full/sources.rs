@@ -7,7 +7,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::api::LISTING;
+use crate::changes::package_of;
 use crate::failure::Failure;
+use crate::packages::is_test_code;
 use crate::stage::{Stage, Tier};
 use crate::workspace::Workspace;
 
@@ -27,19 +29,20 @@ pub(super) fn hash(workspace: &Workspace, part: Stage) -> Result<String, Failure
 }
 
 fn files(workspace: &Workspace, part: Stage) -> Result<Vec<PathBuf>, Failure> {
-    let mut unrelated: Vec<PathBuf> =
-        PROSE.iter().filter(|_| part.name != "tidy").map(PathBuf::from).collect();
-    if let Some(suite) = part.suite() {
-        for package in workspace.packages()? {
-            let is_own = |name: &str| package.programs.iter().any(|program| program.name == name);
-            if !suite.runs(Tier::Full).any(|run| is_own(run.program)) {
-                unrelated.extend(["tests", "benches"].map(|folder| package.folder.join(folder)));
-            }
-        }
-    }
-    let is_listing = |file: &Path| part.name == "api" && file == Path::new(LISTING);
     let mut files = workspace.files()?;
-    files.retain(|file| is_listing(file) || !unrelated.iter().any(|path| file.starts_with(path)));
+    if part.name != "tidy" {
+        let is_listing = |file: &Path| part.name == "api" && file == Path::new(LISTING);
+        files.retain(|file| is_listing(file) || !PROSE.iter().any(|path| file.starts_with(path)));
+    }
+    let Some(suite) = part.suite() else { return Ok(files) };
+    let packages = workspace.packages()?;
+    let runs = |name: &str| suite.runs(Tier::Full).any(|run| run.program == name);
+    files.retain(|file| {
+        let Some(package) = package_of(packages, file) else { return true };
+        let inside = file.strip_prefix(&package.folder).unwrap_or(file);
+        let is_own = package.programs.iter().any(|program| runs(&program.name));
+        is_own || !(inside.starts_with("benches") || is_test_code(inside))
+    });
     Ok(files)
 }
 
@@ -61,6 +64,7 @@ mod tests {
             assert!(reads("zk-single", file), "{file}");
         }
         assert!(!reads("zk-single", "ha-backend-etcd/tests/conformance.rs"));
+        assert!(!reads("zk-single", "ha-core/src/lock/tests/exhaustive.rs"));
         assert!(reads("clippy", "ha-backend-etcd/tests/conformance.rs"));
     }
 
