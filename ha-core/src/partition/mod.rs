@@ -26,7 +26,7 @@ mod driver;
 mod fuzz_test;
 mod layout;
 #[cfg(test)]
-mod model_test;
+mod exhaustive_test;
 mod owner;
 mod ownership;
 pub mod planner;

@@ -25,14 +25,20 @@ pub(crate) struct Bounds {
     pub(crate) rollbacks: u8,
     /// Time passes until the next timer of a machine, although messages are under way.
     pub(crate) timeouts: u8,
-    /// An event of a watch is under way while other things happen. Otherwise it shows the store as
-    /// it is when it arrives.
+    /// An answer or the event of a watch is under way while other things happen. Otherwise it
+    /// arrives as soon as the store sends it. Requests can always be late.
     pub(crate) delays: u8,
 }
 
 /// `at` is a process, `nth` one of its requests, and `slot` one of its watches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum NetworkEvent {
+    /// A request reaches the store, and its answer returns.
+    Serve {
+        at: usize,
+        nth: usize,
+    },
+    /// A request reaches the store, and its answer arrives later, with [`Self::Answer`].
     Execute {
         at: usize,
         nth: usize,
@@ -120,7 +126,7 @@ impl<M: Hosted> Network<M> {
                 if request.is_answered() {
                     NetworkEvent::Answer { at, nth }
                 } else {
-                    NetworkEvent::Execute { at, nth }
+                    NetworkEvent::Serve { at, nth }
                 }
             }));
             events.extend(process.unheard().map(|slot| NetworkEvent::Receive { at, slot }));
@@ -141,11 +147,12 @@ impl<M: Hosted> Network<M> {
         let mut events: Vec<_> = (0..world.late.len()).map(|nth| NetworkEvent::ExecuteLate { nth }).collect();
         for event in self.due() {
             match event {
-                NetworkEvent::Execute { at, nth } if left.refusals > 0 => {
-                    events.push(NetworkEvent::Refuse { at, nth });
+                NetworkEvent::Serve { at, nth } => {
+                    events.extend((left.refusals > 0).then_some(NetworkEvent::Refuse { at, nth }));
+                    events.extend((left.delays > 0).then_some(NetworkEvent::Execute { at, nth }));
                 }
                 NetworkEvent::Notify { at, slot } if left.delays > 0 => {
-                    events.push(NetworkEvent::Send { at, slot })
+                    events.push(NetworkEvent::Send { at, slot });
                 }
                 _ => {}
             }
@@ -164,14 +171,19 @@ impl<M: Hosted> Network<M> {
     pub(crate) fn apply(&mut self, event: NetworkEvent) {
         let World { store, processes, late, now, .. } = &mut self.world;
         match event {
+            NetworkEvent::Serve { at, nth } => {
+                processes[at].execute(nth, store);
+                processes[at].answer(nth);
+            }
             NetworkEvent::Execute { at, nth } => {
-                let session = processes[at].session.clone().unwrap();
-                processes[at].requests[nth].execute(&session, store, *now);
+                self.left.delays -= 1;
+                processes[at].execute(nth, store);
             }
             NetworkEvent::Answer { at, nth } => processes[at].answer(nth),
             NetworkEvent::Refuse { at, nth } => {
                 self.left.refusals -= 1;
                 processes[at].requests[nth].refuse(Error::new(ErrorKind::Unavailable, "reach the store"));
+                processes[at].answer(nth);
             }
             NetworkEvent::Notify { at, slot } => {
                 processes[at].overhear_in(slot, store);

@@ -153,6 +153,11 @@ impl<M: Hosted> Process<M> {
 
     // Answers and watches -------------------------------------------------------------------------
 
+    /// Lets a request reach the store.
+    pub(crate) fn execute(&mut self, at: usize, store: &mut Store) {
+        self.requests[at].execute(self.session.as_ref().unwrap(), store, self.now);
+    }
+
     /// Delivers the answer of a request that was executed or refused.
     pub(crate) fn answer(&mut self, at: usize) {
         let request = self.requests.remove(at);
