@@ -118,6 +118,7 @@ pub mod history;
 pub mod invariants;
 #[cfg(not(test))]
 pub mod mutants;
+#[cfg_attr(test, expect(unreachable_pub, reason = "the simulator exports it"))]
 mod random;
 #[cfg(feature = "servers")]
 pub mod released;

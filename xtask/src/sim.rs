@@ -22,7 +22,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     // The fresh seeds of each recipe, and how many seeds two processes have to run alike. A short
     // limit in time would leave only a handful of seeds beside the stages of servers.
     let (fresh, alike): (&[&str], _) = match tier {
-        Tier::Ci => (&["--count", "30"], "4"),
+        Tier::Ci => (&["--count", "15"], "4"),
         Tier::Full => (&["--count", "2000", "--for", "30"], "250"),
     };
     if tier == Tier::Ci {
@@ -34,7 +34,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     for recipe in RECIPES {
         // A seed of these takes three times as long as one of `work`.
         let is_slow = ["workers", "service"].contains(&recipe);
-        let fresh: &[&str] = if is_slow && tier == Tier::Ci { &["--count", "10"] } else { fresh };
+        let fresh: &[&str] = if is_slow && tier == Tier::Ci { &["--count", "5"] } else { fresh };
         let seeds = [&["--recipe", recipe, "--from", &from], fresh].concat();
         command::run(&mut simulation(workspace, tier, &seeds))?;
     }

@@ -21,14 +21,14 @@ const STORES: &[&str] = &["local", "etcd", "zk", "redis", "postgres"];
 
 /// Runs all fuzz targets with the same seeds each time.
 pub(crate) fn fuzz_stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    let batches = if tier == Tier::Full { 4 } else { 1 };
-    (0..batches).try_for_each(|batch| fuzz_batch(workspace, batch * SEEDS_PER_BATCH))?;
+    let (batches, seeds) = if tier == Tier::Full { (4, SEEDS_PER_BATCH) } else { (1, 20_000) };
+    (0..batches).try_for_each(|batch| fuzz_batch(workspace, batch * seeds, seeds))?;
     Ok(Verdict::Passed)
 }
 
-fn fuzz_batch(workspace: &Workspace, first: u64) -> Result<(), Failure> {
+fn fuzz_batch(workspace: &Workspace, first: u64, count: u64) -> Result<(), Failure> {
     let mut tests = workspace.cargo_on_all(&["test", "--quiet", "--lib"]);
-    let seeds = format!("{first}..{}", first + SEEDS_PER_BATCH);
+    let seeds = format!("{first}..{}", first + count);
     command::run(tests.args(["--", "fuzz_test::"]).env("HA_FUZZ_SEEDS", seeds))
 }
 
@@ -39,7 +39,7 @@ pub(crate) fn fuzz(workspace: &Workspace, seconds: u64) -> Result<(), Failure> {
     let first = RandomState::new().hash_one(()) >> 16;
     let mut next = first;
     while next == first || !timer.is_finished() {
-        fuzz_batch(workspace, next)?;
+        fuzz_batch(workspace, next, SEEDS_PER_BATCH)?;
         next += SEEDS_PER_BATCH;
     }
     println!("\npassed: {} seeds for each fuzz target, from {first}", next - first);

@@ -6,14 +6,12 @@ use std::sync::OnceLock;
 
 use crate::command;
 use crate::failure::Failure;
-use crate::manifest::Manifest;
 use crate::packages::{Kind, Package, Program};
 
 /// The workspace that xtask was started in.
 #[derive(Debug)]
 pub(crate) struct Workspace {
     root: PathBuf,
-    manifests: Vec<Manifest>,
     packages: OnceLock<Vec<Package>>,
 }
 
@@ -24,22 +22,11 @@ impl Workspace {
             return Err(Failure::new("the workspace is unknown; start this as `cargo xtask`"));
         };
         let root = Path::new(&package).parent().unwrap_or(Path::new(".")).to_path_buf();
-        let root_manifest = Manifest::parse(&read(&root.join("Cargo.toml"))?);
-        let directories = member_directories(&root, &root_manifest)?;
-        let mut manifests = Vec::new();
-        for directory in &directories {
-            manifests.push(Manifest::parse(&read(&root.join(directory).join("Cargo.toml"))?));
-        }
-        Ok(Self { root, manifests, packages: OnceLock::new() })
+        Ok(Self { root, packages: OnceLock::new() })
     }
 
     pub(crate) fn root(&self) -> &Path {
         &self.root
-    }
-
-    /// The manifests of the members.
-    pub(crate) fn manifests(&self) -> &[Manifest] {
-        &self.manifests
     }
 
     /// Where cargo builds, and the only place that xtask writes to.
@@ -134,26 +121,6 @@ pub(crate) fn missing_is_a_failure() -> bool {
     std::env::var_os("HA_TEST_REQUIRE").is_some_and(|value| value == "1")
 }
 
-fn read(path: &Path) -> Result<String, Failure> {
-    fs::read_to_string(path).map_err(Failure::because(format!("read {}", path.display())))
-}
-
-fn member_directories(root: &Path, manifest: &Manifest) -> Result<Vec<String>, Failure> {
-    let mut directories = Vec::new();
-    for member in manifest.strings("workspace", "members") {
-        let Some(prefix) = member.strip_suffix('*') else {
-            directories.push(member.to_owned());
-            continue;
-        };
-        for name in names_in(root)? {
-            if name.starts_with(prefix) && root.join(&name).join("Cargo.toml").is_file() {
-                directories.push(name);
-            }
-        }
-    }
-    Ok(directories)
-}
-
 fn walk(root: &Path, below: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
     for name in names_in(&root.join(below))? {
         let path = below.join(&name);
@@ -184,7 +151,7 @@ mod tests {
     #[test]
     fn this_crate_is_a_member_of_the_workspace_it_loads() {
         let workspace = Workspace::load().unwrap();
-        let names: Vec<_> = workspace.manifests().iter().filter_map(Manifest::package_name).collect();
+        let names: Vec<_> = workspace.packages().unwrap().iter().map(|package| &*package.name).collect();
         assert!(names.contains(&"xtask") && names.contains(&"ha-core"), "{names:?}");
     }
 

@@ -15,6 +15,7 @@ fn passes(_: Context) -> CaseFuture {
     Box::pin(async {})
 }
 
+/// All samples, always in the same order.
 pub fn all() -> impl Iterator<Item = &'static Case> {
     CASES.iter()
 }
