@@ -8,7 +8,7 @@ use crate::workspace::Workspace;
 
 pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     let mut tests = executables::command(workspace, workspace.program("ha_core")?)?;
-    tests.args(["::exhaustive", "--nocapture"]).env("HA_TEST_ALL", "1");
+    tests.args(["::exhaustive", "--include-ignored", "--nocapture"]);
     let outcome = Outcome::of(&mut tests, |line| println!("{line}"))?;
     if outcome.failure.is_none() && outcome.ran_nothing() {
         return Err(Failure::new("no search has run; was a module renamed?"));

@@ -23,10 +23,10 @@ mod assignor;
 pub(crate) mod deletion;
 mod driver;
 #[cfg(test)]
+mod exhaustive_test;
+#[cfg(test)]
 mod fuzz_test;
 mod layout;
-#[cfg(test)]
-mod exhaustive_test;
 mod owner;
 mod ownership;
 pub mod planner;

@@ -1,58 +1,78 @@
 //! Every order of events among two or three processes that share a lock.
 
 use super::{MUTEX, Patience, Request, Share, Shared, State, acquire};
-use crate::testing::model_test::{Bounds, Call, Play, Script, assert_holds, is_thorough};
+use crate::testing::model_test::{Bounds, Call, Script, assert_holds};
 
-type Notices = Shared<MUTEX>;
-type RwLock = Shared<0>;
-type Semaphore = Shared<2>;
+type Mutex = Script<State>;
+/// A mutex whose holder tells the next waiter of its release.
+type WithNotices = Script<Shared<MUTEX>>;
+type RwLock = Script<Shared<0>>;
+type Semaphore = Script<Shared<2>>;
 
-const ONE: &[Call<State>] = &[acquire];
-const TWO: &[Call<State>] = &[acquire, acquire];
+const ONCE: &[Call<State>] = &[acquire];
+const TWICE: &[Call<State>] = &[acquire, acquire];
 const READ: &[Call<State>] = &[|waiter| share(waiter, Share::Read)];
 const PERMIT: &[Call<State>] = &[|waiter| share(waiter, Share::Permits(1))];
 const PERMITS: &[Call<State>] = &[|waiter| share(waiter, Share::Permits(2))];
-
-const CALM: Bounds = Bounds { refusals: 0, losses: 0, rollbacks: 0, timeouts: 0, delays: 0 };
-const DELAYS: Bounds = Bounds { delays: 1, timeouts: 1, ..CALM };
-const REFUSAL: Bounds = Bounds { refusals: 1, timeouts: 1, ..CALM };
-const LOSS: Bounds = Bounds { losses: 1, ..CALM };
-const ROLLBACK: Bounds = Bounds { rollbacks: 1, timeouts: 1, ..CALM };
 
 fn share(waiter: u64, share: Share) -> Request {
     Request::Acquire { waiter, share, patience: Patience::Forever }
 }
 
-fn script<M: Play<Request = Request> + Clone>(calls: &[&'static [Call<State>]], bounds: Bounds) -> Script<M> {
-    Script::new(calls, bounds)
+#[test]
+fn two_processes_share_a_lock_in_every_order() {
+    assert_holds(Mutex::new(&[ONCE, ONCE], Bounds::DELAY_AND_TIMEOUT).with_cancellations(1));
+    assert_holds(WithNotices::new(&[ONCE, ONCE], Bounds::DELAY_AND_TIMEOUT));
+    assert_holds(RwLock::new(&[ONCE, READ], Bounds::DELAY_AND_TIMEOUT));
+    assert_holds(Semaphore::new(&[PERMIT, PERMITS], Bounds::CALM));
 }
 
 #[test]
-fn probe() {
-    let Ok(spec) = std::env::var("PROBE") else { return };
-    let words: Vec<&str> = spec.split(' ').collect();
-    let calls: Vec<_> = words[1]
-        .chars()
-        .map(|c| match c {
-            '1' => ONE,
-            '2' => TWO,
-            'r' => READ,
-            'p' => PERMIT,
-            _ => PERMITS,
-        })
-        .collect();
-    let n = |c: char| words[2].matches(c).count() as u8;
-    let bounds =
-        Bounds { refusals: n('f'), losses: n('l'), rollbacks: n('r'), timeouts: n('t'), delays: n('d') };
-    crate::defects::plant(
-        words
-            .get(3)
-            .map(|name| *crate::defects::Bug::ALL.iter().find(|bug| format!("{bug:?}") == *name).unwrap()),
-    );
-    match words[0] {
-        "m" => assert_holds("x", script::<State>(&calls, bounds).with_cancellations(n('c'))),
-        "n" => assert_holds("x", script::<Notices>(&calls, bounds).with_cancellations(n('c'))),
-        "rw" => assert_holds("x", script::<RwLock>(&calls, bounds).with_cancellations(n('c'))),
-        _ => assert_holds("x", script::<Semaphore>(&calls, bounds).with_cancellations(n('c'))),
+#[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+fn two_processes_share_a_mutex_in_every_order_of_faults() {
+    assert_holds(Mutex::new(&[TWICE, ONCE], Bounds::REFUSAL).with_cancellations(1));
+    assert_holds(Mutex::new(&[TWICE, TWICE], Bounds::DELAY_AND_TIMEOUT));
+    assert_holds(Mutex::new(&[TWICE, ONCE], Bounds::LOSS));
+    assert_holds(Mutex::new(&[ONCE, ONCE], Bounds::ROLLBACK_AND_TIMEOUT));
+    assert_holds(WithNotices::new(&[TWICE, TWICE], Bounds::TIMEOUT));
+    assert_holds(WithNotices::new(&[ONCE, ONCE], Bounds { losses: 1, ..Bounds::DELAY_AND_TIMEOUT }));
+    assert_holds(WithNotices::new(&[ONCE, ONCE], Bounds::ROLLBACK));
+}
+
+#[test]
+#[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+fn three_processes_share_a_lock_in_every_order() {
+    assert_holds(Mutex::new(&[ONCE, ONCE, ONCE], Bounds::DELAY_AND_TIMEOUT).with_cancellations(1));
+    assert_holds(Mutex::new(&[ONCE, ONCE, ONCE], Bounds::LOSS));
+    assert_holds(WithNotices::new(&[ONCE, ONCE, ONCE], Bounds::DELAY_AND_TIMEOUT).with_cancellations(1));
+    assert_holds(RwLock::new(&[ONCE, READ, READ], Bounds::DELAY_AND_TIMEOUT));
+    assert_holds(Semaphore::new(&[PERMIT, PERMIT, PERMITS], Bounds::DELAY_AND_TIMEOUT));
+}
+
+#[cfg(feature = "zoo")]
+mod defects {
+    use super::{Bounds, Mutex, ONCE, PERMIT, PERMITS, READ, RwLock, Semaphore, TWICE, WithNotices};
+    use crate::defects::Bug;
+    use crate::testing::model_test::assert_caught;
+
+    #[test]
+    fn the_search_catches_planted_defects() {
+        for bug in [Bug::CreationForgotten, Bug::OldestPlaceKept, Bug::FirstSnapshotIgnored] {
+            assert_caught(bug, Mutex::new(&[ONCE, ONCE], Bounds::DELAY_AND_TIMEOUT).with_cancellations(1));
+        }
+        let three = [ONCE, ONCE, ONCE];
+        assert_caught(Bug::VanishedMeansTurn, Mutex::new(&three, Bounds::CALM).with_cancellations(1));
+        assert_caught(Bug::WaiterSaysReleased, WithNotices::new(&three, Bounds::CALM).with_cancellations(1));
+        assert_caught(Bug::PlaceServedTwice, Mutex::new(&[TWICE, ONCE], Bounds::CALM));
+        assert_caught(Bug::KeptForNobody, WithNotices::new(&[TWICE, TWICE], Bounds::TIMEOUT));
+        assert_caught(Bug::ResurrectedPlacesKept, Mutex::new(&[ONCE], Bounds::ROLLBACK));
+        assert_caught(Bug::ReadersPassWriters, RwLock::new(&[ONCE, READ], Bounds::CALM));
+        assert_caught(Bug::WeightsIgnored, Semaphore::new(&[PERMIT, PERMITS], Bounds::CALM));
+    }
+
+    #[test]
+    #[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+    fn the_search_catches_a_grant_that_outlives_a_rollback() {
+        assert_caught(Bug::ForgottenGrantsKept, Mutex::new(&[ONCE, ONCE], Bounds::ROLLBACK_AND_TIMEOUT));
     }
 }

@@ -63,16 +63,16 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    /// Starts with processes that have only a session.
-    pub(super) fn cold(owners: usize, assignors: usize, partitions: u32, bounds: Bounds) -> Self {
+    /// Starts with one assignor and `owners` owners, which have only their sessions.
+    pub(super) fn cold(owners: usize, partitions: u32, bounds: Bounds) -> Self {
         let owner = || Role::Owner(Box::new(OwnerState::new(keys())), Service::default());
-        let assignor = || Role::Assignor(Box::new(Assignor::new(keys(), 64, 64 * 1024)));
-        let roles = (0..assignors).map(|_| assignor()).chain((0..owners).map(|_| owner()));
+        let assignor = Role::Assignor(Box::new(Assignor::new(keys(), 64, 64 * 1024)));
+        let roles = std::iter::once(assignor).chain((0..owners).map(|_| owner()));
         Self {
             network: Network::new(roles, bounds),
             partitions,
-            entries: vec![None; assignors + owners],
-            incarnations: vec![0; assignors + owners],
+            entries: vec![None; owners + 1],
+            incarnations: vec![0; owners + 1],
             tokens: BTreeMap::new(),
             removals: 0,
         }

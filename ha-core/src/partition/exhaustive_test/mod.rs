@@ -1,25 +1,48 @@
-//! Every order of events among two or three members and their assignors.
+//! Every order of events among two or three members and their assignor.
 
 mod cluster;
 mod role;
 
-use crate::testing::model_test::{Bounds, assert_holds, is_thorough};
+use crate::testing::model_test::{Bounds, assert_holds};
 use cluster::Cluster;
 
+/// All but one of the `members` share the `partitions`, and the last one is about to join.
+fn before_a_join(members: usize, partitions: u32, bounds: Bounds) -> Cluster {
+    Cluster::cold(members, partitions, bounds).before_last_join()
+}
+
 #[test]
-fn probe() {
-    let Ok(spec) = std::env::var("PROBE") else { return };
-    let words: Vec<&str> = spec.split(' ').collect();
-    let d: Vec<usize> = words[1].chars().map(|c| c.to_digit(10).unwrap() as usize).collect();
-    let n = |c: char| words[2].matches(c).count() as u8;
-    let bounds =
-        Bounds { refusals: n('f'), losses: n('l'), rollbacks: n('r'), timeouts: n('t'), delays: n('d') };
-    let cluster = Cluster::cold(d[0], d[1], d[2] as u32, bounds).with_removals(n('x'));
-    let cluster = if words[0] == "w" { cluster.before_last_join() } else { cluster };
-    crate::defects::plant(
-        words
-            .get(3)
-            .map(|name| *crate::defects::Bug::ALL.iter().find(|bug| format!("{bug:?}") == *name).unwrap()),
-    );
-    assert_holds("x", cluster);
+fn a_member_joins_in_every_order() {
+    assert_holds(before_a_join(2, 1, Bounds::TIMEOUT));
+}
+
+#[test]
+#[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+fn a_partition_moves_in_every_order() {
+    assert_holds(before_a_join(2, 2, Bounds::CALM));
+    assert_holds(before_a_join(2, 2, Bounds::TIMEOUT));
+    assert_holds(before_a_join(3, 1, Bounds::CALM));
+}
+
+#[test]
+#[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+fn a_partition_has_one_owner_in_every_order_of_faults() {
+    assert_holds(before_a_join(2, 1, Bounds::REFUSAL));
+    assert_holds(before_a_join(2, 1, Bounds::CALM).with_removals(1));
+    assert_holds(before_a_join(2, 1, Bounds::LOSS));
+}
+
+#[cfg(feature = "zoo")]
+mod defects {
+    use super::{Bounds, before_a_join};
+    use crate::defects::Bug;
+    use crate::testing::model_test::assert_caught;
+
+    #[test]
+    fn the_search_catches_planted_defects() {
+        for bug in [Bug::SilenceIsRelease, Bug::BareAck] {
+            assert_caught(bug, before_a_join(2, 2, Bounds::CALM));
+        }
+        assert_caught(Bug::EvictedAtOnce, before_a_join(2, 1, Bounds::CALM).with_removals(1));
+    }
 }

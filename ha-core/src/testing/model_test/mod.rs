@@ -33,7 +33,7 @@ pub(crate) use scene::Scene;
 pub(crate) use script::{Call, Script};
 #[cfg(feature = "zoo")]
 pub(crate) use search::assert_caught;
-pub(crate) use search::{Model, assert_holds, fingerprint, is_thorough};
+pub(crate) use search::{Model, assert_holds, fingerprint};
 pub(crate) use store::Store;
 pub(crate) use unreliable::{Connection, Unreliable};
 pub(crate) use world::{Faults, Random, World};

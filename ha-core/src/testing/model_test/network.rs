@@ -15,7 +15,7 @@ use crate::spi::SessionId;
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// How often each event may happen that could otherwise repeat without end.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Bounds {
     /// A request fails before it reaches the store.
     pub(crate) refusals: u8,
@@ -28,6 +28,17 @@ pub(crate) struct Bounds {
     /// An answer or the event of a watch is under way while other things happen. Otherwise it
     /// arrives as soon as the store sends it. Requests can always be late.
     pub(crate) delays: u8,
+}
+
+impl Bounds {
+    pub(crate) const CALM: Self = Self { refusals: 0, losses: 0, rollbacks: 0, timeouts: 0, delays: 0 };
+    pub(crate) const TIMEOUT: Self = Self { timeouts: 1, ..Self::CALM };
+    pub(crate) const DELAY: Self = Self { delays: 1, ..Self::CALM };
+    pub(crate) const DELAY_AND_TIMEOUT: Self = Self { delays: 1, ..Self::TIMEOUT };
+    pub(crate) const REFUSAL: Self = Self { refusals: 1, ..Self::TIMEOUT };
+    pub(crate) const LOSS: Self = Self { losses: 1, ..Self::CALM };
+    pub(crate) const ROLLBACK: Self = Self { rollbacks: 1, ..Self::CALM };
+    pub(crate) const ROLLBACK_AND_TIMEOUT: Self = Self { rollbacks: 1, ..Self::TIMEOUT };
 }
 
 /// `at` is a process, `nth` one of its requests, and `slot` one of its watches.

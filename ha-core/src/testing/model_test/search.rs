@@ -4,10 +4,10 @@
 //! machines need no code for it but `Clone`. A model reports a violation by a panic, as the
 //! invariants of the machines do.
 
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 use std::fmt::{self, Debug, Write as _};
 use std::hash::{DefaultHasher, Hasher as _};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 
 /// A state of a system that has finitely many of them.
 pub(crate) trait Model: Clone {
@@ -29,18 +29,14 @@ pub(crate) trait Model: Clone {
     fn fingerprint(&self) -> u64;
 }
 
-/// Whether to search the large models, which take minutes: `cargo xtask ci --full model`.
-pub(crate) fn is_thorough() -> bool {
-    std::env::var_os("HA_TEST_ALL").is_some_and(|value| value == "1")
-}
-
 /// Panics with the history that leads to a violation, if `model` has one.
 #[track_caller]
 #[expect(clippy::print_stdout, reason = "the size of a model belongs in the log of its check")]
-pub(crate) fn assert_holds(name: &str, model: impl Model) {
+pub(crate) fn assert_holds(model: impl Model) {
+    let place = Location::caller();
     match search(model) {
-        Ok(states) => println!("{name}: {states} states"),
-        Err(history) => panic!("{name}: the panic above follows from these events: {history:#?}"),
+        Ok(states) => println!("{place}: {states} states"),
+        Err(history) => panic!("the panic above follows from these events: {history:#?}"),
     }
 }
 
@@ -56,14 +52,14 @@ pub(crate) fn assert_caught(bug: crate::defects::Bug, model: impl Model) {
 
 /// Returns the number of states, or the events that lead to a violation.
 fn search<M: Model>(start: M) -> Result<usize, Vec<String>> {
-    let (mut seen, mut history) = (HashSet::from([start.fingerprint()]), Vec::new());
+    let (mut seen, mut history) = (BTreeSet::from([start.fingerprint()]), Vec::new());
     match catch_unwind(AssertUnwindSafe(|| visit(&start, &mut seen, &mut history))) {
         Ok(()) => Ok(seen.len()),
         Err(_) => Err(history.iter().map(|event| format!("{event:?}")).collect()),
     }
 }
 
-fn visit<M: Model>(state: &M, seen: &mut HashSet<u64>, history: &mut Vec<M::Event>) {
+fn visit<M: Model>(state: &M, seen: &mut BTreeSet<u64>, history: &mut Vec<M::Event>) {
     assert!(history.len() < HISTORY_MAX, "the machines never stop sending requests");
     let due = state.due();
     if due.is_empty() {

@@ -1,31 +1,54 @@
-//! Every order of events among two or three candidates.
+//! Every order of events among two candidates.
 
 use super::{Request, State, campaign, node};
-use crate::testing::model_test::{Bounds, Call, Script, assert_holds, is_thorough};
+use crate::testing::model_test::{Bounds, Call, Script, assert_holds};
 
-const ONE: &[Call<State>] = &[campaign];
-const TWO: &[Call<State>] = &[campaign, campaign];
+type Election = Script<State>;
+
+const ONCE: &[Call<State>] = &[campaign];
 const TRANSFER: &[Call<State>] = &[campaign, |caller| Request::Transfer { target: node(1), caller }];
 
 #[test]
-fn probe() {
-    let Ok(spec) = std::env::var("PROBE") else { return };
-    let words: Vec<&str> = spec.split(' ').collect();
-    let calls: Vec<_> = words[1]
-        .chars()
-        .map(|c| match c {
-            '1' => ONE,
-            '2' => TWO,
-            _ => TRANSFER,
-        })
-        .collect();
-    let n = |c: char| words[2].matches(c).count() as u8;
-    let bounds =
-        Bounds { refusals: n('f'), losses: n('l'), rollbacks: n('r'), timeouts: n('t'), delays: n('d') };
-    crate::defects::plant(
-        words
-            .get(3)
-            .map(|name| *crate::defects::Bug::ALL.iter().find(|bug| format!("{bug:?}") == *name).unwrap()),
-    );
-    assert_holds("x", Script::<State>::new(&calls, bounds).with_cancellations(n('c')));
+fn two_candidates_lead_in_turn_in_every_order() {
+    assert_holds(Election::new(&[ONCE, ONCE], Bounds::TIMEOUT));
+}
+
+#[test]
+#[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+fn two_candidates_lead_in_turn_in_every_order_of_delays_and_transfers() {
+    assert_holds(Election::new(&[ONCE, ONCE], Bounds::DELAY_AND_TIMEOUT));
+    assert_holds(Election::new(&[ONCE, ONCE], Bounds::TIMEOUT).with_cancellations(1));
+    assert_holds(Election::new(&[TRANSFER, ONCE], Bounds::CALM));
+}
+
+#[test]
+#[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+fn two_candidates_lead_in_turn_in_every_order_of_faults() {
+    assert_holds(Election::new(&[ONCE, ONCE], Bounds::REFUSAL));
+    assert_holds(Election::new(&[ONCE, ONCE], Bounds::LOSS));
+    assert_holds(Election::new(&[ONCE, ONCE], Bounds::ROLLBACK));
+}
+
+#[cfg(feature = "zoo")]
+mod defects {
+    use super::{Bounds, Election, ONCE, TRANSFER, campaign};
+    use crate::defects::Bug;
+    use crate::testing::model_test::assert_caught;
+
+    #[test]
+    fn the_search_catches_planted_defects() {
+        for bug in [Bug::WithdrawnWhileGranted, Bug::UnwantedLeadershipKept, Bug::TermOfTenure] {
+            assert_caught(bug, Election::new(&[ONCE], Bounds::DELAY).with_cancellations(1));
+        }
+        for bug in [Bug::SessionsRecordIsMine, Bug::NodesRecordIsMine] {
+            assert_caught(bug, Election::new(&[&[campaign, campaign]], Bounds::DELAY));
+        }
+        assert_caught(Bug::StraysKept, Election::new(&[ONCE], Bounds::ROLLBACK));
+    }
+
+    #[test]
+    #[ignore = "takes minutes; run `cargo xtask ci --full model`"]
+    fn the_search_catches_a_wait_for_a_lost_successor() {
+        assert_caught(Bug::HintObeyed, Election::new(&[TRANSFER, ONCE], Bounds::LOSS));
+    }
 }
