@@ -108,6 +108,11 @@ fn seeds_of_the_store_that_found_something_pass() {
 }
 
 #[test]
+fn seeds_of_the_service_that_found_something_pass() {
+    seeds_pass(Subject::Service, &[884_138_177_948_000_219]);
+}
+
+#[test]
 fn defects_of_each_part_are_caught() {
     let defects = [
         "VanishedMeansTurn",

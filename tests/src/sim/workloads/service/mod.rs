@@ -273,14 +273,16 @@ impl Node {
         }
     }
 
-    /// This runs in the process, so it does not blame one that is frozen.
+    /// This runs in the process, so it does not blame one that is frozen. A look that comes late
+    /// blames nothing either: after a thaw it may run before the task that drops the work.
     async fn look_for_overdue_work(self) -> Result<(), Error> {
         loop {
-            self.cluster.world.sleep(LOOK_EVERY).await;
-            let now = self.process.runtime.now();
+            let due = self.cluster.world.now() + nanos(LOOK_EVERY);
+            self.cluster.world.sleep_until(due).await;
+            let (now, is_late) = (self.process.runtime.now(), self.cluster.world.now() > due);
             for work in lock(&self.running).values_mut().filter(|work| work.node == self.process.node) {
                 self.require(
-                    !work.is_overdue,
+                    is_late || !work.is_overdue,
                     format_args!("V3: the {} under {:?} still exists", work.kind, work.grant),
                 );
                 work.is_overdue = !work.grant.is_valid() || work.deadline.is_some_and(|at| at <= now);
