@@ -8,7 +8,7 @@ use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{
     alerts, api, console, dependencies, docs, examples, hatk, javascript, kerberos, lints, model, package,
-    portability, python, quick, released, setup, sim, soak, tidy,
+    portability, python, quick, released, setup, sim, soak, tidy, wheel,
 };
 
 const FIRST: &[Stage] = &[
@@ -34,7 +34,9 @@ const LAST: &[Stage] = &[
     Stage::new("hatk", hatk::stage),
     Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in(Full),
     Stage::new("model", |workspace, _| model::stage(workspace)).only_in(Full),
-    Stage::new("wheel", |workspace, _| hatk::wheel_stage(workspace)).only_in(Full),
+    Stage::new("pythons", |workspace, _| hatk::pythons_stage(workspace)).only_in(Full),
+    Stage::new("wheel-release", |workspace, _| wheel::from_wheel(workspace)).only_in(Full),
+    Stage::new("wheel-git", |workspace, _| wheel::from_git(workspace)).only_in(Full),
     Stage::new("readme", |workspace, _| examples::run(workspace)).only_in(Full),
     Stage::new("package", |workspace, _| package::run(workspace).map(|()| Verdict::Passed)).only_in(Full),
     Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in(Full),

@@ -19,8 +19,7 @@ pub(crate) const FOLDER: &str = "ha-python";
 
 /// The release that StackStorm uses, and the one library of which it needs an older release too.
 const OLD_TOOZ: [&str; 2] = ["tooz==6.3.0", "oslo.utils==8.2.0"];
-const MATURIN: &str = "maturin==1.17.0";
-/// The further Pythons that the one wheel is tested on, each with its requirements. The first is
+/// The further Pythons that the package is tested on, each with its requirements. The first is
 /// that of `requires-python`, and of the feature of PyO3.
 const PYTHONS: [(&str, &str); 2] = [("3.9", "requirements-oldest.txt"), ("3.13", "requirements.txt")];
 const SERVERS: [&str; 2] = ["redis-server", "postgres-15"];
@@ -47,12 +46,23 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     Ok(Verdict::passed_with(late))
 }
 
-/// Installs the package as users do: from a wheel, from git, and on other Pythons.
-pub(crate) fn wheel_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let outside = std::env::temp_dir().join(format!("hatk-wheel-{}", std::process::id()));
-    let verdict = check_installations(workspace, &outside);
-    drop(fs::remove_dir_all(&outside));
-    verdict
+/// Runs the tests of each landing on the oldest Python and on a new one.
+pub(crate) fn pythons_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
+    setup::fetch(workspace, &SERVERS)?;
+    // It also brings the old tooz.
+    test_environment(workspace)?;
+    build_as_tests(workspace)?;
+    let site = lay_out(workspace, "debug")?;
+    on_other_pythons(workspace, |version, python, requirements| {
+        let environment = Environment::create(python, own(workspace, &format!("environment-{version}")))?;
+        let requirements = workspace.root().join(FOLDER).join("tests").join(requirements);
+        command::run(environment.pip().arg("-r").arg(requirements))?;
+        run_tests(workspace, || {
+            let mut python = python_for_tests(workspace, &environment);
+            python.env("PYTHONPATH", &site);
+            python
+        })
+    })
 }
 
 /// Builds the package for release, and returns the command of its benchmark.
@@ -160,35 +170,12 @@ fn entry_points(project: &str) -> String {
     drivers.fold("[tooz.backends]\n".to_owned(), |text, line| text + &line.replace('"', "") + "\n")
 }
 
-fn check_installations(workspace: &Workspace, outside: &Path) -> Result<Verdict, Failure> {
-    let (package, python3) = (workspace.root().join(FOLDER), Path::new("python3"));
-    let tools = test_environment(workspace)?;
-    command::run(tools.pip().arg(MATURIN))?;
-    let mut maturin = tools.tool("maturin");
-    maturin.current_dir(&package).env("CARGO_TARGET_DIR", workspace.target());
-    command::run(maturin.args(["build", "--release", "--out"]).arg(outside.join("wheels")))?;
-    let wheel = fs::read_dir(outside.join("wheels")).ok().and_then(|mut wheels| wheels.next()?.ok());
-    let wheel = wheel.ok_or_else(|| Failure::new("maturin has built no wheel"))?.path();
-
-    let environment = Environment::create(python3, outside.join("from-wheel"))?;
-    command::run(environment.pip().arg(&wheel))?;
-    run_first_program(&package, &environment, outside)?;
-
-    let environment = Environment::create(python3, outside.join("from-git"))?;
-    let mut pip = environment.pip();
-    pip.arg(format!("git+file://{}#subdirectory={FOLDER}", workspace.root().display()));
-    // pip builds the last commit, which cargo must not take for the files of the checkout later.
-    // The optimised build is tested above.
-    pip.env("CARGO_TARGET_DIR", own(workspace, "from-git")).env("MATURIN_PEP517_ARGS", "--profile dev");
-    command::run(&mut pip)?;
-    run_first_program(&package, &environment, outside)?;
-
-    test_on_other_pythons(workspace, &wheel, outside)
-}
-
-fn test_on_other_pythons(workspace: &Workspace, wheel: &Path, outside: &Path) -> Result<Verdict, Failure> {
-    setup::fetch(workspace, &SERVERS)?;
-    build_as_tests(workspace)?;
+/// Calls `check` with the version, the program and the requirements of each of [`PYTHONS`]. It
+/// returns the tests that needed a second try.
+pub(crate) fn on_other_pythons(
+    workspace: &Workspace,
+    check: impl Fn(&str, &Path, &str) -> Result<Vec<String>, Failure>,
+) -> Result<Verdict, Failure> {
     let (mut late, mut skipped) = (Vec::new(), None);
     for (version, requirements) in PYTHONS {
         let Some(python) = python_of(workspace, version)? else {
@@ -199,22 +186,10 @@ fn test_on_other_pythons(workspace: &Workspace, wheel: &Path, outside: &Path) ->
             skipped = Some(Verdict::Skipped(why));
             continue;
         };
-        let environment = Environment::create(&python, outside.join(version))?;
-        let requirements = workspace.root().join(FOLDER).join("tests").join(requirements);
-        command::run(environment.pip().arg(wheel).arg("-r").arg(requirements))?;
-        let tests = run_tests(workspace, || python_for_tests(workspace, &environment))?;
+        let tests = check(version, &python, requirements)?;
         late.extend(tests.iter().map(|test| format!("Python {version} {test}")));
     }
     Ok(skipped.filter(|_| late.is_empty()).unwrap_or_else(|| Verdict::passed_with(late)))
-}
-
-fn run_first_program(package: &Path, environment: &Environment, folder: &Path) -> Result<(), Failure> {
-    let readme =
-        fs::read_to_string(package.join("README.md")).map_err(Failure::because("read the README"))?;
-    let program = readme.split("```python\n").nth(1).and_then(|rest| rest.split("```").next());
-    let program = program.ok_or_else(|| Failure::new("the README of hatk has no program"))?;
-    let program = program.replace("local:///tmp/", &format!("local://{}/", folder.display()));
-    command::run(environment.tool("python").current_dir(folder).args(["-c", &program]))
 }
 
 fn python_of(workspace: &Workspace, version: &str) -> Result<Option<PathBuf>, Failure> {
@@ -226,7 +201,7 @@ fn python_of(workspace: &Workspace, version: &str) -> Result<Option<PathBuf>, Fa
     Ok(environment.map(|folder| folder.join("bin").join(name)))
 }
 
-fn own(workspace: &Workspace, name: &str) -> PathBuf {
+pub(crate) fn own(workspace: &Workspace, name: &str) -> PathBuf {
     workspace.target().join("hatk").join(name)
 }
 

@@ -53,6 +53,7 @@ mod table;
 mod tidy;
 mod transport;
 mod verify;
+mod wheel;
 mod workspace;
 
 const HELP: &str = "\
