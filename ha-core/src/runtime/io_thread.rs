@@ -1,5 +1,6 @@
 //! The runtimes that services use: a dedicated thread, or an existing tokio runtime.
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,6 +22,10 @@ pub struct TokioRuntime {
     /// Only an [`IoThread`] has one.
     watchdog: Option<Arc<dyn Runtime>>,
 }
+
+// The watchdog is a `TokioRuntime` too, but its trait object hides these traits.
+impl UnwindSafe for TokioRuntime {}
+impl RefUnwindSafe for TokioRuntime {}
 
 impl TokioRuntime {
     /// Uses the tokio runtime that the caller runs on.
@@ -203,6 +208,14 @@ mod tests {
                 tokio::task::yield_now().await;
             }
         });
+    }
+
+    #[test]
+    fn a_thread_and_its_runtime_can_be_used_in_catch_unwind() {
+        let thread = IoThread::start().unwrap();
+        let runtime = thread.runtime();
+        assert!(std::panic::catch_unwind(|| runtime.now() <= thread.runtime().now()).unwrap());
+        assert!(std::panic::catch_unwind(move || drop((runtime, thread))).is_ok());
     }
 
     #[test]
