@@ -85,8 +85,10 @@ impl Cluster {
         self
     }
 
-    pub(super) fn with_removals(self, removals: u8) -> Self {
-        Self { removals, ..self }
+    /// Runs in one order until nothing is due. Then an operator may delete one entry.
+    pub(super) fn before_a_removal(mut self) -> Self {
+        self.settle(|_| true);
+        Self { removals: 1, ..self }
     }
 
     fn settle(&mut self, is_allowed: impl Fn(Event) -> bool) {

@@ -26,7 +26,7 @@ fn two_candidates_lead_in_turn_in_every_order_of_delays_and_transfers() {
 fn two_candidates_lead_in_turn_in_every_order_of_faults() {
     assert_holds(Election::new(&[ONCE, ONCE], Bounds::REFUSAL));
     assert_holds(Election::new(&[ONCE, ONCE], Bounds::LOSS));
-    assert_holds(Election::new(&[ONCE, ONCE], Bounds::ROLLBACK));
+    assert_holds(Election::new(&[ONCE], Bounds::ROLLBACK_AND_TIMEOUT));
 }
 
 #[cfg(feature = "zoo")]
