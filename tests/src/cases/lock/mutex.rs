@@ -296,8 +296,8 @@ async fn many_waiters_of_one_node_take_two_places_at_most(cx: Context) {
     assert_eq!(queue_entries(&*judge, "deploy").await.len(), 2, "all waiters must share one queue entry");
     held.release().await.unwrap();
     while !tasks.is_empty() {
-        let entries = queue_entries(&*judge, "deploy").await.len();
-        assert!(entries <= 2, "one node has {entries} queue entries");
+        let entries = queue_entries(&*judge, "deploy").await;
+        assert!(entries.len() <= 2, "one node has these queue entries: {entries:#?}");
         while tasks.try_join_next().is_some() {}
         tokio::task::yield_now().await;
     }

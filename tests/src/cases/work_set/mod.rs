@@ -47,7 +47,7 @@ use ha_core::spi::{Collection, Entry};
 use ha_core::work_set::{Added, Claim, Item, Seen, Status, WorkSet};
 use ha_core::{Coordinator, Error};
 
-use crate::fixtures::Context;
+use crate::fixtures::{Context, outlasting_stalls};
 use crate::verbs::Verbs;
 
 /// The name of the work-set in these cases.
@@ -66,7 +66,7 @@ async fn add(work: &WorkSet<u32>, count: u32) {
 
 /// Claims one item, which must be ready.
 async fn take(work: &WorkSet<u32>) -> Claim<u32> {
-    work.claim(1).await.unwrap().pop().unwrap()
+    outlasting_stalls(|| work.claim(1)).await.pop().unwrap()
 }
 
 /// The ids of these claims.
