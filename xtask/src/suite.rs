@@ -35,7 +35,24 @@ enum Share {
     Short,
     /// The tests whose names contain this.
     Named(&'static str),
+    /// All tests except those whose names contain this.
+    Except(&'static str),
     Nothing,
+}
+
+impl Share {
+    /// Whether it goes beyond the short selection of a program.
+    fn is_long(self) -> bool {
+        matches!(self, Self::All | Self::Except(_))
+    }
+
+    fn filter(self) -> Vec<&'static str> {
+        match self {
+            Self::Named(name) => vec![name],
+            Self::Except(name) => vec!["--skip", name],
+            Self::All | Self::Short | Self::Nothing => Vec::new(),
+        }
+    }
 }
 
 const fn all(program: &'static str) -> Run {
@@ -44,6 +61,12 @@ const fn all(program: &'static str) -> Run {
 
 const fn short(program: &'static str) -> Run {
     Run { in_ci: Share::Short, ..all(program) }
+}
+
+/// The suite on a store that chooses the items of a claim. Its second run of the cases of work-sets,
+/// without that capability, counts as another setup.
+const fn with_takes(program: &'static str) -> Run {
+    Run { in_ci: Share::Except("_without_takes"), ..all(program) }
 }
 
 const fn only_in_full(program: &'static str) -> Run {
@@ -103,9 +126,9 @@ pub(crate) const SUITES: &[Suite] = &[
         &[&[
             all("local_conformance"),
             all("local_faults"),
-            Run { threads: Some("14"), ..all("local_daemons") },
+            Run { threads: Some("14"), ..only_in_full("local_daemons") },
             short("tiny_conformance"),
-            all("tiny_faults"),
+            only_in_full("tiny_faults"),
         ]],
     ),
     // The tests of the launchers themselves. Every other stage of servers uses those.
@@ -150,7 +173,7 @@ pub(crate) const SUITES: &[Suite] = &[
         "redis",
         &[
             &[
-                all("redis_conformance"),
+                with_takes("redis_conformance"),
                 only_in_full("redis_conformance_cluster"),
                 only_in_full("redis_conformance_sentinels"),
                 only_in_full("redis_conformance_valkey"),
@@ -167,7 +190,7 @@ pub(crate) const SUITES: &[Suite] = &[
     suite(
         "postgres-single",
         &[&[
-            all("postgres_conformance"),
+            with_takes("postgres_conformance"),
             Run { in_ci: Share::Named("transactions::"), ..all("postgres_faults") },
             only_in_full("postgres_platform"),
         ]],
@@ -252,9 +275,7 @@ fn run_lane(
     let mut outcomes = Vec::new();
     for run in lane.iter().filter(|run| run.share(tier) != Share::Nothing) {
         let mut program = run.command(workspace, tier, run.threads)?;
-        if let Share::Named(name) = run.share(tier) {
-            program.arg(name);
-        }
+        program.args(run.share(tier).filter());
         println!("$ {}{}", command::line(&program), run.transport.remark());
         let outcome = Outcome::of(&mut program, show)?;
         if outcome.failure.is_none() && outcome.ran_nothing() {
@@ -278,7 +299,7 @@ impl Run {
         let mut program =
             executables::command_on(self.transport, workspace, workspace.program(self.program)?)?;
         program.args(threads.iter().flat_map(|threads| ["--test-threads", threads]));
-        program.envs((self.share(tier) == Share::All).then_some(ALL)).envs(self.variable);
+        program.envs(self.share(tier).is_long().then_some(ALL)).envs(self.variable);
         Ok(program)
     }
 }
@@ -350,8 +371,7 @@ mod tests {
     fn each_backend_has_one_setup_in_whole_and_the_full_check_runs_all_of_each() {
         for group in ["local", "etcd", "zk", "redis", "postgres"] {
             let runs = runs_of(group, Tier::Ci);
-            let is_whole =
-                |run: &&Run| run.program.contains("conformance") && run.share(Tier::Ci) == Share::All;
+            let is_whole = |run: &&Run| run.program.contains("conformance") && run.share(Tier::Ci).is_long();
             assert_eq!(runs.iter().filter(is_whole).count(), 1, "{runs:?}");
             assert!(runs.iter().any(|run| run.program.ends_with("_faults")), "{group}");
             assert!(runs_of(group, Tier::Full).iter().all(|run| run.share(Tier::Full) == Share::All));
