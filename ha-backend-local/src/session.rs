@@ -2,12 +2,12 @@
 
 use std::io;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_core::Stream;
-use ha_core::backend::{EndReason, Polled, SessionContext, SessionProtocol};
+use ha_core::backend::{EndReason, Polled, SessionContext, SessionProtocol, lock};
 use ha_core::runtime::within;
 use ha_core::spi::{
     Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing, Name,
@@ -36,7 +36,10 @@ const CLOSE: &str = "close the session";
 /// A session or observer on a local store.
 #[derive(Debug)]
 pub(crate) struct LocalSession {
-    store: Arc<Store>,
+    /// `None` once the session is closed. Grants refer to a session for as long as the service keeps
+    /// them, and that must not keep the files open.
+    store: Mutex<Option<Arc<Store>>>,
+    shared: Weak<Shared>,
     capabilities: &'static Capabilities,
     context: Arc<SessionContext>,
     namespace: Name,
@@ -62,7 +65,18 @@ impl LocalSession {
     ) -> Self {
         let context = Arc::new(context);
         let session_key = store.shared.register(lease.as_ref().map(|lease| lease.number), &context);
-        Self { store, capabilities, context, namespace, session_key, lease }
+        let (shared, store) = (Arc::downgrade(&store.shared), Mutex::new(Some(store)));
+        Self { store, shared, capabilities, context, namespace, session_key, lease }
+    }
+
+    fn shared(&self, operation: &'static str) -> Result<Arc<Shared>, Error> {
+        self.shared.upgrade().ok_or_else(|| self.end_error(operation))
+    }
+
+    fn unregister(&self, reason: EndReason) {
+        if let Some(shared) = self.shared.upgrade() {
+            shared.unregister(self.session_key, reason);
+        }
     }
 
     fn lease(&self) -> &Lease {
@@ -71,17 +85,22 @@ impl LocalSession {
 
     /// Whether the session has ended, or belongs to the parent of this process.
     fn is_over(&self) -> bool {
-        self.store.shared.is_inherited() || self.context.end().reason().is_some()
+        self.shared.upgrade().is_none_or(|shared| shared.is_inherited())
+            || self.context.end().reason().is_some()
     }
 
     /// The error of an `operation` that found the session or its store over.
     fn end_error(&self, operation: &'static str) -> Error {
-        self.store.shared.explain_end(match &self.lease {
+        let error = match &self.lease {
             Some(lease) if self.context.end().reason() != Some(EndReason::Closed) => {
                 lost(lease.number, operation)
             }
             _ => EndReason::Closed.error(operation),
-        })
+        };
+        match self.shared.upgrade() {
+            Some(shared) => shared.explain_end(error),
+            None => error,
+        }
     }
 
     /// Runs a job on the writer thread. A job that fails has changed nothing.
@@ -91,7 +110,7 @@ impl LocalSession {
         run: impl FnMut(&mut WriteTxn<'_>) -> Result<T, Failure> + Send + 'static,
         on_abandoned: Option<OnAbandoned<T>>,
     ) -> Result<T, Error> {
-        let shared = &self.store.shared;
+        let shared = self.shared(operation)?;
         let answer = shared.writes.submit(operation, run, on_abandoned);
         let explain = || shared.explain_waiting(operation);
         let result = match answer {
@@ -107,7 +126,7 @@ impl LocalSession {
         operation: &'static str,
         read: impl FnOnce(&mut ReadConnection) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Error> {
-        let shared = &self.store.shared;
+        let shared = self.shared(operation)?;
         let (answer, receiver) = oneshot::channel();
         // The caller may have stopped waiting.
         let request = Box::new(move |reader: &mut ReadConnection| drop(answer.send(read(reader))));
@@ -130,7 +149,7 @@ impl LocalSession {
         query: impl FnOnce(&Connection, Revision, Lineage) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Error> {
         let number = self.lease.as_ref().map(|lease| lease.number);
-        let shared = Arc::clone(&self.store.shared);
+        let shared = self.shared(LIST)?;
         let read = move |reader: &mut ReadConnection| {
             let recorded = shared.gate.recorded();
             reader.read(|connection, state| {
@@ -150,7 +169,7 @@ impl LocalSession {
     fn note_end<T>(&self, operation: &'static str, result: Result<T, Error>) -> Result<T, Error> {
         if let Err(error) = &result {
             if error.kind() == ErrorKind::SessionLost {
-                self.store.shared.unregister(self.session_key, EndReason::Lost);
+                self.unregister(EndReason::Lost);
             } else if self.is_over() {
                 return Err(self.end_error(operation));
             }
@@ -161,7 +180,7 @@ impl LocalSession {
     /// Handles a commit whose caller has stopped waiting: it deletes the session-owned entries that
     /// the commit created.
     fn undo(&self, txn: &Txn) -> OnAbandoned<Outcome> {
-        let (store, namespace) = (Arc::clone(&self.store), self.namespace.clone());
+        let (shared, namespace) = (Weak::clone(&self.shared), self.namespace.clone());
         let is_owned = |operation: &Operation| matches!(operation, Operation::Create { owned: true, .. });
         let owned: Vec<bool> = txn.operations().iter().map(is_owned).collect();
         Arc::new(move |outcome: Outcome| {
@@ -172,14 +191,24 @@ impl LocalSession {
                 .filter(|(_, owned)| **owned)
                 .filter_map(|(stamp, _)| stamp)
                 .collect();
-            if created.is_empty() {
-                return;
-            }
+            let Some(shared) = shared.upgrade().filter(|_| !created.is_empty()) else { return };
             let namespace = namespace.clone();
             let undo = move |transaction: &mut WriteTxn<'_>| transaction.undo(&namespace, &created);
             // A refusal does no harm: if the store is over, so is the session.
-            drop(store.shared.writes.submit("undo an abandoned commit", undo, None));
+            drop(shared.writes.submit("undo an abandoned commit", undo, None));
         })
+    }
+
+    /// Ends the session in this process and in the database.
+    async fn end(&self, shared: Arc<Shared>) -> Result<(), Error> {
+        let was_over = self.is_over();
+        shared.unregister(self.session_key, EndReason::Closed);
+        let Some(Lease { number, .. }) = self.lease.clone().filter(|_| !was_over) else { return Ok(()) };
+        let answer = shared.writes.submit(CLOSE, move |transaction| transaction.end_session(number), None);
+        // A store that is over has no sessions.
+        let Ok(answer) = answer else { return Ok(()) };
+        let explain = || shared.explain_waiting(CLOSE);
+        answer.within_or_detach(&**self.context.runtime(), shared.config.timeout, explain).await
     }
 
     /// Confirms a renewal that came after the deadline. Under the write lock no process can be
@@ -204,8 +233,8 @@ impl SessionProtocol for LocalSession {
 
     async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
         let Lease { number, file } = self.lease().clone();
-        let deadline = self.store.shared.clock.now() + self.context.require_ttl(RENEW)?;
-        let shared = Arc::clone(&self.store.shared);
+        let shared = self.shared(RENEW)?;
+        let deadline = shared.clock.now() + self.context.require_ttl(RENEW)?;
         let (renewed, lineage) =
             self.read(RENEW, move |reader| renew(reader, &shared, &file, number, deadline)).await?;
         if renewed == Renewed::AfterDeadline {
@@ -240,13 +269,13 @@ impl SessionProtocol for LocalSession {
     }
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
-        let shared = &self.store.shared;
+        let shared = self.shared("read the clock")?;
         let time = Moment::default().until(shared.clock.now());
         Ok(ClockReading::new(shared.boot.0.to_vec(), time, Duration::ZERO))
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
-        WatchStream::new(Watch::open(Arc::clone(&self.store), self, target))
+        WatchStream::new(Watch::open(self, target))
     }
 
     async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
@@ -264,23 +293,23 @@ impl SessionProtocol for LocalSession {
     }
 
     async fn close(self: &Arc<Self>) -> Result<(), Error> {
-        let shared = &self.store.shared;
-        let was_over = self.is_over();
-        shared.unregister(self.session_key, EndReason::Closed);
-        let Some(Lease { number, .. }) = self.lease.clone().filter(|_| !was_over) else { return Ok(()) };
-        let answer = shared.writes.submit(CLOSE, move |transaction| transaction.end_session(number), None);
-        // A store that is over has no sessions.
-        let Ok(answer) = answer else { return Ok(()) };
-        answer
-            .within_or_detach(&**self.context.runtime(), shared.config.timeout, || {
-                shared.explain_waiting(CLOSE)
-            })
-            .await
+        // A fork must not touch the queues and locks of its parent.
+        let Some(shared) = self.shared.upgrade().filter(|shared| !shared.is_inherited()) else {
+            return Ok(());
+        };
+        let timeout = shared.config.timeout;
+        self.end(shared).await?;
+        // The last session closes the files, so that the process can fork or copy them next.
+        let store = lock(&self.store).take().and_then(Arc::into_inner);
+        if let Some(store) = store {
+            within(&**self.context.runtime(), timeout, store.close()).await;
+        }
+        Ok(())
     }
 
     /// The store keeps nothing of an observer, and ends a session by its ttl.
     fn dropped(self: &Arc<Self>) {
-        self.store.shared.unregister(self.session_key, EndReason::Closed);
+        self.unregister(EndReason::Closed);
     }
 }
 
@@ -325,34 +354,35 @@ fn renew(
 /// The stream of one watch.
 #[derive(Debug)]
 struct Watch {
-    store: Arc<Store>,
+    shared: Weak<Shared>,
     /// `None` if the session was over before the watch began.
     id: Option<WatchId>,
 }
 
 impl Watch {
     /// Watches `target` for `session`.
-    fn open(store: Arc<Store>, session: &LocalSession, target: WatchTarget) -> Self {
-        if session.is_over() {
-            return Self { store, id: None };
-        }
+    fn open(session: &LocalSession, target: WatchTarget) -> Self {
+        let Some(shared) = session.shared.upgrade().filter(|_| !session.is_over()) else {
+            return Self { shared: Weak::new(), id: None };
+        };
         let place = match &target {
             WatchTarget::Entry(key) => Place::of(&session.namespace, key.collection()),
             WatchTarget::Collection(collection) => Place::of(&session.namespace, collection),
             _ => Place::from_bytes(Vec::new()),
         };
-        let id = store.shared.dispatcher.open(session.session_key, target, place);
+        let id = shared.dispatcher.open(session.session_key, target, place);
         // The session may have ended since the first check, and missed this watch.
         if session.is_over() {
-            store.shared.dispatcher.close(id);
+            shared.dispatcher.close(id);
         }
-        store.shared.reads.want();
-        Self { store, id: Some(id) }
+        shared.reads.want();
+        Self { shared: Arc::downgrade(&shared), id: Some(id) }
     }
 
-    /// The id of the watch, unless the dispatcher belongs to the parent of this process.
-    fn id(&self) -> Option<WatchId> {
-        self.id.filter(|_| !self.store.shared.is_inherited())
+    /// The store and the id of the watch, unless the store is closed or belongs to the parent of
+    /// this process.
+    fn registration(&self) -> Option<(Arc<Shared>, WatchId)> {
+        self.shared.upgrade().filter(|shared| !shared.is_inherited()).zip(self.id)
     }
 }
 
@@ -360,8 +390,8 @@ impl Stream for Watch {
     type Item = WatchEvent;
 
     fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<WatchEvent>> {
-        let shared = &self.store.shared;
-        match self.id().map_or(Polled::Ended, |id| shared.dispatcher.poll(id, cx.waker())) {
+        let Some((shared, id)) = self.registration() else { return Poll::Ready(None) };
+        match shared.dispatcher.poll(id, cx.waker()) {
             Polled::Event(event) => Poll::Ready(Some(event)),
             Polled::Ended => Poll::Ready(None),
             Polled::Pending => Poll::Pending,
@@ -375,8 +405,8 @@ impl Stream for Watch {
 
 impl Drop for Watch {
     fn drop(&mut self) {
-        if let Some(id) = self.id() {
-            self.store.shared.dispatcher.close(id);
+        if let Some((shared, id)) = self.registration() {
+            shared.dispatcher.close(id);
         }
     }
 }

@@ -11,6 +11,7 @@ use ha_core::backend::{EndReason, SessionContext, lock};
 use ha_core::log;
 use ha_core::runtime::{ForkGuard, LocalProcesses, Process, Processes};
 use ha_core::{Error, ErrorKind};
+use tokio::sync::watch;
 
 use crate::clock::{Boot, MachineClock};
 use crate::config::LocalConfig;
@@ -48,6 +49,8 @@ pub(crate) struct Shared {
     over: OnceLock<Refusal>,
     /// The process that opened the store.
     opened_by: ForkGuard,
+    /// The last field, so that it is dropped once all files are closed.
+    closed: watch::Sender<()>,
 }
 
 /// A session or observer of this process.
@@ -65,6 +68,16 @@ pub(crate) const FORKED: &str = "this process was forked from one that uses the 
 #[derive(Debug)]
 pub(crate) struct Store {
     pub(crate) shared: Arc<Shared>,
+}
+
+impl Store {
+    /// Stops the threads, and waits until the database and the files beside it are closed.
+    pub(crate) async fn close(self) {
+        let mut closed = self.shared.closed.subscribe();
+        drop(self);
+        // Nothing is sent, so this ends with the sender.
+        closed.changed().await.ok();
+    }
 }
 
 impl Drop for Store {
@@ -116,6 +129,7 @@ impl Shared {
             next_session_key: AtomicU64::new(0),
             over: OnceLock::new(),
             opened_by: ForkGuard::new(),
+            closed: watch::Sender::new(()),
             config,
         })
     }

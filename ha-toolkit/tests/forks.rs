@@ -18,6 +18,7 @@ fn main() -> ExitCode {
     let tests: &[Test] = ha_conformance::tests!("forks":
         a_child_leaves_its_parent_alone_in_memory,
         a_child_leaves_its_parent_alone_on_a_file,
+        a_child_opens_a_file_that_its_parent_has_closed,
         a_child_leaves_its_parent_alone_on_redis,
         a_child_leaves_its_parent_alone_on_etcd,
         a_child_leaves_its_parent_alone_on_zookeeper,
@@ -115,6 +116,21 @@ fn a_child_leaves_its_parent_alone_on_a_file() {
     let folder = Folder::new("forks");
     // SQLite cannot use in a child what its parent has open.
     a_child_leaves_its_parent_alone(&format!("local://{}/ha.db", folder.path().display()), false);
+}
+
+fn a_child_opens_a_file_that_its_parent_has_closed() {
+    let folder = Folder::new("forks");
+    let url = format!("local://{}/ha.db", folder.path().display());
+    for _ in 0..10 {
+        let parent = connect("parent", &url);
+        let guard = wait(parent.mutex("migrate").unwrap().acquire()).unwrap();
+        let grant = guard.grant();
+        wait(guard.release()).unwrap();
+        wait(parent.shutdown(PATIENCE)).unwrap();
+        in_child(|| wait(connect("child", &url).shutdown(PATIENCE)).unwrap());
+        // The coordinator and a grant outlive the shutdown, as they do in a service.
+        drop((parent, grant));
+    }
 }
 
 fn a_child_leaves_its_parent_alone_on_redis() {
