@@ -279,11 +279,13 @@ async fn answer_questions(assignor: &Arc<Engine<Assignor>>, planner: &mut Planne
         let question =
             assignor.callers.wait_for(assignor.shared(), |latest| latest.update_quietly(Option::take));
         let (number, problem) = question.await?;
+        // Without a member, as while the last one shuts down, no plan can place anything.
+        let has_members = !problem.seats().is_empty();
         let plan = match planner.plan(problem).await {
             Ok(plan) => plan,
             Err(cause) => return Some(cause),
         };
-        if let Some(first) = plan.unplaced().first() {
+        if let Some(first) = plan.unplaced().first().filter(|_| has_members) {
             let (count, reason) = (plan.unplaced().len(), first.reason);
             log::warn!(count, partition = first.partition, reason, "the plan leaves partitions unplaced");
         }
