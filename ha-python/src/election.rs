@@ -1,6 +1,7 @@
 //! Elections.
 
 use futures_util::stream;
+use ha::LossReason;
 use ha::election::Observation;
 use pyo3::prelude::*;
 use serde_json::json;
@@ -53,6 +54,23 @@ impl Election {
     /// The term of this node, if it leads. That guard does not resign.
     fn leading(&self) -> Result<Option<Guard>> {
         Ok(self.0.get()?.leading().grant().map(|grant| Guard::new(grant, Held::Borrowed)))
+    }
+
+    /// Ends once the term has, without waiting for the resignation. The caller may be its holder.
+    fn transfer_to(&self, node: String) -> Result<Operation> {
+        let election = self.0.get()?.clone();
+        let term = election.leading().grant();
+        let transferred = async move {
+            let Some(term) = term else { return false };
+            term.lost().await == LossReason::Transferred
+        };
+        Ok(Operation::of(async move {
+            tokio::select! {
+                biased;
+                result = election.transfer_to(&node) => result,
+                true = transferred => Ok(()),
+            }
+        }))
     }
 
     /// The leader or `None`, each time that this is known to have changed.

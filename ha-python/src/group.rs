@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
+use std::time::Duration;
 
 use futures_util::stream;
-use ha::group::{Change, View};
-use ha::{Error, ErrorKind, Token};
+use ha::group::{Barrier, Change, View};
+use ha::{Error, ErrorKind, Heartbeat, Token};
 use pyo3::prelude::*;
 use serde_json::json;
 
 use crate::home::{Home, lock};
 use crate::lender::{Lender, Loan};
+use crate::log::warn_of_drop;
 use crate::node::Node;
 use crate::operation::Operation;
 use crate::value::{Data, Result, word};
@@ -29,7 +31,8 @@ impl Group {
         let group = self.0.get()?.clone();
         Ok(Operation::of(async move {
             let membership = group.join(profile.into()).await?;
-            Ok(Membership(Home::new(Mutex::new(Some(Lender::new(membership))))))
+            let held = Home::new(Mutex::new(Some(Lender::new(membership))));
+            Ok(Membership { group: group.name().to_owned(), held, heartbeat: Home::new(Mutex::default()) })
         }))
     }
 
@@ -43,8 +46,15 @@ impl Group {
         Ok(Operation::of(async move { Ok(members(&group.wait_for(count).await?)) }))
     }
 
-    fn barrier(&self, subject: &str, version: u64, min_members: usize) -> Result<Operation> {
+    fn barrier(
+        &self,
+        subject: &str,
+        version: u64,
+        min_members: usize,
+        quorum: Option<usize>,
+    ) -> Result<Operation> {
         let barrier = self.0.get()?.barrier(subject)?.min_members(min_members);
+        let barrier = quorum.into_iter().fold(barrier, Barrier::quorum);
         Ok(Operation::of(async move { Ok(members(&barrier.wait(version).await?)) }))
     }
 
@@ -69,13 +79,31 @@ fn members(view: &View) -> Data {
     Data::of(Vec::from_iter(view.members()))
 }
 
-/// It is `None` once the node has left.
 #[pyclass(frozen, module = "hatk._native")]
-pub(crate) struct Membership(Home<Mutex<Option<Lender<ha::group::Membership>>>>);
+pub(crate) struct Membership {
+    group: String,
+    /// `None` once the node has left.
+    held: Home<Mutex<Option<Lender<ha::group::Membership>>>>,
+    heartbeat: Home<Mutex<Option<Heartbeat>>>,
+}
 
 impl Membership {
     fn lend(&self) -> Result<Option<Loan<ha::group::Membership>>> {
-        Ok(lock(self.0.get()?).as_ref().and_then(Lender::lend))
+        Ok(lock(self.held.get()?).as_ref().and_then(Lender::lend))
+    }
+
+    fn require(&self) -> Result<Loan<ha::group::Membership>> {
+        let left =
+            || Error::new(ErrorKind::Closed, "update membership").because("the node has left the group");
+        Ok(self.lend()?.ok_or_else(left)?)
+    }
+}
+
+impl Drop for Membership {
+    fn drop(&mut self) {
+        if matches!(self.incarnation(), Ok(Some(_))) {
+            warn_of_drop("membership", &self.group);
+        }
     }
 }
 
@@ -86,15 +114,25 @@ impl Membership {
     }
 
     fn update(&self, profile: Profile) -> Result<Operation> {
-        let membership = self.lend()?.ok_or_else(|| {
-            Error::new(ErrorKind::Closed, "update membership").because("the node has left the group")
-        })?;
+        let membership = self.require()?;
         Ok(Operation::of(async move { membership.update(|_| profile.into()).await }))
+    }
+
+    fn ready_while_fed(&self, limit: Duration) -> Result<()> {
+        let heartbeat = Heartbeat::new(limit)?;
+        self.require()?.ready_while(&heartbeat);
+        *lock(self.heartbeat.get()?) = Some(heartbeat);
+        Ok(())
+    }
+
+    fn feed(&self) -> Result<()> {
+        lock(self.heartbeat.get()?).iter().for_each(Heartbeat::feed);
+        Ok(())
     }
 
     /// It does nothing the second time, and in a fork.
     fn leave(&self) -> Operation {
-        let membership = self.0.get().ok().and_then(|membership| lock(membership).take());
+        let membership = self.held.get().ok().and_then(|membership| lock(membership).take());
         Operation::of(async move {
             let Some(membership) = membership else { return Ok(()) };
             match membership.take().await {

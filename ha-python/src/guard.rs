@@ -16,6 +16,7 @@ use tokio::sync::watch;
 
 use crate::home::{Home, lock};
 use crate::lender::{Lender, Loan};
+use crate::log::warn_of_drop;
 use crate::operation::Operation;
 use crate::value::{Data, Result, word};
 use crate::work_set::{Failure, Json, json};
@@ -106,7 +107,7 @@ impl Guard {
         Ok(lock(self.held.get()?).take())
     }
 
-    fn claim(&self) -> Result<Loan<Claim<Json>>> {
+    pub(crate) fn claim(&self) -> Result<Loan<Claim<Json>>> {
         let claim = match &*lock(self.held.get()?) {
             Some(Held::Claim(claim)) => claim.lend(),
             _ => None,
@@ -118,6 +119,15 @@ impl Guard {
         Error::new(ErrorKind::InvalidInput, "use the grant of")
             .on(format_args!("{:?}", self.grant.name()))
             .because("it was released or settled before")
+    }
+}
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        let is_owned = self.held.get().is_ok_and(|held| !matches!(*lock(held), None | Some(Held::Borrowed)));
+        if is_owned && self.grant.is_valid() {
+            warn_of_drop("grant", self.grant.name());
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ha::inspect::Timestamp;
 use ha::job::{Run, Schedule};
 use ha::runtime::Runtime;
 use pyo3::prelude::*;
@@ -21,6 +22,7 @@ pub(crate) struct Job(Home<Timed>);
 #[derive(Clone)]
 struct Timed {
     job: ha::job::Job,
+    schedule: Schedule,
     deadline: Option<Duration>,
     runtime: Arc<dyn Runtime>,
 }
@@ -44,10 +46,15 @@ impl Job {
             Some(interval) => Schedule::every(interval)?,
             None => Schedule::cron(&options.cron, &options.zone)?,
         };
-        let job = node.get()?.job(name, schedule)?;
+        let job = node.get()?.job(name, schedule.clone())?;
         let job = options.skip_if_late.into_iter().fold(job, ha::job::Job::skip_if_late);
         let job = options.deadline.into_iter().try_fold(job, ha::job::Job::deadline)?;
-        Ok(Self(Home::new(Timed { job, deadline: options.deadline, runtime: watchdog_of(node.get()?) })))
+        Ok(Self(Home::new(Timed {
+            job,
+            schedule,
+            deadline: options.deadline,
+            runtime: watchdog_of(node.get()?),
+        })))
     }
 
     fn next(&self) -> Result<Operation> {
@@ -58,6 +65,11 @@ impl Job {
     fn begin_if_due(&self) -> Result<Operation> {
         let timed = self.0.get()?.clone();
         Ok(Operation::of(async move { Ok(timed.job.begin_if_due().await?.map(|run| timed.guard(run))) }))
+    }
+
+    /// Both times are milliseconds since 1970.
+    fn next_after(&self, time: u64) -> Result<Option<u64>> {
+        Ok(self.0.get()?.schedule.next_after(Timestamp::from_millis(time)).map(Timestamp::as_millis))
     }
 
     fn forget_last_run(&self) -> Result<Operation> {

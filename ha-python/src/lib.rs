@@ -5,6 +5,9 @@
 //! file descriptor. So Python waits by its own means: `poll`, asyncio, eventlet or gevent. Signals
 //! and cancellation work as they always do, and cancelling drops the future.
 //!
+//! No call runs code that is written in Python. Such code can give the interpreter's lock away, and
+//! a thread that wants it back during the exit is ended in a way that aborts on frames of Rust.
+//!
 //! The API that users see, with its docs and types, is in `python/hatk`.
 
 // A test program has no interpreter to link to. Clippy lints a library in that form.
@@ -22,6 +25,7 @@ mod node;
 mod operation;
 mod operators;
 mod partition;
+mod planner;
 mod rate;
 mod runner;
 mod store;
@@ -39,13 +43,14 @@ mod _native {
         job::Job,
         lock::Lock,
         log::{log_records, set_log_level},
-        node::{Node, connect, parse_duration},
+        node::{Node, connect, notify_systemd, parse_duration},
         operation::{Bell, Operation},
         operators::{Inspect, Steer},
         partition::{Ownership, Partitions},
         rate::RateLimit,
         runner::{Outcome, Runner},
         store::{Collection, Entry, Transaction},
+        value::set_exceptions,
         work_set::WorkSet,
     };
 }

@@ -53,6 +53,16 @@ pub(crate) fn set_log_level(level: u8) {
     THRESHOLD.store(level, Ordering::Relaxed);
 }
 
+/// Reports that Python has freed something that was still held. After `if lock.try_acquire():` the
+/// program believes that it has the lock.
+pub(crate) fn warn_of_drop(what: &str, name: &str) {
+    tracing::warn!(
+        target: "ha_python",
+        "the {what} of {name:?} ends because the program keeps no reference to it; \
+         assign it to a variable, and use that in `with`"
+    );
+}
+
 fn latest_queue() -> Option<&'static Queue> {
     std::iter::successors(QUEUES.get(), |queue| queue.next.get()).last().map(|queue| &**queue)
 }

@@ -77,6 +77,11 @@ pub(crate) fn parse_duration(text: &str) -> Result<Duration> {
     Ok(ha::setting::duration(text)?)
 }
 
+#[pyfunction]
+pub(crate) fn notify_systemd(state: &str) -> Result<()> {
+    Ok(ha::systemd::notify(state)?)
+}
+
 impl Node {
     pub(crate) fn get(&self) -> Result<&Coordinator> {
         self.coordinator.get()
@@ -117,6 +122,11 @@ impl Node {
             let rest = (event != Event::Closed).then_some(events);
             Some((Ok((word(&event), Data(details(event)))), rest))
         })))
+    }
+
+    fn raise_token_base(&self, base: u64) -> Result<Operation> {
+        let coordinator = self.get()?.clone();
+        Ok(Operation::of(async move { coordinator.raise_token_base(base).await }))
     }
 
     /// It does nothing in a fork.

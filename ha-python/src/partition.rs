@@ -5,7 +5,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use ha::partition::{DrainPolicy, OwnedPartition};
+use ha::partition::{DrainPolicy, Layout, OwnedPartition};
 use ha::runtime::Runtime;
 use pyo3::prelude::*;
 use serde_json::json;
@@ -15,6 +15,7 @@ use crate::guard::{Guard, Held, Interruption, watchdog_of};
 use crate::home::{Home, lock};
 use crate::node::Node;
 use crate::operation::Operation;
+use crate::planner::Planner;
 use crate::value::{Data, Result, variant};
 
 #[pyclass(frozen, module = "hatk._native")]
@@ -32,6 +33,7 @@ struct Options {
     keep_for: Duration,
     min_members: usize,
     shrinking: bool,
+    planner: Planner,
 }
 
 #[pymethods]
@@ -47,6 +49,7 @@ impl Partitions {
             .keep_for(options.keep_for)
             .min_members(options.min_members);
         let partitions = if options.shrinking { partitions.shrinking() } else { partitions };
+        let partitions = options.planner.set_on(partitions)?;
         let drain = Drain { runtime: watchdog_of(node.get()?), time: options.drain };
         Ok(Self { partitions: Home::new(partitions), drain: Home::new(drain) })
     }
@@ -66,10 +69,12 @@ impl Partitions {
     /// The node that owns each partition, or `None`.
     fn owners(&self) -> Result<Operation> {
         let partitions = self.partitions.get()?.clone();
-        Ok(Operation::of(async move {
-            let layout = partitions.layout().await?;
-            Ok(Vec::from_iter((0..layout.partitions()).map(|id| layout.owner_of(id).map(|owner| owner.node))))
-        }))
+        Ok(Operation::of(async move { Ok(owners(&partitions.layout().await?)) }))
+    }
+
+    /// The same, at first and after each change.
+    fn layouts(&self) -> Result<Operation> {
+        Ok(Operation::of_stream(self.partitions.get()?.layouts().map(|layout| Ok(owners(&layout)))))
     }
 
     fn route(&self, key: &[u8]) -> Result<Operation> {
@@ -81,6 +86,10 @@ impl Partitions {
         let partitions = self.partitions.get()?.clone();
         Ok(Operation::of(async move { partitions.announce_restart(within).await }))
     }
+}
+
+fn owners(layout: &Layout) -> Vec<Option<String>> {
+    (0..layout.partitions()).map(|id| layout.owner_of(id).map(|owner| owner.node)).collect()
 }
 
 #[pyclass(frozen, module = "hatk._native")]
@@ -99,6 +108,10 @@ impl Ownership {
             lock(&ownership).as_mut().map_or(Poll::Ready(None), |ownership| ownership.poll_next_unpin(cx))
         });
         Ok(Operation::of_stream(assigned.map(move |owned| Ok(drain.guard(owned)))))
+    }
+
+    fn standbys(&self) -> Result<Vec<u32>> {
+        Ok(lock(self.ownership.get()?).as_ref().map(ha::partition::Ownership::standbys).unwrap_or_default())
     }
 
     /// It does nothing the second time, and in a fork.

@@ -27,6 +27,11 @@ impl RateLimit {
         Ok(Operation::of(async move { limit.try_acquire().await }))
     }
 
+    fn reset(&self) -> Result<Operation> {
+        let limit = self.0.get()?.clone();
+        Ok(Operation::of(async move { limit.reset().await }))
+    }
+
     fn shortage(&self) -> Result<Option<String>> {
         Ok(self.0.get()?.shortage().map(|shortage| shortage.to_string()))
     }

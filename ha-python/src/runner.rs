@@ -3,30 +3,31 @@
 //! The runner is a task of the I/O thread, so it settles and obeys a shutdown while Python is busy.
 //! Its handler only passes the attempt to Python, and waits for the outcome.
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::stream;
 use ha::runtime::Runtime;
 use ha::work_set::{Attempt, WorkSet};
 use pyo3::prelude::*;
-use serde_json::json;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::guard::{Guard, Held};
 use crate::home::{Home, lock};
 use crate::operation::Operation;
 use crate::value::Result;
-use crate::work_set::{Failure, Json, json};
+use crate::work_set::{Facts, Failure, Json, json};
 
 type Ending = Result<Json, ha::work_set::Failure>;
+type Queued = Result<(Attempt<Json>, oneshot::Sender<Ending>), ha::Error>;
 
 /// Dropping it ends the runner, which gives its items back.
 #[pyclass(frozen, module = "hatk._native")]
 pub(crate) struct Runner {
-    /// The receiver of the attempts is apart, so that Python can stop reading while the handlers
-    /// end.
+    queue: Home<Arc<Mutex<mpsc::UnboundedReceiver<Queued>>>>,
+    /// The streams are apart, so that Python can stop reading while the handlers end.
     attempts: Py<Operation>,
+    losses: Py<Operation>,
     stop: Home<Mutex<Option<oneshot::Sender<()>>>>,
 }
 
@@ -37,34 +38,55 @@ impl Runner {
         set: WorkSet<Json>,
         concurrency: usize,
     ) -> PyResult<Self> {
-        let ((sender, mut receiver), (stop, stopped)) = (mpsc::unbounded_channel(), oneshot::channel());
+        let ((sender, receiver), (stop, stopped)) = (mpsc::unbounded_channel(), oneshot::channel());
+        let (lost, mut losses) = mpsc::channel(1);
         let runner = async move {
             let handler = |attempt| {
                 let (outcome, ending) = oneshot::channel();
-                drop(sender.send(Ok(for_python(attempt, outcome))));
-                wait_for(ending)
+                drop(sender.send(Ok((attempt, outcome))));
+                wait_for(ending, LossReport(Some(&lost)))
             };
+            // The runner goes first, so that it settles the outcomes that came before the stop.
             tokio::select! {
                 biased;
-                _ = stopped => {}
                 ended = set.run(concurrency, handler) => {
                     if let Err(error) = ended {
                         drop(sender.send(Err(error)));
                     }
                 }
+                _ = stopped => {}
             }
         };
         runtime.spawn("runner for Python", Box::pin(runner));
-        let attempts = Operation::of_stream(stream::poll_fn(move |cx| receiver.poll_recv(cx)));
-        Ok(Self { attempts: Py::new(py, attempts)?, stop: Home::new(Mutex::new(Some(stop))) })
+        let queue = Arc::new(Mutex::new(receiver));
+        let shared = Arc::clone(&queue);
+        let attempts = stream::poll_fn(move |cx| lock(&shared).poll_recv(cx).map(|it| it.map(for_python)));
+        let losses = stream::poll_fn(move |cx| losses.poll_recv(cx).map(|it| it.map(Ok)));
+        Ok(Self {
+            queue: Home::new(queue),
+            attempts: Py::new(py, Operation::of_stream(attempts))?,
+            losses: Py::new(py, Operation::of_stream(losses))?,
+            stop: Home::new(Mutex::new(Some(stop))),
+        })
     }
 }
 
 #[pymethods]
 impl Runner {
-    /// A guard and an outcome for each attempt, until the runner ends.
+    /// A guard, the facts and an outcome for each attempt, until the runner ends.
     fn attempts(&self, py: Python<'_>) -> Py<Operation> {
         self.attempts.clone_ref(py)
+    }
+
+    /// The next of those, if one is waiting. Any thread may ask, also beside the reader of `attempts`.
+    fn take(&self) -> Result<Option<(Guard, Facts, Outcome)>> {
+        let queued = lock(self.queue.get()?).try_recv().ok();
+        Ok(queued.map(for_python).transpose()?)
+    }
+
+    /// Yields after one or more attempts have ended without an outcome, until the runner ends.
+    fn losses(&self, py: Python<'_>) -> Py<Operation> {
+        self.losses.clone_ref(py)
     }
 
     fn stop(&self) -> Result<()> {
@@ -73,24 +95,29 @@ impl Runner {
     }
 }
 
-async fn wait_for(ending: oneshot::Receiver<Ending>) -> Ending {
-    match ending.await {
-        Ok(ending) => ending,
-        // Python gives no outcome if the claim is lost, or if the runner is about to end.
-        Err(_) => std::future::pending().await,
+/// Reports a handler that is dropped before its outcome.
+struct LossReport<'a>(Option<&'a mpsc::Sender<()>>);
+
+impl Drop for LossReport<'_> {
+    fn drop(&mut self) {
+        // A full channel has a report already.
+        _ = self.0.map(|losses| losses.try_send(()));
     }
 }
 
-fn for_python(attempt: Attempt<Json>, sender: oneshot::Sender<Ending>) -> (Guard, Outcome) {
-    let facts = json!({
-        "id": attempt.id(),
-        "payload": attempt.item().get(),
-        "headers": attempt.headers(),
-        "number": attempt.number(),
-        "failures": attempt.failures(),
-    });
-    let guard = Guard::new(attempt.grant(), Held::Borrowed).with(facts);
-    (guard, Outcome { attempt: Home::new(attempt), sender: Home::new(Mutex::new(Some(sender))) })
+async fn wait_for(ending: oneshot::Receiver<Ending>, mut report: LossReport<'_>) -> Ending {
+    // Python gives no outcome if the claim is lost, or if the runner is about to end.
+    let Ok(ending) = ending.await else { return std::future::pending().await };
+    report.0.take();
+    ending
+}
+
+fn for_python(queued: Queued) -> Result<(Guard, Facts, Outcome), ha::Error> {
+    let (it, sender) = queued?;
+    let (id, payload) = (it.id().to_owned(), it.item().get().to_owned());
+    let facts = Facts(id, payload, it.headers(), it.number(), it.failures(), it.abandonments());
+    let guard = Guard::new(it.grant(), Held::Borrowed);
+    Ok((guard, facts, Outcome { attempt: Home::new(it), sender: Home::new(Mutex::new(Some(sender))) }))
 }
 
 /// Takes the end of one attempt to the runner.

@@ -1,9 +1,12 @@
 //! Turns results and errors into Python objects.
 
+use std::collections::HashMap;
 use std::fmt::Debug;
+use std::sync::OnceLock;
 
 use ha::{Effect, Error, ErrorKind};
 use pyo3::IntoPyObjectExt;
+use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyList};
 use serde::Serialize;
@@ -13,7 +16,15 @@ use crate::home::Forked;
 
 pub(crate) type Result<T, E = Raised> = std::result::Result<T, E>;
 
-/// An error of the toolkit on its way to Python, where `hatk._errors` chooses its class.
+/// The exception for each kind of error. The one for `error` serves all other kinds.
+static EXCEPTIONS: OnceLock<HashMap<String, Py<PyAny>>> = OnceLock::new();
+
+#[pyfunction]
+pub(crate) fn set_exceptions(classes: HashMap<String, Py<PyAny>>) {
+    EXCEPTIONS.get_or_init(|| classes);
+}
+
+/// An error of the toolkit on its way to Python.
 pub(crate) struct Raised(Error);
 
 impl From<Error> for Raised {
@@ -26,10 +37,16 @@ impl From<Raised> for PyErr {
     fn from(Raised(error): Raised) -> Self {
         let is_fork = std::error::Error::source(&error).is_some_and(|source| source.is::<Forked>());
         let kind = if is_fork { "forked".to_owned() } else { word(error.kind()) };
-        let facts = (kind, format!("{error:?}"), error.effect() == Effect::Unknown);
+        let message = format!("{error:?}");
+        let class = EXCEPTIONS.get().and_then(|classes| classes.get(&kind).or_else(|| classes.get("error")));
+        let Some(class) = class else { return PyRuntimeError::new_err(message) };
         // Only threads of Python get here, and they are attached already.
         Python::attach(|py| {
-            let made = py.import("hatk._errors").and_then(|errors| errors.call_method1("from_native", facts));
+            let made = class.bind(py).call1((message,)).and_then(|exception| {
+                exception.setattr("kind", kind)?;
+                exception.setattr("maybe_applied", error.effect() == Effect::Unknown)?;
+                Ok(exception)
+            });
             made.map_or_else(|failure| failure, Self::from_value)
         })
     }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use ha::work_set::{Claim, Headers, Item, Retention, Retry, Seen, Status};
+use ha::work_set::{Claim, Headers, Item, Retention, Retry, Seen, Settled, Status};
 use ha::{Error, ErrorKind};
 use pyo3::prelude::*;
 use serde_json::value::RawValue;
@@ -86,11 +86,34 @@ impl WorkSet {
         }))
     }
 
+    /// Answers a guard and the facts for each claim.
     fn claim(&self, limit: usize, waits: bool) -> Result<Operation> {
         let set = self.0.get()?.clone();
         Ok(Operation::of(async move {
             let claims = if waits { set.next(limit).await } else { set.claim(limit).await };
-            Ok(Vec::from_iter(claims?.into_iter().map(guard)))
+            Ok(Vec::from_iter(claims?.into_iter().map(for_python)))
+        }))
+    }
+
+    /// Answers for each claim whether it was completed, or fails with the first error.
+    fn complete_all(&self, done: Vec<(Py<Guard>, String)>) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        let lend = |(guard, result): (Py<Guard>, String)| Ok((guard.get().claim()?, json(result)?));
+        let done = done.into_iter().map(lend).collect::<Result<Vec<_>>>()?;
+        Ok(Operation::of(async move {
+            let done: Vec<(&Claim<Json>, &Json)> =
+                done.iter().map(|(claim, result)| (&**claim, result)).collect();
+            let settled = set.complete_all(done).await;
+            settled.into_iter().map(|one| Ok(one?.is_applied())).collect::<Result<Vec<_>, Error>>()
+        }))
+    }
+
+    fn extend_all(&self, guards: Vec<Py<Guard>>, span: Duration) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        let claims = guards.into_iter().map(|guard| guard.get().claim()).collect::<Result<Vec<_>>>()?;
+        Ok(Operation::of(async move {
+            let claims: Vec<&Claim<Json>> = claims.iter().map(|claim| &**claim).collect();
+            Ok(Vec::from_iter(set.extend_all(claims, span).await?.iter().map(Settled::is_applied)))
         }))
     }
 
@@ -183,15 +206,21 @@ pub(crate) fn json(text: String) -> Result<Json, Error> {
         .map_err(|error| Error::new(ErrorKind::InvalidInput, "write JSON").with_source(error))
 }
 
-fn guard(claim: Claim<Json>) -> Guard {
-    let facts = json!({
-        "id": claim.id(),
-        "payload": claim.item().get(),
-        "headers": claim.headers(),
-        "number": claim.attempt(),
-        "failures": claim.failures(),
-    });
-    Guard::new(claim.grant(), Held::Claim(Lender::new(claim))).with(facts)
+/// The id, the payload and the headers of an item, and its attempts, failures and abandonments.
+#[derive(IntoPyObject)]
+pub(crate) struct Facts(
+    pub(crate) String,
+    pub(crate) String,
+    pub(crate) Headers,
+    pub(crate) u32,
+    pub(crate) u32,
+    pub(crate) u32,
+);
+
+fn for_python(claim: Claim<Json>) -> (Guard, Facts) {
+    let (id, payload) = (claim.id().to_owned(), claim.item().get().to_owned());
+    let facts = Facts(id, payload, claim.headers(), claim.attempt(), claim.failures(), claim.abandonments());
+    (Guard::new(claim.grant(), Held::Claim(Lender::new(claim))), facts)
 }
 
 fn seen(item: &Seen<Json>) -> Result<Data, Error> {
@@ -205,6 +234,7 @@ fn seen(item: &Seen<Json>) -> Result<Data, Error> {
         "due": item.due(),
         "attempts": item.attempts(),
         "failures": item.failures(),
+        "abandonments": item.abandonments(),
     })))
 }
 

@@ -118,3 +118,18 @@ async def test_no_cancellation_resigns_before_the_thread_of_the_work_has_ended(l
         may_end.set()
         await asyncio.wait([running])
         assert running.cancelled() and other.inspect.election("timers")["leader"] is None
+
+
+def test_a_leader_hands_over_from_within_its_own_term(local):
+    node, rival, heir = local.open(), local.open("rival"), local.open("heir")
+    election = node.election("timers")
+    term = election.campaign()
+    with pytest.raises(hatk.InvalidInput):
+        election.transfer_to("heir")
+    campaigns = [in_thread(other.election("timers").campaign) for other in (rival, heir)]
+    until(lambda: len(node.inspect.election("timers")["candidates"]) >= 2)
+    until(lambda: "heir" in str(node.inspect.election("timers")["candidates"]))
+    election.transfer_to("heir")
+    assert term.loss == "transferred"
+    term.release()
+    assert campaigns[1].result(PATIENCE).token > term.token

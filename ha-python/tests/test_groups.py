@@ -3,7 +3,7 @@ import asyncio
 import pytest
 
 import hatk
-from support import PATIENCE, in_thread, on_asyncio
+from support import PATIENCE, in_thread, on_asyncio, until
 
 
 def test_a_reader_sees_each_join_update_and_leave_at_once(cluster):
@@ -70,3 +70,22 @@ async def test_a_leave_is_seen_at_once_although_another_task_is_updating(local):
         await membership.leave()
         assert reader.members() == {}
         await updating
+
+
+def test_a_barrier_with_a_quorum_opens_without_the_last_member(local):
+    groups = [local.open().group("api") for _ in range(2)]
+    with groups[0].join() as quick, groups[1].join():
+        quick.reached("config", 1)
+        with pytest.raises(hatk.Timeout):
+            groups[0].barrier("config", 1, timeout=0.1)
+        assert groups[0].barrier("config", 1, quorum=1, timeout=PATIENCE)
+
+
+def test_a_member_is_ready_only_while_it_is_fed(local):
+    group = local.open("api-1").group("api")
+    with group.join() as membership:
+        membership.ready_while_fed(0.5)
+        group.wait_until(lambda members: not members["api-1"].ready, PATIENCE)
+        until(lambda: membership.feed() or group.members()["api-1"].ready)
+        with pytest.raises(hatk.Timeout, match="0.05 s"):
+            group.wait_until(lambda members: len(members) > 1, 0.05)

@@ -1,6 +1,6 @@
 import asyncio
 import queue
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 
 import pytest
 
@@ -122,3 +122,9 @@ def test_a_job_that_has_forgotten_its_last_run_is_due_again(local):
     job.forget_last_run()
     with job.begin_if_due() as run:
         assert run.previous is None
+
+
+def test_a_job_tells_its_next_time(local):
+    job = local.open().job("report", cron="30 9 * * *", zone="Europe/Berlin")
+    noon = datetime(2030, 1, 1, 12, tzinfo=timezone.utc)
+    assert job.next_after(noon) == datetime(2030, 1, 2, 8, 30, tzinfo=timezone.utc)

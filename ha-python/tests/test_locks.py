@@ -1,4 +1,5 @@
 import asyncio
+import contextlib
 import gc
 import os
 import time
@@ -72,6 +73,60 @@ async def test_each_block_of_a_shared_handle_releases_its_own_grant(local):
             assert later.is_valid and not earlier.is_valid
 
 
+def plain_block(slots):
+    with slots as slot:
+        yield slot
+
+
+def block_on_a_stack(slots):
+    with contextlib.ExitStack() as stack:
+        yield stack.enter_context(slots)
+
+
+@pytest.mark.parametrize("block", [plain_block, block_on_a_stack])
+@pytest.mark.parametrize("on_pool", [False, True])
+def test_a_block_in_a_generator_releases_its_own_grant_on_any_thread(local, block, on_pool):
+    def step(generator):
+        return (
+            in_thread(next, generator, None).result(PATIENCE) if on_pool else next(generator, None)
+        )
+
+    slots = local.open().slots("gpus", 3)
+    generators = [block(slots) for _ in range(3)]
+    held = [step(generator) for generator in generators]
+    for ending in (0, 2, 1):
+        assert held[ending].is_valid
+        step(generators[ending])
+        assert not held[ending].is_valid
+
+
+def test_a_block_that_ends_before_a_generator_within_it_releases_its_own_grant(local):
+    slots = local.open().slots("gpus", 2)
+    with slots as outer:
+        inner = next(generator := plain_block(slots))
+    assert inner.is_valid and not outer.is_valid
+    generator.close()
+
+
+DROPPED = {
+    "mutex": lambda node: node.mutex("it").try_acquire(),
+    "term": lambda node: node.election("it").campaign(),
+    "run": lambda node: node.job("it", every="1d").begin_if_due(),
+    "claim": lambda node: node.work_set("it").add(1) and node.work_set("it").next(),
+    "membership": lambda node: node.group("it").join(),
+}
+
+
+@pytest.mark.parametrize("kind", DROPPED)
+def test_a_result_that_is_dropped_while_it_holds_something_is_logged(local, caplog, kind):
+    node = local.open()
+    with node.mutex("released"), node.election("borrowed") as _:
+        node.election("borrowed").leading()
+    assert DROPPED[kind](node)
+    until(lambda: 'of "it" ends because the program keeps no reference' in caplog.text)
+    assert '"released"' not in caplog.text and '"borrowed"' not in caplog.text
+
+
 @pytest.mark.parametrize("timeout", [0, 0.05, "50ms"])
 def test_a_timeout_is_a_timeout_error_and_leaves_the_queue(cluster, timeout):
     holder, waiter = cluster.open(), cluster.open()
@@ -143,3 +198,5 @@ def test_a_rate_limit_counts_the_uses_of_all_nodes(cluster):
         other.acquire(timeout=0.05)
     with pytest.raises(hatk.Timeout):
         one.acquire(timeout=0.05)
+    one.reset()
+    assert one.try_acquire()

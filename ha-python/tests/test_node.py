@@ -4,6 +4,7 @@ import logging
 import os
 import pickle
 import socket
+import uuid
 from datetime import timedelta
 
 import pytest
@@ -156,3 +157,19 @@ threading.Thread(target=node.work_set("mails").run, args=[print], daemon=True).s
 grant.sleep(0.05)
 """
     assert output_of("-X", "dev", "-c", script) == ""
+
+
+def test_tokens_begin_above_a_raised_base(local):
+    with local.connect() as node:
+        assert node.raise_token_base(10**12) == node.raise_token_base(1) == 10**12
+    with local.open().mutex("deploy") as grant:
+        assert grant.token > 10**12
+
+
+def test_systemd_is_notified(monkeypatch):
+    address = f"hatk-{uuid.uuid4().hex}"
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind(f"\0{address}")
+        monkeypatch.setenv("NOTIFY_SOCKET", f"@{address}")
+        hatk.notify_systemd("READY=1")
+        assert systemd.recv(100, socket.MSG_DONTWAIT) == b"READY=1"

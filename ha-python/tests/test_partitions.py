@@ -1,4 +1,5 @@
 import asyncio
+import contextlib
 import threading
 import time
 
@@ -136,3 +137,57 @@ def test_partitions_are_deleted_only_once_they_have_no_member(local, caplog):
     running.result(PATIENCE)
     operator.steer(PATIENCE).delete_partitions("sensors")
     assert operator.inspect.partitions("sensors") is None
+
+
+def idle_until_revoked(partition):
+    partition.wait_revoked()
+
+
+@contextlib.contextmanager
+def two_members(local, **options):
+    nodes = [local.open(name) for name in "ab"]
+    handles = [
+        node.partitions("sensors", 4, profile=hatk.Profile(roles=[node.name]), **options)
+        for node in nodes
+    ]
+    runs = [in_thread(handle.run, idle_until_revoked) for handle in handles]
+    yield handles
+    for node, run in zip(nodes, runs):
+        node.stop(PATIENCE)
+        run.result(PATIENCE)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [{"planner": dict(enumerate("bbba"))}, {"requires": {range(3): {"role": "b"}}}],
+)
+def test_a_planner_places_the_partitions_and_the_layouts_show_it(local, options):
+    with two_members(local, **options) as [partitions, _]:
+        layouts = partitions.layouts()
+        until(lambda: layouts.next(PATIENCE) == list("bbba"))
+
+
+def test_a_member_stands_by_for_the_partitions_of_the_other(local):
+    with two_members(local, standbys=1) as [a, _]:
+        until(lambda: [id for id, it in enumerate(a.owners()) if it == "b"] == a.standbys() != [])
+
+
+def test_the_last_members_stop_without_a_warning(local, caplog):
+    with two_members(local, planner="rendezvous") as [partitions, _]:
+        until(lambda: (owners := partitions.owners()) and None not in owners)
+    local.open().close()
+    assert "unplaced" not in caplog.text
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"planner": "random"},
+        {"planner": "rendezvous", "standbys": 1},
+        {"requires": {range(2): {"colour": "red"}}},
+        {"requires": {range(0, 4, 2): {"role": "gpu"}}},
+    ],
+)
+def test_a_planner_that_cannot_work_is_refused(local, options):
+    with pytest.raises(hatk.InvalidInput):
+        local.open().partitions("sensors", 4, **options)

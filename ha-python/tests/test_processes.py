@@ -40,11 +40,52 @@ def test_the_parent_loses_nothing_by_its_forks(cluster):
     assert output_of(program("forks"), *arguments) == f"{count} forks\n"
 
 
+def test_a_child_opens_the_file_that_its_parent_has_just_closed(tmp_path):
+    script = """
+import os, sys, hatk
+for _ in range(10):
+    with hatk.connect(sys.argv[1]) as node, node.mutex("migrate") as grant:
+        pass
+    if os.fork() == 0:
+        hatk.connect(sys.argv[1]).open().close()
+        os._exit(0)
+    print(os.wait()[1], end="")
+"""
+    assert output_of("-W", "ignore", "-c", script, f"local://{tmp_path}/ha.db") == "0" * 10
+
+
+def test_the_interpreter_exits_while_daemon_threads_get_errors():
+    script = """
+import contextlib, threading, time, hatk
+node = hatk.connect("memory:").open()
+node.close()
+def poll():
+    while True:
+        with contextlib.suppress(hatk.Error):
+            node.mutex("deploy").try_acquire()
+for _ in range(4):
+    threading.Thread(target=poll, daemon=True).start()
+time.sleep(0.05)
+"""
+    assert [output_of("-c", script) for _ in range(30 if IS_FULL else 5)][-1] == ""
+
+
+def test_closing_at_exit_releases_a_held_grant_without_a_word(local):
+    script = """
+import atexit, sys, hatk
+node = hatk.connect(sys.argv[1], namespace=sys.argv[2], node="short", ttl=600).open()
+atexit.register(node.close, 10_000)
+grant = node.mutex("deploy").acquire()
+"""
+    assert output_of("-c", script, local.url, local.namespace) == ""
+    assert local.open().inspect.node("short") is None
+
+
 @pytest.mark.parametrize("library", ["eventlet", "gevent"])
 @pytest.mark.parametrize("patching", ["before", "after", "never"])
 def test_green_threads_take_turns_on_one_lock(redis, library, patching):
     arguments = library, patching, redis.url, redis.namespace
-    assert output_of("-W", "ignore", program("green"), *arguments) == "200 turns\n"
+    assert output_of("-W", "ignore", program("green"), *arguments) == "200 turns\n50 items\n"
 
 
 @pytest.mark.parametrize("worker", ["sync", "gthread", "eventlet", "gevent"])

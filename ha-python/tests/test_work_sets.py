@@ -3,6 +3,7 @@ import contextlib
 import signal
 import threading
 import time
+import uuid
 from datetime import datetime, timedelta, timezone
 
 import pytest
@@ -373,3 +374,31 @@ def test_a_payload_that_python_cannot_read_buries_its_item_and_not_the_runner(lo
     assert "payload cannot be read" in work.wait_for("huge", PATIENCE).reason
     node.stop(PATIENCE)
     runner.result(PATIENCE)
+
+
+def test_numbers_and_uuids_are_ids_as_their_texts(local):
+    work, key = local.open().work_set("mails"), uuid.uuid4()
+    assert work.add(17) and not work.add("17") and work.add_all([hatk.Item(key)]) == [True]
+    assert (work.get(17).id, work.get(key).id) == ("17", str(key))
+    assert work.postpone(17, 60) and work.cancel(key) and work.remove(17)
+    for bad in (1.5, True, None, b"17"):
+        with pytest.raises(TypeError, match="a str, an int or a UUID"):
+            work.add(bad)
+
+
+def test_many_claims_are_extended_and_completed_at_once(cluster):
+    work, claims = cluster.open().work_set("mails"), []
+    work.add_all(map(hatk.Item, range(3)))
+    until(lambda: claims.extend(work.claim(3)) or len(claims) == 3)
+    work.remove(claims[2].id)
+    assert work.extend_all(claims, PATIENCE) == [True, True, False]
+    assert work.complete_all({claim: claim.id for claim in claims}) == [True, True, False]
+    assert work.get(claims[1].id).result == claims[1].id
+
+
+def test_an_attempt_knows_how_often_its_item_was_abandoned(local):
+    work = local.open().work_set("mails", deadline=0.05)
+    work.add("one")
+    first = work.next(PATIENCE)
+    with local.open().work_set("mails").next(PATIENCE) as second:
+        assert (first.abandonments, second.abandonments, work.get("one").abandonments) == (0, 1, 1)

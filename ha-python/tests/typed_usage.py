@@ -24,7 +24,9 @@ def blocking() -> None:
         assert_type(node.store["a"].get("b"), "hatk.Entry[bytes] | None")
         assert_type(node.election("a").leading(), "hatk.Grant | None")
         node.work_set("a").run(handler, concurrency=2)
-        node.work_set("a").add(1)  # type: ignore[arg-type]
+        node.work_set("a").run(lambda attempt: attempt.nothing)  # type: ignore[attr-defined]
+        node.work_set("a").add(1.5)  # type: ignore[arg-type]
+        assert_type(node.as_async(), hatk.Node[hatk.Async])
 
 
 async def asynchronous() -> None:
@@ -41,3 +43,9 @@ async def asynchronous() -> None:
         assert_type(await node.store.documents("a").entries(), list[hatk.Entry[Any]])
         await node.work_set("a").run(handler)
         node.close()  # type: ignore[unused-coroutine]
+        with node.mutex("a"):  # type: ignore[misc]
+            pass
+        with await node.mutex("a").acquire():  # type: ignore[misc]
+            pass
+        async with node.as_blocking().mutex("a"):  # type: ignore[misc]
+            pass

@@ -24,10 +24,10 @@ from ._errors import (
 from ._grant import Grant
 from ._group import Change, Group, Member, Membership, Profile
 from ._handle import Stream
-from ._items import Attempt, Claim, Item, PermanentFailure, RetryLater, Status, StoredItem
+from ._items import Attempt, Claim, Item, ItemId, PermanentFailure, RetryLater, Status, StoredItem
 from ._job import Job, LastRun, Run
 from ._locks import Lock, MultiGrant, RwLock, Slot, WriteGrant
-from ._node import Connecting, Event, Health, Node, connect
+from ._node import Connecting, Event, Health, Node, connect, notify_systemd
 from ._operators import Inspector, Steering
 from ._partitions import Partition, Partitions
 from ._rate import RateLimit
@@ -59,6 +59,7 @@ __all__ = [
     "Inspector",
     "InvalidInput",
     "Item",
+    "ItemId",
     "Job",
     "LastRun",
     "Leader",
@@ -93,9 +94,11 @@ __all__ = [
     "WorkSet",
     "WriteGrant",
     "connect",
+    "notify_systemd",
 ]
 
-# Tracebacks and `help` show the names that users write.
+# Tracebacks show the names that users write. Other classes keep their modules, because `inspect`
+# and `typing` look there for their sources and hints.
 for _name in __all__:
-    if isinstance(globals()[_name], type):
+    if isinstance(globals()[_name], type) and issubclass(globals()[_name], Exception):
         globals()[_name].__module__ = __name__

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable
 from dataclasses import dataclass
-from typing import Any, Callable, Literal
+from typing import Any, Callable, Literal, Optional
 
 from . import _handlers, _native
 from ._errors import Closed, Forked
 from ._grant import Acquirable, Grant
 from ._handle import Handle, M, Stream, waits
 from ._values import Duration
-from ._waiting import Async, Blocking
+from ._waiting import Blocking
 
 
 @dataclass(frozen=True)
@@ -19,7 +18,7 @@ class Leader:
     """The leader of an election, as another process sees it. That gives no right to act."""
 
     node: str
-    address: str | None
+    address: Optional[str]
     term: int
     """The token of its grant."""
 
@@ -58,7 +57,7 @@ class Election(Acquirable["Term[M]", M]):
 
     @waits
     async def run(
-        self, work: Callable[[Term[Blocking]], object] | Callable[[Term[Async]], Awaitable[object]]
+        self, work: Callable[[Term[M]], object] | Callable[[Term[Blocking]], object]
     ) -> None:
         """Calls ``work(term)`` whenever this node leads, until it returns or the node stops.
 
@@ -82,6 +81,15 @@ class Election(Acquirable["Term[M]", M]):
     async def campaign(self, timeout: Duration | None = None) -> Term[M]:
         """Stands until this node is elected. `Timeout` or a cancellation withdraws it."""
         return await self._campaign(timeout)
+
+    @waits
+    async def transfer_to(self, node: str) -> None:
+        """Ends the term of this node with the reason ``transferred``, in favour of ``node``.
+
+        That candidate leads once the term is released. Raises `InvalidInput`, and changes nothing,
+        if this node does not lead or ``node`` does not campaign.
+        """
+        await self._call(self._election.transfer_to(node))
 
     def leading(self) -> Grant[M] | None:
         """The grant of this node if it leads at this instant, else ``None``. This asks no store.

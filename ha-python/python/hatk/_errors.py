@@ -2,6 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
+
+from . import _native
+from ._green import is_kill
+
 
 class Error(Exception):
     """The base of all exceptions of hatk."""
@@ -70,29 +75,32 @@ class Forked(Closed):
     kind = "forked"
 
 
-_CLASSES: dict[str, type[Error]] = {
-    "closed": Closed,
-    "denied": Denied,
-    "forked": Forked,
-    "in-use": Conflict,
-    "invalid-input": InvalidInput,
-    "recovering": Unavailable,
-    "session-lost": Unavailable,
-    "timeout": Timeout,
-    "too-large": InvalidInput,
-    "unavailable": Unavailable,
-    "unsupported": Unsupported,
-}
-
-
-def from_native(kind: str, message: str, maybe_applied: bool) -> Error:
-    """Makes the exception for an error of the native module, which calls this."""
-    error = _CLASSES.get(kind, Error)(message)
-    error.kind, error.maybe_applied = kind, maybe_applied
-    return error
+# The native module calls these, so none may have a constructor that is written in Python.
+_native.set_exceptions(
+    {
+        "closed": Closed,
+        "denied": Denied,
+        "error": Error,
+        "forked": Forked,
+        "in-use": Conflict,
+        "invalid-input": InvalidInput,
+        "recovering": Unavailable,
+        "session-lost": Unavailable,
+        "timeout": Timeout,
+        "too-large": InvalidInput,
+        "unavailable": Unavailable,
+        "unsupported": Unsupported,
+    }
+)
 
 
 def lost(what: str, reason: str, phrase: str) -> Lost:
     error = Lost(f"{what} is lost: {phrase}")
     error.reason = reason
     return error
+
+
+def is_interruption(error: BaseException) -> bool:
+    """Whether it stops the work from outside. Every other exception is a failure of the work."""
+    stops = (KeyboardInterrupt, GeneratorExit, asyncio.CancelledError)
+    return isinstance(error, stops) or is_kill(error)

@@ -7,17 +7,18 @@ import sys
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from . import _native
+from ._blocks import Place
 from ._errors import Lost, Timeout, lost
 from ._green import current_thread
-from ._handle import Block, Handle, M, waits
+from ._handle import Block, Handle, M, Self, waits
 from ._values import Duration
-from ._waiting import Alarm, Async
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
+from ._waiting import Alarm, Async, Blocking
 
 # The endings that the holder itself brings about.
 _LET_GO = ("released", "downgraded")
+
+_BlockingGrant = TypeVar("_BlockingGrant", bound="Grant[Blocking]")
+_AsyncGrant = TypeVar("_AsyncGrant", bound="Grant[Async]")
 
 
 class Grant(Handle[M], Block[Any]):
@@ -27,7 +28,7 @@ class Grant(Handle[M], Block[Any]):
     body of an ``async with``, which then raises `Lost`. A blocking body cannot be cancelled, so it
     calls `check`; leaving the block raises `Lost` too. An exception of the body itself goes first.
 
-    A grant that is garbage collected is released in the background.
+    Keep a reference. A grant that is garbage collected is released, with a warning in the log.
     """
 
     def __init__(self, parent: Handle[M], guard: _native.Guard) -> None:
@@ -36,9 +37,9 @@ class Grant(Handle[M], Block[Any]):
         self._interruption: Interruption | None = None
 
     if TYPE_CHECKING:
-
-        def __enter__(self) -> Self: ...
-        async def __aenter__(self) -> Self: ...
+        # Unlike `Self`, these refuse the statement of the other mode.
+        def __enter__(self: _BlockingGrant) -> _BlockingGrant: ...  # noqa: PYI019
+        async def __aenter__(self: _AsyncGrant) -> _AsyncGrant: ...  # noqa: PYI019
 
     @property
     def name(self) -> str:
@@ -178,14 +179,19 @@ class Acquirable(Handle[M], Block[G], Generic[G, M]):
 
     def __init__(self, parent: Handle[M], subject: str) -> None:
         super().__init__(parent, subject)
-        self._blocks: list[tuple[object, G]] = []
+        self._blocks: list[tuple[Place, G]] = []
+
+    if TYPE_CHECKING:
+
+        def __enter__(self: Acquirable[G, Blocking]) -> G: ...
+        async def __aenter__(self: Acquirable[G, Async]) -> G: ...
 
     async def _acquire_for_block(self) -> G:
         raise NotImplementedError
 
     async def _enter(self) -> G:
         grant = await self._acquire_for_block()
-        block = (self._runner(), grant)
+        block = (self._place(), grant)
         try:
             self._blocks.append(block)
             await grant._enter()
@@ -197,17 +203,20 @@ class Acquirable(Handle[M], Block[G], Generic[G, M]):
         return grant
 
     async def _exit(self, error: BaseException | None) -> None:
-        runner, blocks = self._runner(), self._blocks[:]
-        own = [block for block in blocks if block[0] == runner]
-        # Frameworks leave a block on another thread or task than the one that has entered it.
-        if not own and len(blocks) != 1:
+        blocks = self._blocks[::-1]
+        block = blocks[0] if len(blocks) == 1 else self._block_that_ends(blocks)
+        self._blocks.remove(block)
+        await block[1]._exit(error)
+
+    def _block_that_ends(self, latest_first: list[tuple[Place, G]]) -> tuple[Place, G]:
+        here = self._place()
+        block = max(latest_first, key=lambda it: here.closeness(it[0]), default=None)
+        if block is None or here.closeness(block[0]) == 0:
             raise RuntimeError(
                 f"cannot tell which block of {self._subject} ends here: "
                 "make a handle for each block, or use `acquire` and `release`"
             )
-        block = (own or blocks)[-1]
-        self._blocks.remove(block)
-        await block[1]._exit(error)
+        return block
 
-    def _runner(self) -> object:
-        return asyncio.current_task() if isinstance(self._mode, Async) else current_thread()
+    def _place(self) -> Place:
+        return Place(asyncio.current_task() if isinstance(self._mode, Async) else current_thread())

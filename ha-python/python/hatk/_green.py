@@ -45,6 +45,12 @@ def current_thread() -> int:
     return id(current) if is_green else threading.get_ident()
 
 
+def is_kill(error: BaseException) -> bool:
+    """Whether it is the exception by which a green thread is killed."""
+    greenlet = sys.modules.get("greenlet")
+    return greenlet is not None and isinstance(error, greenlet.GreenletExit)
+
+
 def _runs_on_eventlet() -> bool:
     eventlet = sys.modules.get("eventlet")
     if eventlet is None or not hasattr(eventlet, "getcurrent"):

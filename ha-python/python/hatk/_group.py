@@ -3,24 +3,23 @@
 from __future__ import annotations
 
 import dataclasses
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Callable, Literal, Optional
 
 from . import _native
-from ._handle import Block, Handle, M, Stream, waits
-from ._values import Duration, whole
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
+from ._errors import Timeout
+from ._handle import Block, Handle, M, Self, Stream, waits
+from ._values import Duration, seconds, span, whole
 
 
 @dataclass(frozen=True)
 class Profile:
     """Describes a member to the others. It has at most 16 KiB as a whole."""
 
-    address: str | None = None
-    zone: str | None = None
+    address: Optional[str] = None
+    zone: Optional[str] = None
     roles: Sequence[str] = ()
     labels: Mapping[str, str] = field(default_factory=dict)
     """Up to 64, with values of up to 1,024 bytes."""
@@ -45,8 +44,8 @@ class Member:
     node: str
     incarnation: int
     """Identifies this stay of the node in the group. It is larger than all earlier ones."""
-    address: str | None
-    zone: str | None
+    address: Optional[str]
+    zone: Optional[str]
     roles: Sequence[str]
     labels: Mapping[str, str]
     weight: int
@@ -65,7 +64,7 @@ class Change:
     """A change of a group. ``resynced`` comes first, and after each gap in the news."""
 
     kind: Literal["joined", "left", "updated", "restarted", "resynced"]
-    member: Member | None
+    member: Optional[Member]
     """The member that it concerns; ``None`` for ``resynced``."""
     members: Mapping[str, Member]
     """All members after the change, by node."""
@@ -103,6 +102,14 @@ class Membership(Handle[M], Block[Any]):
         """Reports that this member has ``version`` of ``subject``, for `Group.barrier`."""
         labels = {**self._profile.labels, f"version.{subject}": str(version)}
         await self._update(dataclasses.replace(self._profile, labels=labels))
+
+    def ready_while_fed(self, limit: Duration) -> None:
+        """Shows this member as not ready while `feed` was not called for ``limit``."""
+        self._membership.ready_while_fed(span(limit))
+
+    def feed(self) -> None:
+        """Gives the sign of life that `ready_while_fed` asks for."""
+        self._membership.feed()
 
     @waits
     async def leave(self) -> None:
@@ -151,11 +158,38 @@ class Group(Handle[M]):
         return _by_node(await self._call(self._group.wait_for(whole("a count", count)), timeout))
 
     @waits
-    async def barrier(
-        self, subject: str, version: int, *, min_members: int = 1, timeout: Duration | None = None
+    async def wait_until(
+        self, wanted: Callable[[Mapping[str, Member]], object], timeout: Duration | None = None
     ) -> dict[str, Member]:
-        """Waits until all members that are not drained have `reached` this version or a later."""
-        barrier = self._group.barrier(subject, version, whole("min_members", min_members))
+        """Waits until ``wanted(members)`` is true, and returns those members."""
+        began, limit, changes = time.monotonic(), seconds(timeout), self.changes()
+        try:
+            while True:
+                left = None if limit is None else max(began + limit - time.monotonic(), 0)
+                members = (await changes._take(left)).members
+                if wanted(members):
+                    return dict(members)
+        except Timeout:
+            raise self._timed_out(limit) from None
+        finally:
+            changes.close()
+
+    @waits
+    async def barrier(
+        self,
+        subject: str,
+        version: int,
+        *,
+        min_members: int = 1,
+        quorum: int | None = None,
+        timeout: Duration | None = None,
+    ) -> dict[str, Member]:
+        """Waits until all members that are not drained have `reached` this version or a later.
+
+        With ``quorum`` it is enough that so many have.
+        """
+        least, quorum = whole("min_members", min_members), quorum and whole("a quorum", quorum)
+        barrier = self._group.barrier(subject, version, least, quorum)
         return _by_node(await self._call(barrier, timeout))
 
     def changes(self) -> Stream[Change, M]:

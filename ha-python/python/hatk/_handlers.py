@@ -7,13 +7,14 @@ import contextlib
 import contextvars
 import inspect
 import threading
-from collections.abc import Collection, Coroutine
+from collections.abc import Awaitable, Collection, Coroutine
+from types import AsyncGeneratorType, GeneratorType
 from typing import Any, Callable
 
-from ._errors import Closed, Lost
+from ._errors import Closed, Lost, is_interruption
 from ._grant import Grant, Interruption
 from ._handle import Handle
-from ._waiting import BLOCKING, Async
+from ._waiting import ASYNC, BLOCKING, Async
 
 Handler = Callable[[Any], object]
 
@@ -22,26 +23,29 @@ class BadHandler(TypeError):
     """A handler cannot be called in its form. That is a mistake of the program, not of the work."""
 
 
+class InnerCancellation(RuntimeError):
+    """Stands for a ``CancelledError`` that a handler has raised without being cancelled."""
+
+    def __init__(self) -> None:
+        super().__init__("the handler has awaited something that was cancelled")
+
+
 def check(handle: Handle[Any], handler: Handler) -> None:
     if not callable(handler):
         raise BadHandler(f"the handler of {handle._subject} is no function: {handler!r}")
-    if _is_coroutine_function(handler) and not isinstance(handle._mode, Async):
+    if is_coroutine_function(handler) and not isinstance(handle._mode, Async):
         raise BadHandler(
             f"the handler of {handle._subject} is a coroutine function: "
-            "open its node with `async with hatk.connect(...)`"
+            "open its node with `async with hatk.connect(...)`, or use `node.as_async()`"
+        )
+    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        raise BadHandler(
+            f"the handler of {handle._subject} has a `yield`, so a call would not run it"
         )
 
 
-async def call(handler: Handler, grant: Grant[Any]) -> object:
-    """Returns the result of ``handler(grant)``. A loss cancels a coroutine, and raises `Lost`.
-
-    The handler does not begin if the grant has ended while it waited for Python.
-    """
-    if _is_coroutine_function(handler):
-        return await _call_coroutine(handler, grant)
-    if isinstance(grant._mode, Async):
-        return await _call_on_thread(handler, grant._for_thread())
-    return _call_plain(handler, grant)
+def is_coroutine_function(handler: Handler) -> bool:
+    return any(map(inspect.iscoroutinefunction, (handler, type(handler).__call__)))
 
 
 def is_loss_of(grant: Grant[Any], error: BaseException) -> bool:
@@ -49,64 +53,149 @@ def is_loss_of(grant: Grant[Any], error: BaseException) -> bool:
     return isinstance(error, (Lost, Closed)) and not grant.is_valid
 
 
-def _is_coroutine_function(handler: Handler) -> bool:
-    return any(map(inspect.iscoroutinefunction, (handler, type(handler).__call__)))
+def is_failure(error: BaseException) -> bool:
+    """Whether an exception of a handler counts against its work."""
+    return not is_interruption(error) and not isinstance(error, BadHandler)
 
 
-def _call_plain(handler: Handler, grant: Grant[Any]) -> object:
+def ends_the_loop(error: BaseException) -> bool:
+    """Whether it goes on to the caller of ``run``. ``sys.exit`` does, after it has counted."""
+    return not is_failure(error) or isinstance(error, SystemExit)
+
+
+async def call(handler: Handler, grant: Grant[Any]) -> object:
+    """Returns the result of ``handler(grant)``. A loss cancels a coroutine, and raises `Lost`.
+
+    The handler does not begin if the grant has ended while it waited for Python. A
+    ``CancelledError`` always means that the caller was cancelled.
+    """
+    if not isinstance(grant._mode, Async):
+        return call_plain(handler, grant, None)
+    if is_coroutine_function(handler):
+        return await _in_task(call_coroutine(handler, grant))
+    loop, twin = asyncio.get_running_loop(), grant._twin(BLOCKING)
+    return await on_thread(grant, lambda: call_plain(handler, twin, loop), grant._guard.interrupt)
+
+
+def call_plain(
+    handler: Handler, grant: Grant[Any], loop: asyncio.AbstractEventLoop | None
+) -> object:
+    """Calls it on this thread. If it returns an awaitable, that runs on ``loop``."""
     grant.check()
-    result = handler(grant)
+    try:
+        result = handler(grant)
+    except asyncio.CancelledError as error:
+        raise InnerCancellation from error
+    if result is None:
+        return None
+    if loop is not None and _is_pending(result):
+        # As in `lambda attempt: handle(attempt, extra)`, whose coroutine awaits this very handle.
+        grant._use(ASYNC)
+        work = _outcome_of(_in_task(call_coroutine(lambda _: result, grant)))
+        return asyncio.run_coroutine_threadsafe(work, loop).result().unwrap()
     if inspect.iscoroutine(result):
         result.close()
         raise BadHandler(
             f"the handler of {grant._subject} has returned a coroutine: "
-            "define it by `async def`, and bind arguments by `functools.partial`"
+            "open its node with `async with hatk.connect(...)`, or use `node.as_async()`"
         )
-    return result
+    if _is_pending(result):
+        raise TypeError(
+            f"the handler has returned {type(result)}, which a blocking node cannot await"
+        )
+    return _refuse_lazy(result)
 
 
-async def _call_coroutine(handler: Callable[[Any], Any], grant: Grant[Any]) -> object:
+async def call_coroutine(handler: Callable[[Any], Any], grant: Grant[Any]) -> object:
+    """Awaits it in this task, which a loss cancels."""
     grant.check()
     interruption = Interruption(grant._guard)
     try:
         result = await handler(grant)
+        # Only once for other awaitables: the model of an ORM may await to itself.
+        if _is_pending(result):
+            result = await result
+        while inspect.iscoroutine(result):
+            result = await result
     except BaseException as error:
         if interruption.end(error):
             grant.check()
         raise
     interruption.end(None)
+    return _refuse_lazy(result)
+
+
+def _is_pending(result: object) -> bool:
+    """Whether it runs only once it is awaited. A task runs by itself."""
+    return inspect.isawaitable(result) and not asyncio.isfuture(result)
+
+
+def _refuse_lazy(result: object) -> object:
+    if isinstance(result, (GeneratorType, AsyncGeneratorType, map, filter)):
+        raise TypeError(f"the handler has returned {type(result)}, whose work has not run")
     return result
 
 
-async def _call_on_thread(handler: Handler, grant: Grant[Any]) -> object:
-    loop = asyncio.get_running_loop()
-    ended: asyncio.Future[None] = loop.create_future()
-    results: list[object] = []
-    errors: list[BaseException] = []
+class _Outcome:
+    """Carries a result or any exception. In a task, ``SystemExit`` would end the event loop."""
 
-    def work() -> None:
+    def __init__(self, result: object = None, error: BaseException | None = None) -> None:
+        self.result, self.error = result, error
+
+    def unwrap(self) -> object:
+        # Taken out, because its traceback refers to this object.
+        error, self.error = self.error, None
+        if error is not None:
+            raise error
+        return self.result
+
+
+async def _outcome_of(work: Awaitable[object]) -> _Outcome:
+    try:
+        return _Outcome(await work)
+    except BaseException as error:
+        return _Outcome(error=error)
+
+
+async def _in_task(work: Coroutine[Any, Any, object]) -> object:
+    """Awaits it in a task of its own, to tell a cancellation of the caller from an inner one."""
+    task = asyncio.get_running_loop().create_task(_outcome_of(work))
+    try:
+        await _outlast([task], task.cancel)
+    finally:
+        # The task may have been cancelled before its first step.
+        if task.done():
+            work.close()
+    try:
+        return task.result().unwrap()
+    except asyncio.CancelledError as error:
+        raise InnerCancellation from error
+
+
+async def on_thread(
+    handle: Handle[Any], work: Callable[[], object], stop: Callable[[], object]
+) -> object:
+    """Returns ``work()`` from a new thread. A cancellation calls ``stop``, and waits for it."""
+    loop = asyncio.get_running_loop()
+    ended: asyncio.Future[_Outcome] = loop.create_future()
+
+    def main() -> None:
         try:
-            results.append(_call_plain(handler, grant))
+            outcome = _Outcome(work())
         except BaseException as error:
-            errors.append(error)
+            outcome = _Outcome(error=error)
         # Repeated Ctrl-C closes the loop without waiting for this thread.
         with contextlib.suppress(RuntimeError):
-            loop.call_soon_threadsafe(ended.set_result, None)
+            loop.call_soon_threadsafe(ended.set_result, outcome)
 
-    _thread(grant, work).start()
-    try:
-        await asyncio.wait([ended])
-    except asyncio.CancelledError:
-        # The work has to end before the grant is released.
-        grant._guard.interrupt()
-        await _outlast([ended])
-        raise
-    if errors:
-        raise errors.pop()
-    return results.pop()
+    new_thread(handle, main).start()
+    await _outlast([ended], stop)
+    return ended.result().unwrap()
 
 
-async def _outlast(futures: Collection[asyncio.Future[None]]) -> None:
+async def _outlast(
+    futures: Collection[asyncio.Future[Any]], on_cancellation: Callable[[], object] = lambda: None
+) -> None:
     """Waits for all of them also through cancellations, as a ``TaskGroup`` does."""
     cancellation = None
     while pending := [future for future in futures if not future.done()]:
@@ -114,12 +203,13 @@ async def _outlast(futures: Collection[asyncio.Future[None]]) -> None:
             await asyncio.wait(pending)
         except asyncio.CancelledError as error:
             cancellation = error
+            on_cancellation()
     if cancellation is not None:
         raise cancellation
 
 
-def _thread(grant: Grant[Any], work: Callable[[], None]) -> threading.Thread:
-    context, name = contextvars.copy_context(), f"hatk {grant._subject}"
+def new_thread(handle: Handle[Any], work: Callable[[], object]) -> threading.Thread:
+    context, name = contextvars.copy_context(), f"hatk {handle._subject}"
     return threading.Thread(target=context.run, args=(work,), name=name, daemon=True)
 
 
@@ -151,7 +241,7 @@ class Crew:
         else:
             self._threads = [thread for thread in self._threads if thread.is_alive()]
             # Listed first, because Ctrl-C can end `start` after the thread has begun.
-            self._threads.append(_thread(grant, lambda: BLOCKING.run(member())))
+            self._threads.append(new_thread(grant, lambda: BLOCKING.run(member())))
             self._threads[-1].start()
 
     async def end(self) -> None:

@@ -6,10 +6,11 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
-from typing import Any, Literal
+from typing import Any, Literal, Optional, Union
+from uuid import UUID
 
 from . import _native
-from ._errors import Lost, Unavailable, lost
+from ._errors import Lost, Unavailable, is_interruption, lost
 from ._grant import Grant
 from ._handle import Handle, M, waits
 from ._values import Duration, describe, since_1970, span, to_json, whole
@@ -17,18 +18,28 @@ from ._values import Duration, describe, since_1970, span, to_json, whole
 # The pause before a block tries again to complete its claim, in seconds.
 _RETRY = 0.1
 
+ItemId = Union[str, int, UUID]
+"""A text of 1 to 200 bytes. A number or a UUID stands for its text, so 17 is ``"17"``."""
+
+
+def id_text(id: ItemId) -> str:
+    if isinstance(id, str):
+        return id
+    if isinstance(id, bool) or not isinstance(id, (int, UUID)):
+        raise TypeError(f"the id of an item is a str, an int or a UUID, not {type(id).__name__}")
+    return str(id if isinstance(id, UUID) else int(id))
+
 
 @dataclass(frozen=True)
 class Item:
     """An item to be added."""
 
-    id: str
-    """Any text of 1 to 200 bytes."""
+    id: ItemId
     payload: Any = None
     """Anything that ``json`` can write, up to 32 KiB."""
     priority: int = 0
     """From -128 to 127. Items with a higher one are claimed first."""
-    start: Duration | datetime | None = None
+    start: Union[Duration, datetime, None] = None
     """A delay or a time, before which it is not claimed."""
     headers: Mapping[str, str] = field(default_factory=dict)
     """Texts that each attempt gets beside the payload, such as the context of a trace."""
@@ -36,7 +47,7 @@ class Item:
     def _to_native(self) -> dict[str, object]:
         start = self.start
         return {
-            "id": self.id,
+            "id": id_text(self.id),
             "payload": to_json(self.payload),
             "priority": whole("a priority", self.priority, -128, 127),
             "headers": dict(self.headers),
@@ -64,10 +75,11 @@ class StoredItem(Status):
     payload: Any = None
     headers: Mapping[str, str] = field(default_factory=dict)
     priority: int = 0
-    due: datetime | None = None
+    due: Optional[datetime] = None
     """When it can be claimed, while it waits for its start or for a retry."""
     attempts: int = 0
     failures: int = 0
+    abandonments: int = 0
 
 
 class PermanentFailure(Exception):
@@ -85,6 +97,14 @@ class RetryLater(Exception):
         if isinstance(when, datetime):
             when = max(when.astimezone(timezone.utc) - datetime.now(timezone.utc), timedelta(0))
         self.delay = span(when)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # The default would pass `args` to the constructor, and they lack the delay.
+        return _unpickle, (type(self), self.args), vars(self)
+
+
+def _unpickle(cls: type[RetryLater], args: tuple[object, ...]) -> RetryLater:
+    return cls.__new__(cls, *args)
 
 
 def failure_of(error: BaseException) -> dict[str, object]:
@@ -106,14 +126,18 @@ class Attempt(Grant[M]):
     """How often the item was claimed, this attempt included."""
     failures: int
     """How often the item has failed so far."""
+    abandonments: int
+    """How often a worker has died with the item."""
 
     def __init__(
-        self, parent: Handle[M], guard: _native.Guard, extender: _native.Guard | _native.Outcome
+        self,
+        parent: Handle[M],
+        guard: _native.Guard,
+        facts: tuple[Any, ...],
+        extender: _native.Guard | _native.Outcome,
     ) -> None:
         super().__init__(parent, guard)
-        facts = guard.facts()
-        self.id, self.headers, self._json = facts["id"], facts["headers"], facts["payload"]
-        self.number, self.failures = facts["number"], facts["failures"]
+        self.id, self._json, self.headers, self.number, self.failures, self.abandonments = facts
         # Not decoded here, so that a payload fails its own item and not the runner.
         self._decoded: list[Any] = []
         self._subject, self._extender = f"item {self.id!r} of {parent._subject}", extender
@@ -147,8 +171,8 @@ class Claim(Attempt[M]):
     has finished can still `complete` it while the node stops.
     """
 
-    def __init__(self, parent: Handle[M], guard: _native.Guard) -> None:
-        super().__init__(parent, guard, guard)
+    def __init__(self, parent: Handle[M], guard: _native.Guard, facts: tuple[Any, ...]) -> None:
+        super().__init__(parent, guard, facts, guard)
         self._is_settled = False
 
     @waits
@@ -186,7 +210,7 @@ class Claim(Attempt[M]):
         try:
             if loss is None and error is None:
                 await self._complete_through_outages()
-            elif loss is None and isinstance(error, Exception):
+            elif loss is None and error is not None and not is_interruption(error):
                 await self._fail(failure_of(error))
         except Lost as late:
             return late

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Awaitable
 from dataclasses import dataclass
-from datetime import datetime
-from typing import Callable
+from datetime import datetime, timedelta
+from typing import Callable, Optional
 
 from . import _handlers, _native
-from ._errors import Closed, Error, Forked, Lost, Unavailable, lost
+from ._errors import Closed, Error, Forked, Lost, Unavailable, is_interruption, lost
 from ._grant import Grant
 from ._handle import Handle, M, waits
-from ._values import Duration, describe, moment
-from ._waiting import Async, Blocking
+from ._values import Duration, describe, moment, since_1970
+from ._waiting import Blocking
 
 _log = logging.getLogger("hatk")
 
@@ -26,12 +25,12 @@ class LastRun:
     node: str
     token: int
     began: datetime
-    finished: datetime | None
+    finished: Optional[datetime]
     """``None`` if it was cut short."""
-    failure: str | None
+    failure: Optional[str]
     timed_out: bool
     """Whether it has failed because of the ``deadline`` of its job."""
-    requested_by: str | None
+    requested_by: Optional[str]
 
 
 class Run(Grant[M]):
@@ -91,7 +90,7 @@ class Run(Grant[M]):
 
     async def _conclude(self, error: BaseException | None) -> Lost | None:
         loss = self._unwanted_loss()
-        has_ended_itself = self.is_valid and (error is None or isinstance(error, Exception))
+        has_ended_itself = self.is_valid and (error is None or not is_interruption(error))
         if has_ended_itself or self.loss == "overdue":
             try:
                 await self._finish(None if error is None else describe(error))
@@ -109,13 +108,13 @@ class Job(Handle[M]):
 
     @waits
     async def run(
-        self, work: Callable[[Run[Blocking]], object] | Callable[[Run[Async]], Awaitable[object]]
+        self, work: Callable[[Run[M]], object] | Callable[[Run[Blocking]], object]
     ) -> None:
         """Calls ``work(run)`` for each run that this node gets, until the node stops.
 
-        An exception is logged and recorded, and the job goes on with its next time. A loss or the
-        deadline cancels a coroutine, and that run is not repeated. A plain function learns of these
-        by ``run.check()``.
+        An exception is logged and recorded, and the job goes on with its next time. ``SystemExit``
+        is recorded, and then ends this call. A loss or the deadline cancels a coroutine, and that
+        run is not repeated. A plain function learns of these by ``run.check()``.
         """
         _handlers.check(self, work)
         while True:
@@ -141,6 +140,11 @@ class Job(Handle[M]):
         guard = await self._call(self._job.begin_if_due(), timeout)
         return None if guard is None else Run(self, guard)
 
+    def next_after(self, time: datetime) -> datetime | None:
+        """The first time of the schedule after ``time``, or ``None``. This asks no store."""
+        millis = self._job.next_after(since_1970(time) // timedelta(milliseconds=1))
+        return None if millis is None else moment(millis)
+
     @waits
     async def forget_last_run(self) -> None:
         """Forgets all runs. Call it after a node with a clock far ahead has recorded one."""
@@ -150,9 +154,9 @@ class Job(Handle[M]):
         failure = None
         try:
             await _handlers.call(work, run)
-        except _handlers.BadHandler:
-            raise
-        except Exception as error:
+        except BaseException as error:
+            if not _handlers.is_failure(error):
+                raise
             failure = error
             if not _handlers.is_loss_of(run, error):
                 _log.exception("the run of %s for %s has failed", self._subject, run.due)
@@ -162,3 +166,5 @@ class Job(Handle[M]):
             problem = error
         if problem is not None:
             _log.warning("the run for %s has not finished: %s", run.due, problem)
+        if failure is not None and _handlers.ends_the_loop(failure):
+            raise failure

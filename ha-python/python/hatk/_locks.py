@@ -40,7 +40,14 @@ class Lock(Acquirable[G, M], Generic[G, M]):
 
     @waits
     async def try_acquire(self) -> G | None:
-        """Takes the lock if it is free, else returns ``None``. An outage raises `Unavailable`."""
+        """Takes the lock if it is free, else returns ``None``. An outage raises `Unavailable`.
+
+        The lock is held only as long as the grant is kept::
+
+            if grant := lock.try_acquire():
+                with grant:
+                    ...
+        """
         guard = await self._call(self._lock.acquire(False))
         return None if guard is None else self._grant(self, guard)
 

@@ -6,10 +6,13 @@ import contextlib
 import logging
 import os
 import threading
+import traceback
 
 from . import _native
 from ._errors import Forked
 from ._waiting import BLOCKING
+
+THREAD = "hatk logging"
 
 _logger = logging.getLogger("hatk")
 # After this many seconds at most, the native module learns of a new level.
@@ -43,7 +46,7 @@ class _Pump:
 
     def start(self) -> None:
         self._records = _native.log_records()
-        threading.Thread(target=self._run, name="hatk logging", daemon=True).start()
+        threading.Thread(target=self._run, name=THREAD, daemon=True).start()
 
     def flush(self) -> None:
         while self._deliver(0):
@@ -60,8 +63,12 @@ class _Pump:
         polled = self._records and BLOCKING.run(BLOCKING.poll(self._records, timeout))
         if polled:
             level, module, message = polled[0]
-            if module != _RUNNER:
-                _logger.log(level, "%s", message, extra={"rust_module": module})
+            try:
+                if module != _RUNNER:
+                    _logger.log(level, "%s", message, extra={"rust_module": module})
+            except Exception:
+                # A filter or a handler of the service must not end this thread.
+                traceback.print_exc()
         return bool(polled)
 
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
+import threading
 from collections.abc import Generator, Iterable, Mapping
 from dataclasses import dataclass
 from types import TracebackType
-from typing import Any, Literal, cast
+from typing import Any, Literal, Optional, cast
 
 from . import _log, _native
 from ._election import Election
@@ -19,7 +20,7 @@ from ._handle import Handle, M, Stream, waits
 from ._job import Job
 from ._locks import Lock, MultiGrant, RwLock, Slot
 from ._operators import Inspector, Steering
-from ._partitions import Partitions
+from ._partitions import Partitions, planner_of
 from ._rate import RateLimit
 from ._store import Store
 from ._values import Duration, span, whole
@@ -67,7 +68,7 @@ def connect(
             "node": node,
             "ttl": span(ttl),
             "password": password,
-            "password_file": password_file,
+            "password_file": password_file and os.fspath(password_file),
             "connect_timeout": span(connect_timeout),
             "capabilities": _texts(capabilities),
             "require": require,
@@ -75,6 +76,11 @@ def connect(
             "heartbeat": span(heartbeat),
         }
     )
+
+
+def notify_systemd(state: str) -> None:
+    """Sends ``READY=1``, ``WATCHDOG=1`` or another state to systemd, if that has asked for them."""
+    _native.notify_systemd(state)
 
 
 class Connecting:
@@ -136,7 +142,7 @@ _CLOSE_TIMEOUT = 5.0
 class Health:
     """How a node is doing."""
 
-    session: Literal["healthy", "suspect"] | None
+    session: Optional[Literal["healthy", "suspect"]]
     """``suspect`` while a renewal is late, and ``None`` while there is no session."""
     recovering: bool
     """Whether the store holds back new grants, because it may have forgotten some."""
@@ -164,7 +170,16 @@ class Node(Handle[M]):
     """
 
     def __init__(self, node: _native.Node, mode: M) -> None:
-        self._node, self._mode, self._subject = node, mode, f"node {node.name()!r}"
+        self._node, self._subject = node, f"node {node.name()!r}"
+        self._use(mode)
+
+    def as_blocking(self) -> Node[Blocking]:
+        """The same connection with calls that block, for a thread of an asyncio service."""
+        return Node(self._node, BLOCKING)
+
+    def as_async(self) -> Node[Async]:
+        """The same connection with calls that are awaited, on any event loop."""
+        return Node(self._node, ASYNC)
 
     @property
     def name(self) -> str:
@@ -259,6 +274,9 @@ class Node(Handle[M]):
         min_members: int = 1,
         shrinking: bool = False,
         restart_work: Duration | None = None,
+        planner: Literal["sticky", "rendezvous"] | Mapping[int, str] = "sticky",
+        standbys: int = 0,
+        requires: Mapping[range, Mapping[str, str]] | None = None,
     ) -> Partitions[M]:
         """``count`` partitions of this name. Give all nodes the same options.
 
@@ -271,6 +289,12 @@ class Node(Handle[M]):
             shrinking: Lets this node join with a smaller count than the others have.
             restart_work: Calls work again that has ended early, after this pause. The pause doubles
                 with each restart, up to a minute.
+            planner: ``sticky`` shares evenly, and moves as few partitions as it can. ``rendezvous``
+                decides by hashes alone. A map names the only node for each partition.
+            standbys: How many nodes in other zones stand by for each partition.
+            requires: Conditions for the owners of some partitions, as in
+                ``{range(4): {"role": "gpu"}}``. The keys are ``role``, ``zone``, ``node`` and
+                ``label.NAME``.
         """
         options = {
             "profile": profile or Profile(),
@@ -279,6 +303,7 @@ class Node(Handle[M]):
             "keep_for": span(keep_for),
             "min_members": whole("min_members", min_members),
             "shrinking": shrinking,
+            "planner": planner_of(planner, standbys, requires or {}),
         }
         return Partitions(self, name, whole("a count", count), options, restart_work)
 
@@ -380,6 +405,16 @@ class Node(Handle[M]):
         """Gives the sign of life that the ``heartbeat`` of `connect` asks for."""
         self._node.feed()
 
+    @waits
+    async def raise_token_base(self, base: int) -> int:
+        """Makes all tokens larger than ``base``, after a restore. Returns the base in force.
+
+        A node reads the base when it opens a session. So call this while no other node runs.
+        """
+        return int(
+            await self._call(self._node.raise_token_base(whole("a base", base, 0, 2**64 - 1)))
+        )
+
     def stop(self, timeout: Duration = _CLOSE_TIMEOUT) -> None:
         """Begins to `close`, and returns at once. Call this from a signal handler.
 
@@ -397,8 +432,15 @@ class Node(Handle[M]):
         runs of jobs go on, and can still lock, add items, use the store and take a rate. Locks
         end when that work has finished, or a second before ``timeout``. After ``timeout`` the
         session is closed in any case, and `Timeout` names what was still held.
+
+        As a hook of ``atexit`` it raises no `Timeout`, and waits only if daemon threads run.
         """
-        await self._close(timeout)
+        main = threading.main_thread()
+        if main.is_alive() or threading.current_thread() is not main:
+            return await self._close(timeout)
+        is_alone = all(it is main or it.name == _log.THREAD for it in threading.enumerate())
+        with contextlib.suppress(Timeout):
+            await self._close(0 if is_alone else timeout)
 
     async def _close(self, timeout: Duration) -> None:
         try:

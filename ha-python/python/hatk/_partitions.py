@@ -6,16 +6,16 @@ import contextlib
 import functools
 import logging
 import time
-from collections.abc import Awaitable
+from collections.abc import Mapping
 from typing import Any, Callable
 
 from . import _handlers, _native
-from ._errors import Closed, Timeout
+from ._errors import Closed, InvalidInput, Timeout
 from ._grant import Grant
 from ._group import Group, Member, to_member
 from ._handle import Handle, M, Stream, waits
-from ._values import Duration, seconds, span
-from ._waiting import Async, Blocking
+from ._values import Duration, seconds, span, whole
+from ._waiting import Blocking
 
 _log = logging.getLogger("hatk")
 
@@ -73,12 +73,11 @@ class Partitions(Handle[M]):
         super().__init__(parent, f"partitions {name!r}")
         self._partitions = _native.Partitions(self._node, name, count, options)
         self._restart_after = seconds(restart_work)
+        self._ownership: _native.Ownership | None = None
 
     @waits
     async def run(
-        self,
-        work: Callable[[Partition[Blocking]], object]
-        | Callable[[Partition[Async]], Awaitable[object]],
+        self, work: Callable[[Partition[M]], object] | Callable[[Partition[Blocking]], object]
     ) -> None:
         """Joins, and calls ``work(partition)`` for each partition of this node, until it stops.
 
@@ -90,7 +89,7 @@ class Partitions(Handle[M]):
         the partition has moved, and an exception ends all work and goes on to the caller.
         """
         _handlers.check(self, work)
-        ownership = await self._call(self._partitions.join())
+        self._ownership = ownership = await self._call(self._partitions.join())
         assigned = Stream(self, ownership.assigned(), lambda guard: Partition(self, guard))
         crew, supervisor = _handlers.Crew(assigned.close), _Supervisor(work, self._restart_after)
         try:
@@ -115,6 +114,14 @@ class Partitions(Handle[M]):
         """The node that owns each partition, as far as this process knows."""
         return list(await self._call(self._partitions.owners(), timeout))
 
+    def layouts(self) -> Stream[list[str | None], M]:
+        """Yields the `owners`: at first, and after each change."""
+        return Stream(self, self._partitions.layouts(), list)
+
+    def standbys(self) -> list[int]:
+        """The partitions that this node would get next, while this handle runs. It may warm up."""
+        return [] if self._ownership is None else self._ownership.standbys()
+
     @waits
     async def route(self, key: str | bytes, timeout: Duration | None = None) -> Member | None:
         """The available member that ranks highest for ``key``. All processes choose alike."""
@@ -126,6 +133,31 @@ class Partitions(Handle[M]):
     async def announce_restart(self, within: Duration, timeout: Duration | None = None) -> None:
         """Has the partitions of this node wait for it, for the time ``within`` after it is gone."""
         await self._call(self._partitions.announce_restart(span(within)), timeout)
+
+
+def planner_of(
+    planner: str | Mapping[int, str], standbys: int, requires: Mapping[range, Mapping[str, str]]
+) -> dict[str, object]:
+    """Checks these arguments of `Node.partitions`, and converts them for the native module."""
+    if isinstance(planner, str) and planner not in ("sticky", "rendezvous"):
+        raise InvalidInput(f"cannot use the planner {planner!r}: it is sticky, rendezvous or a map")
+    if planner != "sticky" and (standbys or requires):
+        raise InvalidInput("cannot use `standbys` or `requires`: only the planner sticky has them")
+    rules = [
+        {"start": whole("a partition", ids.start), "stop": ids.stop, "key": key, "value": value}
+        for ids, conditions in requires.items()
+        for key, value in conditions.items()
+    ]
+    if len(rules) > 64 or any(ids.step != 1 for ids in requires):
+        raise InvalidInput(
+            "cannot use `requires`: it has up to 64 conditions, for ranges of step 1"
+        )
+    return {
+        "nodes": None if isinstance(planner, str) else dict(planner),
+        "is_rendezvous": planner == "rendezvous",
+        "standbys": whole("a number of standbys", standbys),
+        "requires": rules,
+    }
 
 
 class _Supervisor:
@@ -156,10 +188,10 @@ class _Supervisor:
         restarts = self._restart_after is not None
         try:
             await _handlers.call(self._work, partition)
-        except Exception as error:
+        except BaseException as error:
             if _handlers.is_loss_of(partition, error):
                 return
-            if not restarts or isinstance(error, _handlers.BadHandler):
+            if not restarts or _handlers.ends_the_loop(error):
                 raise
             _log.exception(
                 "the work of %s has failed; it restarts after a pause", partition._subject

@@ -33,3 +33,8 @@ class RateLimit(Handle[M]):
     async def try_acquire(self) -> bool:
         """Takes one use if the rate allows it now."""
         return bool(await self._call(self._limit.try_acquire()))
+
+    @waits
+    async def reset(self) -> None:
+        """Forgets all uses, and so leaves nothing of this rate limit in the store."""
+        await self._call(self._limit.reset())

@@ -5,16 +5,13 @@ from __future__ import annotations
 import contextlib
 import json
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Callable, Generic, Union
+from typing import Any, Callable, Generic, Union
 
 from . import _native
 from ._errors import Conflict, Timeout, lost
 from ._grant import Grant
-from ._handle import Handle, M, Stream, T, waits
+from ._handle import Handle, M, Self, Stream, T, waits
 from ._values import Duration, to_json
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 Fence = Union[Grant[Any], str]
 """A grant, or the `Grant.fence` of another process."""

@@ -14,6 +14,7 @@ Duration = Union[float, timedelta, str]
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _LONGEST = timedelta(days=36_500)
+_JSON = json.JSONEncoder(allow_nan=False, ensure_ascii=False, separators=(",", ":"))
 
 
 @overload
@@ -45,7 +46,7 @@ def moment(millis: int) -> datetime:
 
 
 def to_json(value: object) -> str:
-    return json.dumps(value, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
+    return _JSON.encode(value)
 
 
 def whole(what: str, number: int, least: int = 0, most: int = 2**32 - 1) -> int:
@@ -57,6 +58,10 @@ def whole(what: str, number: int, least: int = 0, most: int = 2**32 - 1) -> int:
 
 def describe(error: BaseException, with_class: bool = True) -> str:
     """The reason that is stored for a failed item or run."""
-    parts = [type(error).__name__, str(error)] if with_class else [str(error)]
+    try:
+        message = str(error)
+    except Exception:
+        message = ""
+    parts = [type(error).__name__, message] if with_class else [message]
     text = ": ".join(filter(None, parts)) or type(error).__name__
     return text.encode(errors="backslashreplace").decode()

@@ -2,32 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
-import contextlib
-import functools
 import json
-import logging
-from collections.abc import Awaitable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
+from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any, Callable
+from typing import Any, Callable, Optional, Union
 
-from . import _handlers, _native
-from ._handle import Handle, M, Stream, waits
-from ._items import (
-    Attempt,
-    Claim,
-    Item,
-    PermanentFailure,
-    RetryLater,
-    Status,
-    StoredItem,
-    failure_of,
-)
+from . import _handlers, _native, _workers
+from ._handle import Handle, M, waits
+from ._items import Attempt, Claim, Item, ItemId, Status, StoredItem, id_text
 from ._values import Duration, moment, span, to_json, whole
-from ._waiting import Async, Blocking
+from ._waiting import Blocking
 
-_log = logging.getLogger("hatk")
+_Hook = Union[AbstractContextManager[Any], AbstractAsyncContextManager[Any]]
 
 
 @dataclass(frozen=True)
@@ -44,9 +32,9 @@ class Stats:
 class Limits:
     """The limits that are stored with a work-set, and so hold for all its workers."""
 
-    max_running: int | None
-    rate_limit: str | None
-    dead_retention: timedelta | None
+    max_running: Optional[int]
+    rate_limit: Optional[str]
+    dead_retention: Optional[timedelta]
 
 
 class WorkSet(Handle[M]):
@@ -62,7 +50,7 @@ class WorkSet(Handle[M]):
     @waits
     async def add(
         self,
-        id: str,
+        id: ItemId,
         payload: object = None,
         *,
         priority: int = 0,
@@ -85,62 +73,83 @@ class WorkSet(Handle[M]):
     @waits
     async def run(
         self,
-        handler: Callable[[Attempt[Blocking]], object]
-        | Callable[[Attempt[Async]], Awaitable[object]],
+        handler: Callable[[Attempt[M]], object] | Callable[[Attempt[Blocking]], object],
         concurrency: int = 1,
+        *,
+        around_worker: Callable[[], _Hook] | None = None,
+        around_item: Callable[[Attempt[Any]], _Hook] | None = None,
     ) -> None:
         """Calls ``handler(attempt)`` for each item that this process claims, until the node stops.
 
         Its result completes the item. An exception is logged and fails the item, which comes again
-        after its back-off; `PermanentFailure` and `RetryLater` choose otherwise. `Node.stop` and
-        `Node.close` let the handlers finish.
+        after its back-off; `PermanentFailure` and `RetryLater` choose otherwise. ``SystemExit``
+        fails the item, and then ends this call. `Node.stop` and `Node.close` let the handlers
+        finish. Each handler starts with its own copy of the context variables.
 
         A coroutine function gets a task for each attempt. The deadline, a lost claim and `cancel`
-        cancel that task. A plain function gets a thread, which learns of these by
-        ``attempt.check()``. A thread that goes on nevertheless no longer counts for
-        ``concurrency``, and its result is dropped.
+        cancel that task. A plain function runs on one of ``concurrency`` lasting threads, and
+        learns of these by ``attempt.check()``. A thread that goes on nevertheless no longer counts
+        for ``concurrency``, and its result is dropped.
 
         Ctrl-C or a cancellation stops the handlers in the same way, waits for them, and then gives
         their items back. A second Ctrl-C does not wait for threads.
+
+        Args:
+            around_worker: Returns a context manager that each thread works in. Its exception ends
+                this call. For a coroutine function there is one, around all tasks.
+            around_item: Returns a context manager that each handler runs in. It ends before the
+                item is settled, and its exception fails the item. For a coroutine function, both
+                managers may be asynchronous.
         """
         _handlers.check(self, handler)
+        work = _workers.Work(handler, concurrency, around_worker, around_item)
         runner = self._set.run(self._node, whole("a concurrency", concurrency))
-        attempts = Stream(self, runner.attempts(), lambda pair: pair)
-        crew = _handlers.Crew(attempts.close)
         try:
-            with contextlib.suppress(StopAsyncIteration):
-                while True:
-                    guard, outcome = await attempts._step()
-                    attempt = Attempt(self, guard, outcome)
-                    crew.start(attempt, functools.partial(_attempt, attempt, handler, outcome))
+            await _workers.run(self, runner, work)
         finally:
-            try:
-                await crew.end()
-            finally:
-                runner.stop()
+            runner.stop()
 
     @waits
     async def claim(self, limit: int = 1) -> list[Claim[M]]:
         """Claims up to ``limit`` items that are ready now, which may be none."""
-        guards = await self._call(self._set.claim(whole("a limit", limit), False))
-        return [Claim(self, guard) for guard in guards]
+        claims = await self._call(self._set.claim(whole("a limit", limit), False))
+        return [Claim(self, *claim) for claim in claims]
 
     @waits
     async def next(self, timeout: Duration | None = None) -> Claim[M]:
         """Waits for an item, and claims it."""
-        [guard] = await self._call(self._set.claim(1, True), timeout)
-        return Claim(self, guard)
+        [claim] = await self._call(self._set.claim(1, True), timeout)
+        return Claim(self, *claim)
 
     @waits
-    async def get(self, id: str) -> StoredItem | None:
+    async def complete_all(self, results: Mapping[Claim[M], object]) -> list[bool]:
+        """Completes claims with their results, in as few requests as possible.
+
+        Returns for each whether it was still held. After `Unavailable`, call it again with those
+        that are still valid.
+        """
+        done = [(claim._guard, to_json(result)) for claim, result in results.items()]
+        applied: list[bool] = await self._call(self._set.complete_all(done))
+        for claim, is_applied in zip(results, applied):
+            claim._is_settled |= is_applied
+        return applied
+
+    @waits
+    async def extend_all(self, claims: Iterable[Claim[M]], deadline: Duration) -> list[bool]:
+        """Sets the deadlines to this long from now. Returns for each whether it was still held."""
+        guards = [claim._guard for claim in claims]
+        return list(await self._call(self._set.extend_all(guards, span(deadline))))
+
+    @waits
+    async def get(self, id: ItemId) -> StoredItem | None:
         """Reads an item. It is ``None`` if it was never added, was removed, or has expired."""
-        facts = await self._call(self._set.get(id))
+        facts = await self._call(self._set.get(id_text(id)))
         return None if facts is None else _stored(facts)
 
     @waits
-    async def wait_for(self, id: str, timeout: Duration | None = None) -> Status | None:
+    async def wait_for(self, id: ItemId, timeout: Duration | None = None) -> Status | None:
         """Waits until an item is done, cancelled or dead. It is ``None`` for an unknown id."""
-        facts = await self._call(self._set.wait_for(id), timeout)
+        facts = await self._call(self._set.wait_for(id_text(id)), timeout)
         return None if facts is None else _status(facts)
 
     @waits
@@ -154,15 +163,18 @@ class WorkSet(Handle[M]):
         return _stats(await self._call(self._set.stats()))
 
     @waits
-    async def dead_letters(self, *, after: str | None = None, limit: int = 100) -> list[StoredItem]:
+    async def dead_letters(
+        self, *, after: ItemId | None = None, limit: int = 100
+    ) -> list[StoredItem]:
         """Lists dead letters by id, beginning behind the id ``after``."""
+        after = None if after is None else id_text(after)
         letters = await self._call(self._set.dead_letters(after, whole("a limit", limit, 1, 1000)))
         return [_stored(facts) for facts in letters]
 
     @waits
     async def replace(
         self,
-        id: str,
+        id: ItemId,
         payload: object = None,
         *,
         priority: int = 0,
@@ -174,24 +186,24 @@ class WorkSet(Handle[M]):
         return bool(await self._call(self._set.replace(item._to_native())))
 
     @waits
-    async def postpone(self, id: str, delay: Duration) -> bool:
+    async def postpone(self, id: ItemId, delay: Duration) -> bool:
         """Makes an item due after ``delay``, and returns whether it was waiting."""
-        return bool(await self._call(self._set.postpone(id, span(delay))))
+        return bool(await self._call(self._set.postpone(id_text(id), span(delay))))
 
     @waits
-    async def cancel(self, id: str) -> bool:
+    async def cancel(self, id: ItemId) -> bool:
         """Ends an item that waits or runs on any node, and returns whether there was one."""
-        return bool(await self._call(self._set.cancel(id)))
+        return bool(await self._call(self._set.cancel(id_text(id))))
 
     @waits
-    async def redrive(self, id: str) -> bool:
+    async def redrive(self, id: ItemId) -> bool:
         """Makes a dead letter ready again, and returns whether it was one."""
-        return bool(await self._call(self._set.redrive(id)))
+        return bool(await self._call(self._set.redrive(id_text(id))))
 
     @waits
-    async def remove(self, id: str) -> bool:
+    async def remove(self, id: ItemId) -> bool:
         """Deletes an item in any state, and returns whether it existed."""
-        return bool(await self._call(self._set.remove(id)))
+        return bool(await self._call(self._set.remove(id_text(id))))
 
     @waits
     async def delete(self, *, with_items: bool = False) -> bool:
@@ -224,49 +236,6 @@ class WorkSet(Handle[M]):
     async def set_dead_retention(self, time: Duration | None) -> None:
         """Has each dead letter deleted after this time. With ``None`` they stay."""
         await self._call(self._set.set_dead_retention(span(time)))
-
-
-async def _attempt(
-    attempt: Attempt[Any], handler: _handlers.Handler, outcome: _native.Outcome
-) -> None:
-    try:
-        result = await _handlers.call(handler, attempt)
-        # A handler that was told to stop may have returned with half of its work done.
-        attempt.check()
-        outcome.complete(_encode(result))
-    except _handlers.BadHandler:
-        raise
-    except (Exception, asyncio.CancelledError) as error:
-        if _handlers.is_loss_of(attempt, error) or await _is_cancelled_with_runner(attempt, error):
-            _log.warning("the handler of %s has stopped: %s", attempt._subject, attempt.loss)
-            return
-        if not isinstance(error, RetryLater):
-            _log.warning(
-                "attempt %d at %s has failed", attempt.number, attempt._subject, exc_info=True
-            )
-        outcome.fail(failure_of(error))
-
-
-async def _is_cancelled_with_runner(attempt: Attempt[Any], error: BaseException) -> bool:
-    """``asyncio.run`` cancels all tasks at its end, which is no failure of their items.
-
-    A handler can also raise the ``CancelledError`` of something that it has awaited.
-    """
-    if not isinstance(error, asyncio.CancelledError) or not isinstance(attempt._mode, Async):
-        return False
-    # The task of the runner interrupts all attempts in this turn of the loop, if it is cancelled.
-    await asyncio.sleep(0)
-    return not attempt.is_valid
-
-
-def _encode(result: object) -> str:
-    try:
-        text = to_json(result)
-        text.encode()
-    except (TypeError, ValueError) as error:
-        # A retry would do the work again, and come to the same result.
-        raise PermanentFailure(f"its result cannot be written as JSON: {error}") from error
-    return text
 
 
 def _stats(facts: dict[str, int]) -> Stats:

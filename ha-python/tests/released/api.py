@@ -72,7 +72,8 @@ def _describe(name: str, value: Any) -> Iterator[tuple[str, set[str]]]:
 
 def _describe_class(name: str, cls: type) -> Iterator[tuple[str, set[str]]]:
     own = [base for base in cls.__mro__ if base.__module__.split(".")[0] == "hatk"]
-    bases = [base for base in cls.__mro__[1:-1] if base not in own or base.__module__ == "hatk"]
+    public = import_module("hatk").__all__
+    bases = [base for base in cls.__mro__[1:-1] if base not in own or base.__name__ in public]
     facts = {f"is={base.__name__}" for base in bases if base.__name__ not in PLUMBING}
     facts |= {"generic"} if getattr(cls, "__parameters__", ()) else set()
     # Only a node makes handles, so their constructors are not for programs.
@@ -105,7 +106,7 @@ def _describe_member(name: str, value: Any) -> Iterator[tuple[str, set[str]]]:
     if inspect.iscoroutinefunction(function):
         result = "coroutine"
     else:
-        result = "waits" if inspect.iscoroutinefunction(inspect.unwrap(function)) else "returns"
+        result = "waits" if hasattr(function, "coroutine") else "returns"
     yield name, {"call", result}
     if name.rpartition(".")[2] not in PROTOCOLS:
         yield from _parameters(name, function, skip=0 if isinstance(value, staticmethod) else 1)
