@@ -48,16 +48,12 @@ def free_port() -> int:
 
 
 @contextlib.contextmanager
-def start(store: str, folder: Path, *arguments: str) -> Iterator[Server]:
+def start(store: str, folder: Path, *arguments: str, port: int = 0) -> Iterator[Server]:
     """Yields a store that answers. `arguments` go to the server."""
     if store == "local":
         yield Server(f"local://{folder}/ha.db")
         return
-    path = os.pathsep.join([os.environ.get("HA_TEST_TOOLS", ""), os.environ["PATH"]])
-    program = shutil.which(PROGRAMS[store], path=path)
-    if program is None:
-        raise Missing(f"{PROGRAMS[store]} is not in HA_TEST_TOOLS; run `cargo xtask ci setup`")
-    port = free_port()
+    program, port = program_of(store), port or free_port()
     with contextlib.ExitStack() as stack:
         if store == "postgres":
             # Only SIGQUIT also ends its children, and frees its shared memory.
@@ -66,17 +62,34 @@ def start(store: str, folder: Path, *arguments: str) -> Iterator[Server]:
         else:
             url, options = {"redis": _redis, "etcd": _etcd, "zk": _zookeeper}[store](port, folder)
             command, end = [program, *options], signal.SIGKILL
-        with (folder / "log").open("wb") as log:
-            # The server also ends if this process is killed.
-            command = ["setpriv", f"--pdeathsig={end.name[3:]}", *command, *arguments]
-            process = stack.enter_context(
-                subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
-            )
-        stack.callback(process.send_signal, end)
-        _until_listening(port, process, folder / "log")
+        process = stack.enter_context(launch([*command, *arguments], folder, port, end))
         with contextlib.suppress(hatk.Denied):
             hatk.connect(url, connect_timeout=60).open().close()
         yield Server(url, port, process)
+
+
+def program_of(store: str) -> str:
+    path = os.pathsep.join([os.environ.get("HA_TEST_TOOLS", ""), os.environ["PATH"]])
+    program = shutil.which(PROGRAMS[store], path=path)
+    if program is None:
+        raise Missing(f"{PROGRAMS[store]} is not in HA_TEST_TOOLS; run `cargo xtask ci setup`")
+    return program
+
+
+@contextlib.contextmanager
+def launch(
+    command: list[str], folder: Path, port: int, end: signal.Signals = signal.SIGKILL
+) -> Iterator[subprocess.Popen[bytes]]:
+    """Yields a process that listens on `port`. It also ends if this thread does."""
+    command = ["setpriv", f"--pdeathsig={end.name[3:]}", *command]
+    with (folder / "log").open("wb") as log:
+        process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
+    with process:
+        try:
+            _until_listening(port, process, folder / "log")
+            yield process
+        finally:
+            process.send_signal(end)
 
 
 def _until_listening(port: int, process: subprocess.Popen[bytes], log: Path) -> None:

@@ -3,15 +3,14 @@
 import signal
 import subprocess
 import time
-from urllib.parse import urlsplit
 
 import pytest
 import tooz
 from tooz import coordination
 
 import hatk
+import servers
 from hatk.tooz_driver import LockLost
-from hatk.tooz_driver._options import Options
 from support import (
     PATIENCE,
     ctrl_c_after,
@@ -39,14 +38,6 @@ def start():
     for coordinator in started:
         if coordinator.is_started:
             coordinator.stop()
-
-
-def test_the_options_of_tooz_stay_here_and_the_others_go_to_the_store():
-    url = urlsplit("ha+redis://:p%40ss@h/2?timeout=30&prefix=a%26b&request_timeout=2s")
-    options = Options.parse(url, {"timeout": ["30"], "lock_timeout": [60], "patience": ["1m"]})
-    assert options.url == "redis://:p%40ss@h/2?prefix=a%26b&timeout=2s"
-    assert (options.ttl, options.lock_timeout, options.patience) == (30, 60, 60)
-    assert "p%40ss" not in repr(options)
 
 
 @pytest.mark.parametrize("url", ["ha+memory:", "ha+memory://", "ha+memory:name"])
@@ -102,10 +93,8 @@ def test_an_outage_shows_as_a_loss_and_as_the_error_that_services_retry(redis, s
             in_thread(coordinator.get_lock(b"other").acquire, blocking)
             for blocking in (True, False, 0.1)
         ]
-        calls += [
-            in_thread(coordinator.get_members(b"workers").get),
-            in_thread(coordinator.run_watchers),
-        ]
+        calls.append(in_thread(coordinator.get_members(b"workers").get))
+        coordinator.run_watchers()
         for call in calls:
             assert isinstance(call.exception(PATIENCE), coordination.ToozConnectionError)
         assert events[1].reason == "expired"
@@ -114,6 +103,65 @@ def test_an_outage_shows_as_a_loss_and_as_the_error_that_services_retry(redis, s
     assert isinstance(events[2], coordination.LeaderElected)
     assert coordinator.leader_token(b"workers") > token and lock.acquire()
     until(lambda: coordinator.get_members(b"workers").get() == {b"member"})
+
+
+def test_calls_without_a_timeout_outlast_an_outage_and_a_leader_learns_of_its_loss(
+    redis, start, monkeypatch
+):
+    monkeypatch.setattr("hatk.tooz_driver._session._ATTEMPT", 2)
+    coordinator, events = start(redis, ttl=2, patience=None), []
+    coordinator.join_group_create(b"workers")
+    coordinator.watch_leave_group(b"workers", print)
+    coordinator.watch_elected_as_leader(b"workers", events.append)
+    coordinator.watch_lost_leadership(b"workers", events.append)
+    until(lambda: coordinator.run_watchers() or events)
+    with redis.server.frozen():
+        calls = [
+            in_thread(coordinator.run_watchers),
+            in_thread(coordinator.get_lock(b"deploy").acquire),
+            in_thread(coordinator.get_lock(b"free").acquire, False),
+            in_thread(coordinator.get_groups().get),
+        ]
+        until(lambda: len(events) == 2)
+        with pytest.raises(coordination.OperationTimedOut):
+            coordinator.get_groups().get(3)
+        assert not any(call.done() for call in calls)
+    assert [call.result(PATIENCE) for call in calls][1:] == [True, True, [b"workers"]]
+
+
+def test_a_coordinator_stops_in_an_outage(redis, start, monkeypatch):
+    monkeypatch.setattr("hatk.tooz_driver._session._ATTEMPT", 2)
+    coordinator = start(redis, ttl=2, patience=None)
+    coordinator.join_group_create(b"workers")
+    with redis.server.frozen():
+        waiting = in_thread(coordinator.get_groups().get)
+        in_thread(coordinator.stop).result(PATIENCE)
+        assert isinstance(waiting.exception(PATIENCE), tooz.ToozError)
+
+
+def test_a_slow_store_does_not_make_a_free_lock_look_taken(redis, start):
+    lock = start(redis).get_lock(b"deploy")
+    with redis.server.frozen():
+        acquired = in_thread(lock.acquire, 0.01)
+        time.sleep(0.3)
+    assert acquired.result(PATIENCE) and lock.heartbeat()
+
+
+def test_an_idle_member_brings_its_group_back_after_an_empty_restart(tmp_path, server_of):
+    server_of("redis")
+    with servers.start("redis", tmp_path) as server:
+        member = coordination.get_coordinator(f"ha+{server.url}", b"member", ttl=2)
+        member.start()
+        ring = member.join_partitioned_group(b"pollers")
+    with servers.start("redis", tmp_path, port=server.port):
+        reader = coordination.get_coordinator(f"ha+{server.url}", b"reader")
+        reader.start()
+        until(lambda: reader.get_groups().get() and reader.get_members(b"pollers").get())
+        assert reader.get_member_capabilities(b"pollers", b"member").get() == {"weight": 1}
+        member.run_watchers()
+        assert ring.belongs_to_self("item")
+        member.stop()
+        reader.stop()
 
 
 def test_a_waiter_outlasts_its_patience_while_the_store_is_there(local, start):

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import logging
+import math
 import os
 import threading
+import time
+from concurrent.futures import Future, wait
 from typing import Any, Callable, TypeVar
-from urllib.parse import SplitResult, parse_qs
+from urllib.parse import SplitResult, parse_qs, unquote, urlsplit
 
 import tooz
 from tooz import coordination
@@ -14,6 +17,7 @@ from tooz.coordination import Characteristics
 
 from .._errors import InvalidInput
 from .._grant import Grant
+from .._green import current_thread
 from .._node import Node
 from ._groups import Groups, capabilities_of, info_of
 from ._leaders import Candidacy, LeadershipLost, leader_of
@@ -25,6 +29,9 @@ T = TypeVar("T")
 
 _log = logging.getLogger("hatk")
 
+# How often `run_watchers` looks for lost terms while it waits for the store, in seconds.
+_LOSS_CHECK = 0.1
+
 
 class _Started:
     """All that a started coordinator has in one process."""
@@ -32,7 +39,24 @@ class _Started:
     def __init__(self, options: Options, member_id: bytes) -> None:
         self.session = Session(options)
         self.groups = Groups(self.session.patient, member_id)
+        self.session.upkeep = self.groups.restore
         self.candidacies: dict[bytes, Candidacy] = {}
+
+
+class _WatchersResult(coordination.CoordinatorResult):  # type: ignore[type-arg]
+    """A result that ``run_watchers`` waits for. An outage must not delay the news of a loss."""
+
+    def __init__(self, future: Future[Any], meanwhile: Callable[[], None]) -> None:
+        super().__init__(future)
+        self._pending, self._meanwhile = future, meanwhile
+
+    def get(self, timeout: float | None = None) -> Any:
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        while (left := deadline - time.monotonic()) > 0:
+            if wait([self._pending], min(left, _LOSS_CHECK)).done:
+                break
+            self._meanwhile()
+        return super().get(0)
 
 
 class Driver(coordination.CoordinationDriverCachedRunWatchers):
@@ -46,7 +70,11 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
         super().__init__(to_bytes(member_id), parsed_url, options)
         with translated():
             self._settings = Options.parse(parsed_url, options)
-        self.CHARACTERISTICS = _characteristics(parsed_url)
+        self.CHARACTERISTICS = _characteristics(urlsplit(self._settings.url))
+        self._folder = unquote(parsed_url.path) if parsed_url.scheme == "ha+file" else None
+        self._has_options = bool(options)
+        # The threads that are in `run_watchers`.
+        self._watchers: set[int] = set()
         self._state: _Started | None = None
         # By process, because another thread may have held the lock at a fork.
         self._connecting: dict[int, threading.Lock] = {}
@@ -59,16 +87,24 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
         return self._here().session.node
 
     def _start(self) -> None:
+        if self._folder is not None:
+            # As tooz's driver for files does.
+            os.makedirs(self._folder, exist_ok=True)
         with translated():
             try:
                 self._state = _Started(self._settings, self._member_id)
             except InvalidInput as error:
+                # Services retry a connection error, which cannot fix an option.
+                if self._has_options:
+                    raise
                 # The suite of tooz expects this of a URL that names no store.
                 raise coordination.ToozConnectionError(str(error), cause=error) from error
 
     def stop(self) -> None:
         if self._state is not None and self._state.session.pid != os.getpid():
             self._joined_groups.clear()
+        elif self._state is not None:
+            self._state.session.give_up()
         super().stop()
 
     def _stop(self) -> None:
@@ -101,10 +137,13 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
 
     def _submit(self, work: Callable[[Groups], T]) -> coordination.CoordAsyncResult[T]:
         state = self._here()
-        return coordination.CoordinatorResult(state.session.submit(lambda: work(state.groups)))
+        future = state.session.submit(lambda: work(state.groups))
+        if current_thread() in self._watchers:
+            return _WatchersResult(future, self._report_while_watching)
+        return coordination.CoordinatorResult(future)
 
     def get_lock(self, name: bytes) -> Lock:
-        return Lock(name, self._patient, self._held_locks)
+        return Lock(name, lambda: self._here().session, self._held_locks)
 
     # Groups.
 
@@ -163,9 +202,12 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
         return self._submit(lambda groups: info_of(groups.member(*ids)))
 
     def run_watchers(self, timeout: float | None = None) -> list[Any]:
-        # First, because the rest fails in the very outage that has ended a term.
         self._report_lost_terms()
-        results = super().run_watchers(timeout)
+        self._watchers.add(current_thread())
+        try:
+            results = super().run_watchers(timeout)
+        finally:
+            self._watchers.discard(current_thread())
         self.run_elect_coordinator()
         return results
 
@@ -227,6 +269,14 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
         except ValueError:
             raise coordination.WatchCallbackNotFound(group_id, callback) from None
 
+    def _report_while_watching(self) -> None:
+        # A callback may wait for a result itself, and must not be called again meanwhile.
+        self._watchers.discard(current_thread())
+        try:
+            self._report_lost_terms()
+        finally:
+            self._watchers.add(current_thread())
+
     def _report_lost_terms(self) -> None:
         for group_id, candidacy in list(self._here().candidacies.items()):
             if reason := candidacy.loss:
@@ -244,12 +294,12 @@ def _characteristics(url: SplitResult) -> tuple[Characteristics, ...]:
     # No client times another one out, and none has to beat.
     found = [Characteristics.NON_TIMEOUT_BASED, Characteristics.DISTRIBUTED_ACROSS_THREADS]
     found.append(Characteristics.CAUSAL)
-    if scheme != "ha+memory":
+    if scheme != "memory":
         found.append(Characteristics.DISTRIBUTED_ACROSS_PROCESSES)
-    if scheme not in ("ha+memory", "ha+local"):
+    if scheme not in ("memory", "local"):
         found.append(Characteristics.DISTRIBUTED_ACROSS_HOSTS)
     # Redis can forget its latest writes, and so can PostgreSQL if it promotes any standby.
-    is_asynchronous = scheme.startswith("ha+postgres") and failover == "async"
-    if not scheme.startswith("ha+redis") and not is_asynchronous:
+    is_asynchronous = scheme.startswith("postgres") and failover == "async"
+    if not scheme.startswith("redis") and not is_asynchronous:
         found += [Characteristics.SEQUENTIAL, Characteristics.LINEARIZABLE]
     return tuple(found)

@@ -8,6 +8,8 @@ the toolkit, with the member id and the capabilities in labels.
 * Of several members with one id, the oldest counts.
 * Another coordinator with the same id may make a member leave. It cannot end that membership, so it
   notes the incarnation in the document, under ``out``.
+* A store can lose its data. Memberships come back by themselves, and each member then writes the
+  document again.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ from typing import Any
 
 from tooz import coordination, utils
 
-from .._errors import Conflict
+from .._errors import Conflict, Timeout
 from .._group import Member, Membership, Profile
 from .._node import Node
 from .._store import Entry
@@ -29,6 +31,8 @@ from ._session import ignore_outage, name_of
 # The value of a label has at most 1,024 bytes.
 _PIECE = 1000
 _CAPABILITIES = "capabilities."
+# After these events the store may have lost a document.
+_DOUBTS = ("session-opened", "discontinuity", "missed")
 
 
 class Groups:
@@ -38,6 +42,20 @@ class Groups:
         self._node, self._member_id = node, member_id
         self._documents = node.store.documents("tooz-groups")
         self._memberships: dict[bytes, Membership] = {}
+        self._events = node.events()
+        self._in_doubt: set[bytes] = set()
+
+    def restore(self) -> None:
+        """Creates the groups of this member again, if the store has lost them."""
+        with contextlib.suppress(Timeout):
+            while True:
+                if self._events.next(0).kind in _DOUBTS:
+                    self._in_doubt.update(self._memberships)
+        for group_id in self._in_doubt & self._memberships.keys():
+            if self._documents.get(name_of("group", group_id)) is None:
+                with contextlib.suppress(coordination.GroupAlreadyExist):
+                    self.create(group_id)
+        self._in_doubt.clear()
 
     def create(self, group_id: bytes) -> None:
         try:
@@ -57,7 +75,12 @@ class Groups:
                 return self._documents.delete(document)
 
     def join(self, group_id: bytes, capabilities: Any) -> None:
-        if self._member_id in self.members(group_id):
+        member = self.members(group_id).get(self._member_id)
+        # An attempt that has failed in an outage leaves in the background.
+        is_leftover = (
+            member and member.node == self._node.name and group_id not in self._memberships
+        )
+        if member is not None and not is_leftover:
             raise coordination.MemberAlreadyExist(_shown(group_id), _shown(self._member_id))
         self._end_membership(group_id)
         labels = self._labels(capabilities, joined=str(time.time()))
@@ -74,7 +97,7 @@ class Groups:
 
     def leave(self, group_id: bytes) -> None:
         if membership := self._memberships.pop(group_id, None):
-            membership.leave()
+            ignore_outage(membership.leave)
         else:
             self._write_document(group_id, self.member(group_id, self._member_id))
 

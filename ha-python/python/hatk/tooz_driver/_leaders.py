@@ -9,7 +9,7 @@ import time
 from tooz import coordination
 
 from .._election import Term
-from .._errors import Timeout
+from .._errors import Timeout, Unavailable
 from .._handle import Stream
 from .._node import Node
 from ._session import ignore_outage, name_of
@@ -49,7 +49,7 @@ class Candidacy:
             with contextlib.suppress(Timeout):
                 self.term = self._terms.next(pause)
                 return True
-            if self._node.health().recovering or self._is_led_by_another():
+            if not self._is_vacant():
                 break
             pause = _LOOK
         return False
@@ -69,9 +69,16 @@ class Candidacy:
         if self.term is not None:
             self.term._release_in_background()
 
-    def _is_led_by_another(self) -> bool:
-        leader = _leader(self._node, self._group_id)
-        return leader is not None and leader["node"] != self._node.name
+    def _is_vacant(self) -> bool:
+        """Whether this member can be elected soon. In an outage it only goes on campaigning."""
+        health = self._node.health()
+        if health.recovering or health.session != "healthy":
+            return False
+        try:
+            leader = _leader(self._node, self._group_id)
+        except Unavailable:
+            return False
+        return leader is None or leader["node"] == self._node.name
 
 
 def leader_of(node: Node, group_id: bytes) -> bytes | None:

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import logging
+import time
 from typing import Any, Callable
 
 import tooz
 from tooz import locking
 
-from .. import _errors
+from .. import _errors, _locks
 from .._grant import Grant
 from .._green import current_thread
-from .._node import Node
-from ._session import ignore_outage, name_of, to_bytes, translated
+from ._session import Session, ignore_outage, name_of, to_bytes, translated
 
 _log = logging.getLogger("hatk")
 
@@ -27,16 +27,19 @@ class Lock(locking.Lock):
     Threads can share it. Each then sees its own grant, and a thread without one sees the oldest.
     """
 
-    def __init__(self, name: Any, node: Callable[[], Node], held: set[Grant]) -> None:
+    def __init__(self, name: Any, session: Callable[[], Session], held: set[Grant]) -> None:
         super().__init__(name)
-        self._node = node
+        self._session = session
         # The coordinator keeps each grant, because tooz holds a lock also without a reference.
         self._held = held
         # The thread of each grant. There are several for readers, and after a loss.
         self._grants: dict[Grant, int] = {}
 
     def acquire(self, blocking: Any = True, shared: bool = False, timeout: Any = None) -> bool:
-        """Takes the lock. A number as ``blocking`` is the timeout."""
+        """Takes the lock. A number as ``blocking`` is the timeout.
+
+        A timeout limits the wait for another holder, so a slow store still grants a free lock.
+        """
         if blocking is not True:
             timeout = float(blocking or 0)
         self._drop_lost_grants()
@@ -67,6 +70,10 @@ class Lock(locking.Lock):
         return grant is not None and grant.is_valid
 
     def is_still_owner(self) -> bool:
+        return self.acquired
+
+    def heartbeat(self) -> bool:
+        """Returns whether the lock is held. It needs no renewal."""
         return self.acquired
 
     @property
@@ -104,17 +111,27 @@ class Lock(locking.Lock):
                 grant._release_in_background()
 
     def _acquire(self, shared: bool, timeout: float | None) -> Grant | None:
-        node = self._node()
-        both = node.rw_lock(name_of("lock", to_bytes(self.name)))
+        session, name = self._session(), name_of("lock", to_bytes(self.name))
+        both = session.waiting.rw_lock(name)
         lock = both.read() if shared else both.write()
+        if timeout is None:
+            return lock.acquire()
+        deadline = time.monotonic() + timeout
+        grant = session.outlast(lambda: _try(lock), is_brief=True)
+        left = deadline - time.monotonic()
         try:
-            return lock.try_acquire() if timeout == 0 else lock.acquire(timeout)
+            return lock.acquire(left) if grant is None and left > 0 else grant
         except _errors.Timeout:
-            if node.health().session == "healthy":
+            if session.node.health().session == "healthy":
                 return None
             raise
-        except _errors.Unavailable as error:
-            # A holder that the store has forgotten may still have the lock.
-            if error.kind == "recovering":
-                return None
-            raise
+
+
+def _try(lock: _locks.Lock[Any]) -> Grant | None:
+    try:
+        return lock.try_acquire()
+    except _errors.Unavailable as error:
+        # A holder that the store has forgotten may still have the lock.
+        if error.kind == "recovering":
+            return None
+        raise

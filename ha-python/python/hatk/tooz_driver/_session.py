@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import logging
+import math
 import os
 import queue
 import secrets
@@ -24,8 +26,16 @@ from ._options import Options
 
 T = TypeVar("T")
 
+_log = logging.getLogger("hatk")
+
 # How often a waiting call looks whether the store is still there, in seconds.
 _HEALTH_CHECK = 0.25
+# Without `patience`: how long `start` and one attempt of a call bear an outage, in seconds.
+_ATTEMPT = 10.0
+# Without `patience`: how long a call that waits for no holder does. tooz's drivers have the same.
+_SOCKET_TIMEOUT = 30.0
+# How often an idle thread calls `Session.upkeep`, in seconds.
+_UPKEEP = 1.0
 
 
 def name_of(kind: str, raw: bytes) -> str:
@@ -85,14 +95,19 @@ class Session:
             node=name,
             ttl=options.ttl,
             password_file=options.password_file,
-            connect_timeout=options.patience,
+            connect_timeout=options.patience or _ATTEMPT,
             heartbeat=options.lock_timeout,
         ).open()
         native = self.node._node
-        self.patient: Node[Blocking] = Node(native, _Patient(native, options.patience))
-        """The same node for the calls of tooz, which fail in a long outage."""
+        self.patient: Node[Blocking] = Node(native, _Patient(native, options.patience or _ATTEMPT))
+        """The same node for one attempt of a call, which fails in a long outage."""
+        self.waiting = self.node if options.patience is None else self.patient
+        """The same node for locks, whose waits have no limit but the option ``patience``."""
+        self.upkeep: Callable[[], None] = lambda: None
+        """The thread calls this before each attempt of a request, and while it is idle."""
+        self._patience = options.patience
         self._requests: queue.Queue[Callable[[], None] | None] = queue.Queue()
-        self._is_closed = threading.Event()
+        self._is_closed, self._is_stopping = threading.Event(), threading.Event()
         # Daemon threads of our own, because an executor refuses the `stop` of an `atexit` hook.
         threading.Thread(target=self._serve, name="hatk tooz", daemon=True).start()
         if options.lock_timeout is not None:
@@ -101,18 +116,37 @@ class Session:
                 target=self._feed, args=(pause,), name="hatk beat", daemon=True
             ).start()
 
+    def outlast(self, attempt: Callable[[], T], *, is_brief: bool = False) -> T:
+        """Repeats ``attempt`` while the store is away, within the patience and until `give_up`."""
+        limit = self._patience or (_SOCKET_TIMEOUT if is_brief else math.inf)
+        began = time.monotonic()
+        while True:
+            try:
+                return attempt()
+            except _errors.Unavailable:
+                if time.monotonic() - began >= limit or self._is_stopping.wait(_HEALTH_CHECK):
+                    raise
+
     def submit(self, work: Callable[[], T]) -> Future[T]:
         future: Future[T] = Future()
+
+        def attempt() -> T:
+            self.upkeep()
+            return work()
 
         def request() -> None:
             try:
                 with translated():
-                    future.set_result(work())
-            except Exception as error:
+                    future.set_result(self.outlast(attempt))
+            except BaseException as error:
                 future.set_exception(error)
 
         self._requests.put(request)
         return future
+
+    def give_up(self) -> None:
+        """Has calls fail in an outage from now on, so that a service can stop."""
+        self._is_stopping.set()
 
     def close(self) -> None:
         self._is_closed.set()
@@ -121,8 +155,23 @@ class Session:
             self.node.close()
 
     def _serve(self) -> None:
-        while request := self._requests.get():
+        while True:
+            try:
+                request = self._requests.get(timeout=_UPKEEP)
+            except queue.Empty:
+                request = self._keep_up
+            # A green thread lives on in a fork.
+            if request is None or self.pid != os.getpid():
+                return
             request()
+
+    def _keep_up(self) -> None:
+        try:
+            self.upkeep()
+        except (_errors.Unavailable, _errors.Closed):
+            pass
+        except Exception:
+            _log.exception("cannot restore the groups of the coordinator")
 
     def _feed(self, pause: float) -> None:
         """Proves that Python runs. Under eventlet or gevent it proves that the hub does."""
