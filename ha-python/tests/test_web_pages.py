@@ -1,0 +1,139 @@
+"""The programs of the pages in `docs` run as they are written, under real servers."""
+
+import contextlib
+import json
+import os
+import re
+import signal
+import socket
+import urllib.request
+import uuid
+
+import gunicorn
+import pytest
+
+import hatk
+from support import IS_FULL, PACKAGE, PATIENCE, in_thread, output_of, python, until
+
+DJANGO = """
+import django, json
+from django.conf import settings
+from django.core.wsgi import get_wsgi_application
+from django.http import JsonResponse
+from django.urls import path
+import cluster
+
+def report(request):
+    with cluster.node.mutex("report", timeout=20) as grant:
+        return JsonResponse({"token": grant.token})
+
+settings.configure(ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"])
+urlpatterns = [path("report", report)]
+app = get_wsgi_application()
+"""
+
+
+def write_files(page, folder):
+    text = (PACKAGE / "docs" / page).read_text().replace('every="1m"', "every=0.2")
+    for name, program in re.findall(r"```python\n# (\S+)\n(.*?)```", text, re.DOTALL):
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(program)
+
+
+def environment(cluster):
+    return {**os.environ, "HA_URL": cluster.url, "HA_NAMESPACE": cluster.namespace}
+
+
+@contextlib.contextmanager
+def serving(cluster, folder, *arguments):
+    """Yields the server, and a function that calls it. `{fd}` in an argument is its socket."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with socket.create_server(("127.0.0.1", 0)) as listener, (folder / "log").open("w") as log:
+
+        def call(method, path):
+            url = f"http://127.0.0.1:{listener.getsockname()[1]}{path}"
+            return json.load(
+                opener.open(urllib.request.Request(url, method=method), None, PATIENCE)
+            )
+
+        options = {"env": environment(cluster), "cwd": folder, "pass_fds": [listener.fileno()]}
+        command = [argument.format(fd=listener.fileno()) for argument in arguments]
+        with python("-m", *command, stderr=log, **options) as server:
+            try:
+                yield server, call
+            finally:
+                server.terminate()
+                server.wait(PATIENCE)
+    assert hatk.__path__[0] not in (text := (folder / "log").read_text()), text
+    assert cluster.open(observer=True).inspect.names("node") == []
+
+
+def test_the_service_for_fastapi(redis, tmp_path):
+    write_files("fastapi.md", tmp_path)
+    with serving(redis, tmp_path, "uvicorn", "app:app", "--fd={fd}") as (_, call):
+        mail = f"/mails/{uuid.uuid4()}"
+        assert [call("PUT", f"{mail}?to=ops") for _ in range(2)] == [True, False]
+        assert call("GET", mail)["result"] == "sent to ops"
+        reports = [in_thread(call, "POST", "/report") for _ in range(10)]
+        assert len({report.result(PATIENCE) for report in reports}) == 10
+        assert call("GET", "/health")["session"] == "healthy"
+        assert "Health" in call("GET", "/openapi.json")["components"]["schemas"]
+
+
+SETUPS = ["app:app --preload"]
+if IS_FULL:
+    SETUPS += ["app:app", "app:app -k eventlet", "app:app -k gevent", "site_:app --preload"]
+
+
+@pytest.mark.parametrize("setup", SETUPS)
+def test_the_workers_of_gunicorn_run_each_time_once_also_through_a_reload(redis, tmp_path, setup):
+    write_files("gunicorn.md", tmp_path)
+    (tmp_path / "site_.py").write_text(DJANGO)
+    options = ["--bind=fd://{fd}", "--workers=2", *setup.split()]
+    # Later releases would open a socket in the home directory.
+    options += ["--no-control-socket"] if gunicorn.version_info >= (25, 1) else []
+    observer = redis.open(observer=True)
+
+    def workers():
+        return set(observer.inspect.names("node"))
+
+    with serving(redis, tmp_path, "gunicorn", *options) as (master, call):
+        assert call("POST", "/report")["token"] < call("POST", "/report")["token"]
+        runs = [master.stdout.readline() for _ in range(3)]
+        until(lambda: len(workers()) == 2)
+        old = workers()
+        master.send_signal(signal.SIGHUP)
+        until(lambda: len(now := workers()) == 2 and not now & old)
+        until(lambda: observer.inspect.job("purge")["history"][0]["node"] not in old)
+        master.terminate()
+        runs += master.stdout.readlines()
+    assert len(runs) == len(set(runs)) > 3
+
+
+def test_the_worker_for_django_keeps_and_closes_its_connections(local, tmp_path):
+    script = """
+import django
+from django.conf import settings
+from django.core.management import call_command
+from django.db.backends.signals import connection_created
+database = {"ENGINE": "django.db.backends.sqlite3", "NAME": "db", "CONN_MAX_AGE": 600}
+settings.configure(INSTALLED_APPS=["shop"], DATABASES={"default": database})
+django.setup()
+opened = []
+connection_created.connect(lambda connection, **_: opened.append(connection), weak=False)
+call_command("mailer")
+print(len(opened), sum(it.connection is not None for it in opened))
+"""
+    write_files("gunicorn.md", tmp_path / "shop")
+    mails = local.open().work_set("mails")
+    mails.add_all(map(hatk.Item, range(100)))
+    with python("-c", script, env=environment(local), cwd=tmp_path) as worker:
+        assert mails.wait_drained(PATIENCE).done == 100
+        worker.terminate()
+        opened, left_open = map(int, worker.stdout.read().split())
+    assert 1 <= opened <= 4 and left_open == 0
+
+
+def test_the_tests_for_pytest(tmp_path):
+    write_files("pytest.md", tmp_path)
+    assert "3 passed" in output_of("-m", "pytest", "-p", "no:cacheprovider", cwd=tmp_path)
