@@ -3,14 +3,17 @@
 //! The runner is a task of the I/O thread, so it settles and obeys a shutdown while Python is busy.
 //! Its handler only passes the attempt to Python, and waits for the outcome.
 
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures_util::stream;
+use futures_util::{FutureExt, stream};
 use ha::runtime::Runtime;
 use ha::work_set::{Attempt, WorkSet};
 use pyo3::prelude::*;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 
 use crate::guard::{Guard, Held};
 use crate::home::{Home, lock};
@@ -21,10 +24,56 @@ use crate::work_set::{Facts, Failure, Json, json};
 type Ending = Result<Json, ha::work_set::Failure>;
 type Queued = Result<(Attempt<Json>, oneshot::Sender<Ending>), ha::Error>;
 
+/// How long the runner waits for Python to work off a batch of attempts.
+const BATCH_WAIT: Duration = Duration::from_millis(1);
+
+/// The attempts that Python has not taken yet.
+struct Queue {
+    receiver: Mutex<mpsc::UnboundedReceiver<Queued>>,
+    /// Notified when Python finds the queue empty.
+    emptied: Notify,
+}
+
+impl Queue {
+    fn poll_take(&self, cx: &mut Context<'_>) -> Poll<Option<Queued>> {
+        let polled = lock(&self.receiver).poll_recv(cx);
+        if polled.is_pending() {
+            self.emptied.notify_waiters();
+        }
+        polled
+    }
+
+    fn take(&self) -> Option<Queued> {
+        let queued = lock(&self.receiver).try_recv().ok();
+        if queued.is_none() {
+            self.emptied.notify_waiters();
+        }
+        queued
+    }
+
+    /// Polls `run`, but pauses while Python works off a batch. The outcomes of quick handlers then
+    /// share one request, and so do the claims that replace them.
+    ///
+    /// Gain: 1.25 times the rate of eight threads on Redis (`cargo xtask bench peers python`).
+    async fn pace<F: Future>(&self, runtime: &dyn Runtime, mut run: Pin<&mut F>) -> F::Output {
+        loop {
+            let emptied = self.emptied.notified();
+            let until_batch = poll_fn(|cx| match run.as_mut().poll(cx) {
+                Poll::Pending if lock(&self.receiver).len() > 1 => Poll::Ready(None),
+                polled => polled.map(Some),
+            });
+            if let Some(output) = until_batch.await {
+                return output;
+            }
+            ha::runtime::within(runtime, BATCH_WAIT, emptied).await;
+        }
+    }
+}
+
 /// Dropping it ends the runner, which gives its items back.
 #[pyclass(frozen, module = "hatk._native")]
 pub(crate) struct Runner {
-    queue: Home<Arc<Mutex<mpsc::UnboundedReceiver<Queued>>>>,
+    queue: Home<Arc<Queue>>,
     /// The streams are apart, so that Python can stop reading while the handlers end.
     attempts: Py<Operation>,
     losses: Py<Operation>,
@@ -34,33 +83,36 @@ pub(crate) struct Runner {
 impl Runner {
     pub(crate) fn start(
         py: Python<'_>,
-        runtime: &dyn Runtime,
+        runtime: &Arc<dyn Runtime>,
         set: WorkSet<Json>,
         concurrency: usize,
     ) -> PyResult<Self> {
         let ((sender, receiver), (stop, stopped)) = (mpsc::unbounded_channel(), oneshot::channel());
         let (lost, mut losses) = mpsc::channel(1);
+        let queue = Arc::new(Queue { receiver: Mutex::new(receiver), emptied: Notify::new() });
+        let (paced, timers) = (Arc::clone(&queue), Arc::clone(runtime));
         let runner = async move {
             let handler = |attempt| {
                 let (outcome, ending) = oneshot::channel();
                 drop(sender.send(Ok((attempt, outcome))));
                 wait_for(ending, LossReport(Some(&lost)))
             };
-            // The runner goes first, so that it settles the outcomes that came before the stop.
-            tokio::select! {
+            let mut run = pin!(set.run(concurrency, handler));
+            let ended = tokio::select! {
                 biased;
-                ended = set.run(concurrency, handler) => {
-                    if let Err(error) = ended {
-                        drop(sender.send(Err(error)));
-                    }
-                }
-                _ = stopped => {}
+                _ = stopped => None,
+                ended = paced.pace(&*timers, run.as_mut()) => Some(ended),
+            };
+            match ended {
+                Some(Ok(())) => {}
+                Some(Err(error)) => drop(sender.send(Err(error))),
+                // One more poll settles the outcomes that came before the stop.
+                None => drop(run.now_or_never()),
             }
         };
         runtime.spawn("runner for Python", Box::pin(runner));
-        let queue = Arc::new(Mutex::new(receiver));
         let shared = Arc::clone(&queue);
-        let attempts = stream::poll_fn(move |cx| lock(&shared).poll_recv(cx).map(|it| it.map(for_python)));
+        let attempts = stream::poll_fn(move |cx| shared.poll_take(cx).map(|it| it.map(for_python)));
         let losses = stream::poll_fn(move |cx| losses.poll_recv(cx).map(|it| it.map(Ok)));
         Ok(Self {
             queue: Home::new(queue),
@@ -80,8 +132,7 @@ impl Runner {
 
     /// The next of those, if one is waiting. Any thread may ask, also beside the reader of `attempts`.
     fn take(&self) -> Result<Option<(Guard, Facts, Outcome)>> {
-        let queued = lock(self.queue.get()?).try_recv().ok();
-        Ok(queued.map(for_python).transpose()?)
+        Ok(self.queue.get()?.take().map(for_python).transpose()?)
     }
 
     /// Yields after one or more attempts have ended without an outcome, until the runner ends.

@@ -118,7 +118,7 @@ impl WorkSet {
     }
 
     fn run(&self, py: Python<'_>, node: &Node, concurrency: usize) -> PyResult<Runner> {
-        Runner::start(py, &*node.get()?.runtime(), self.0.get()?.clone(), concurrency)
+        Runner::start(py, &node.get()?.runtime(), self.0.get()?.clone(), concurrency)
     }
 
     fn replace(&self, item: NewItem) -> Result<Operation> {
