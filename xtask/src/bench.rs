@@ -8,6 +8,7 @@ use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
 use crate::failure::Failure;
+use crate::hatk::Benchmark;
 use crate::workspace::Workspace;
 use crate::{command, console, hatk, peers};
 
@@ -38,17 +39,24 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
         named => named.unwrap_or((&"*", &[])),
     };
     let mut figures = Vec::new();
-    if *name == "console" {
-        figures.extend(measure(&mut console::benchmark(workspace, parts)?)?);
-    } else if *name != PYTHON {
-        let mut cargo = named(workspace, name);
-        if *name == "peers" {
-            cargo.env("HA_BENCH_PEERS", peers::prepare(workspace)?);
+    let python = |script| hatk::benchmark(workspace, script);
+    match (*name, parts) {
+        ("console", _) => figures.extend(measure(&mut console::benchmark(workspace, parts)?)?),
+        (PYTHON, ["outages"]) => return command::run(&mut python(Benchmark::Outages)?),
+        (PYTHON, _) | ("peers", [PYTHON]) => {}
+        _ => {
+            let mut cargo = named(workspace, name);
+            if *name == "peers" {
+                cargo.env("HA_BENCH_PEERS", peers::prepare(workspace)?);
+            }
+            figures.extend(measure(cargo.arg("--").args(parts))?);
         }
-        figures.extend(measure(cargo.arg("--").args(parts))?);
     }
     if [PYTHON, "*"].contains(name) {
-        figures.extend(measure(hatk::benchmark(workspace)?.args(parts))?);
+        figures.extend(measure(python(Benchmark::Locks)?.args(parts))?);
+    }
+    if matches!((*name, parts), ("peers", [] | [PYTHON])) {
+        figures.extend(measure(&mut python(Benchmark::Workers)?)?);
     }
     println!("\n{}", table(&figures));
     if options.is_empty() { Ok(()) } else { compare(&figures) }

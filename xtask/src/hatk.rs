@@ -65,16 +65,35 @@ pub(crate) fn pythons_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     })
 }
 
-/// Builds the package for release, and returns the command of its benchmark.
-pub(crate) fn benchmark(workspace: &Workspace) -> Result<Command, Failure> {
-    setup::fetch(workspace, &["redis-server", "etcd", "zookeeper"])?;
-    let environment = test_environment(workspace)?;
+/// Builds the package for release, and returns the command of a script in `benches`.
+pub(crate) fn benchmark(workspace: &Workspace, script: Benchmark) -> Result<Command, Failure> {
+    let (script, servers, environment): (_, &[&str], _) = match script {
+        Benchmark::Locks => ("locks", &["redis-server", "etcd", "zookeeper"], test_environment(workspace)?),
+        Benchmark::Outages => ("outages", &["redis-server", "etcd"], test_environment(workspace)?),
+        Benchmark::Workers => ("workers", &["redis-server"], peers_environment(workspace)?),
+    };
+    setup::fetch(workspace, servers)?;
     command::run(&mut workspace.cargo(["build", "--locked", "--release", "--package", FOLDER]))?;
     let path = [lay_out(workspace, "release")?, workspace.root().join(FOLDER).join("tests")];
     let mut python = python_for_tests(workspace, &environment);
     python.env("PYTHONPATH", std::env::join_paths(path).map_err(Failure::because("set PYTHONPATH"))?);
-    python.arg("benches/locks.py");
+    python.arg(format!("benches/{script}.py"));
     Ok(python)
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Benchmark {
+    Locks,
+    Outages,
+    Workers,
+}
+
+fn peers_environment(workspace: &Workspace) -> Result<Environment, Failure> {
+    let environment = Environment::create(Path::new("python3"), own(workspace, "peers"))?;
+    let requirements = workspace.root().join(FOLDER).join("benches/requirements.txt");
+    // arq asks for an older redis-py than Celery accepts, and works with the newer one.
+    command::run(environment.pip().args(["--no-deps", "-r"]).arg(requirements))?;
+    Ok(environment)
 }
 
 /// Runs both halves at once. Tests in real time can be late then, so failed ones get a second try.

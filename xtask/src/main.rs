@@ -79,6 +79,9 @@ cargo xtask <command>
   bench [--check] peers [store ..] [part ..]
                       measures beside other libraries on the same server; needs a JDK, python3, node and npm.
                       Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill
+  bench peers python  only the workers of hatk, beside Dramatiq, Celery and arq
+  bench python outages
+                      the table of outages of ha-python/from-tooz.md
   bench peers report  writes the tables and the chart of docs/performance.md from the last three runs
   package             packs the crates, and runs the program of the README from the packages alone
   deb [--profile name | --binary file]
