@@ -2,8 +2,10 @@
 
 import asyncio
 import functools
+import signal
 import sys
 
+import greenlet
 import pytest
 
 import hatk
@@ -102,7 +104,7 @@ def test_an_exit_in_a_handler_counts_and_then_ends_the_call(local):
         assert run.previous.failure == "SystemExit: 2"
 
 
-@pytest.mark.parametrize("form", ["lambda", "coroutine", "forgotten await"])
+@pytest.mark.parametrize("form", ["lambda", "coroutine", "forgotten await", "future"])
 @on_asyncio
 async def test_an_awaitable_that_a_handler_returns_runs_before_the_item_is_done(local, form):
     log = []
@@ -114,7 +116,11 @@ async def test_an_awaitable_that_a_handler_returns_runs_before_the_item_is_done(
     async def forgetful(attempt):
         return query(attempt, log)
 
+    async def gathering(attempt):
+        return asyncio.gather(query(attempt, log))
+
     forms = {
+        "future": gathering,
         "lambda": lambda _: Query(log),
         "coroutine": lambda attempt: query(attempt, log),
         "forgotten await": forgetful,
@@ -147,3 +153,28 @@ def test_a_generator_function_is_refused(local):
 
     with pytest.raises(TypeError, match="has a `yield`"):
         local.open().job("report", every=1).run(handler)
+
+
+def test_the_exit_of_a_signal_handler_is_no_failure_of_the_work(local):
+    node = local.open()
+    work, job = node.work_set("mails"), node.job("report", every=0.05)
+    work.add("one")
+    before = signal.signal(signal.SIGUSR1, lambda *_: sys.exit(0))
+    try:
+        with pytest.raises(SystemExit), work.next(PATIENCE):
+            job.run(lambda _: signal.raise_signal(signal.SIGUSR1))
+    finally:
+        signal.signal(signal.SIGUSR1, before)
+    with job.next(PATIENCE) as run:
+        assert (work.get("one").failures, run.previous.failure) == (0, None)
+
+
+def test_the_kill_of_a_green_thread_that_a_handler_waits_for_is_not_silent(local, caplog):
+    node = local.open()
+    work = node.work_set("mails", max_failures=1)
+    runner = in_thread(work.run, raising(greenlet.GreenletExit))
+    work.add("one")
+    assert work.wait_for("one", PATIENCE).state == "dead" and not runner.done()
+    with pytest.raises(greenlet.GreenletExit):
+        node.job("report", every=0.05).run(raising(greenlet.GreenletExit))
+    assert "job 'report' ends here" in caplog.text

@@ -156,3 +156,28 @@ def test_rust_and_python_share_a_work_set(cluster, hactl):
     work.add("from-python", payload)
     hactl("work-set", "run", "mails", "--", "grep", "-q", '"to":"ops"')
     assert work.wait_for("from-python", PATIENCE).state == "done"
+
+
+@pytest.mark.parametrize("patch", ["eventlet.monkey_patch()", "gevent.monkey.patch_all()"])
+def test_green_workers_let_others_run_between_items_and_a_warning_outlasts_the_exit(patch):
+    script = f"""
+import {patch.partition("(")[0].rpartition(".")[0]}; {patch}
+import logging, sys, threading, time, hatk
+logging.basicConfig(stream=sys.stdout, format="%(message)s")
+node, steps = hatk.connect("memory:").open(), []
+work = node.work_set("mails")
+work.add_all(map(hatk.Item, range(100)))
+def handle(_):
+    steps.append("item")
+    end = time.monotonic() + 0.003
+    while time.monotonic() < end:
+        pass
+threading.Thread(target=work.run, args=(handle, 8), daemon=True).start()
+while steps.count("item") < 100:
+    steps.append("tick")
+    time.sleep(0.001)
+print("item" * 40 in "".join(steps))
+node.mutex("deploy").try_acquire()
+"""
+    starved, warning = output_of("-W", "ignore", "-c", script).splitlines()
+    assert starved == "False" and "keeps no reference" in warning

@@ -344,3 +344,17 @@ def test_a_refused_login_is_not_the_error_that_services_retry(server_of):
 def test_only_a_store_that_forgets_no_write_is_called_linearizable(url, is_linearizable):
     found = coordination.get_coordinator(url, b"member").CHARACTERISTICS
     assert (coordination.Characteristics.LINEARIZABLE in found) == is_linearizable
+
+
+def test_a_creation_whose_answer_was_lost_succeeds(redis, start, monkeypatch):
+    coordinator, create, calls = start(redis, patience=None), hatk.Collection.create, []
+
+    def lose_first_answer(*arguments):
+        calls.append(create(*arguments))
+        raise hatk.Unavailable("lost")
+
+    monkeypatch.setattr(hatk.Collection, "create", lose_first_answer)
+    coordinator.create_group(b"workers").get(PATIENCE)
+    with pytest.raises(coordination.GroupAlreadyExist):
+        coordinator.create_group(b"workers").get(PATIENCE)
+    assert len(calls) == 1

@@ -165,3 +165,18 @@ async def test_a_cancelled_runner_waits_for_its_threads_which_use_the_blocking_v
             runner.cancel()
         await asyncio.wait([runner])
         assert runner.cancelled() and losses == ["stopped"]
+
+
+@on_asyncio
+async def test_a_hook_of_the_wrong_kind_or_one_that_hides_an_exit_ends_the_call(local):
+    async def leave(_):
+        raise SystemExit
+
+    async with local.connect() as node:
+        work = node.work_set("mails")
+        await work.add("one")
+        with pytest.raises(TypeError, match="cannot enter"):
+            await work.run(print, around_item=lambda _: contextlib.AsyncExitStack())
+        assert (await work.get("one")).failures == 0
+        with pytest.raises(RuntimeError, match="suppressed"):
+            await work.run(leave, around_worker=lambda: contextlib.suppress(SystemExit))

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import signal
+import traceback
 
 from . import _native
 from ._green import is_kill
@@ -103,4 +105,13 @@ def lost(what: str, reason: str, phrase: str) -> Lost:
 def is_interruption(error: BaseException) -> bool:
     """Whether it stops the work from outside. Every other exception is a failure of the work."""
     stops = (KeyboardInterrupt, GeneratorExit, asyncio.CancelledError)
-    return isinstance(error, stops) or is_kill(error)
+    if isinstance(error, stops) or is_kill(error):
+        return True
+    return not isinstance(error, Exception) and _comes_from_a_signal(error)
+
+
+def _comes_from_a_signal(error: BaseException) -> bool:
+    """A handler of SIGTERM that calls ``sys.exit`` raises in the midst of any work."""
+    handlers = (signal.getsignal(number) for number in signal.valid_signals())
+    codes = {getattr(getattr(it, "func", it), "__code__", None) for it in handlers}
+    return any(frame.f_code in codes for frame, _ in traceback.walk_tb(error.__traceback__))

@@ -11,7 +11,8 @@ import importlib
 import select
 import sys
 import threading
-from typing import Any
+import time
+from typing import Any, Callable
 
 # A signal does not end a `poll` if it comes just before it, or goes to another thread. Its handler
 # then runs after this many seconds.
@@ -35,6 +36,23 @@ def until_readable(descriptor: int, timeout: float) -> None:
         poll = _new_poll()
         poll.register(descriptor, select.POLLIN)
         poll.poll(min(timeout, _SIGNAL_CHECK) * 1000)
+
+
+def yielder() -> Callable[[], None]:
+    """A function by which a busy green thread lets the others run. Other threads need none."""
+    library = "eventlet" if _runs_on_eventlet() else "gevent" if _runs_on_gevent() else None
+    if library is None:
+        return lambda: None
+    due = 0.0
+
+    def let_others_run() -> None:
+        nonlocal due
+        if time.monotonic() >= due:
+            # After `sleep(0)` gevent would serve no timer and no socket.
+            sys.modules[library].sleep(1e-6)
+            due = time.monotonic() + sys.getswitchinterval()
+
+    return let_others_run
 
 
 def current_thread() -> int:

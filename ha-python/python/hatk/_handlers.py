@@ -24,7 +24,7 @@ class BadHandler(TypeError):
 
 
 class InnerCancellation(RuntimeError):
-    """Stands for a ``CancelledError`` that a handler has raised without being cancelled."""
+    """Stands for a cancellation or a kill that a handler has raised without being its target."""
 
     def __init__(self) -> None:
         super().__init__("the handler has awaited something that was cancelled")
@@ -88,7 +88,7 @@ def call_plain(
         raise InnerCancellation from error
     if result is None:
         return None
-    if loop is not None and _is_pending(result):
+    if loop is not None and inspect.isawaitable(result):
         # As in `lambda attempt: handle(attempt, extra)`, whose coroutine awaits this very handle.
         grant._use(ASYNC)
         work = _outcome_of(_in_task(call_coroutine(lambda _: result, grant)))
@@ -99,7 +99,7 @@ def call_plain(
             f"the handler of {grant._subject} has returned a coroutine: "
             "open its node with `async with hatk.connect(...)`, or use `node.as_async()`"
         )
-    if _is_pending(result):
+    if inspect.isawaitable(result):
         raise TypeError(
             f"the handler has returned {type(result)}, which a blocking node cannot await"
         )
@@ -113,7 +113,7 @@ async def call_coroutine(handler: Callable[[Any], Any], grant: Grant[Any]) -> ob
     try:
         result = await handler(grant)
         # Only once for other awaitables: the model of an ORM may await to itself.
-        if _is_pending(result):
+        if inspect.isawaitable(result):
             result = await result
         while inspect.iscoroutine(result):
             result = await result
@@ -123,11 +123,6 @@ async def call_coroutine(handler: Callable[[Any], Any], grant: Grant[Any]) -> ob
         raise
     interruption.end(None)
     return _refuse_lazy(result)
-
-
-def _is_pending(result: object) -> bool:
-    """Whether it runs only once it is awaited. A task runs by itself."""
-    return inspect.isawaitable(result) and not asyncio.isfuture(result)
 
 
 def _refuse_lazy(result: object) -> object:

@@ -10,6 +10,7 @@ from typing import Callable, Optional
 from . import _handlers, _native
 from ._errors import Closed, Error, Forked, Lost, Unavailable, is_interruption, lost
 from ._grant import Grant
+from ._green import is_kill
 from ._handle import Handle, M, waits
 from ._values import Duration, describe, moment, since_1970
 from ._waiting import Blocking
@@ -155,6 +156,8 @@ class Job(Handle[M]):
         try:
             await _handlers.call(work, run)
         except BaseException as error:
+            if is_kill(error):
+                _log.warning("%s ends here: its green thread was killed in a run", self._subject)
             if not _handlers.is_failure(error):
                 raise
             failure = error

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import logging
 import os
@@ -74,3 +75,4 @@ class _Pump:
 
 # A grandchild can get the process id of a process that has ended.
 os.register_at_fork(after_in_child=_pumps.clear)
+atexit.register(flush)

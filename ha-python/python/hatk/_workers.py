@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from typing import Any, Callable
 
 from . import _handlers, _native
+from ._green import is_kill, yielder
 from ._handle import Handle, Stream
 from ._items import Attempt, PermanentFailure, RetryLater, failure_of
 from ._values import to_json
@@ -39,7 +40,9 @@ async def run(work_set: Handle[Any], runner: _native.Runner, work: Work) -> None
     if _handlers.is_coroutine_function(work.handler):
         async with _entered(work.around_worker and work.around_worker()):
             await _run_tasks(work_set, runner, work)
-    elif isinstance(work_set._mode, Async):
+            return
+        raise RuntimeError("`around_worker` has suppressed the exception that ended the worker")
+    if isinstance(work_set._mode, Async):
         pool = _Pool(work_set._twin(BLOCKING), runner, work, asyncio.get_running_loop())
         await _handlers.on_thread(work_set, pool.run, pool.stop)
     else:
@@ -129,19 +132,21 @@ class _Pool:
 
     def _serve(self, key: object) -> None:
         try:
-            with (self._work.around_worker or contextlib.nullcontext)():
+            with _synchronous((self._work.around_worker or contextlib.nullcontext)()):
                 self._work_until_stopped(key)
         except BaseException as error:
             self._fail(error)
 
     def _work_until_stopped(self, key: object) -> None:
         try:
-            taken = self._wait(key)
+            taken, let_others_run = self._wait(key), yielder()
             while taken is not None:
                 self._grow()
                 self._attempt(Attempt(self._work_set, *taken), taken[2])
                 if self._is_stopped or (self._limit > self._work.concurrency and self._retires()):
                     return
+                # Under a backlog this thread never waits.
+                let_others_run()
                 taken = self._runner.take() or self._wait(key)
         except BaseException as error:
             # Not left to the hook, which could suppress it.
@@ -170,11 +175,28 @@ class _Pool:
 
     def _call(self, attempt: Attempt[Any]) -> object:
         if self._work.around_item is None:
-            return _handlers.call_plain(self._work.handler, attempt, self._loop)
+            return self._call_handler(attempt)
         attempt.check()
-        with self._work.around_item(attempt):
-            return _handlers.call_plain(self._work.handler, attempt, self._loop)
+        with _synchronous(self._work.around_item(attempt)):
+            return self._call_handler(attempt)
         raise RuntimeError(_SUPPRESSED)
+
+    def _call_handler(self, attempt: Attempt[Any]) -> object:
+        try:
+            return _handlers.call_plain(self._work.handler, attempt, self._loop)
+        except BaseException as error:
+            # No program has this thread to kill it, so the handler has waited for another one.
+            if is_kill(error) or isinstance(error, GeneratorExit):
+                raise _handlers.InnerCancellation from error
+            raise
+
+
+def _synchronous(manager: Any) -> Any:
+    if not hasattr(manager, "__enter__"):
+        raise _handlers.BadHandler(
+            f"the hook of a plain handler has returned {type(manager)}, which `with` cannot enter"
+        )
+    return manager
 
 
 _SUPPRESSED = "`around_item` has suppressed an exception of the handler"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 import math
 import os
+import secrets
 import threading
 import time
 from concurrent.futures import Future, wait
@@ -148,7 +149,8 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
     # Groups.
 
     def create_group(self, group_id: bytes) -> coordination.CoordAsyncResult[None]:
-        return self._submit(lambda groups: groups.create(to_bytes(group_id)))
+        request = secrets.token_hex(8)
+        return self._submit(lambda groups: groups.create(to_bytes(group_id), request))
 
     def get_groups(self) -> coordination.CoordAsyncResult[list[bytes]]:
         return self._submit(Groups.names)

@@ -57,11 +57,15 @@ class Groups:
                     self.create(group_id)
         self._in_doubt.clear()
 
-    def create(self, group_id: bytes) -> None:
+    def create(self, group_id: bytes, request: str = "") -> None:
+        """``request`` recognises an earlier attempt of the same call, whose answer was lost."""
+        name = name_of("group", group_id)
         try:
-            self._documents.create(name_of("group", group_id), {"id": _text(group_id), "out": {}})
+            self._documents.create(name, {"id": _text(group_id), "out": {}, "request": request})
         except Conflict:
-            raise coordination.GroupAlreadyExist(_shown(group_id)) from None
+            found = self._documents.get(name)
+            if not request or found is None or found.value.get("request") != request:
+                raise coordination.GroupAlreadyExist(_shown(group_id)) from None
 
     def names(self) -> list[bytes]:
         return [base64.b64decode(entry.value["id"]) for entry in self._documents.entries()]

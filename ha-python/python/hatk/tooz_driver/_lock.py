@@ -117,7 +117,7 @@ class Lock(locking.Lock):
         if timeout is None:
             return lock.acquire()
         deadline = time.monotonic() + timeout
-        grant = session.outlast(lambda: _try(lock), is_brief=True)
+        grant = session.outlast(lambda: _try(lock), timeout)
         left = deadline - time.monotonic()
         try:
             return lock.acquire(left) if grant is None and left > 0 else grant

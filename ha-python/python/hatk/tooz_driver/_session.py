@@ -32,7 +32,7 @@ _log = logging.getLogger("hatk")
 _HEALTH_CHECK = 0.25
 # Without `patience`: how long `start` and one attempt of a call bear an outage, in seconds.
 _ATTEMPT = 10.0
-# Without `patience`: how long a call that waits for no holder does. tooz's drivers have the same.
+# Without `patience`: how long a call with a shorter timeout does, as in tooz's own drivers.
 _SOCKET_TIMEOUT = 30.0
 # How often an idle thread calls `Session.upkeep`, in seconds.
 _UPKEEP = 1.0
@@ -116,9 +116,9 @@ class Session:
                 target=self._feed, args=(pause,), name="hatk beat", daemon=True
             ).start()
 
-    def outlast(self, attempt: Callable[[], T], *, is_brief: bool = False) -> T:
+    def outlast(self, attempt: Callable[[], T], timeout: float = math.inf) -> T:
         """Repeats ``attempt`` while the store is away, within the patience and until `give_up`."""
-        limit = self._patience or (_SOCKET_TIMEOUT if is_brief else math.inf)
+        limit = self._patience or max(timeout, _SOCKET_TIMEOUT)
         began = time.monotonic()
         while True:
             try:
