@@ -25,6 +25,8 @@ pub(super) struct QueueEntry {
     pub(super) downgrade: Option<Downgrade>,
     /// Whether the holder releases the entry by a release notice: see `handover.rs`.
     pub(super) writes_notice: bool,
+    /// Whether the store has that notice. This stays set while the entry is being deleted.
+    pub(super) has_notice: bool,
     /// When to confirm the entry, if a release notice has admitted it: see `handover.rs`.
     pub(super) confirm_at: Option<Instant>,
 }
@@ -239,6 +241,7 @@ impl OwnEntries {
             note,
             downgrade: None,
             writes_notice: false,
+            has_notice: false,
             confirm_at: None,
         });
         self.last_id

@@ -168,7 +168,7 @@ impl Handover {
         entries.forget_blocker(stamp.key());
         if let Some(entry) = entries.get_mut(id) {
             entry.status = Status::Released { stamp, until: now + LINGER, deleted_by: None };
-            entry.writes_notice = false;
+            (entry.writes_notice, entry.has_notice) = (false, true);
         }
     }
 

@@ -805,7 +805,9 @@ impl State {
         let is_notice = !self.session.is_closing() && self.entries.get(id).is_some_and(|it| it.writes_notice);
         let waiting = self.page_ahead(|_| true);
         // An entry that is in the queue already serves one waiter. The others share the next one.
-        let mut share = self.share_to_queue(2);
+        // An entry with a notice was replaced when that was written, so it makes no room now.
+        let has_notice = self.entries.get(id).is_some_and(|it| it.has_notice);
+        let mut share = self.share_to_queue(if has_notice { 1 } else { 2 });
         let mut txn = if is_notice {
             share = share.or_else(|| self.share_to_queue_ahead());
             self.handover.write_notice(stamp, &self.node, context.now)

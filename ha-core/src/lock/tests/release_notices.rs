@@ -206,3 +206,27 @@ fn a_holder_whose_entry_exists_keeps_the_lock() {
     scene.settle();
     assert!(scene.holds(0));
 }
+
+#[test]
+fn the_deletion_of_a_notice_makes_no_room_for_a_third_entry() {
+    for is_refused in [false, true] {
+        let mut scene = passed_on(2);
+        for waiter in 4..7 {
+            scene.call(1, waiter, acquire(waiter));
+        }
+        scene.settle();
+        scene.let_go(1, 3);
+        scene.settle();
+        assert!(scene.holds(1) && scene.owned() == 3, "a notice, the holder and the next entry");
+        if is_refused {
+            // The deletion of the notice rides on this release.
+            scene.let_go(1, 7);
+            scene.refuse_as(1, 0, ErrorKind::Unavailable);
+        }
+        scene.wait(Duration::from_millis(60));
+        scene.execute(1, 0);
+        assert_eq!(scene.owned(), 2, "refused: {is_refused}");
+        scene.settle();
+        assert!(scene.holds(1) && scene.owned() == 2);
+    }
+}
