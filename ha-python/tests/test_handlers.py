@@ -1,4 +1,4 @@
-"""Whatever a handler raises or returns, its work is counted for what it was."""
+"""Each exception and each result of a handler counts for what it is."""
 
 import asyncio
 import functools
