@@ -10,7 +10,7 @@ import threading
 import time
 from concurrent.futures import Future, wait
 from typing import Any, Callable, TypeVar
-from urllib.parse import SplitResult, parse_qs, unquote, urlsplit
+from urllib.parse import parse_qs, unquote
 
 import tooz
 from tooz import coordination
@@ -71,7 +71,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
         super().__init__(to_bytes(member_id), parsed_url, options)
         with translated():
             self._settings = Options.parse(parsed_url, options)
-        self.CHARACTERISTICS = _characteristics(urlsplit(self._settings.url))
+        self.CHARACTERISTICS = _characteristics(self._settings.url)
         self._folder = unquote(parsed_url.path) if parsed_url.scheme == "ha+file" else None
         self._has_options = bool(options)
         # The threads that are in `run_watchers`.
@@ -291,8 +291,10 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
                     candidacy.resign()
 
 
-def _characteristics(url: SplitResult) -> tuple[Characteristics, ...]:
-    scheme, failover = url.scheme, parse_qs(url.query.lower()).get("failover", ["async"])[-1]
+def _characteristics(url: str) -> tuple[Characteristics, ...]:
+    # `urlsplit` refuses a list of hosts that has an IPv6 address.
+    scheme, query = url.partition(":")[0], url.partition("?")[2]
+    failover = parse_qs(query.lower()).get("failover", ["async"])[-1]
     # No client times another one out, and none has to beat.
     found = [Characteristics.NON_TIMEOUT_BASED, Characteristics.DISTRIBUTED_ACROSS_THREADS]
     found.append(Characteristics.CAUSAL)
