@@ -156,6 +156,8 @@ defects! {
     LimitedClaimsRace,
     /// A worker hands out items although its claim has read a limit that it did not know.
     NewLimitMissed,
+    /// The death of a worker counts against the items that it had prefetched.
+    PrefetchCounted,
     /// The deletion of a work-set deletes the lists of items that were added meanwhile.
     DeletedBesideItems,
 

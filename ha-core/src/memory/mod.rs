@@ -114,6 +114,7 @@ fn capabilities() -> &'static Capabilities {
         capabilities.watches_tell_values = true;
         capabilities.watches_tell_touches = true;
         capabilities.takes = true;
+        capabilities.settles_with_takes = true;
         capabilities
     });
     &CAPABILITIES

@@ -37,8 +37,8 @@ pub enum Scope {
 /// **Speed** flags let the core take a shortcut. Every recipe works without them, so leave them off
 /// at first: [`commits_inline`](Self::commits_inline),
 /// [`watches_tell_values`](Self::watches_tell_values),
-/// [`watches_tell_touches`](Self::watches_tell_touches), [`remembers_names`](Self::remembers_names)
-/// and [`takes`](Self::takes).
+/// [`watches_tell_touches`](Self::watches_tell_touches), [`remembers_names`](Self::remembers_names),
+/// [`takes`](Self::takes) and [`settles_with_takes`](Self::settles_with_takes).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Capabilities {
@@ -121,6 +121,12 @@ pub struct Capabilities {
     /// worker's items during the commit. If not, the core reads first and claims in a second
     /// request.
     pub takes: bool,
+    /// Whether a transaction with a take may also have operations. A runner then stores its results
+    /// and claims its next items in one request. It has no effect without [`takes`](Self::takes).
+    ///
+    /// The operations and the take can each reach [`operations_max`](Self::operations_max). The
+    /// store has to honor [`Wanted::is_tally_changed`](super::Wanted::is_tally_changed).
+    pub settles_with_takes: bool,
     /// Advice for an operator on how to make a new store grant at once. It is empty if a new store
     /// does so anyway. `connect` shows it while grants are held back.
     pub hold_advice: &'static str,
@@ -157,6 +163,7 @@ impl Capabilities {
             watches_tell_values: false,
             watches_tell_touches: false,
             takes: false,
+            settles_with_takes: false,
             hold_advice: "",
         }
     }

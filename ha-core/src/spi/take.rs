@@ -62,7 +62,7 @@ pub(crate) trait Choice: fmt::Debug + Send + Sync + 'static {
 /// The store scans lists in the order of their names. It scans `ready` until the lists name as many
 /// items as are wanted. From `later` it scans the lists that are due, up to a limit. The limit is
 /// `items_max` + 1 or [`LATER_LISTS`](Self::LATER_LISTS), whichever is larger. If `later` reaches
-/// the limit and `is_sorted` is false, the store does nothing.
+/// the limit and `is_sorted` is false, the store takes nothing.
 ///
 /// A list whose name ends in `-s` names suspects. The first such list yields one item if
 /// `takes_suspect` is true. The store skips all other suspects.
@@ -73,7 +73,8 @@ pub(crate) trait Choice: fmt::Debug + Send + Sync + 'static {
 ///
 /// If it took at least one item, the store creates the entry at [`Take::record`], which records the
 /// ids taken from each list. It then also writes `tally`, and writes `entry` if there is an
-/// `announcement`. The items themselves do not change.
+/// `announcement`. With `is_tally_changed` it writes `tally` in any case. The items themselves do
+/// not change.
 ///
 /// # The format of the values
 /// A *number* has seven bits in each byte, the lowest bits first. The highest bit is set in every
@@ -120,8 +121,12 @@ pub struct Wanted {
     pub tally: Key,
     /// The state that the tally must be in; `None` if it must not exist yet.
     pub tally_stamp: Option<Stamp>,
-    /// The present counts of the tally: ready, claimed, done, dead.
+    /// The counts of the tally before the take: ready, claimed, done, dead.
     pub counts: [i64; 4],
+    /// Whether `counts` includes the effect of the transaction's own operations, and so differs
+    /// from the stored tally. It is always false without the capability
+    /// [`settles_with_takes`](super::Capabilities::settles_with_takes).
+    pub is_tally_changed: bool,
 }
 
 impl Wanted {
@@ -138,7 +143,8 @@ impl Take {
     /// that state, and the call does not wait.
     ///
     /// # Guarantees
-    /// * If no item is ready, the plan is empty, except that it deletes lists that name no item.
+    /// * If no item is ready, the plan only deletes lists that name no item, and writes a
+    ///   [changed tally](Wanted::is_tally_changed).
     /// * The plan leaves room for four other operations within the limit of the capabilities.
     /// * Each key appears in at most one operation, and no operation creates a session-owned entry.
     /// * Entries that the plan does not write need no guard: they are in the state that `reads`

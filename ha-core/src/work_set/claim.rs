@@ -391,15 +391,16 @@ impl Ticket {
     pub(super) fn settle_all_in_background(ended: Vec<(Self, Verdict)>) {
         let Some((first, _)) = ended.first() else { return };
         let (engine, policy) = (Arc::clone(&first.engine), first.policy);
+        engine.request(Request::Settle { caller: None, policy, endings: Self::end_all(ended) });
+    }
+
+    /// Ends the grants. The caller has to pass the endings to the machine.
+    pub(super) fn end_all(ended: Vec<(Self, Verdict)>) -> Vec<Ending> {
         let end = |(ticket, verdict): (Self, Verdict)| {
             ticket.end_grant();
             ticket.ending(verdict)
         };
-        engine.request(Request::Settle {
-            caller: None,
-            policy,
-            endings: ended.into_iter().map(end).collect(),
-        });
+        ended.into_iter().map(end).collect()
     }
 
     fn settle_request(&self, caller: Option<u64>, verdict: Verdict) -> Request {

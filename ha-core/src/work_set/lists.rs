@@ -175,9 +175,23 @@ pub(super) fn behind(worker: &Name) -> Name {
     Name::internal(format!("{worker}/"))
 }
 
-/// The name of a claim list. If the worker dies, its rescuer applies this `max_abandons`.
-pub(super) fn claims_name(worker: &Name, number: u64, max_abandons: u32) -> Name {
-    Name::internal(format!("{worker}.{number:08x}-{max_abandons:x}"))
+/// What the name of a claim list tells its rescuer, if the worker dies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Terms {
+    pub(super) max_abandons: u32,
+    /// Whether a runner has asked for more items than it could begin.
+    pub(super) is_prefetched: bool,
+}
+
+/// The name of a claim list.
+pub(super) fn claims_name(worker: &Name, number: u64, terms: Terms) -> Name {
+    let mark = if terms.is_prefetched { "-1" } else { "" };
+    Name::internal(format!("{worker}.{number:08x}-{:x}{mark}", terms.max_abandons))
+}
+
+/// Whether the name of a claim list says that its items may not have begun.
+pub(super) fn is_prefetched(name: &Name) -> bool {
+    options_of(name).nth(1) == Some(1)
 }
 
 /// The `max_abandons` in the name of a claim list. Earlier releases write none.

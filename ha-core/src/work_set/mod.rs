@@ -79,7 +79,7 @@ use item::Start;
 use lists::List;
 use options::Policy;
 use record::{Keys, Record, Stage};
-use state::{Request, State, Verdict, Want};
+use state::{Ending, Request, State, Verdict, Want};
 
 /// Completes each job once, by the worker that claims it first, with retries and dead letters.
 ///
@@ -177,6 +177,16 @@ impl<T> WorkSet<T> {
     #[must_use]
     pub fn deadline(mut self, span: Duration) -> Self {
         self.policy.deadline = Some(span);
+        self
+    }
+
+    /// Lets [`run`](Self::run) claim up to `items` more than it has free handlers. Default: 0.
+    ///
+    /// Use it for handlers that take less time than a request to the store. It costs some order and
+    /// some fairness: see [Prefetching](crate::guide::workers#prefetching).
+    #[must_use]
+    pub fn prefetch(mut self, items: usize) -> Self {
+        self.policy.prefetch = items;
         self
     }
 
@@ -334,6 +344,23 @@ impl<T: DeserializeOwned> WorkSet<T> {
     fn next_tickets(&self, limit: usize) -> BoxFuture<'static, Result<Vec<Ticket>, Error>> {
         let (engine, policy) = (Arc::clone(&self.engine), self.policy);
         Box::pin(async move { claim_tickets(&engine, policy, limit, true).await })
+    }
+
+    /// Like `next_tickets`. Its first poll also hands over `endings`, so that both share a request.
+    fn settle_for_tickets(
+        &self,
+        endings: Vec<Ending>,
+        limit: usize,
+    ) -> BoxFuture<'static, Result<Vec<Ticket>, Error>> {
+        let (engine, policy) = (Arc::clone(&self.engine), self.policy);
+        let request = move |caller| Request::SettleAndClaim {
+            endings,
+            want: Want { caller, limit, waits: true, policy },
+        };
+        let cancel = |caller| Request::Cancel { caller };
+        Box::pin(async move {
+            engine.call_or_cancel("claim items", &engine.callers.claims, request, cancel).await
+        })
     }
 }
 

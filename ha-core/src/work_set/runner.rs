@@ -96,17 +96,29 @@ impl<T: DeserializeOwned> WorkSet<T> {
         let mut runner = Runner::new(self.clone(), concurrency);
         let mut running = FuturesUnordered::new();
         let end = poll_fn(|cx| {
-            while let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx) {
-                let span = attempt.span().clone();
-                let begun = contain(|| handler.call(attempt)).map(Contained::new);
-                running.push(finish(begun, ticket, span.clone(), meters).instrument(span));
-            }
             let mut ended = Vec::new();
-            while let Poll::Ready(Some(one)) = running.poll_next_unpin(cx) {
-                ended.push(one);
+            loop {
+                while running.len() < concurrency
+                    && let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx)
+                {
+                    let span = attempt.span().clone();
+                    let begun = contain(|| handler.call(attempt)).map(Contained::new);
+                    running.push(finish(begun, ticket, span.clone(), meters).instrument(span));
+                }
+                let before = ended.len();
+                while let Poll::Ready(Some(one)) = running.poll_next_unpin(cx) {
+                    ended.push(one);
+                }
+                // Prefetched items take the place of the handlers that have ended.
+                if ended.len() == before || runner.waiting.is_empty() {
+                    break;
+                }
+                if runner.deadline.is_some() {
+                    // Their deadlines would pass while the next handlers compute.
+                    Ticket::settle_all_in_background(std::mem::take(&mut ended));
+                }
             }
-            Ticket::settle_all_in_background(ended);
-            runner.ask_for_more(running.len(), &mut handler, cx);
+            runner.settle_and_ask_for_more(ended, running.len(), &mut handler, cx);
             runner.end.take_if(|_| running.is_empty()).map_or(Poll::Pending, Poll::Ready)
         })
         .await;
@@ -154,7 +166,7 @@ struct Runner<T> {
     deadline: Option<Duration>,
     claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
     waiting: VecDeque<Ticket>,
-    /// Wakes the runner for a shutdown while its handler is not ready.
+    /// Wakes the runner for a shutdown while its handler is not ready, or while claims wait.
     closing: Option<BoxFuture<'static, ()>>,
     /// The result of the runner, once it claims no more.
     end: Option<Result<(), Error>>,
@@ -209,13 +221,22 @@ impl<T: DeserializeOwned> Runner<T> {
         !self.waiting.is_empty()
     }
 
-    fn ask_for_more(&mut self, running: usize, handler: &mut impl Handler<T>, cx: &mut Context<'_>) {
+    fn settle_and_ask_for_more(
+        &mut self,
+        ended: Vec<(Ticket, Verdict)>,
+        running: usize,
+        handler: &mut impl Handler<T>,
+        cx: &mut Context<'_>,
+    ) {
+        if self.may_begin() {
+            self.stop_at_shutdown(cx);
+        }
         let room = self.concurrency - running;
         let is_served = self.end.is_some() || self.claiming.is_some() || !self.waiting.is_empty();
         if is_served || room == 0 || !self.is_ready(handler, cx) {
-            return;
+            return Ticket::settle_all_in_background(ended);
         }
-        self.claiming = Some(self.work.next_tickets(room));
+        self.claiming = Some(self.work.settle_for_tickets(Ticket::end_all(ended), room));
         self.poll_claims(cx);
         if self.claiming.is_none() {
             // The store has answered at once. Other tasks get their turn before the next round.
@@ -244,16 +265,19 @@ impl<T: DeserializeOwned> Runner<T> {
             Poll::Ready(Err(failure)) => self.stop(Err(Error::new(ErrorKind::Unavailable, RUN)
                 .on(format_args!("{:?}", self.work.name()))
                 .because(format_args!("its service takes no more calls: {}", failure.reason())))),
-            Poll::Pending => {
-                let closing = self
-                    .closing
-                    .get_or_insert_with(|| Box::pin(self.work.engine.shared().until_shutting_down()));
-                if closing.as_mut().poll(cx).is_ready() {
-                    self.stop(Ok(()));
-                }
-            }
+            Poll::Pending => self.stop_at_shutdown(cx),
         }
         false
+    }
+
+    /// Stops if a shutdown has begun. Otherwise the runner is woken when it begins.
+    fn stop_at_shutdown(&mut self, cx: &mut Context<'_>) {
+        let shared = self.work.engine.shared();
+        let closing = self.closing.get_or_insert_with(|| Box::pin(shared.until_shutting_down()));
+        if closing.as_mut().poll(cx).is_ready() {
+            self.closing = None;
+            self.stop(Ok(()));
+        }
     }
 
     /// Claims no more, and gives back the items that have not begun.

@@ -98,6 +98,7 @@ const REGISTRY: &[&[Case]] = &[
     work_set::model::CASES,
     work_set::options::CASES,
     work_set::runner::CASES,
+    work_set::batching::CASES,
     work_set::changes::CASES,
     work_set::headers::CASES,
     work_set::limits::CASES,

@@ -108,7 +108,7 @@ impl Choosing {
                     taken.extend(unwritten);
                     return Ok(Outcome::Committed(committed.with_taken(taken)));
                 }
-                Outcome::Conflict(conflict) if is_of_guards(&conflict.keys, txn.guards()) => {
+                Outcome::Conflict(conflict) if is_its_own(&conflict.keys, txn) => {
                     return Ok(Outcome::Conflict(conflict));
                 }
                 // Another worker was faster, so choose again.
@@ -128,9 +128,11 @@ impl Defect for Choosing {
     }
 }
 
-fn is_of_guards(keys: &[Key], guards: &[Guard]) -> bool {
-    let of = |guard: &Guard| matches!(guard, Guard::Held(stamp) if keys.contains(stamp.key()));
-    guards.iter().any(of)
+/// Whether one of `keys` belongs to the transaction itself, and not to its take.
+fn is_its_own(keys: &[Key], txn: &Txn) -> bool {
+    let (guards, operations) =
+        (txn.guards().iter().map(Guard::key), txn.operations().iter().map(Operation::key));
+    guards.chain(operations).any(|key| keys.contains(key))
 }
 
 /// Points the operations at the current stamps, so that changes since the read cause no conflict.

@@ -219,6 +219,7 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::RunningItemReplaced
         | Bug::LimitedClaimsRace
         | Bug::NewLimitMissed
+        | Bug::PrefetchCounted
         | Bug::DeletedBesideItems
         | Bug::LateUseHandedOut
         | Bug::OtherClockBelieved

@@ -82,8 +82,11 @@ fn what_belongs_to_a_worker_is_adjacent() {
 #[test]
 fn names_carry_options_behind_all_that_earlier_releases_read() {
     let worker = name("a.b-s");
-    let claims = claims_name(&worker, 7, 10);
-    assert_eq!((worker_of(&claims), max_abandons_of(&claims)), (Some(worker.clone()), Some(10)));
+    for prefetches in [false, true] {
+        let claims = claims_name(&worker, 7, Terms { max_abandons: 10, is_prefetched: prefetches });
+        assert_eq!((worker_of(&claims), max_abandons_of(&claims)), (Some(worker.clone()), Some(10)));
+        assert_eq!(is_prefetched(&claims), prefetches);
+    }
     let retention = Retention { time: Duration::from_secs(1), count: 9 };
     let done = done_name(500, retention, &worker, 7);
     assert_eq!((time_of(&done), retention_of(&done)), (Some(500), Some(retention)));

@@ -15,7 +15,7 @@ use super::workers::OwnWrites;
 use crate::defects::{Bug, planted};
 use crate::names::Name;
 use crate::spi::{Entry, Stamp, Txn};
-use crate::work_set::lists::{Bundle, List, Part, has_suspects, priority_of, ready_since, time_of};
+use crate::work_set::lists::{Bundle, List, Part, Terms, has_suspects, priority_of, ready_since, time_of};
 
 /// A list of open items from which a claim may take.
 #[derive(Clone, Debug)]
@@ -90,7 +90,7 @@ impl Candidate {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Demand {
     pub(super) items: usize,
-    pub(super) max_abandons: u32,
+    pub(super) terms: Terms,
     /// Whether one of the items may be a suspect.
     pub(super) takes_suspect: bool,
 }
@@ -151,7 +151,7 @@ pub(super) fn plan(mut draft: Draft<'_>, chosen: &[Candidate], demand: Demand) -
             bundle.parts.push(Part { list: candidate.name().clone(), ids: taken.to_vec() });
         }
     }
-    let list = (!bundle.parts.is_empty()).then(|| draft.claim(&bundle, demand.max_abandons));
+    let list = (!bundle.parts.is_empty()).then(|| draft.claim(&bundle, demand.terms));
     let (txn, own) = draft.finish();
     (txn, Plan { own, bundle, list, is_beyond_limit: false })
 }

@@ -10,6 +10,7 @@
 //! due. Under a limit, [`throttle`](super::throttle) decides how many items a claim may take.
 
 use std::collections::VecDeque;
+use std::iter::repeat_n;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,6 +20,7 @@ use super::held::{ClaimList, Held};
 use super::settle::Settler;
 use super::shares::{HEAD_START, Share, Sightings};
 use super::sort::{self, Sorter, is_backlog};
+use super::take::Settling;
 use super::throttle::{Throttle, Toll};
 use super::txn::{millis, read_items, read_settings};
 use super::{Core, Delivery, Outputs, Purpose, READY_WATCH, Reply, take};
@@ -33,7 +35,7 @@ use crate::spi::{
 };
 use crate::time::Instant;
 use crate::view::View;
-use crate::work_set::lists::{Bundle, has_suspects, time_of};
+use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Keys, Record};
 
@@ -52,6 +54,13 @@ pub(in crate::work_set) struct Want {
     /// Whether it waits for an item. Otherwise it is *non-blocking*.
     pub(in crate::work_set) waits: bool,
     pub(in crate::work_set) policy: Policy,
+}
+
+impl Want {
+    /// The most items that it gets of one claim list.
+    fn most(&self, is_prefetched: bool) -> usize {
+        self.limit.saturating_add(if is_prefetched { self.policy.prefetch() } else { 0 })
+    }
 }
 
 /// A claim on its way to its caller.
@@ -81,6 +90,8 @@ pub(super) struct Claimer {
     wants: VecDeque<Want>,
     /// Whether the store has the capability `takes`.
     store_chooses: bool,
+    /// Whether it also has `settles_with_takes`.
+    store_combines: bool,
     search: Search,
     sorter: Sorter,
     pub(super) throttle: Throttle,
@@ -127,6 +138,7 @@ impl Claimer {
         Self {
             wants: VecDeque::new(),
             store_chooses: capabilities.takes,
+            store_combines: capabilities.takes && capabilities.settles_with_takes,
             search: Search::default(),
             sorter: Sorter::default(),
             throttle: Throttle::new(keys.ledger.clone()),
@@ -218,14 +230,18 @@ impl Claimer {
         self.wants.iter().any(|want| !want.waits)
     }
 
-    /// What the first callers want. They share a claim if they agree on `max_abandons`, because the
-    /// name of the claim list stores it.
+    /// What the first callers want. They share a claim if they agree on its [`Terms`].
     pub(super) fn demand(&self, core: &Core) -> Demand {
-        let most = |want: &Want| want.policy.retry.max_abandons;
-        let max_abandons = self.wants.front().map_or(0, most);
-        let limits = self.wants.iter().take_while(|want| most(want) == max_abandons).map(|want| want.limit);
-        let items = limits.fold(0_usize, usize::saturating_add).min(core.limits.items);
-        Demand { items, max_abandons, takes_suspect: core.held.admits_suspect() }
+        // A limit counts claims, so an item that waits for a handler would distort it.
+        let may_prefetch = !core.control.settings().has_limit();
+        let terms_of = |want: &Want| Terms {
+            max_abandons: want.policy.retry.max_abandons,
+            is_prefetched: may_prefetch && want.policy.prefetch() > 0 && want.limit < core.limits.items,
+        };
+        let terms = self.wants.front().map(terms_of).unwrap_or_default();
+        let sharing = self.wants.iter().take_while(|want| terms_of(want) == terms);
+        let items = sharing.map(|want| want.most(terms.is_prefetched)).fold(0_usize, usize::saturating_add);
+        Demand { items: items.min(core.limits.items), terms, takes_suspect: core.held.admits_suspect() }
     }
 
     /// Answers the non-blocking callers while this process may claim nothing.
@@ -269,10 +285,7 @@ impl Claimer {
             core.send(Purpose::Claim(Step::Save(toll)), txn, out);
             return true;
         }
-        let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
-        let has_joined = core.workers.me.is_some() && core.workers.is_known() && core.control.is_known();
-        let has_nothing = self.search.supply == Supply::Exhausted || self.throttle.is_waiting();
-        if self.is_empty() || has_nothing || !may_claim || !has_joined {
+        if !self.is_ready_to_send(core) {
             return false;
         }
         if self.has_candidates() && self.throttle.waits_for_clock(core, context.now, out) {
@@ -281,6 +294,41 @@ impl Claimer {
         let Some((step, txn)) = self.next_request(core, context) else { return false };
         core.send(Purpose::Claim(step), txn, out);
         true
+    }
+
+    /// Sends a take together with the queued settlements, if both are due and the store allows it.
+    pub(super) fn send_with_settlements(
+        &mut self,
+        settler: &mut Settler,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) -> bool {
+        let is_take_next =
+            !self.has_candidates() && !self.sorter.has_backlog() && !core.control.settings().has_limit();
+        // The first take of a worker writes its entry, and a settlement may write that too.
+        if !(self.store_combines && is_take_next && core.workers.is_claimer() && self.is_ready_to_send(core))
+        {
+            return false;
+        }
+        let Some((step, settling)) = settler.write_beside_take(core, context) else { return false };
+        self.planned_with = core.control.stamp().cloned();
+        self.begin_search();
+        let txn = take::request(core, self.demand(core), false, settling, context);
+        core.send(Purpose::SettleAndTake(step), txn.expect("a worker with settlements has joined"), out);
+        true
+    }
+
+    fn is_ready_to_send(&self, core: &Core) -> bool {
+        let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
+        let has_joined = core.workers.me.is_some() && core.workers.is_known() && core.control.is_known();
+        let has_nothing = self.search.supply == Supply::Exhausted || self.throttle.is_waiting();
+        !self.is_empty() && !has_nothing && may_claim && has_joined
+    }
+
+    fn begin_search(&mut self) {
+        self.search.supply = Supply::Unchanged;
+        self.search.last_caller = self.wants.iter().map(|want| want.caller).max().unwrap_or(0);
     }
 
     fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
@@ -299,13 +347,13 @@ impl Claimer {
         if let Some((step, txn)) = self.sorter.next_request(core, context) {
             return Some((Step::Sort(step), txn));
         }
-        self.search.supply = Supply::Unchanged;
-        self.search.last_caller = self.wants.iter().map(|want| want.caller).max().unwrap_or(0);
+        self.begin_search();
         if core.control.settings().has_limit() {
             return Some((Step::Search, self.throttle.read(self.search.request(demand, core), core)));
         }
         if self.store_chooses {
-            return Some((Step::Take, take::request(core, demand, self.sorter.has_backlog(), context)?));
+            let txn = take::request(core, demand, self.sorter.has_backlog(), Settling::default(), context)?;
+            return Some((Step::Take, txn));
         }
         Some((Step::Search, self.search.request(demand, core)))
     }
@@ -344,11 +392,12 @@ impl Claimer {
             }
             (Step::Take, Reply::Committed(mut committed)) => {
                 let is_beyond_limit = self.misses_limit(&mut committed, core, out);
-                let Some(plan) = take::into_plain_claim(&mut committed, &core.keys) else {
+                let plan = Plan { is_beyond_limit, ..take::followed_plan(&committed, &core.keys) };
+                if !take::into_plain_claim(&mut committed, &core.keys) {
+                    core.workers.on_written(&plan.own, &committed);
                     return self.on_searched(&committed, core, peers.is_rescuing, context, out);
-                };
+                }
                 self.sorter.after_claim();
-                let plan = Plan { is_beyond_limit, ..plan };
                 self.on_claimed(plan, committed, core, peers.settler, context.now, out);
             }
             (Step::Search, Reply::Conflict(_)) => core.back_off(context.now),
@@ -435,7 +484,11 @@ impl Claimer {
         core.workers.on_written(&plan.own, &committed);
         let Some((name, at)) = plan.list else { return };
         let Some(list) = committed.stamps.get_mut(at).and_then(Option::take) else { return };
-        let items = claimed_items(&plan.bundle, committed.reads);
+        let mut items = claimed_items(&plan.bundle, committed.reads);
+        if is_prefetched(&name) {
+            // A death counts against a suspect in any case, so it must not wait for a handler.
+            items.sort_by_key(|(_, record)| !record.is_suspect());
+        }
         // If the list names an item that was removed, or belongs to another list, it is in doubt.
         let open = (items.len() == plan.bundle.len()).then_some(items.len());
         core.held.put_list(name.clone(), ClaimList { stamp: list.clone(), open });
@@ -446,7 +499,7 @@ impl Claimer {
         let is_on_hold = core.session.hold_until().is_some_and(|until| now < until);
         let may_hand_out = !is_on_hold && core.restraint != Restraint::Stopped && !plan.is_beyond_limit;
         if may_hand_out {
-            self.hand_out(&mut claims, out);
+            self.hand_out(&mut claims, is_prefetched(&name), out);
         }
         settler.release(claims.into_iter().map(|new| (new.claim, new.id)), core, out);
         if may_hand_out && core.workers.me.is_none() {
@@ -464,7 +517,8 @@ impl Claimer {
         core: &mut Core,
         now: Instant,
     ) -> VecDeque<NewClaim> {
-        let policies = self.wants.iter().flat_map(|want| std::iter::repeat_n(want.policy, want.limit));
+        let is_prefetched = is_prefetched(list_name);
+        let policies = self.wants.iter().flat_map(|want| repeat_n(want.policy, want.most(is_prefetched)));
         let policies = policies.chain(std::iter::repeat(core.policy));
         let mut claims = VecDeque::with_capacity(items.len());
         for ((entry, record), policy) in items.into_iter().zip(policies) {
@@ -488,11 +542,11 @@ impl Claimer {
     }
 
     /// Gives claims to the callers, in their order. Some are left if a caller has stopped waiting.
-    fn hand_out(&mut self, claims: &mut VecDeque<NewClaim>, out: &mut Outputs) {
+    fn hand_out(&mut self, claims: &mut VecDeque<NewClaim>, is_prefetched: bool, out: &mut Outputs) {
         while !claims.is_empty()
             && let Some(want) = self.wants.pop_front()
         {
-            let claims = claims.drain(..want.limit.min(claims.len())).collect();
+            let claims = claims.drain(..want.most(is_prefetched).min(claims.len())).collect();
             out.push(Output::Deliver(Delivery::Claimed { want, claims }));
         }
     }

@@ -12,6 +12,9 @@
 //! are *suspects*, and go into lists whose names say so. A process holds one suspect of a work-set
 //! at a time, beside any number of other items. The next death then counts against no other
 //! suspect.
+//!
+//! The store does not know which prefetched items have begun. A death therefore counts against none
+//! of them, and makes all of them suspects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -142,6 +142,8 @@ pub(super) enum Request {
     Undelivered { want: Want, claims: Vec<(u64, Name)> },
     /// End claims. A claim that is dropped has no caller.
     Settle { caller: Option<u64>, policy: Policy, endings: Vec<Ending> },
+    /// A runner ends claims, and wants the next ones. As one input they can share a request.
+    SettleAndClaim { endings: Vec<Ending>, want: Want },
     /// A stream hands the claim out, so its deadline begins.
     StartDeadline { claim: u64, span: Duration },
     /// Set the deadlines of claims to `span` from now.
@@ -226,6 +228,8 @@ enum Purpose {
     Add(add::Step),
     Claim(claim::Step),
     Settle(settle::Step),
+    /// One request for both the settler and the claimer.
+    SettleAndTake(settle::Step),
     Rescue(rescue::Step),
     Retention(retention::Step),
     Extend(extend::Call),
@@ -250,6 +254,24 @@ enum Reply {
     Stale,
     /// The session has ended before the answer. The store may have applied it, or not.
     SessionLost,
+}
+
+impl Reply {
+    /// Splits the reply to [`Purpose::SettleAndTake`] into that of the settler and that of the claimer.
+    fn split(mut self) -> (Self, Self) {
+        let of_settler = match &mut self {
+            Self::Committed(committed) => {
+                let own = committed.stamps.len().saturating_sub(committed.taken.len());
+                let stamps = committed.stamps.drain(..own).collect();
+                Self::Committed(Committed::new(committed.revision, stamps, Vec::new(), committed.lineage))
+            }
+            Self::Conflict(conflict) => Self::Conflict(conflict.clone()),
+            Self::Failed(error) => Self::Failed(error.duplicate()),
+            Self::Stale => Self::Stale,
+            Self::SessionLost => Self::SessionLost,
+        };
+        (of_settler, self)
+    }
 }
 
 /// A part that may send the next request. The parts take turns, so none of them starves.
@@ -399,6 +421,11 @@ impl State {
             Request::Settle { caller, policy, endings } => {
                 self.settler.push(caller, policy, endings, core, out);
             }
+            Request::SettleAndClaim { endings, want } => {
+                core.policy = want.policy;
+                self.settler.push(None, want.policy, endings, core, out);
+                self.claimer.push(want, core, now);
+            }
             Request::StartDeadline { claim, span } => core.held.start_deadline(claim, now + span, out),
             Request::Extend { caller, claims, span } => {
                 self.extender.push(extend::Call { caller, claims, span }, core, out);
@@ -437,7 +464,10 @@ impl State {
     fn on_conflict(&mut self, purpose: &Purpose, conflict: &Conflict) {
         let Core { keys, workers, held, .. } = &mut self.core;
         // A claim that misses the worker's entry also ends all claims. The claimer does that.
-        let is_claim = matches!(purpose, Purpose::Claim(step) if step.is_claim());
+        let is_claim = match purpose {
+            Purpose::Claim(step) => step.is_claim(),
+            other => matches!(other, Purpose::SettleAndTake(_)),
+        };
         let is_own_tally = workers.is_own_entry_in(conflict, &keys.tallies);
         if is_own_tally || (!is_claim && workers.is_own_entry_in(conflict, &keys.workers)) {
             // Only this process may write those entries. It joins again under another name.
@@ -461,6 +491,11 @@ impl State {
             Purpose::Settle(step) => {
                 claimer.throttle.on_settled();
                 settler.on_reply(step, reply, core, cleaner, context.now, out);
+            }
+            Purpose::SettleAndTake(step) => {
+                let (of_settler, of_claimer) = reply.split();
+                self.on_reply(Purpose::Settle(step), of_settler, context, out);
+                self.on_reply(Purpose::Claim(claim::Step::Take), of_claimer, context, out);
             }
             Purpose::Rescue(step) => self.rescuer.on_reply(step, reply, core, claimer, context, out),
             Purpose::Retention(step) => cleaner.on_reply(step, reply, core, context, out),
@@ -595,10 +630,17 @@ impl State {
 
     /// Lets one part send its next request. Returns whether it has sent one, as each `send` does.
     fn take_turn(&mut self, turn: Turn, context: &Context<'_>, out: &mut Outputs) -> bool {
-        let Self { core, claimer, dispatch, .. } = self;
+        let Self { core, claimer, settler, dispatch, .. } = self;
         match turn {
-            Turn::Settle => self.orphan_letters.send(core, out) || self.settler.send(core, context, out),
-            Turn::Claim => !dispatch.is_asleep(core, claimer) && claimer.send(core, context, out),
+            Turn::Settle | Turn::Claim => {
+                let is_awake = !dispatch.is_asleep(core, claimer);
+                self.orphan_letters.send(core, out)
+                    || (is_awake && claimer.send_with_settlements(settler, core, context, out))
+                    || match turn {
+                        Turn::Settle => settler.send(core, context, out),
+                        _ => is_awake && claimer.send(core, context, out),
+                    }
+            }
             Turn::Dispatch => dispatch.send(core, claimer, context, out),
             Turn::Extend => self.extender.send(core, out),
             Turn::Rescue => {

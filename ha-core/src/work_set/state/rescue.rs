@@ -24,7 +24,7 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Change, Committed, Conflict, Listing, Order, Page, Stamp, Txn, WatchEvent};
-use crate::work_set::lists::{Bundle, behind, max_abandons_of, worker_of};
+use crate::work_set::lists::{Bundle, Terms, behind, is_prefetched, max_abandons_of, worker_of};
 use crate::work_set::record::{Counted, Record, Stage, Tally};
 
 /// The number of claim lists in a page.
@@ -368,8 +368,10 @@ impl Found {
         let name = self.stamp.key().name();
         let held: BTreeSet<&Name> = core.held.in_list(name).map(|held| &held.id).collect();
         // The dead worker's option applies. Earlier releases do not store it.
-        let max_abandons = (!core.is_own_name(&self.worker))
-            .then(|| max_abandons_of(name).unwrap_or(core.policy.retry.max_abandons));
+        let terms = (!core.is_own_name(&self.worker)).then(|| Terms {
+            max_abandons: max_abandons_of(name).unwrap_or(core.policy.retry.max_abandons),
+            is_prefetched: is_prefetched(name) && !planted(Bug::PrefetchCounted),
+        });
         let (mut rest, mut is_whole) = (Bundle::default(), true);
         for (at, (list, id)) in self.bundle.items().enumerate() {
             let item = items.get(id);
@@ -378,7 +380,7 @@ impl Found {
                 rest.add(list, id);
                 continue;
             }
-            let change = claimed.map(|(stamp, record)| (stamp, reopened(record, max_abandons, now)));
+            let change = claimed.map(|(stamp, record)| (stamp, reopened(record, terms, now)));
             let was_read = at < core.limits.items;
             match change {
                 Some((stamp, (record, position))) if was_read && draft.fits(&record, position, 1) => {
@@ -397,16 +399,21 @@ impl Found {
     }
 }
 
-/// Returns a claimed item as it is after its rescue. `max_abandons` is `None` if its worker lives.
-fn reopened(record: &Record, max_abandons: Option<u32>, now: u64) -> (Record, Position) {
-    let claimed = record.clone().claimed();
-    let Some(max_abandons) = max_abandons else {
-        return (Record { stage: Stage::Open { due: 0 }, ..claimed }, Position::after_release(record));
+/// Returns a claimed item as it is after its rescue. `terms` is `None` if its worker lives.
+/// [`held`](super::held) explains suspects.
+fn reopened(record: &Record, terms: Option<Terms>, now: u64) -> (Record, Position) {
+    let open = Record { stage: Stage::Open { due: 0 }, ..record.clone() };
+    let Some(Terms { max_abandons, is_prefetched }) = terms else {
+        return (open.claimed(), Position::after_release(record));
     };
-    let abandoned = claimed.abandoned(max_abandons, now, DIED);
-    // `held` explains suspects.
-    let position = if abandoned.abandons >= max_abandons / 2 { Position::Suspect } else { Position::Last };
-    (abandoned, position)
+    if is_prefetched && !record.is_suspect() {
+        // It may never have begun, so nothing counts. If it has killed the worker, it is counted
+        // from its next attempt on.
+        return (open, Position::Suspect);
+    }
+    let abandoned = open.claimed().abandoned(max_abandons, now, DIED);
+    let is_suspect = record.is_suspect() || abandoned.abandons >= max_abandons / 2;
+    (abandoned, if is_suspect { Position::Suspect } else { Position::Last })
 }
 
 /// The view of the workers may lag, so the store has to confirm that `worker` is dead.

@@ -13,6 +13,7 @@ use bytes::Bytes;
 
 use super::held::{Held, Holdings};
 use super::retention::Cleaner;
+use super::take::Settling;
 use super::txn::{Draft, Items, Position, found_items, millis, read_items};
 use super::workers::OwnWrites;
 use super::{Core, Delivery, Outputs, Purpose, Reply, defects, session_lost};
@@ -112,6 +113,8 @@ pub(super) struct Settler {
     calls: BTreeMap<u64, Call>,
     /// The callers that wait for all settlements.
     flushes: Vec<u64>,
+    /// Whether the last write has failed. The next one goes alone, in case its take was the cause.
+    has_failed: bool,
 }
 
 /// An [`Ending`] on its way to the store.
@@ -215,7 +218,9 @@ impl Settler {
 
     /// Answers the callers of [`flush`](Self::flush), once nothing is left to settle.
     pub(super) fn answer_flushed(&mut self, core: &Core, out: &mut Outputs) {
-        if self.is_empty() && !matches!(core.under_way(), Some(Purpose::Settle(_))) {
+        if self.is_empty()
+            && !matches!(core.under_way(), Some(Purpose::Settle(_) | Purpose::SettleAndTake(_)))
+        {
             let answer = |caller| Output::Deliver(Delivery::Settled { caller, results: Vec::new() });
             out.extend(self.flushes.drain(..).map(answer));
         }
@@ -283,6 +288,35 @@ impl Settler {
 
     /// Builds the request that settles as many held claims as fit.
     fn write(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+        let (settlements, draft) = self.draft(core, context)?;
+        let (txn, own) = draft.finish();
+        Some((Step::Write { settlements, own }, txn))
+    }
+
+    /// Like [`write`](Self::write), for a transaction that also has a take.
+    ///
+    /// Returns `None` while a caller waits for a result. Its call must not fail for a reason that
+    /// concerns only the take, such as a hold.
+    pub(super) fn write_beside_take(
+        &mut self,
+        core: &Core,
+        context: &Context<'_>,
+    ) -> Option<(Step, Settling)> {
+        if self.queue.is_empty() || !self.calls.is_empty() || self.has_failed {
+            return None;
+        }
+        let (settlements, mut draft) = self.draft(core, context)?;
+        let change = draft.hand_over_tally();
+        let (txn, own) = draft.finish();
+        Some((Step::Write { settlements, own }, Settling { txn, change }))
+    }
+
+    /// Takes the settlements of held claims that fit into one request, and drafts their writes.
+    fn draft<'a>(
+        &mut self,
+        core: &'a Core,
+        context: &'a Context<'_>,
+    ) -> Option<(Vec<Settlement>, Draft<'a>)> {
         let (mut draft, now) = (core.draft(context)?, millis(context.wall));
         let count = self.queue.len().min(core.limits.items);
         draft.reserve(count);
@@ -321,8 +355,7 @@ impl Settler {
                 draft.require_list(&list.stamp);
             }
         }
-        let (txn, own) = draft.finish();
-        Some((Step::Write { settlements, own }, txn))
+        Some((settlements, draft))
     }
 
     /// Builds the request that reads the items of claims that have ended.
@@ -354,6 +387,7 @@ impl Settler {
         now: Instant,
         out: &mut Outputs,
     ) {
+        self.has_failed = matches!(reply, Reply::Failed(_));
         match (step, reply) {
             (Step::Write { settlements, own }, Reply::Committed(committed)) => {
                 core.workers.on_written(&own, &committed);

@@ -5,9 +5,13 @@
 //! when it was added, against a claim that was slower than today's.
 //!
 //! The transaction carries a [`Choice`]: a pure function from the store's state to ordinary
-//! operations. The backend in memory calls [`Choice::plan`]. Redis runs the same rule as a script,
-//! from [`Choice::wanted`]. Either way the store applies the operations of a plain claim, so the
-//! rest of the protocol is the same.
+//! operations. The backend in memory calls [`Choice::plan`]. Redis and PostgreSQL run the same
+//! rule on the server, from [`Choice::wanted`]. Either way the store applies the operations of a
+//! plain claim, so the rest of the protocol is the same.
+//!
+//! With the capability `settles_with_takes`, the transaction may also settle claims. Both halves
+//! change the worker's tally, and a transaction writes an entry only once. So the take writes the
+//! sum, also if it finds no item.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -21,11 +25,26 @@ use crate::spi::{Choice, Committed, Operation, Order, Page, Reads, Take, Txn, Wa
 use crate::work_set::lists::{Bundle, claims_name};
 use crate::work_set::record::{Keys, Tally, Worker};
 
+/// The settlements that share the transaction of a take.
+#[derive(Debug, Default)]
+pub(super) struct Settling {
+    /// Their guards and operations, without the write of the tally.
+    pub(super) txn: Txn,
+    /// Their change of the tally.
+    pub(super) change: Tally,
+}
+
 /// Builds a claim in which the store chooses. Returns `None` until this process has joined.
 ///
 /// The request also reads the settings, and the first list of `ready` and of `later`. If the store
 /// takes nothing, those lists show when to try again.
-pub(super) fn request(core: &Core, demand: Demand, is_sorted: bool, context: &Context<'_>) -> Option<Txn> {
+pub(super) fn request(
+    core: &Core,
+    demand: Demand,
+    is_sorted: bool,
+    settling: Settling,
+    context: &Context<'_>,
+) -> Option<Txn> {
     let (keys, me) = (&core.keys, core.workers.me.as_ref()?);
     let number = context.numbers.fetch_add(1, Ordering::Relaxed);
     let choice = StoreChoice {
@@ -35,24 +54,29 @@ pub(super) fn request(core: &Core, demand: Demand, is_sorted: bool, context: &Co
         now: millis(context.wall),
         demand,
         is_sorted,
+        change: settling.change,
         number,
-        claim_list: keys.claims.key(claims_name(&me.name, number, demand.max_abandons)),
+        claim_list: keys.claims.key(claims_name(&me.name, number, demand.terms)),
         reads_from: [&keys.ready, &keys.later, &keys.items].map(Clone::clone),
     };
-    let txn = Txn::new().held(me.stamp.clone()).take(Take::new(choice));
+    let txn = settling.txn.held(me.stamp.clone()).take(Take::new(choice));
     let txn = read_settings(txn, keys).read_back(keys.ready.clone(), Page::by_name(1));
     Some(txn.read_back(keys.later.clone(), Page::by_name(1)))
 }
 
-/// Turns the answer to [`request`], without the settings, into that of a plain claim, and returns
-/// the plan that the store has followed. Returns `None`, and leaves the answer as it is, if the
-/// store has taken nothing.
-pub(super) fn into_plain_claim(committed: &mut Committed, keys: &Keys) -> Option<Plan> {
-    if committed.taken.is_empty() {
-        return None;
+/// Turns the answer to [`request`], without the settings, into that of a plain claim. Returns
+/// false, and leaves it as that of a search, if the store has changed no list.
+pub(super) fn into_plain_claim(committed: &mut Committed, keys: &Keys) -> bool {
+    let has_taken = committed.taken.iter().any(|operation| *operation.key().collection() != keys.tallies);
+    if has_taken {
+        // The reads of the items follow the two reads of lists.
+        committed.reads.drain(..committed.reads.len().min(2));
     }
-    // The reads of the items follow the two reads of lists.
-    committed.reads.drain(..committed.reads.len().min(2));
+    has_taken
+}
+
+/// The plan that the store has followed.
+pub(super) fn followed_plan(committed: &Committed, keys: &Keys) -> Plan {
     let mut plan = Plan::default();
     for (at, operation) in committed.taken.iter().enumerate() {
         let (Operation::Create { value, .. } | Operation::Update { value, .. }) = operation else {
@@ -68,7 +92,7 @@ pub(super) fn into_plain_claim(committed: &mut Committed, keys: &Keys) -> Option
             plan.own.worker = Worker::decode(value).map(|worker| (at, worker));
         }
     }
-    Some(plan)
+    plan
 }
 
 /// Everything that the store needs to choose on behalf of this worker.
@@ -81,6 +105,8 @@ struct StoreChoice {
     demand: Demand,
     /// Whether this process sorts `later`, so that a backlog there does not stop the claim.
     is_sorted: bool,
+    /// What the settlements of the same transaction add to the tally.
+    change: Tally,
     /// The number in the name of the claim list.
     number: u64,
     claim_list: Key,
@@ -135,21 +161,26 @@ impl Choice for StoreChoice {
     }
 
     fn plan(&self, reads: &dyn Reads) -> Vec<Operation> {
-        let Some(due) = self.due(reads) else { return Vec::new() };
-        let mut candidates = self.ready(reads);
-        candidates.extend(due);
+        let mut candidates = Vec::new();
+        if let Some(due) = self.due(reads) {
+            candidates = self.ready(reads);
+            candidates.extend(due);
+        }
         candidates.sort_by_key(Candidate::rank);
         let chosen = choose(&mut candidates.into(), self.demand.items, self.limits);
         let numbers = AtomicU64::new(self.number);
         let moment = Moment { now: self.now, numbers: &numbers };
-        let (txn, _) = plan(Draft::new(&self.keys, &self.me, self.limits, moment), &chosen, self.demand);
+        let mut draft = Draft::new(&self.keys, &self.me, self.limits, moment);
+        draft.inherit(self.change);
+        let (txn, _) = plan(draft, &chosen, self.demand);
         txn.into_operations()
     }
 
     fn wanted(&self) -> Wanted {
         let Self { keys, me, limits, .. } = self;
         let record = Worker { claims: true, ..me.record };
-        let Tally { ready, claimed, done, dead } = me.tally;
+        let mut tally = me.tally;
+        tally.add(self.change);
         Wanted {
             ready: keys.ready.clone(),
             later: keys.later.clone(),
@@ -164,7 +195,8 @@ impl Choice for StoreChoice {
             announcement: (record != me.record).then(|| record.encode()),
             tally: keys.tallies.key(me.name.clone()),
             tally_stamp: me.tally_stamp.clone(),
-            counts: [ready, claimed, done, dead],
+            counts: [tally.ready, tally.claimed, tally.done, tally.dead],
+            is_tally_changed: self.change != Tally::default(),
         }
     }
 

@@ -15,7 +15,9 @@ use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Capabilities, Committed, Key, Listing, Naming, Operation, Page, Stamp, Txn};
-use crate::work_set::lists::{Bundle, List, claims_name, done_name, due_name, ready_name, suspects_name};
+use crate::work_set::lists::{
+    Bundle, List, Terms, claims_name, done_name, due_name, ready_name, suspects_name,
+};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Keys, Record, Stage, Tally, Worker};
 
@@ -225,8 +227,8 @@ impl<'a> Draft<'a> {
     }
 
     /// Creates a claim list. Returns its name and the index of the operation.
-    pub(super) fn claim(&mut self, bundle: &Bundle, max_abandons: u32) -> (Name, usize) {
-        let name = claims_name(&self.me.name, self.number(), max_abandons);
+    pub(super) fn claim(&mut self, bundle: &Bundle, terms: Terms) -> (Name, usize) {
+        let name = claims_name(&self.me.name, self.number(), terms);
         let key = self.keys.claims.key(name.clone());
         self.edit(|txn| {
             txn.held(self.me.stamp.clone()).granting().create_persistent(key, bundle.encode(), Naming::Unique)
@@ -260,9 +262,15 @@ impl<'a> Draft<'a> {
         self.steps += 1;
     }
 
-    /// Adds the tally of a dead worker to the own one.
+    /// Adds counts to the own tally, such as those of a dead worker.
     pub(super) fn inherit(&mut self, tally: Tally) {
         self.change.add(tally);
+    }
+
+    /// Takes out the change of the tally so far, for a [take](super::take) in the same transaction
+    /// to write.
+    pub(super) fn hand_over_tally(&mut self) -> Tally {
+        std::mem::take(&mut self.change)
     }
 
     /// Adds the new lists and the writes to the worker's own entries.

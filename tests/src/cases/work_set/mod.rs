@@ -18,6 +18,7 @@
 //! | [`model`] | `work_set_model::` | random steps, compared with a plain queue |
 //! | [`options`] | `work_set_options::` | handles with different options, and exact payloads |
 //! | [`runner`] | `work_set_runner::` | how handlers begin and end |
+//! | [`batching`] | `work_set_batching::` | the requests of a busy runner, and prefetching |
 //! | [`changes`] | `work_set_changes::` | replacing, postponing, cancelling and awaiting an item |
 //! | [`headers`] | `work_set_headers::` | the headers of an item |
 //! | [`limits`] | `work_set_limits::` | limits on running items and on their rate |
@@ -25,6 +26,7 @@
 //!
 //! [`handlers`] has runners whose handlers a case ends by hand.
 
+pub(super) mod batching;
 pub(super) mod changes;
 pub(super) mod claims;
 pub(super) mod ending;

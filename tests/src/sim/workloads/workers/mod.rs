@@ -99,6 +99,7 @@ impl Node {
         let retry = Retry::default().max_failures(FAILURES).backoff(BACK_OFF);
         let retention = Retention::default().time(Duration::from_secs(2));
         let mails = coordinator.work_set(MAILS.name)?.retry(retry).retention(retention);
+        let mails = mails.prefetch(if plan.callers == 2 { 2 } else { 0 });
         let rate = RATES[plan.ttl.subsec_millis() as usize % RATES.len()].parse()?;
         Ok(Self {
             mails: deadline.into_iter().fold(mails, WorkSet::deadline),

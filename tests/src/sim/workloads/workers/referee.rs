@@ -14,6 +14,7 @@
 //! | Q10 | no span has more attempts than the stored rate allows | G252, G253, G332 |
 //! | Q11 | no span has more uses than the rate limit allows, and the callers of a process are served in order | G270, G271, G272, G333 |
 //! | Q12 | in the end each item has ended, each call is answered, expired dead letters are gone, and the deleted work-set has no entry | G251, G258, G260, G261, G272 |
+//! | Q13 | no death counts against a prefetched item, unless it was a suspect; no claim under a limit is prefetched and begins | G335 |
 //!
 //! The exceptions are those of the guide. Q2 and Q9 do not count a claim whose item was cancelled,
 //! or whose session an administrator has ended. Q10 and Q11 count anew after a rollback, if their
@@ -78,6 +79,7 @@ struct Claim {
     settings: Settings,
     period: usize,
     committed: u64,
+    is_prefetched: bool,
     /// When its item was cancelled.
     cancelled: Option<u64>,
     /// Whether a rollback has undone that cancellation.
@@ -160,6 +162,7 @@ impl Referee {
                     settings,
                     period: notes.periods.len().saturating_sub(1),
                     committed: self.now(),
+                    is_prefetched: set.is_prefetched(&self.cluster, token),
                     cancelled: None,
                     is_restored: false,
                     returned: None,
@@ -213,6 +216,11 @@ impl Referee {
         self.require(!is_held, format_args!("Q2: item {id} became {after:?} under the handler of {token}"));
         self.count_if(after.state == State::Done, Counter::Completed);
         self.count_if(matches!(after.state, State::Dead { .. }), Counter::DeadLetter);
+        let is_spared = claim.is_prefetched && !before.is_suspect();
+        self.require(
+            !is_spared || after.abandons == before.abandons,
+            format_args!("Q13: a death counts against the prefetched item {id}"),
+        );
         let has_failed = after.failures == before.failures + 1;
         let is_as_returned = match (claim.returned, after.state) {
             (Some((Outcome::Complete, _)), State::Done) => true,
@@ -237,7 +245,8 @@ impl Referee {
             }
             // The verdict came too late, or a rollback has restored a claim that had ended.
             _ => {
-                after.abandons > before.abandons || notes.rolled_back.is_some_and(|at| at >= claim.committed)
+                let is_rescued = after.abandons > before.abandons || (is_spared && after.is_suspect());
+                is_rescued || notes.rolled_back.is_some_and(|at| at >= claim.committed)
             }
         };
         self.require(
@@ -285,6 +294,12 @@ impl Referee {
         self.require(
             claim.is_some_and(|claim| claim.payload == payload) && headers == headers_of(payload),
             format_args!("Q3: item {id} ran with {payload} and {headers:?}, but its claim is {claim:?}"),
+        );
+        let is_limited =
+            |claim: &Claim| claim.settings.max_running.is_some() || claim.settings.rate_limit.is_some();
+        self.require(
+            !claim.is_some_and(|claim| claim.is_prefetched && is_limited(claim)),
+            format_args!("Q13: item {id} was prefetched under a limit"),
         );
         if let Some((rate, period)) = claim.and_then(|it| Some((it.settings.rate_limit?, it.period))) {
             self.begin_use(&mut notes.periods[period], rate, "Q10");

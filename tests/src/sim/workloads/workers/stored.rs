@@ -56,6 +56,10 @@ impl Stored {
         matches!(self.state, State::Waiting { .. } | State::Claimed { .. } | State::Unlisted)
     }
 
+    pub(super) fn is_suspect(&self) -> bool {
+        self.list.ends_with("-s")
+    }
+
     /// Whether a caller that has found `status` has found this.
     pub(super) fn is(&self, status: Option<&Status>) -> bool {
         match (self.state, status) {
@@ -108,6 +112,15 @@ impl Set {
             Some((id, item))
         };
         self.entries(cluster, "item").iter().filter_map(read).collect()
+    }
+
+    /// Whether the claim list with this token is that of a runner that prefetches.
+    pub(super) fn is_prefetched(self, cluster: &Cluster, token: u64) -> bool {
+        let lists = self.entries(cluster, "claim");
+        let list = lists.iter().find(|list| list.created().as_u64() == token);
+        // The name ends with the list's number, its `max_abandons` and that mark.
+        let options = list.and_then(|list| list.key().name().as_str().rsplit('.').next());
+        options.is_some_and(|options| options.split('-').count() == 3)
     }
 
     pub(super) fn settings(self, cluster: &Cluster) -> Settings {

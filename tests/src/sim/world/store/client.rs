@@ -72,6 +72,7 @@ impl SimBackend {
         capabilities.lists_collections = true;
         capabilities.has_clock = true;
         capabilities.takes = plan.takes();
+        capabilities.settles_with_takes = plan.callers > 1;
         capabilities.watches_tell_values = plan.watches_tell_values();
         capabilities.watches_tell_touches = plan.watches_tell_touches();
         let wire = Wire { server: Arc::clone(server), network: Arc::clone(network), link: Arc::clone(link) };

@@ -1,0 +1,110 @@
+//! How a busy runner saves requests: it settles and claims at once, and it can prefetch.
+
+use ha_core::work_set::{Failure, Retry};
+
+use super::handlers::Handlers;
+use super::{add, beside, counts, drained, seen, work};
+use crate::cases::common::{COMMITS, counted_node, script_commits};
+use crate::faults::CommitFault;
+use crate::fixtures::{Context, HOUR};
+
+crate::case::cases! {
+    "work_set_batching";
+    a_result_and_the_next_claim_share_a_request { guarantee: "G334" }
+    the_counts_stay_exact_if_such_requests_are_lost { guarantee: "G334", needs: [COMMITS] }
+    prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back { guarantee: "G335" }
+    a_runner_does_not_prefetch_where_each_claim_has_to_count { guarantee: "G335" }
+    a_death_counts_against_no_prefetched_item_until_it_is_a_suspect { guarantee: "G335" }
+}
+
+async fn a_result_and_the_next_claim_share_a_request(cx: Context) {
+    let ((node, requests), producer) = (counted_node(&cx, "node").await, cx.node("producer").await);
+    let capabilities = node.capabilities();
+    let most = if capabilities.takes && capabilities.settles_with_takes { 1 } else { 3 };
+    add(&work(&producer), 4).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node), 1);
+    // The first completion also looks for expired items.
+    handlers.next().await.finish();
+    let second = handlers.next().await;
+    let before = cx.settled("the worker is idle", || requests.commits()).await;
+    second.finish();
+    let third = handlers.next().await;
+    assert!(requests.commits() - before <= most, "it took {} requests", requests.commits() - before);
+    cx.until("the counts are stored", 20, async || counts(&work(&producer)).await == [1, 1, 2, 0]).await;
+    third.end(Err(Failure::retry_after(HOUR, "later")));
+    // The take beside this result finds nothing.
+    handlers.next().await.finish();
+    cx.until("the counts are stored", 20, async || counts(&work(&producer)).await == [1, 0, 3, 0]).await;
+}
+
+async fn the_counts_stay_exact_if_such_requests_are_lost(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    add(&work(&producer), 3).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node), 1);
+    for fault in [CommitFault::LoseReply, CommitFault::LoseRequest, CommitFault::LoseReply] {
+        let handler = handlers.next().await;
+        assert_eq!(handler.attempt.number(), 1);
+        script_commits(&cx, "node", &[fault]).await;
+        handler.finish();
+    }
+    assert_eq!(drained(&cx, &work(&producer)).await, [0, 0, 3, 0]);
+    assert!(work(&producer).add("last", &7).await.unwrap().is_new());
+    handlers.next().await.finish();
+    assert_eq!(drained(&cx, &work(&producer)).await, [0, 0, 4, 0]);
+}
+
+async fn prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    add(&work(&producer), 9).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node).prefetch(4), 2);
+    let mut running = handlers.take(2).await;
+    handlers.assert_none_begins("a third handler").await;
+    assert_eq!(counts(&work(&producer)).await, [3, 6, 0, 0]);
+    running.remove(0).finish();
+    running.push(handlers.next().await);
+    let shutdown = tokio::spawn(async move { node.shutdown(HOUR).await });
+    cx.until("the waiting items are back", 20, async || counts(&work(&producer)).await == [6, 2, 1, 0]).await;
+    running.into_iter().for_each(|handler| handler.finish());
+    cx.within("the shutdown ends", 20, shutdown).await.unwrap().unwrap();
+    assert_eq!(counts(&work(&producer)).await, [6, 0, 3, 0]);
+}
+
+async fn a_runner_does_not_prefetch_where_each_claim_has_to_count(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    add(&work(&producer), 9).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node).retry(Retry::default().max_abandons(1)).prefetch(4), 1);
+    let _first = handlers.next().await;
+    assert_eq!(counts(&work(&producer)).await, [8, 1, 0, 0]);
+    work(&producer).set_max_running(Some(6)).await.unwrap();
+    let limited = cx.node("limited").await;
+    handlers.spawn(work(&limited).prefetch(4), 2);
+    let _others = handlers.take(2).await;
+    assert_eq!(counts(&work(&producer)).await, [6, 3, 0, 0]);
+}
+
+async fn a_death_counts_against_no_prefetched_item_until_it_is_a_suspect(cx: Context) {
+    let producer = cx.node("producer").await;
+    add(&work(&producer), 3).await;
+    let mut killer = String::new();
+    for name in ["first", "second"] {
+        let ((dying, thread), mut handlers) = (cx.doomed_node(name).await, Handlers::new(&cx));
+        handlers.spawn(work(&dying).prefetch(9), 1);
+        let handler = handlers.next().await;
+        assert_eq!(handler.attempt.number(), 1, "at the {name} worker");
+        handler.attempt.id().clone_into(&mut killer);
+        thread.stop();
+    }
+    let survivor = work(&producer);
+    beside(survivor.run(1, |_| async { Ok(()) }), async {
+        assert_eq!(drained(&cx, &survivor).await, [0, 0, 3, 0]);
+    })
+    .await;
+    for id in ["i-00000", "i-00001", "i-00002"] {
+        let (item, deaths) = (seen(&survivor, id).await, u32::from(id == killer));
+        assert_eq!((item.attempts(), item.abandonments()), (1 + deaths, deaths), "{id}");
+    }
+}
