@@ -2,9 +2,10 @@
 //!
 //! This file has the parsed [`StoreUrl`], and shows it without its secrets. `scheme` is the table
 //! of what each scheme accepts, including the schemes that other crates register. `parse` checks a
-//! text against that table.
+//! text against that table, after `postgres` has rewritten the forms of other PostgreSQL clients.
 
 mod parse;
+mod postgres;
 mod scheme;
 #[cfg(test)]
 mod tests;
@@ -46,6 +47,9 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 ///
 /// Credentials come before the hosts (`etcd://user:password@h1,h2`), and options come last
 /// (`?key=value&key=value`). IPv6 addresses go in brackets.
+///
+/// A PostgreSQL database may also be named as libpq, JDBC and SQLAlchemy do: `host=h1 dbname=database`,
+/// `jdbc:postgresql://h1/database` or `postgresql+psycopg://h1/database`.
 ///
 /// In a user name, password, path or value, `%xx` stands for a byte of UTF-8. You must escape
 /// `@ # ? % &` that way, and any `/` that is not a separator. A `+` is a plus sign, not a space.

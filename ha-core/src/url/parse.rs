@@ -23,7 +23,10 @@ pub(super) fn store_url(text: &str) -> Result<StoreUrl, Error> {
     check_text(text).map_err(|reason| {
         Error::new(ErrorKind::InvalidInput, OPERATION).because(format_args!("{reason}; {}", known_schemes()))
     })?;
-    let ((scheme, rule), rest) = split_scheme(text)?;
+    let rewritten = super::postgres::as_url(text).map_err(|reason| {
+        Error::new(ErrorKind::InvalidInput, OPERATION).on("of PostgreSQL").because(reason)
+    })?;
+    let ((scheme, rule), rest) = split_scheme(rewritten.as_deref().unwrap_or(text))?;
     behind_scheme(scheme, rule, rest).map_err(|reason| {
         Error::new(ErrorKind::InvalidInput, OPERATION)
             .on(format_args!("of the scheme {}", rule.name))
@@ -90,7 +93,7 @@ fn usual_name(word: &str) -> Option<&'static str> {
         "zookeeper" => "it is zk://",
         "zookeepers" | "zk+tls" => "it is zks://",
         "sentinel" | "redis-sentinel" => "it is redis+sentinel://",
-        "pg" | "pgsql" | "postgresql+psycopg" | "postgresql+psycopg2" => "it is postgres://",
+        "pg" | "pgsql" => "it is postgres://",
         "unix" => "a socket of Redis is redis+unix://",
         "file" | "sqlite" | "sqlite3" => "a file is local://",
         _ => return None,
