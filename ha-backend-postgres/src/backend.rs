@@ -13,13 +13,13 @@ use ha_core::spi::{
     Page, Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
 };
 
-use crate::batch::{Batcher, LIST};
+use crate::batch::Commits;
 use crate::client::{Dialer, Servers};
 use crate::commit::PostgresSession;
 use crate::config::{Failover, PostgresConfig};
 use crate::error::malformed;
 use crate::examine::{self, Examination};
-use crate::read;
+use crate::read::{self, LIST, Listings};
 use crate::session::{Namespace, SessionInner};
 use crate::watch::Watches;
 
@@ -42,6 +42,8 @@ impl PostgresBackend {
         capabilities.lists_collections = true;
         capabilities.has_clock = true;
         capabilities.watches_tell_values = true;
+        capabilities.takes = true;
+        capabilities.settles_with_takes = true;
         // A promoted standby may lack commits, and the old primary may go on answering.
         let is_lossless = config.failover != Failover::Async;
         capabilities.linearizable_reads = is_lossless;
@@ -101,9 +103,14 @@ impl Backend for PostgresBackend {
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         backend::check_ttl(&self.capabilities, request.ttl)?;
         let inner = Arc::new(self.open(&request).await?);
-        let (batcher, watches) = (Batcher::start(&inner), Watches::start(&inner));
-        let session =
-            PostgresSession { inner, batcher, watches, capabilities: Arc::clone(&self.capabilities) };
+        inner.context.spawn("postgres-expiry", Arc::clone(&inner).expire_blocked_sessions());
+        let session = PostgresSession {
+            commits: Commits::default(),
+            listings: Listings::default(),
+            watches: Watches::start(&inner),
+            capabilities: Arc::clone(&self.capabilities),
+            inner,
+        };
         Ok(Arc::new(CheckedSession::new(Arc::new(session))))
     }
 }
@@ -127,8 +134,7 @@ impl SessionProtocol for PostgresSession {
 
     async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let reads = Txn::new().read_back(collection.clone(), page);
-        let mut pages =
-            self.inner.retry(LIST, || read::pages(&self.inner, &self.batcher, reads.clone())).await?;
+        let mut pages = self.inner.retry(LIST, || self.listings.pages(&self.inner, reads.clone())).await?;
         pages.pop().ok_or_else(|| malformed(LIST))
     }
 

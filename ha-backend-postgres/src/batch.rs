@@ -1,318 +1,177 @@
-//! Sends the waiting commits and reads of a session together, one call at a time.
-//!
-//! A process needs one connection for them, however many tasks it has, and they share one flush.
+//! Sends the waiting commits of a session together, so that they share a call and its flush.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::iter::repeat_n;
 use std::sync::Arc;
 
-use ha_core::backend::Attempt;
-use ha_core::spi::{Conflict, Lineage, Listing, Outcome, ReadBack, Revision};
+use ha_core::backend::{Attempt, Batcher, lock};
+use ha_core::runtime::within;
 use ha_core::{Error, ErrorKind};
-use tokio::sync::{mpsc, oneshot};
-use tokio_postgres::types::Type;
 
-use crate::error::malformed;
-use crate::keys::{self, Row, bigint};
-use crate::session::{Answer, Call, SessionInner};
-use crate::txn::{Request, Scan};
+use crate::call::Call;
+use crate::error::{for_operation, malformed};
+use crate::keys::bigint;
+use crate::round::{Round, RoundResult, Verdict};
+use crate::session::{Lane, SessionInner, Turn};
+use crate::txn::{self, Request};
 
-pub(crate) const COMMIT: &str = "commit";
-pub(crate) const LIST: &str = "list";
+const COMMIT: &str = "commit";
 /// What an operator sees of a batch whose commits write nothing.
 const CHECK: &str = "check";
 
-/// A batch is closed at this [weight](Request::weight). That bounds how long it holds its locks,
-/// and how many those are.
-const WEIGHT_MAX: usize = 256;
-
-/// For how many places a floor is remembered.
-const FLOORS_MAX: usize = 4_096;
-
-/// The way to the task that sends the batches.
-#[derive(Debug)]
-pub(crate) struct Batcher(mpsc::UnboundedSender<Queued>);
+/// The commits of one session.
+#[derive(Debug, Default)]
+pub(crate) struct Commits {
+    batcher: Batcher<Part, Reply>,
+    /// Blocked commits wait one at a time, so they need one further connection together.
+    blocked: tokio::sync::Mutex<()>,
+}
 
 /// One copy of a transaction, for the epoch and the generation in which the kit has admitted it.
+#[derive(Clone, Debug)]
+pub(crate) struct Part {
+    pub(crate) request: Arc<Request>,
+    pub(crate) epoch: u64,
+    pub(crate) generation: u64,
+}
+
+/// What became of a [`Part`].
 #[derive(Debug)]
-struct Queued {
-    operation: &'static str,
-    request: Arc<Request>,
-    epoch: u64,
-    generation: u64,
-    reply: oneshot::Sender<Result<Attempt, Error>>,
+enum Reply {
+    Verdict(Verdict),
+    /// Its epoch or its generation is over, so it was not applied.
+    Outdated,
+    /// There was no connection for it.
+    NotSent(Error),
+    /// Its call has failed. That can happen after the server has applied it.
+    Failed(Error),
 }
 
-struct Sender {
-    session: Arc<SessionInner>,
-    queue: mpsc::UnboundedReceiver<Queued>,
-    floors: Floors,
-}
-
-/// For each place, a revision before which none of its entries was created.
-///
-/// An old snapshot anywhere in the database keeps deleted rows. Without a floor, each lock would
-/// scan all its earlier queue entries.
-#[derive(Debug, Default)]
-struct Floors {
-    generation: u64,
-    places: BTreeMap<Vec<u8>, i64>,
-}
-
-impl Batcher {
-    pub(crate) fn start(session: &Arc<SessionInner>) -> Self {
-        let (sender, queue) = mpsc::unbounded_channel();
-        let task = Sender { session: Arc::clone(session), queue, floors: Floors::default() };
-        session.context.spawn("postgres-requests", task.run());
-        Self(sender)
-    }
-
-    /// Sends one copy of `request` with the next batch.
-    pub(crate) async fn send(
-        &self,
-        operation: &'static str,
-        request: &Arc<Request>,
-        epoch: u64,
-        generation: u64,
-    ) -> Result<Attempt, Error> {
-        let (reply, replied) = oneshot::channel();
-        let ended =
-            || Error::new(ErrorKind::Unavailable, operation).because("the session has stopped sending");
-        if self.0.send(Queued { operation, request: Arc::clone(request), epoch, generation, reply }).is_err()
-        {
-            return Ok(Attempt::NotApplied(ended()));
-        }
-        replied.await.unwrap_or_else(|_| Ok(Attempt::Unknown(ended())))
-    }
-}
-
-impl Sender {
-    async fn run(mut self) {
-        let session = Arc::clone(&self.session);
-        loop {
-            tokio::select! {
-                biased;
-                () = session.context.end().begun() => break,
-                first = self.queue.recv() => match first {
-                    Some(first) => self.send(&session, first).await,
-                    None => break,
-                },
+impl Commits {
+    /// Sends one copy of a transaction.
+    pub(crate) async fn send(&self, session: &Arc<SessionInner>, part: Part) -> Result<Attempt, Error> {
+        let sender = Arc::clone(session);
+        let send_batch = move |parts| send_batch(Arc::clone(&sender), parts);
+        // Transactions on the same collection can share a batch, because the server has rounds.
+        let reply = match self.batcher.send(&session.context, part.clone(), Vec::new(), send_batch).await {
+            Some(Reply::Verdict(Verdict::Blocked)) => Box::pin(self.send_blocked(session, &part)).await,
+            Some(reply) => reply,
+            None => Reply::Failed(unavailable("the session has stopped sending")),
+        };
+        match reply {
+            Reply::Verdict(Verdict::Decided(outcome)) => Ok(Attempt::Decided(outcome)),
+            Reply::Verdict(Verdict::Held) => Err(held(session)),
+            Reply::Verdict(Verdict::Blocked) => Ok(Attempt::NotApplied(unavailable(
+                "a transaction that has checked this grant's fence does not finish its commit; look for \
+                 it in pg_locks and pg_prepared_xacts",
+            ))),
+            Reply::Outdated => Ok(Attempt::Again),
+            Reply::Failed(error) if part.request.may_write() && !is_over(&error) => {
+                Ok(Attempt::Unknown(error))
             }
-        }
-        self.queue.close();
-        while let Some(queued) = self.queue.recv().await {
-            // The kit checks the session before the next copy.
-            queued.answer(Ok(Attempt::Again));
+            Reply::Failed(error) | Reply::NotSent(error) if error.kind() == ErrorKind::Unavailable => {
+                Ok(Attempt::NotApplied(error))
+            }
+            Reply::Failed(error) | Reply::NotSent(error) => Err(error),
         }
     }
 
-    /// Sends `first`, and what else waits once there is a connection.
-    async fn send(&mut self, session: &SessionInner, first: Queued) {
-        let turn = session.turn(first.operation).await;
-        let waiting = std::iter::once(first).chain(std::iter::from_fn(|| self.queue.try_recv().ok()));
-        let turn = match turn {
+    /// Sends a copy that waits for the user's transaction. It goes beside the batches, so that the
+    /// other recipes of this process do not wait with it.
+    async fn send_blocked(&self, session: &SessionInner, part: &Part) -> Reply {
+        let waiting = within(&**session.context.runtime(), session.config().timeout, self.blocked.lock());
+        let Some(_one_at_a_time) = waiting.await else { return Reply::Verdict(Verdict::Blocked) };
+        let turn = match session.turn_beside_requests(COMMIT, Lane::Fences).await {
             Ok(turn) => turn,
-            Err(error) => return waiting.for_each(|queued| queued.fail(&error, false)),
+            Err(error) => return Reply::NotSent(error),
         };
-        let (mut call, epoch) = (session.call(LIST, "commit"), session.context.epoch());
-        let (mut batch, mut weight) = (Vec::new(), 0);
-        for queued in waiting {
-            if (queued.epoch, queued.generation) != (epoch, call.known.generation()) {
-                queued.answer(Ok(Attempt::Again));
-                continue;
-            }
-            if queued.operation == COMMIT && call.operation != COMMIT {
-                call.operation = if queued.request.operation > 0 { COMMIT } else { CHECK };
-            }
-            weight += queued.request.weight();
-            batch.push(queued);
-            if weight >= WEIGHT_MAX {
-                break;
-            }
-        }
-        if batch.is_empty() {
-            return turn.pass();
-        }
-        self.floors.enter(call.known.generation());
-        let requests: Vec<&Request> = batch.iter().map(|queued| &*queued.request).collect();
-        match turn.send(self.arguments(call, epoch, &requests)).await {
-            Ok(answer) if answer.numbers.is_empty() => {
-                session.context.learn_epoch(epoch, answer.epoch.max(epoch));
-                batch.into_iter().for_each(|queued| queued.answer(Ok(Attempt::Again)));
-            }
-            Ok(answer) if answer.numbers.len() == 2 * batch.len() => self.deliver(batch, answer),
-            Ok(_) => batch.into_iter().for_each(|queued| queued.fail(&malformed(COMMIT), true)),
-            Err(error) => batch.into_iter().for_each(|queued| queued.fail(&error, true)),
-        }
-    }
-
-    fn arguments<'a>(&self, mut call: Call<'a>, epoch: u64, requests: &[&'a Request]) -> Call<'a> {
-        fn column<'a, R: 'a, T>(rows: &[&'a R], cell: impl Fn(&'a R) -> T) -> Vec<T> {
-            rows.iter().map(|row| cell(row)).collect()
-        }
-        let distinct = |part: fn(&Request) -> &BTreeSet<Vec<u8>>| {
-            let all = requests.iter().flat_map(|request| part(request)).map(Vec::as_slice);
-            Vec::from_iter(all.collect::<BTreeSet<&'a [u8]>>())
-        };
-        let running = |count: fn(&Request) -> usize| {
-            let mut sum = 0;
-            let add = |request: &&Request| {
-                sum += i32::try_from(count(request)).unwrap_or_default();
-                sum
-            };
-            requests.iter().map(add).collect::<Vec<_>>()
-        };
-        let steps: Vec<_> = requests.iter().flat_map(|request| &request.steps).collect();
-        let scans: Vec<_> = requests.iter().flat_map(|request| &request.scans).collect();
-        let txns = (1..).zip(requests).flat_map(|(txn, request)| repeat_n::<i32>(txn, request.steps.len()));
-        call.work_sets = distinct(|request| &request.work_sets);
-        call.with(bigint(epoch), Type::INT8)
-            .with(distinct(|request| &request.recipes), Type::BYTEA_ARRAY)
-            .with(rounds(requests), Type::INT4_ARRAY)
-            .with(column(requests, |request| request.operation), Type::INT8_ARRAY)
-            .with(column(requests, |request| request.txn.is_granting()), Type::BOOL_ARRAY)
-            .with(running(|request| request.steps.len()), Type::INT4_ARRAY)
-            .with(running(|request| request.scans.len()), Type::INT4_ARRAY)
-            .with(txns.collect::<Vec<_>>(), Type::INT4_ARRAY)
-            .with(column(&steps, |step| step.kind.cast_signed()), Type::CHAR_ARRAY)
-            .with(column(&steps, |step| step.place.as_slice()), Type::BYTEA_ARRAY)
-            .with(column(&steps, |step| step.key.name().as_str().as_bytes()), Type::BYTEA_ARRAY)
-            .with(column(&steps, |step| step.stamp), Type::INT8_ARRAY)
-            .with(column(&steps, |step| &step.value[..]), Type::BYTEA_ARRAY)
-            .with(column(&scans, |scan| scan.place.as_slice()), Type::BYTEA_ARRAY)
-            .with(column(&scans, |scan| scan.sort.cast_signed()), Type::CHAR_ARRAY)
-            .with(column(&scans, |scan| scan.name.as_slice()), Type::BYTEA_ARRAY)
-            .with(column(&scans, |scan| self.floors.of(scan)), Type::INT8_ARRAY)
-            .with(column(&scans, |scan| scan.high), Type::INT8_ARRAY)
-            .with(column(&scans, |scan| scan.limit), Type::INT4_ARRAY)
-    }
-
-    fn deliver(&mut self, batch: Vec<Queued>, answer: Answer) {
-        let Answer { lineage, numbers, rows, .. } = answer;
-        let (mut rows, mut first_page) = (keys::by_tag(rows), 1);
-        let (revisions, verdicts) = numbers.split_at(batch.len());
-        for (queued, (revision, verdict)) in batch.into_iter().zip(revisions.iter().zip(verdicts)) {
-            let (request, revision) = (&queued.request, keys::revision(*revision));
-            let outcome = match usize::try_from(*verdict) {
-                Ok(0) => {
-                    let pages = (first_page..).zip(request.txn.reads().iter().zip(&request.scans));
-                    let reads = pages.map(|(tag, (read, scan))| {
-                        let listing = listing(rows.remove(&tag).unwrap_or_default(), read, revision, lineage);
-                        self.floors.learn(scan, &listing);
-                        listing
-                    });
-                    Ok(Outcome::Committed(request.committed(revision, reads.collect(), lineage)))
-                }
-                Ok(step) => match request.steps.get(step - 1) {
-                    Some(step) => Ok(Outcome::Conflict(Conflict::new(vec![step.key.clone()], lineage))),
-                    None => Err(malformed(COMMIT)),
-                },
-                Err(_) => Err(Error::new(ErrorKind::Recovering, COMMIT)
-                    .because("grants are held back after a restart, a promotion or a restore; try later")
-                    .with_until(lineage.hold_until().unwrap_or(self.session.context.now()))
-                    .with_lineage(lineage)),
-            };
-            first_page += bigint(request.scans.len());
-            queued.answer(outcome.map(Attempt::Decided));
-        }
+        let mut replies = send_call(session, turn, std::slice::from_ref(part), Fences::Wait).await;
+        replies.pop().unwrap_or_else(|| Reply::Failed(malformed(COMMIT)))
     }
 }
 
-/// Cuts a batch into rounds, in which no request writes a recipe that another one uses. Returns the
-/// number of the last request of each.
-fn rounds(requests: &[&Request]) -> Vec<i32> {
-    let (mut rounds, mut is_written) = (Vec::new(), BTreeMap::new());
-    for (number, request) in (1..).zip(requests) {
-        let writes = request.operation > 0;
-        let collides = |recipe| is_written.get(recipe).is_some_and(|written| *written || writes);
-        if request.recipes.iter().any(collides) {
-            is_written.clear();
-        } else {
-            rounds.pop();
-        }
-        rounds.push(number);
-        is_written.extend(request.recipes.iter().map(|recipe| (recipe, writes)));
-    }
-    rounds
+/// What a call does about a user's transaction that is committing under one of its fences.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fences {
+    Try,
+    Wait,
 }
 
-fn listing(rows: Vec<Row>, read: &ReadBack, revision: Revision, lineage: Lineage) -> Listing {
-    let mut entries: Vec<_> = rows.into_iter().map(|row| row.into_entry(&read.collection)).collect();
-    let has_more = entries.len() > read.page.limit();
-    entries.truncate(read.page.limit());
-    Listing::new(entries, has_more, revision, lineage)
-}
-
-impl Queued {
-    fn answer(self, attempt: Result<Attempt, Error>) {
-        // The caller of a read may have stopped waiting.
-        drop(self.reply.send(attempt));
-    }
-
-    /// Any error can come after the server has applied the batch, except that the session is over.
-    fn fail(self, cause: &Error, was_sent: bool) {
-        let error = Error::new(cause.kind(), self.operation).on(cause.subject()).because(cause.reason());
-        let may_be_applied = was_sent && self.request.operation > 0;
-        self.answer(match cause.kind() {
-            ErrorKind::SessionLost | ErrorKind::Closed => Err(error),
-            _ if may_be_applied => Ok(Attempt::Unknown(error)),
-            ErrorKind::Unavailable => Ok(Attempt::NotApplied(error)),
-            _ => Err(error),
-        });
-    }
-}
-
-impl Floors {
-    /// A rollback can bring older entries back.
-    fn enter(&mut self, generation: u64) {
-        if self.generation != generation || self.places.len() > FLOORS_MAX {
-            *self = Self { generation, places: BTreeMap::new() };
+async fn send_batch(session: Arc<SessionInner>, batch: Vec<Part>) -> Vec<Reply> {
+    let mut replies = Vec::with_capacity(batch.len());
+    for parts in txn::calls(&batch, |part| &part.request) {
+        match session.turn(COMMIT).await {
+            Ok(turn) => replies.extend(send_call(&session, turn, parts, Fences::Try).await),
+            Err(error) => replies.extend(parts.iter().map(|_| Reply::NotSent(for_operation(&error, COMMIT)))),
         }
     }
-
-    fn of(&self, scan: &Scan) -> i64 {
-        self.places.get(&scan.place).copied().unwrap_or(0)
-    }
-
-    /// Learns from a page that shows the oldest entry of its place, or that there is none.
-    fn learn(&mut self, scan: &Scan, listing: &Listing) {
-        let oldest = match scan.sort {
-            b'o' => listing.entries().first(),
-            b'y' if !listing.has_more() => listing.entries().last(),
-            _ => return,
-        };
-        let floor = oldest.map_or(listing.revision(), |entry| entry.created());
-        let known = self.places.entry(scan.place.clone()).or_default();
-        *known = bigint(floor.as_u64()).min(scan.high).max(*known);
-    }
+    replies
 }
 
-#[cfg(test)]
-mod tests {
-    use ha_core::spi::{Collection, Name, Txn};
+/// Returns one reply for each of the `parts`.
+async fn send_call(session: &SessionInner, turn: Turn<'_>, parts: &[Part], fences: Fences) -> Vec<Reply> {
+    let (call, epoch) = (session.call(COMMIT, "commit_batch"), session.context.epoch());
+    let (generation, is_open) = (call.known.generation(), session.context.end().reason().is_none());
+    let is_current = |part: &Part| is_open && (part.epoch, part.generation) == (epoch, generation);
+    let requests: Vec<&Request> =
+        parts.iter().filter(|part| is_current(part)).map(|part| &*part.request).collect();
+    let verdicts = if requests.is_empty() {
+        turn.pass();
+        Ok(Vec::new())
+    } else {
+        decide(session, turn, call.with("waits", fences == Fences::Wait), epoch, &requests).await
+    };
+    let mut verdicts = verdicts.map(Vec::into_iter);
+    let reply = |part| match &mut verdicts {
+        _ if !is_current(part) => Reply::Outdated,
+        Ok(verdicts) => verdicts.next().map_or(Reply::Outdated, Reply::Verdict),
+        Err(error) => Reply::Failed(for_operation(error, COMMIT)),
+    };
+    parts.iter().map(reply).collect()
+}
 
-    use super::*;
-    use crate::keys::Layout;
-
-    #[test]
-    fn a_round_ends_before_a_request_that_shares_a_recipe_with_a_write() {
-        let name = |text: &str| Name::parse(text).unwrap();
-        // Each letter is a recipe. A request in upper case writes.
-        let request = |recipes: &str| {
-            let key = |recipe: char| Collection::parse(&[&recipe.to_string()]).unwrap().key(name("k"));
-            let txn = recipes.to_lowercase().chars().map(key).fold(Txn::new(), Txn::absent);
-            let operation = recipes.starts_with(char::is_uppercase).into();
-            Request { operation, ..Request::new(&Layout::new(name("space")), txn).unwrap() }
-        };
-        for (batch, expected) in [
-            ("A B c c", &[4][..]),
-            ("A A", &[1, 2]),
-            ("A a a", &[1, 3]),
-            ("a B A", &[2, 3]),
-            ("AB cb A", &[1, 3]),
-        ] {
-            let requests: Vec<_> = batch.split(' ').map(request).collect();
-            assert_eq!(rounds(&requests.iter().collect::<Vec<_>>()), expected, "{batch}");
-        }
+/// Returns one verdict for each request, or none at all if the server has left their epoch or their
+/// generation.
+async fn decide(
+    session: &SessionInner,
+    turn: Turn<'_>,
+    mut call: Call,
+    epoch: u64,
+    requests: &[&Request],
+) -> Result<Vec<Verdict>, Error> {
+    let (rounds, generation) = (Round::all_of(requests), call.known.generation());
+    if !requests.iter().any(|request| request.may_write()) {
+        call.operation = CHECK;
     }
+    call.work_sets = txn::distinct(requests, |request| &request.work_sets);
+    let rows: Vec<_> = rounds.iter().map(|round| round.row(&lock(&session.bounds), generation)).collect();
+    let call = call
+        .with("epoch", bigint(epoch))
+        .with("recipes", txn::distinct(requests, |request| &request.recipes))
+        .with("rounds", rows);
+    let answer = turn.send::<Vec<RoundResult>>(call).await?;
+    if answer.body.is_empty() {
+        session.context.learn_epoch(epoch, answer.status.epoch.max(epoch));
+        return Ok(Vec::new());
+    }
+    let results = rounds.iter().zip(answer.body);
+    let verdicts =
+        results.map_while(|(round, result)| round.verdicts(result, &session.bounds, answer.lineage));
+    let verdicts: Vec<_> = verdicts.flatten().collect();
+    if verdicts.len() == requests.len() { Ok(verdicts) } else { Err(malformed(COMMIT)) }
+}
+
+/// Whether the server has said that the session is over. It has then applied nothing.
+fn is_over(error: &Error) -> bool {
+    matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Closed)
+}
+
+fn unavailable(reason: &str) -> Error {
+    Error::new(ErrorKind::Unavailable, COMMIT).because(reason)
+}
+
+fn held(session: &SessionInner) -> Error {
+    let lineage = session.lineage();
+    Error::new(ErrorKind::Recovering, COMMIT)
+        .because("grants are held back after a restart, a promotion or a restore; try later")
+        .with_until(lineage.hold_until().unwrap_or(session.context.now()))
+        .with_lineage(lineage)
 }

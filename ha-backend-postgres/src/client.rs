@@ -3,12 +3,14 @@
 //! A connection has one request under way, and is dropped after any failure. A request is never
 //! cancelled: the server would end its wait for a standby, and report success.
 
+use std::collections::BTreeMap;
 use std::future::{Future, poll_fn};
-use std::net::IpAddr;
-use std::sync::Arc;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::log;
 use ha_core::runtime::{Runtime, within};
 use ha_core::tls::TlsClient;
@@ -18,12 +20,15 @@ use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio_postgres::config::SslMode as Offer;
 use tokio_postgres::error::Severity;
-use tokio_postgres::{AsyncMessage, Client, NoTls};
+use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{AsyncMessage, Client, NoTls, Row, Statement};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::config::{Endpoint, PostgresConfig, SslMode};
 use crate::error::{malformed, translate};
+use crate::passfile;
 use crate::tls::Handshake;
+use crate::wire::Argument;
 
 const VERSION_MIN: i32 = 150_000;
 
@@ -50,6 +55,12 @@ pub(crate) struct Connection {
     pub(crate) client: Client,
     pub(crate) signals: Arc<Signals>,
     endpoint: Endpoint,
+    /// The addresses of the client and of the server, for a connection by TCP.
+    ends: Option<(SocketAddr, SocketAddr)>,
+    /// Whether no pooler can be in between, and the settings of the calls are still to be applied.
+    needs_settings: AtomicBool,
+    /// The prepared calls by their text; `None` if calls are not prepared.
+    prepared: Option<Mutex<BTreeMap<String, Statement>>>,
     runtime: Arc<dyn Runtime>,
     _close: DropGuard,
 }
@@ -59,7 +70,7 @@ pub(crate) struct Connection {
 pub(crate) struct Signals {
     /// The server has warned that a commit did not wait for its standby.
     pub(crate) has_skipped_standby: AtomicBool,
-    pub(crate) bell: Notify,
+    pub(crate) notification: Notify,
     pub(crate) closed: CancellationToken,
 }
 
@@ -72,13 +83,34 @@ impl Servers {
         Self { config, preferred: AtomicUsize::new(0), has_warned: AtomicBool::new(false) }
     }
 
-    fn warn_if_unverified(&self) {
+    /// Logs once what the user should know about the URL.
+    fn warn_of_url(&self) {
+        if self.has_warned.swap(true, Ordering::Relaxed) {
+            return;
+        }
         let is_near =
             |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-        let is_far = |endpoint: &Endpoint| matches!(endpoint, Endpoint::Tcp(host, _) if !is_near(host));
-        let is_exposed = !self.config.tls.is_chosen && self.config.endpoints.iter().any(is_far);
-        if is_exposed && !self.has_warned.swap(true, Ordering::Relaxed) {
+        let is_far =
+            |endpoint: &Endpoint| matches!(endpoint, Endpoint::Tcp { address, .. } if !is_near(address));
+        if !self.config.tls.is_chosen && self.config.endpoints.iter().any(is_far) {
             log::warn!("the identity of the PostgreSQL server is not verified; choose an sslmode in the url");
+        }
+        if !self.config.ignored.is_empty() {
+            let options = self.config.ignored.join(", ");
+            log::info!(options, "these options of the PostgreSQL url have no meaning here, and are ignored");
+        }
+        if !self.config.variables.is_empty() {
+            let variables = self.config.variables.join(", ");
+            log::info!(
+                variables,
+                "these variables complete the PostgreSQL url; all processes need the same database"
+            );
+        }
+        if self.config.schema == "public" {
+            log::warn!(
+                "schema=public puts the tables of the store among your own, where a migration tool may drop \
+                 them; if it has tables of yours and no store yet, the schema ha is used instead"
+            );
         }
     }
 }
@@ -89,7 +121,7 @@ impl Dialer {
         let tls = &servers.config.tls;
         let load = || tls.files.load_with("configure TLS for postgres", tls.verification());
         let tls = (tls.mode != SslMode::Disable).then(load).transpose()?;
-        servers.warn_if_unverified();
+        servers.warn_of_url();
         Ok(Self { servers, runtime, tls })
     }
 
@@ -126,13 +158,23 @@ impl Dialer {
 
     async fn dial_primary(&self, operation: &'static str, endpoint: &Endpoint) -> Result<Connection, Error> {
         const CHECK: &str = "select current_setting('transaction_read_only')::bool, \
-                             current_setting('server_version_num')::int";
-        let connection = self.log_in(operation, endpoint).await?;
+                             current_setting('server_version_num')::int, \
+                             inet_client_addr(), inet_client_port(), inet_server_addr(), inet_server_port()";
+        let mut connection = self.log_in(operation, endpoint).await?;
         let check = connection.client.query_typed_one(CHECK, &[]);
         let row = check.await.map_err(|error| translate(operation, endpoint, error))?;
         let (Ok(is_read_only), Ok(version)) = (row.try_get::<_, bool>(0), row.try_get::<_, i32>(1)) else {
             return Err(malformed(operation));
         };
+        // A server that sees both ends of this socket as they are has no pooler in front of it.
+        let end = |column: usize| {
+            let (ip, port) =
+                (row.try_get::<_, IpAddr>(column).ok()?, row.try_get::<_, i32>(column + 1).ok()?);
+            Some(SocketAddr::new(ip.to_canonical(), port.try_into().ok()?))
+        };
+        let is_direct = connection.ends.is_some() && connection.ends == end(2).zip(end(4));
+        connection.needs_settings = AtomicBool::new(is_direct);
+        connection.prepared = self.config().prepares.unwrap_or(is_direct).then(Mutex::default);
         if version < VERSION_MIN {
             let reason = format!("it is PostgreSQL {}; upgrade it to 15 or later", version / 10_000);
             return Err(at(endpoint, ErrorKind::Incompatible, operation).because(reason));
@@ -176,41 +218,45 @@ impl Dialer {
             let reason = format!("{error}; does the server run, and listen there?");
             at(endpoint, ErrorKind::Unavailable, operation).because(reason).with_source(error)
         };
-        let mut startup = self.startup();
+        let mut startup = self.startup(endpoint);
         let made = match endpoint {
             // As in libpq, a socket of this machine has no TLS.
             #[cfg(unix)]
-            Endpoint::Socket(path) => {
-                let stream = tokio::net::UnixStream::connect(path).await.map_err(unreachable)?;
+            Endpoint::Socket { .. } => {
+                let stream =
+                    tokio::net::UnixStream::connect(endpoint.to_string()).await.map_err(unreachable)?;
                 startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))
             }
             #[cfg(not(unix))]
-            Endpoint::Socket(_) => {
+            Endpoint::Socket { .. } => {
                 let reason = "this system has no Unix sockets; name a host in the URL";
                 return Err(at(endpoint, ErrorKind::Unsupported, operation).because(reason));
             }
-            Endpoint::Tcp(host, port) => {
-                let stream = TcpStream::connect((host.as_str(), *port)).await.map_err(unreachable)?;
+            Endpoint::Tcp { host, address, port } => {
+                let stream = TcpStream::connect((address.as_str(), *port)).await.map_err(unreachable)?;
                 stream.set_nodelay(true).map_err(unreachable)?;
-                if let Some(client) = &self.tls {
+                let ends = stream.local_addr().ok().zip(stream.peer_addr().ok());
+                let made = if let Some(client) = &self.tls {
                     let handshake = Handshake { client: client.clone(), host: host.clone(), has_begun };
                     let made = startup.ssl_mode(offer).connect_raw(stream, handshake);
                     made.await.map(|made| self.drive(endpoint, made))
                 } else {
                     startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))
-                }
+                };
+                made.map(|connection| Connection { ends, ..connection })
             }
         };
         made.map_err(|error| translate(operation, endpoint, error))
     }
 
     /// It has no settings but those of the URL, because a pooler refuses them.
-    fn startup(&self) -> tokio_postgres::Config {
+    fn startup(&self, endpoint: &Endpoint) -> tokio_postgres::Config {
         let (login, mut startup) = (&self.config().login, tokio_postgres::Config::new());
         startup.ssl_mode(Offer::Disable).channel_binding(login.channel_binding);
         startup.application_name(login.application.as_deref().unwrap_or("ha-toolkit"));
         login.user.iter().for_each(|user| _ = startup.user(user));
-        login.password.iter().for_each(|password| _ = startup.password(password.expose()));
+        let password = login.password.clone().or_else(|| passfile::password(login, endpoint));
+        password.iter().for_each(|password| _ = startup.password(password.expose()));
         login.database.iter().for_each(|database| _ = startup.dbname(database));
         login.options.iter().for_each(|options| _ = startup.options(options));
         startup
@@ -234,14 +280,47 @@ impl Dialer {
             heard.closed.cancel();
         };
         self.runtime.spawn("postgres-connection", Box::pin(task));
-        let (endpoint, runtime) = (endpoint.clone(), Arc::clone(&self.runtime));
-        Connection { client, _close: signals.closed.clone().drop_guard(), signals, endpoint, runtime }
+        Connection {
+            client,
+            _close: signals.closed.clone().drop_guard(),
+            signals,
+            endpoint: endpoint.clone(),
+            ends: None,
+            needs_settings: AtomicBool::new(false),
+            prepared: None,
+            runtime: Arc::clone(&self.runtime),
+        }
     }
 }
 
 impl Connection {
     pub(crate) fn is_open(&self) -> bool {
         !self.signals.closed.is_cancelled()
+    }
+
+    /// Calls a procedure of the store in `schema`, by the statement `text`.
+    pub(crate) async fn call(
+        &self,
+        schema: &str,
+        text: String,
+        arguments: &[&Argument],
+    ) -> Result<Row, tokio_postgres::Error> {
+        let arguments = arguments.iter().copied().map(|argument| -> &(dyn ToSql + Sync) { argument });
+        if self.needs_settings.swap(false, Ordering::Relaxed) {
+            self.client.batch_execute(&format!("select \"{schema}\".configure(is_local => false)")).await?;
+        }
+        let Some(prepared) = &self.prepared else {
+            let typed: Vec<_> = arguments.map(|argument| (argument, Type::UNKNOWN)).collect();
+            return self.client.query_typed_one(&text, &typed).await;
+        };
+        let known = lock(prepared).get(&text).cloned();
+        let statement = if let Some(statement) = known {
+            statement
+        } else {
+            let statement = self.client.prepare(&text).await?;
+            lock(prepared).entry(text).or_insert(statement).clone()
+        };
+        self.client.query_one(&statement, &arguments.collect::<Vec<_>>()).await
     }
 
     /// Waits for the answer to `request`, for at most `timeout`.
@@ -266,7 +345,7 @@ impl Connection {
 impl Signals {
     fn note(&self, message: &AsyncMessage) {
         match message {
-            AsyncMessage::Notification(_) => self.bell.notify_one(),
+            AsyncMessage::Notification(_) => self.notification.notify_one(),
             AsyncMessage::Notice(notice) if notice.parsed_severity() == Some(Severity::Warning) => {
                 log::warn!(warning = notice.message(), "the PostgreSQL server warns");
                 // Most warnings share one code, and their texts are translated. So the source file

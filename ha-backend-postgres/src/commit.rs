@@ -8,13 +8,15 @@ use std::sync::Arc;
 
 use ha_core::Error;
 use ha_core::backend::{self, Attempt, CommitProtocol, lock};
-use ha_core::spi::{Capabilities, Committed, Lineage, Order, Page, Revision, Stamp, Txn};
-use tokio_postgres::types::Type;
+use ha_core::spi::{
+    Capabilities, Committed, Entry, Key, Lineage, Listing, Operation, Order, Page, Revision, Stamp, Txn,
+};
 
-use crate::batch::{Batcher, COMMIT};
-use crate::keys::{self, bigint};
-use crate::read;
+use crate::batch::{Commits, Part};
+use crate::keys::bigint;
+use crate::read::Listings;
 use crate::session::SessionInner;
+use crate::take::last_write;
 use crate::txn::Request;
 use crate::watch::Watches;
 
@@ -22,7 +24,8 @@ use crate::watch::Watches;
 #[derive(Debug)]
 pub(crate) struct PostgresSession {
     pub(crate) inner: Arc<SessionInner>,
-    pub(crate) batcher: Batcher,
+    pub(crate) commits: Commits,
+    pub(crate) listings: Listings,
     pub(crate) watches: Watches,
     pub(crate) capabilities: Arc<Capabilities>,
 }
@@ -41,7 +44,9 @@ impl AsRef<Txn> for Plan {
 
 impl Drop for Plan {
     fn drop(&mut self) {
-        lock(&self.session.receipts).resolve(self.request.operation);
+        if let Some(receipt) = self.request.receipt {
+            lock(&self.session.receipts).resolve(receipt);
+        }
     }
 }
 
@@ -54,9 +59,7 @@ impl CommitProtocol for PostgresSession {
 
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Plan, Error> {
         let mut request = Request::new(&self.inner.layout, txn)?;
-        if !request.txn.operations().is_empty() {
-            request.operation = lock(&self.inner.receipts).begin();
-        }
+        request.receipt = request.may_write().then(|| lock(&self.inner.receipts).begin());
         Ok(Plan { request: Arc::new(request), session: Arc::clone(&self.inner) })
     }
 
@@ -64,20 +67,19 @@ impl CommitProtocol for PostgresSession {
         // Another task can have learnt of a rollback since the kit has looked.
         let lineage = self.inner.lineage();
         lineage.admit(&plan.request.txn)?;
-        self.batcher.send(COMMIT, &plan.request, epoch, lineage.generation()).await
+        let part = Part { request: Arc::clone(&plan.request), epoch, generation: lineage.generation() };
+        self.commits.send(&self.inner, part).await
     }
 
     async fn fence(self: &Arc<Self>, epoch: u64) -> Result<u64, Error> {
-        let call = self.inner.call("fence off a lost commit", "fence").with(bigint(epoch), Type::INT8);
-        Ok(self.inner.request(call).await?.epoch)
+        let call = self.inner.call("fence off a lost commit", "leave_epoch").with("stale", bigint(epoch));
+        Ok(self.inner.request::<()>(call).await?.status.epoch)
     }
 
     async fn find(self: &Arc<Self>, plan: &Plan, _epoch: u64) -> Result<Option<Revision>, Error> {
-        let mut call = self.inner.call("look for a commit", "find").with(plan.request.operation, Type::INT8);
+        let call = self.inner.call("look for a commit", "find_receipt").with("receipt", plan.request.receipt);
         // The lost call may not have passed its barrier.
-        call.writes = true;
-        let answer = self.inner.request(call).await?;
-        Ok(answer.numbers.first().copied().map(keys::revision))
+        Ok(self.inner.request(call.durable()).await?.body)
     }
 
     async fn read_back(self: &Arc<Self>, plan: &Plan, revision: Revision) -> Result<Committed, Error> {
@@ -88,15 +90,44 @@ impl CommitProtocol for PostgresSession {
             };
             txn.read_back(read.collection.clone(), page)
         });
-        let reads = if reads.reads().is_empty() {
-            Vec::new()
-        } else {
-            read::pages(&self.inner, &self.batcher, reads).await?
-        };
-        Ok(plan.request.committed(revision, reads, self.inner.lineage()))
+        let mut reads = self.listings.pages(&self.inner, reads).await?;
+        let (taken, items) = self.recall_take(&plan.request, revision).await?;
+        reads.extend(items);
+        Ok(plan.request.committed(revision, taken, reads, self.inner.lineage()))
     }
 
     async fn undo(self: &Arc<Self>, created: &Stamp) -> Result<(), Error> {
         backend::commit(self, Txn::new().delete(created.clone())).await.map(drop)
+    }
+}
+
+impl PostgresSession {
+    /// Rebuilds what the take of `request` has written at `revision`, and reads its items if it has
+    /// claimed any. The changes of the lists are not needed.
+    async fn recall_take(
+        &self,
+        request: &Request,
+        revision: Revision,
+    ) -> Result<(Vec<Operation>, Option<Listing>), Error> {
+        let (Some(take), Some(of_server)) = (request.txn.choice(), &request.take) else {
+            return Ok((Vec::new(), None));
+        };
+        let mut written = self.entries(of_server.own_keys()).await?;
+        let is_own_operation = |key: &Key| request.txn.operations().iter().any(|it| it.key() == key);
+        written.retain(|entry| entry.stamp().modified() == revision && !is_own_operation(entry.key()));
+        let mut items = None;
+        if let Some(record) = written.iter().find(|entry| entry.key() == take.record()) {
+            let entries = self.entries(&take.named(record.value())).await?;
+            items = Some(Listing::new(entries, false, revision, self.inner.lineage()));
+        }
+        Ok((written.iter().map(last_write).collect(), items))
+    }
+
+    /// The entries that exist at these keys, in their order.
+    async fn entries(&self, keys: impl IntoIterator<Item = &Key>) -> Result<Vec<Entry>, Error> {
+        let read =
+            |txn: Txn, key: &Key| txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
+        let pages = self.listings.pages(&self.inner, keys.into_iter().fold(Txn::new(), read)).await?;
+        Ok(pages.into_iter().flat_map(Listing::into_entries).collect())
     }
 }

@@ -1,6 +1,8 @@
-//! The options of a URL: those of libpq, and those of the toolkit.
+//! Where the store is and how it is deployed: the options of the toolkit, and the meaning of libpq's
+//! [parameters](crate::parameters).
 
 use std::fmt;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -9,12 +11,7 @@ use ha_core::tls::{TlsFiles, Verification};
 use ha_core::{Error, ErrorKind, Scheme, Secret, StoreUrl};
 use tokio_postgres::config::ChannelBinding;
 
-#[rustfmt::skip]
-const OPTIONS: &[&str] = &[
-    "schema", "failover", "hold", "timeout", "migrate", "listen",
-    "host", "port", "dbname", "sslmode", "sslrootcert", "sslcert", "sslkey", "channel_binding",
-    "connect_timeout", "application_name", "options", "target_session_attrs", "gssencmode",
-];
+use crate::parameters::{Environment, Parameters};
 
 const PORT: u16 = 5432;
 
@@ -37,19 +34,34 @@ pub struct PostgresConfig {
     pub(crate) connect_timeout: Duration,
     pub(crate) migrates: bool,
     pub(crate) listens: bool,
+    /// Whether calls are prepared; `None` if that depends on the connection.
+    pub(crate) prepares: Option<bool>,
+    /// The options that have no meaning here.
+    pub(crate) ignored: Vec<&'static str>,
+    /// The variables that have a part in choosing the database.
+    pub(crate) variables: Vec<&'static str>,
 }
 
 /// One server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Endpoint {
-    Tcp(String, u16),
-    Socket(PathBuf),
+    /// The client connects to `address`, and expects a certificate for `host`.
+    Tcp {
+        host: String,
+        address: String,
+        port: u16,
+    },
+    Socket {
+        folder: String,
+        port: u16,
+    },
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct Login {
     pub(crate) user: Option<String>,
     pub(crate) password: Option<Secret>,
+    pub(crate) passfile: Option<PathBuf>,
     pub(crate) database: Option<String>,
     pub(crate) application: Option<String>,
     pub(crate) options: Option<String>,
@@ -64,7 +76,8 @@ pub(crate) struct Tls {
     pub(crate) files: TlsFiles,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The weakest is first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SslMode {
     Disable,
     Allow,
@@ -86,20 +99,33 @@ pub(crate) enum Failover {
 }
 
 impl PostgresConfig {
-    /// Reads a `postgres://` URL. The README of this crate lists its options.
+    /// Reads a `postgres://` URL. As in libpq, a service file and the `PG…` variables supply what
+    /// it leaves out. The README of this crate lists the options.
     ///
     /// # Errors
-    /// `InvalidInput` for another scheme, and for an unknown or malformed option.
+    /// `InvalidInput` for another scheme, for an unknown or malformed option, and for one that asks
+    /// for a security check which this client lacks.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
+        Self::new(
+            url,
+            &Environment { variable: &|name| std::env::var(name).ok(), home: std::env::home_dir() },
+        )
+    }
+
+    fn new(url: &StoreUrl, environment: &Environment<'_>) -> Result<Self, Error> {
         if url.scheme() != Scheme::Postgres {
             return Err(Error::new(ErrorKind::InvalidInput, "use the store url")
                 .on(url)
                 .because("it does not name PostgreSQL; write it like postgres://user@host/database"));
         }
-        let options = UrlOptions::new(url, OPTIONS)?;
+        let (libpq, home) = (Parameters::new(url, environment)?, environment.home.as_deref());
+        // `Parameters` has refused the unknown ones.
+        let options = UrlOptions::new(url, &url.options().map(|(key, _)| key).collect::<Vec<_>>())?;
         // The store needs a primary in any case, and the client has no GSSAPI.
-        options.choice("target_session_attrs", &[("read-write", ()), ("primary", ()), ("any", ())])?;
-        options.choice("gssencmode", &[("disable", ()), ("prefer", ())])?;
+        libpq.allow("target_session_attrs", &["read-write", "primary", "any"])?;
+        libpq.allow("target_server_type", &["primary", "master", "preferPrimary", "any"])?;
+        libpq.allow("gssencmode", &["disable", "allow", "prefer"])?;
+        let has_pooler = libpq.choice("pgbouncer", YES_OR_NO)?.unwrap_or(false);
         let failovers = [("async", Failover::Async), ("sync", Failover::Sync), ("none", Failover::None)];
         let timeout = options.duration("timeout")?.unwrap_or(TIMEOUT);
         if timeout.is_zero() || timeout > Duration::from_secs(3_600) {
@@ -109,20 +135,21 @@ impl PostgresConfig {
         if hold > Duration::from_secs(24 * 3_600) {
             return Err(options.refuse("hold", "it is at most a day, such as 30s"));
         }
-        let connect_seconds = options.parse::<u16>("connect_timeout", "a number of seconds, such as 10")?;
-        let connect_seconds = connect_seconds.filter(|seconds| *seconds > 0).map(u64::from);
         Ok(Self {
             url: url.clone(),
-            endpoints: endpoints(url, options)?,
-            login: login(url, options)?,
-            tls: tls(options, std::env::home_dir().as_deref())?,
+            endpoints: endpoints(&libpq)?,
+            login: login(&libpq, home)?,
+            tls: tls(&libpq, home)?,
             schema: schema(options)?,
             failover: options.choice("failover", &failovers)?.unwrap_or(Failover::Async),
             hold,
             timeout,
-            connect_timeout: connect_seconds.map_or(timeout, Duration::from_secs),
+            connect_timeout: connect_timeout(&libpq)?.unwrap_or(timeout),
             migrates: options.choice("migrate", YES_OR_NO)?.unwrap_or(true),
-            listens: options.choice("listen", YES_OR_NO)?.unwrap_or(true),
+            listens: options.choice("listen", YES_OR_NO)?.unwrap_or(!has_pooler),
+            prepares: options.choice("prepare", YES_OR_NO)?,
+            ignored: libpq.ignored,
+            variables: libpq.variables,
         })
     }
 }
@@ -145,84 +172,131 @@ impl Tls {
 }
 
 impl Endpoint {
-    fn new(host: &str, port: u16) -> Self {
-        if host.starts_with('/') {
-            return Self::Socket(Path::new(host).join(format!(".s.PGSQL.{port}")));
+    fn new(host: &str, address: Option<&str>, port: u16) -> Self {
+        if host.starts_with('/') && address.is_none() {
+            return Self::Socket { folder: host.to_owned(), port };
         }
-        Self::Tcp(host.to_owned(), port)
+        Self::Tcp { host: host.to_owned(), address: address.unwrap_or(host).to_owned(), port }
     }
 }
 
+/// The address to connect to, or the path of the socket.
 impl fmt::Display for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Tcp(host, port) if host.contains(':') => write!(f, "[{host}]:{port}"),
-            Self::Tcp(host, port) => write!(f, "{host}:{port}"),
-            Self::Socket(path) => path.display().fmt(f),
+            Self::Tcp { address, port, .. } if address.contains(':') => write!(f, "[{address}]:{port}"),
+            Self::Tcp { address, port, .. } => write!(f, "{address}:{port}"),
+            Self::Socket { folder, port } => {
+                Path::new(folder).join(format!(".s.PGSQL.{port}")).display().fmt(f)
+            }
         }
     }
 }
 
-/// The options `host` and `port` replace what stands in front of the path.
-fn endpoints(url: &StoreUrl, options: UrlOptions<'_>) -> Result<Vec<Endpoint>, Error> {
-    let hosts: Vec<&str> = match options.text("host") {
-        Some(hosts) => hosts.split(',').collect(),
-        // Where the packages of Debian and Red Hat put the socket, and where other builds do.
-        None if url.hosts().is_empty() => vec!["/var/run/postgresql", "/tmp"],
-        None => url.addresses().map(|(host, _)| host).collect(),
-    };
-    let ports: Vec<u16> = match options.text("port") {
-        Some(ports) => ports.split(',').map(|port| port.parse().unwrap_or(0)).collect(),
-        None if url.hosts().is_empty() => vec![PORT],
-        None => url.addresses().map(|(_, port)| port).collect(),
-    };
-    if hosts.contains(&"") {
-        return Err(options.refuse("host", "it is hosts or folders, with one comma between two"));
+fn endpoints(libpq: &Parameters<'_>) -> Result<Vec<Endpoint>, Error> {
+    let list = |key: &str| libpq.text(key).map(|text| text.split(',').map(str::trim).collect::<Vec<_>>());
+    let addresses = list("hostaddr");
+    // Where the packages of Debian and Red Hat put the socket, and where other builds do.
+    let hosts =
+        list("host").or_else(|| addresses.clone()).unwrap_or_else(|| vec!["/var/run/postgresql", "/tmp"]);
+    let port = |text: &str| if text.is_empty() { PORT } else { text.parse().unwrap_or(0) };
+    let ports: Vec<u16> = list("port").map_or(vec![PORT], |ports| ports.into_iter().map(port).collect());
+    let is_name = |host: &str| host.chars().all(|c| c.is_alphanumeric() || "-._:%".contains(c));
+    if !hosts.iter().all(|host| host.starts_with('/') || (is_name(host) && !host.is_empty())) {
+        return Err(libpq.refuse("host", "it is hosts or folders, with one comma between two"));
     }
     if ports.contains(&0) || (ports.len() != 1 && ports.len() != hosts.len()) {
-        return Err(options.refuse("port", "it is one number from 1 to 65535, or one for each host"));
+        return Err(libpq.refuse("port", "it is one number from 1 to 65535, or one for each host"));
     }
-    Ok(hosts.iter().zip(ports.iter().cycle()).map(|(host, port)| Endpoint::new(host, *port)).collect())
+    let is_address = |text: &&str| text.parse::<IpAddr>().is_ok();
+    if addresses.as_ref().is_some_and(|all| all.len() != hosts.len() || !all.iter().all(is_address)) {
+        return Err(libpq.refuse("hostaddr", "it is one IP address for each host"));
+    }
+    let endpoint = |(at, (host, port)): (usize, (&&str, &u16))| {
+        // SQLAlchemy writes `host=name:port`.
+        let with_port = host.split_once(':').filter(|_| !host.starts_with('/') && !is_address(host));
+        let (host, port) =
+            with_port.and_then(|(host, port)| Some((host, port.parse().ok()?))).unwrap_or((host, *port));
+        Endpoint::new(host, addresses.as_ref().map(|all| all[at]), port)
+    };
+    Ok(hosts.iter().zip(ports.iter().cycle()).enumerate().map(endpoint).collect())
 }
 
-fn login(url: &StoreUrl, options: UrlOptions<'_>) -> Result<Login, Error> {
+fn connect_timeout(libpq: &Parameters<'_>) -> Result<Option<Duration>, Error> {
+    let mut keys = ["connect_timeout", "login_timeout"].into_iter();
+    let Some((key, text)) = keys.find_map(|key| Some((key, libpq.text(key)?))) else { return Ok(None) };
+    let seconds =
+        text.parse::<i32>().ok().ok_or_else(|| libpq.refuse(key, "it is a number of seconds, such as 10"))?;
+    Ok(u64::try_from(seconds).ok().filter(|seconds| *seconds > 0).map(Duration::from_secs))
+}
+
+fn login(libpq: &Parameters<'_>, home: Option<&Path>) -> Result<Login, Error> {
     use ChannelBinding::{Disable, Prefer, Require};
     let bindings = [("disable", Disable), ("prefer", Prefer), ("require", Require)];
+    let text = |key: &str| libpq.text(key).map(str::to_owned);
     Ok(Login {
-        user: url.user().map(str::to_owned),
-        password: url.password().cloned(),
-        database: options.text("dbname").or(url.path().strip_prefix('/')).map(str::to_owned),
-        application: options.text("application_name").map(str::to_owned),
-        options: options.text("options").map(str::to_owned),
-        channel_binding: options.choice("channel_binding", &bindings)?.unwrap_or(Prefer),
+        user: text("user"),
+        password: text("password").map(Secret::new),
+        passfile: text("passfile").map(PathBuf::from).or_else(|| Some(home?.join(".pgpass"))),
+        database: text("dbname"),
+        application: text("application_name").or_else(|| text("fallback_application_name")),
+        options: text("options"),
+        channel_binding: libpq.choice("channel_binding", &bindings)?.unwrap_or(Prefer),
     })
 }
 
-fn tls(options: UrlOptions<'_>, home: Option<&Path>) -> Result<Tls, Error> {
+fn tls(libpq: &Parameters<'_>, home: Option<&Path>) -> Result<Tls, Error> {
+    libpq.allow("ssl_min_protocol_version", &["TLSv1", "TLSv1.1", "TLSv1.2"])?;
+    let sends_certificate =
+        libpq.choice("sslcertmode", &[("allow", true), ("disable", false)])?.unwrap_or(true);
+    let file = |key: &str, usual: &str| {
+        let usual = home.map(|home| home.join(".postgresql").join(usual));
+        libpq.text(key).map(PathBuf::from).or_else(|| usual.filter(|path| path.is_file()))
+    };
+    let (mut ca, mut certificate) = (file("sslrootcert", "root.crt"), file("sslcert", "postgresql.crt"));
+    let key = file("sslkey", "postgresql.key").filter(|_| sends_certificate);
+    // Prisma has the authority in `sslcert`.
+    let is_of_prisma = libpq.is_in_url("sslaccept") || (libpq.is_in_url("schema") && key.is_none());
+    if is_of_prisma && libpq.text("sslcert").is_some() && libpq.text("sslkey").is_none() {
+        ca = certificate.take();
+    }
+    let (chosen, names_system) = (ssl_mode(libpq)?, libpq.text("sslrootcert") == Some("system"));
+    // Those other clients verify with the authorities of the system, unless they are given one.
+    let is_of_other_client = libpq.text("ssl").or(libpq.text("sslaccept")).is_some();
+    let trusts_system =
+        names_system || (is_of_other_client && ca.is_none() && chosen == Some(SslMode::VerifyFull));
+    let mode = chosen.unwrap_or(if trusts_system { SslMode::VerifyFull } else { SslMode::Prefer });
+    if trusts_system && mode != SslMode::VerifyFull {
+        let reason = "public authorities sign for any name, so sslrootcert=system needs verify-full";
+        return Err(libpq.refuse("sslmode", reason));
+    }
+    if mode >= SslMode::VerifyCa && ca.is_none() && !trusts_system {
+        let reason = "it needs authorities; add sslrootcert=FILE, or sslrootcert=system with verify-full";
+        return Err(libpq.refuse("sslmode", reason));
+    }
+    let files = TlsFiles::new(ca.filter(|_| !trusts_system), certificate.filter(|_| sends_certificate), key);
+    Ok(Tls { mode, is_chosen: chosen.is_some() || trusts_system, files })
+}
+
+/// The mode that the parameters ask for, if any does.
+fn ssl_mode(libpq: &Parameters<'_>) -> Result<Option<SslMode>, Error> {
     use SslMode::{Allow, Disable, Prefer, Require, VerifyCa, VerifyFull};
     #[rustfmt::skip]
     let modes = [
         ("disable", Disable), ("allow", Allow), ("prefer", Prefer), ("require", Require),
         ("verify-ca", VerifyCa), ("verify-full", VerifyFull),
     ];
-    let chosen = options.choice("sslmode", &modes)?;
-    let file = |key: &str, usual: &str| {
-        let usual = home.map(|home| home.join(".postgresql").join(usual));
-        options.path(key).or_else(|| usual.filter(|path| path.is_file()))
+    // JDBC has `ssl=true`, and asyncpg has the modes there.
+    let ssl = libpq.choice("ssl", &[&modes[..], &[("true", VerifyFull), ("false", Prefer)]].concat())?;
+    let accepts =
+        libpq.choice("sslaccept", &[("strict", Some(VerifyFull)), ("accept_invalid_certs", None)])?;
+    let required = libpq.choice("requiressl", &[("1", Require), ("0", Prefer)])?;
+    // A weak mode from the environment does not override a strong one in the URL.
+    let mode = match libpq.choice("sslmode", &modes)? {
+        Some(mode) if libpq.is_in_url("sslmode") => Some(mode),
+        from_elsewhere => from_elsewhere.max(ssl).max(required),
     };
-    let trusts_system = options.text("sslrootcert") == Some("system");
-    let mode = chosen.unwrap_or(if trusts_system { VerifyFull } else { Prefer });
-    let ca = file("sslrootcert", "root.crt").filter(|_| !trusts_system);
-    if trusts_system && mode != VerifyFull {
-        let reason = "public authorities sign for any name, so sslrootcert=system needs verify-full";
-        return Err(options.refuse("sslmode", reason));
-    }
-    if matches!(mode, VerifyCa | VerifyFull) && ca.is_none() && !trusts_system {
-        let reason = "it needs authorities; add sslrootcert=FILE, or sslrootcert=system with verify-full";
-        return Err(options.refuse("sslmode", reason));
-    }
-    let files = TlsFiles::new(ca, file("sslcert", "postgresql.crt"), file("sslkey", "postgresql.key"));
-    Ok(Tls { mode, is_chosen: chosen.is_some() || trusts_system, files })
+    Ok(if mode == Some(Disable) && libpq.is_in_url("sslmode") { mode } else { mode.max(accepts.flatten()) })
 }
 
 /// The name becomes a part of the SQL, so it has only these characters.
@@ -236,52 +310,4 @@ fn schema(options: UrlOptions<'_>) -> Result<String, Error> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn read(url: &str) -> Result<PostgresConfig, Error> {
-        PostgresConfig::from_url(&StoreUrl::parse(url)?)
-    }
-
-    #[test]
-    fn hosts_and_ports_are_read_as_libpq_reads_them() {
-        for (url, expected) in [
-            ("postgresql://a,[::1]:6432/db", "a:5432 [::1]:6432"),
-            ("postgres://%2Frun%2Fpg:5433", "/run/pg/.s.PGSQL.5433"),
-            ("postgres:///db?host=a,/run&port=1,2", "a:1 /run/.s.PGSQL.2"),
-            ("postgres://a:7?host=b,c", "b:7 c:7"),
-            ("postgres://", "/var/run/postgresql/.s.PGSQL.5432 /tmp/.s.PGSQL.5432"),
-        ] {
-            let endpoints: Vec<_> = read(url).unwrap().endpoints.iter().map(Endpoint::to_string).collect();
-            assert_eq!(endpoints.join(" "), expected, "{url}");
-        }
-    }
-
-    #[test]
-    fn a_bad_option_is_named_and_no_secret_is_shown() {
-        for (query, advice) in [
-            ("schema=a;drop", "\"schema\""),
-            ("schema=a%22b", "\"schema\""),
-            ("port=1,2", "one for each host"),
-            ("failover=yes", "async or sync or none"),
-            ("sslmode=on", "verify-full"),
-            ("sslrootcert=system&sslmode=require", "needs verify-full"),
-            ("target_session_attrs=standby", "read-write"),
-            ("connect_timeout=1s", "seconds"),
-            ("timeout=0s", "above zero"),
-            ("sslmod=require", "unknown option"),
-        ] {
-            let error = read(&format!("postgres://app:trustno1@h/db?{query}")).unwrap_err();
-            let text = format!("{error} {error:?}");
-            assert!(text.contains(advice) && !text.contains("trustno1"), "{text}");
-        }
-        assert!(!format!("{:?}", read("postgres://h?user=app&password=trustno1")).contains("trustno1"));
-    }
-
-    #[test]
-    fn verifying_needs_authorities() {
-        let url = StoreUrl::parse("postgres://h?sslmode=verify-ca").unwrap();
-        let error = tls(UrlOptions::new(&url, OPTIONS).unwrap(), None).unwrap_err();
-        assert!(error.to_string().contains("sslrootcert=FILE"), "{error}");
-    }
-}
+mod tests;

@@ -23,6 +23,11 @@ pub(crate) fn malformed(operation: &'static str) -> Error {
         .because("the answer of the server is malformed; were the tables or routines of the schema edited?")
 }
 
+/// The failure of a shared call, for one of its callers.
+pub(crate) fn for_operation(cause: &Error, operation: &'static str) -> Error {
+    Error::new(cause.kind(), operation).on(cause.subject()).because(cause.reason())
+}
+
 fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
     use ErrorKind::{Corrupt, Denied, InvalidInput, Unavailable};
     // PgBouncer has one code for all its errors.
@@ -30,6 +35,8 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
         "08P01" if message.contains("authentication failed") || message.contains("no such user") => "28P01",
         "08P01" if message.contains("no such database") => "3D000",
         "08P01" if message.contains("no more connections") => "53300",
+        // A prepared call names a type that was dropped since.
+        "XX000" if message.contains("cache lookup failed") => "42704",
         code => code,
     };
     let advise = |kind, advice: &str| (kind, format!("{message}; {advice}"));
@@ -52,7 +59,7 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
         }
         "25006" => advise(Unavailable, "the server is not the primary; name all servers in the url"),
         "HA002" => advise(Unavailable, "set synchronous_standby_names, or remove failover=sync from the url"),
-        "55P03" => advise(Unavailable, "look in pg_locks for a transaction that holds an advisory lock"),
+        "55P03" => advise(Unavailable, "look in pg_locks for a transaction that holds a lock of the store"),
         "3F000" | "42P01" | "42704" | "42883" => advise(Unavailable, "was the schema of the store dropped?"),
         _ if ["22", "23", "42", "P0", "XX"].iter().any(|class| code.starts_with(class)) => {
             advise(Corrupt, &format!("the log of the server has more on this SQLSTATE {code}"))
@@ -64,7 +71,7 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
 /// The client tells its errors apart only by their texts.
 fn of_client(text: &str) -> (ErrorKind, String) {
     let advice = [
-        ("password missing", "the server asks for one; add it to the url"),
+        ("password missing", "the server asks for one; add it to the url, or to PGPASSWORD or ~/.pgpass"),
         ("does not support TLS", "turn `ssl` on in the server, or choose another sslmode"),
         ("invalid peer certificate", "check sslrootcert, and that the certificate names this host"),
         ("channel binding", "channel_binding=require needs TLS and a login by scram-sha-256"),

@@ -1,16 +1,26 @@
 //! Fuzz targets for the entries of an answer, and for the certificate of a server.
 
+use bytes::BytesMut;
 use ha_core::fuzz;
+use tokio_postgres::types::IsNull;
 
-use crate::keys::Row;
+use crate::page::Found;
 use crate::tls::end_point;
+use crate::wire::{self, Decode, Encode};
 
 #[test]
-fn a_mutated_entry_is_read_or_refused_without_a_panic() {
-    let packed = [&[0; 7][..], &[1], &[0xff; 24], &[0, 1], b"a", b"value"].concat();
-    assert!(Row::parse(&packed).is_some_and(|row| row.tag == 1 && row.is_removal()));
-    let collection = ha_core::spi::Collection::parse(&["c"]).unwrap();
-    fuzz::run(|random| drop(Row::parse(&random.mutate(&packed)).map(|row| row.into_entry(&collection))));
+fn mutated_entries_are_read_or_refused_without_a_panic() {
+    struct Row;
+    impl Encode for Row {
+        fn encode(&self, out: &mut BytesMut) -> IsNull {
+            wire::row(out, &[&1_i64, &"name", &2_i64, &3_i64, &None::<i64>, &"value"])
+        }
+    }
+    let (collection, mut answer) = (ha_core::spi::Collection::parse(&["c"]).unwrap(), BytesMut::new());
+    [Row, Row].encode(&mut answer);
+    let entries = |bytes: &[u8]| Some(Found::decode(bytes)?.entries(1, &collection));
+    assert_eq!(entries(&answer).unwrap()[1].value(), "value");
+    fuzz::run(|random| drop(entries(&random.mutate(&answer))));
 }
 
 #[test]

@@ -1,12 +1,11 @@
-//! The stored form of keys and sessions, and the entries in an answer.
+//! The stored form of keys and sessions.
 //!
 //! A *place* is the namespace and the segments of a collection, each followed by the byte FF. UTF-8
 //! never contains that byte, so nothing is escaped. Keys are `bytea`, so no collation applies.
 
-use std::collections::BTreeMap;
+use ha_core::spi::{Collection, Name, Revision, SessionId};
 
-use bytes::{Buf, Bytes};
-use ha_core::spi::{Collection, Entry, Name, Revision, SessionId, Stamp};
+use crate::wire::Decode;
 
 const END: u8 = 0xff;
 
@@ -62,53 +61,16 @@ pub(crate) fn session_number(id: &SessionId) -> Option<i64> {
     i64::from_str_radix(id.as_str(), 16).ok().filter(|number| session_id(*number) == *id)
 }
 
-/// An entry as `ha.pack` writes it.
-#[derive(Debug)]
-pub(crate) struct Row {
-    /// The page or the watch that it belongs to.
-    pub(crate) tag: i64,
-    created: i64,
-    /// Negative for a removal.
-    modified: i64,
-    owner: i64,
-    pub(crate) name: Name,
-    value: Bytes,
-}
-
-impl Row {
-    pub(crate) fn parse(mut bytes: &[u8]) -> Option<Self> {
-        let mut number = || bytes.try_get_i64().ok();
-        let (tag, created, modified, owner) = (number()?, number()?, number()?, number()?);
-        let length = bytes.try_get_u16().ok()?;
-        let (name, value) = bytes.split_at_checked(length.into())?;
-        let name = Name::parse(std::str::from_utf8(name).ok()?).ok()?;
-        Some(Self { tag, created, modified, owner, name, value: Bytes::copy_from_slice(value) })
-    }
-
-    pub(crate) fn is_removal(&self) -> bool {
-        self.modified < 0
-    }
-
-    pub(crate) fn into_entry(self, collection: &Collection) -> Entry {
-        let stamp = Stamp::new(
-            collection.key(self.name),
-            revision(self.created),
-            revision(self.modified),
-            Bytes::new(),
-        );
-        Entry::new(stamp, self.value, (self.owner != 0).then(|| session_id(self.owner)))
+impl Decode for Name {
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        Self::parse(std::str::from_utf8(bytes).ok()?).ok()
     }
 }
 
-/// Groups the entries of an answer. Those of one tag keep their order.
-pub(crate) fn by_tag(rows: Vec<Row>) -> BTreeMap<i64, Vec<Row>> {
-    let mut groups = BTreeMap::<_, Vec<_>>::new();
-    rows.into_iter().for_each(|row| groups.entry(row.tag).or_default().push(row));
-    groups
-}
-
-pub(crate) fn revision(stored: i64) -> Revision {
-    Revision::new(stored.unsigned_abs())
+impl Decode for Revision {
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        u64::decode(bytes).map(Self::new)
+    }
 }
 
 /// A number as a `bigint`. No stored one is as large as those that do not fit.

@@ -25,14 +25,16 @@
 //! # How it keeps the contract
 //!
 //! * **Each request is one call of a procedure.** It decides under advisory locks, releases them,
-//!   and then waits for the disk. It keeps nothing in the connection, so a pooler can be in
+//!   and then waits for the disk. It needs no state in the connection, so a pooler can be in
 //!   between.
 //! * **Sessions have deadlines**, by the clock of the server. The first call after a deadline ends
 //!   the session, and each process that watches has a timer for it.
 //! * **A commit happens exactly once**, also if its answer is lost: see
 //!   [`CommitProtocol`](ha_core::backend::CommitProtocol).
-//! * **A commit leaves mail for the processes that watch what it changed.** `NOTIFY` only tells
-//!   them to fetch it. Without that bell they poll.
+//! * **The server chooses the items that a worker claims**, in the same call that stores the
+//!   worker's results.
+//! * **A commit records its changes for the processes that watch them.** `NOTIFY` only tells those to
+//!   fetch the changes. Without notifications they poll.
 //! * **Each call notices a server that may have forgotten something**: one that was restarted,
 //!   promoted or restored. The server then grants nothing until no holder can believe in a
 //!   forgotten grant.
@@ -41,16 +43,18 @@
 
 // The modules are layers. Each imports only from the lines above its own:
 //
-//   config, error, keys    what the user says, what can fail, what is stored
-//   tls, client, schema    connections to the primary; the SQL in `sql/`, and its installation
-//   examine                what `hactl doctor` asks the server
-//   session                one call of a procedure; the renewal and the end of a session
-//   txn, batch             a transaction as arguments; many of them in one call
-//   read, watch            pages; watches
-//   commit                 the steps of a commit
-//   backend                opening a session, and the traits of the contract
+//   wire, keys, call              rows on the wire; stored keys; the call of a procedure
+//   parameters, config, passfile  what the user says
+//   error, tls, client            connections to the primary
+//   schema, examine               the SQL in `sql/`, its installation; what `hactl doctor` asks
+//   page, step, take, txn, round  a transaction as typed rows; many of them in one call
+//   session                       one call; the renewal and the end of a session
+//   batch, read, watch, clock     commits, listings, watches, and the server's clock
+//   commit                        the steps of a commit
+//   backend                       opening a session, and the traits of the contract
 mod backend;
 mod batch;
+mod call;
 mod client;
 mod clock;
 mod commit;
@@ -60,12 +64,19 @@ mod examine;
 #[cfg(test)]
 mod fuzz_test;
 mod keys;
+mod page;
+mod parameters;
+mod passfile;
 mod read;
+mod round;
 mod schema;
 mod session;
+mod step;
+mod take;
 mod tls;
 mod txn;
 mod watch;
+mod wire;
 
 pub use backend::PostgresBackend;
 pub use config::PostgresConfig;

@@ -3,7 +3,6 @@
 use std::error::Error as _;
 use std::time::Duration;
 
-use ha_core::log;
 use ha_core::{Error, ErrorKind};
 use tokio_postgres::error::SqlState;
 
@@ -12,19 +11,24 @@ use crate::config::PostgresConfig;
 use crate::error::malformed;
 
 /// The format that this release calls.
-const FORMAT: i32 = 1;
-
-/// The format with the routines of this release. It has the same calls, so a process that may not
-/// upgrade the store still works.
-const CURRENT: i32 = 2;
+const FORMAT: i32 = 3;
 
 const ROUTINES: &str = concat!(
+    include_str!("sql/types.sql"),
     include_str!("sql/calls.sql"),
     include_str!("sql/sessions.sql"),
-    include_str!("sql/entries.sql"),
+    include_str!("sql/reads.sql"),
+    include_str!("sql/commits.sql"),
+    include_str!("sql/watches.sql"),
     include_str!("sql/transactions.sql"),
+    include_str!("sql/takes.sql"),
     include_str!("sql/items.sql"),
+    include_str!("sql/format_1.sql"),
 );
+
+/// Whether the schema with the name that follows has a store.
+const HAS_STORE: &str = "exists (select from pg_proc p join pg_namespace n on n.oid = pronamespace \
+                         where proname = 'formats' and nspname =";
 
 /// Processes that start together wait for each other here.
 const INSTALL_WITHIN: Duration = Duration::from_secs(30);
@@ -41,12 +45,12 @@ impl PostgresConfig {
     }
 
     /// The SQL that upgrades the store of an earlier release, for its owner to run in one
-    /// transaction. Processes of both releases can use the store meanwhile. A process runs it by
-    /// itself if its role may.
+    /// transaction. Processes of the earlier release can use the store meanwhile and afterwards. A
+    /// process runs it by itself if its role may.
     #[must_use]
     pub fn upgrade_sql(&self) -> String {
         let (begin, end) = (include_str!("sql/upgrade_begin.sql"), include_str!("sql/upgrade_end.sql"));
-        self.in_schema(&[begin, ROUTINES, end])
+        self.unless_store_is_elsewhere() + &self.in_schema(&[begin, ROUTINES, end])
     }
 
     /// The SQL that lets `role` use the installed store without owning it.
@@ -55,8 +59,21 @@ impl PostgresConfig {
         let (schema, role) = (&self.schema, role.replace('"', "\"\""));
         let to = format!("schema \"{schema}\" to \"{role}\";\n");
         format!(
-            "grant usage on {to}grant select, insert, update, delete on all tables in {to}\
-             grant select, update on all sequences in {to}grant execute on all routines in {to}"
+            "{}grant usage on {to}grant select, insert, update, delete on all tables in {to}\
+             grant select, update on all sequences in {to}grant execute on all routines in {to}",
+            self.unless_store_is_elsewhere()
+        )
+    }
+
+    /// Keeps a script for `schema=public` away from the tables of the service: see [`locate`].
+    fn unless_store_is_elsewhere(&self) -> String {
+        if self.schema != "public" {
+            return String::new();
+        }
+        format!(
+            "do $$ begin if not {HAS_STORE} 'public') then \
+             raise 'the store is not in the schema public; leave schema=public out of the url here'; \
+             end if; end $$;\n"
         )
     }
 
@@ -67,35 +84,76 @@ impl PostgresConfig {
     }
 }
 
-/// Makes sure that the database has the store, in a format that this release can use.
+/// Makes sure that the database has the store, in a format that this release can use. Returns the
+/// name of its schema.
 pub(crate) async fn ensure(
     connection: &Connection,
-    config: &PostgresConfig,
+    asked: &PostgresConfig,
     operation: &'static str,
-) -> Result<(), Error> {
-    let refuse = |reason: &str| {
-        let reason = format!("the schema {} {reason}", config.schema);
-        Err(connection.error(ErrorKind::Incompatible, operation).because(reason))
-    };
-    let mut found = formats(connection, config, operation).await?;
+) -> Result<String, Error> {
+    let mut config = locate(connection, asked, operation).await?;
+    let mut found = formats(connection, &config, operation).await?;
     if found.is_none() && config.migrates {
-        install(connection, config).await?;
-        found = formats(connection, config, operation).await?;
+        install(connection, asked, &config).await?;
+        config = locate(connection, asked, operation).await?;
+        found = formats(connection, &config, operation).await?;
     }
-    match found {
-        Some(formats) if is_outdated(&formats) => upgrade_or_warn(connection, config).await,
-        Some(formats) if formats.contains(&FORMAT) => Ok(()),
-        Some(formats) => refuse(&format!(
-            "serves the formats {formats:?}, and this release needs {FORMAT}; upgrade this program"
-        )),
-        None if config.migrates => refuse("has objects of another program; name an empty one with schema="),
-        None => refuse("has no store, and the url says migrate=no; run what `hactl postgres-schema` prints"),
+    let outdated = |cause: &str| {
+        format!(
+            "has the store of an earlier release, and {cause}; as its owner, run what \
+             `hactl postgres-schema --upgrade` prints. Running processes can go on meanwhile"
+        )
+    };
+    let reason = match found {
+        Some(formats) if formats.contains(&FORMAT) => return Ok(config.schema),
+        Some(formats) if !is_outdated(&formats) => {
+            format!("serves the formats {formats:?}, and this release needs {FORMAT}; upgrade this program")
+        }
+        Some(_) if !config.migrates => outdated("the url says migrate=no"),
+        Some(_) => match upgrade(connection, &config).await {
+            Err(error) if error.kind() == ErrorKind::Denied => outdated("this role may not change it"),
+            upgraded => return upgraded.map(|()| config.schema),
+        },
+        None if config.migrates => {
+            "has objects of another program; name an empty one with schema=".to_owned()
+        }
+        None => {
+            "has no store, and the url says migrate=no; run what `hactl postgres-schema` prints".to_owned()
+        }
+    };
+    let reason = format!("the schema {} {reason}", config.schema);
+    Err(connection.error(ErrorKind::Incompatible, operation).because(reason))
+}
+
+/// Returns `asked` with the schema in which the store is, or belongs.
+///
+/// A URL of Prisma ends in `schema=public`, which there names the service's own tables. So that option
+/// means `ha`, unless `public` has a store, or is empty while `ha` has none.
+pub(crate) async fn locate(
+    connection: &Connection,
+    asked: &PostgresConfig,
+    operation: &'static str,
+) -> Result<PostgresConfig, Error> {
+    let mut config = asked.clone();
+    if asked.schema == "public" {
+        let query = format!(
+            "select not {HAS_STORE} 'public') and ({HAS_STORE} 'ha') \
+             or exists (select from pg_class where relnamespace = to_regnamespace('public')) \
+             or exists (select from pg_proc where pronamespace = to_regnamespace('public')))"
+        );
+        let row = connection
+            .answer(operation, asked.timeout, connection.client.query_typed_one(&query, &[]))
+            .await?;
+        if row.try_get(0).map_err(|error| malformed(operation).with_source(error))? {
+            "ha".clone_into(&mut config.schema);
+        }
     }
+    Ok(config)
 }
 
 /// Whether a store with these formats has the routines of an earlier release.
 pub(crate) fn is_outdated(formats: &[i32]) -> bool {
-    formats.contains(&FORMAT) && formats.iter().all(|format| *format < CURRENT)
+    formats.iter().all(|format| *format < FORMAT)
 }
 
 /// The formats that the schema serves; `None` if it has no store.
@@ -120,8 +178,20 @@ pub(crate) async fn formats(
 }
 
 /// It is one message and one transaction, so a client that freezes holds no lock.
-async fn install(connection: &Connection, config: &PostgresConfig) -> Result<(), Error> {
-    let sql = format!("{ONE_AT_A_TIME}{}", config.schema_sql());
+async fn install(
+    connection: &Connection,
+    asked: &PostgresConfig,
+    config: &PostgresConfig,
+) -> Result<(), Error> {
+    // Processes that have located the store differently must not install two.
+    let unless_elsewhere = if asked.schema == "public" {
+        format!(
+            "do $$ begin if {HAS_STORE} any ('{{public,ha}}')) then raise duplicate_schema; end if; end $$;\n"
+        )
+    } else {
+        String::new()
+    };
+    let sql = format!("{ONE_AT_A_TIME}{unless_elsewhere}{}", config.schema_sql());
     let installing = connection.client.batch_execute(&sql);
     match connection.answer("install the store", INSTALL_WITHIN.max(config.timeout), installing).await {
         // Another process was first.
@@ -130,35 +200,12 @@ async fn install(connection: &Connection, config: &PostgresConfig) -> Result<(),
     }
 }
 
-/// Upgrades the store if the process may. Otherwise it goes on with the earlier routines, and the
-/// next session tries again.
-async fn upgrade_or_warn(connection: &Connection, config: &PostgresConfig) -> Result<(), Error> {
-    let reason = if config.migrates {
-        match upgrade(connection, config).await {
-            Ok(()) => return Ok(()),
-            Err(error) if error.kind() == ErrorKind::Denied => "this role may not change them".to_owned(),
-            Err(error) if code(&error).is_some() => error.reason().to_owned(),
-            // Without an answer the connection is of no use.
-            Err(error) => return Err(error),
-        }
-    } else {
-        "the url says migrate=no".to_owned()
-    };
-    log::warn!(
-        schema = config.schema,
-        reason,
-        "the store has the routines of an earlier release, which miss a database that is restored from \
-         a template; as its owner, run what `hactl postgres-schema --upgrade` prints"
-    );
-    Ok(())
-}
-
 /// The commit waits for no standby, since all calls wait for it. A lost upgrade is done again.
 async fn upgrade(connection: &Connection, config: &PostgresConfig) -> Result<(), Error> {
     // Locking a table makes the server read the catalog anew, after the wait for other processes.
     let unless_done = config.in_schema(&[&format!(
         "set local synchronous_commit = off; lock table ha.namespace in access share mode;\n\
-         do $$ begin if {CURRENT} <= any (ha.formats()) then raise duplicate_schema; end if; end $$;\n"
+         do $$ begin if {FORMAT} <= any (ha.formats()) then raise duplicate_schema; end if; end $$;\n"
     )]);
     let sql = format!("{ONE_AT_A_TIME}{unless_done}{}", config.upgrade_sql());
     let upgrading = connection.client.batch_execute(&sql);

@@ -1,22 +1,25 @@
 //! What the tasks of a session share: one call of a procedure, the renewal, and the end.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha_core::backend::{EndReason, Retry, RollbackState, SessionContext, lock};
+use ha_core::log;
 use ha_core::runtime::{Backoff, within};
-use ha_core::spi::{Lineage, Renewal, Revision, SessionId, SessionRequest};
+use ha_core::spi::{Lineage, Renewal, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
-use tokio_postgres::types::{ToSql, Type};
+use tokio::sync::Notify;
 
+use crate::call::{Answer, Barrier, Body, Call, Caller, Status};
 use crate::client::{Connection, Dialer};
 use crate::config::{Failover, PostgresConfig};
 use crate::error::malformed;
-use crate::keys::{self, Layout, Row, bigint};
+use crate::keys::{self, Layout, bigint};
+use crate::page::LowerBounds;
 use crate::schema;
+use crate::wire::{Argument, Fields, Record};
 
 pub(crate) const OPEN: &str = "open a session";
 
@@ -40,6 +43,8 @@ pub(crate) enum Lane {
     Requests,
     Renewals,
     Watches,
+    /// Calls that wait for the transaction of a user.
+    Fences,
 }
 
 #[derive(Debug)]
@@ -48,7 +53,12 @@ pub(crate) struct SessionInner {
     pub(crate) layout: Layout,
     pub(crate) dialer: Dialer,
     pub(crate) receipts: Mutex<Receipts>,
+    pub(crate) bounds: Mutex<LowerBounds>,
     number: i64,
+    /// Where the store is. It can differ from that of the URL: see [`schema::ensure`].
+    schema: String,
+    /// Starts a wait for a user's transaction that keeps a session of the namespace from expiring.
+    blocked_expiry: Notify,
     namespace: Arc<Namespace>,
     /// Commits and reads take turns, so they need one connection together.
     turns: tokio::sync::Mutex<()>,
@@ -65,38 +75,12 @@ pub(crate) struct Receipts {
     kept_from: i64,
 }
 
-/// A call of a procedure, without its first argument: the `caller`.
-pub(crate) struct Call<'a> {
-    pub(crate) operation: &'static str,
-    procedure: &'static str,
-    arguments: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
-    /// The history that the call is sent in.
-    pub(crate) known: RollbackState,
-    /// Whether the answer has to be durable also where reads may be stale. The server knows that
-    /// of a commit by itself.
-    pub(crate) writes: bool,
-    /// The work-sets whose outbox the server admits first.
-    pub(crate) work_sets: Vec<&'a [u8]>,
-    pub(crate) timeout: Duration,
-}
-
-/// The answer of a procedure.
-#[derive(Debug)]
-pub(crate) struct Answer {
-    pub(crate) epoch: u64,
-    pub(crate) revision: Revision,
-    pub(crate) lineage: Lineage,
-    /// How soon a session of the namespace can run out.
-    pub(crate) due: Duration,
-    pub(crate) numbers: Vec<i64>,
-    pub(crate) rows: Vec<Row>,
-}
-
-/// The turn of one request. Without a success it drops its connection.
+/// A connection for one request. Without a success it is dropped.
 pub(crate) struct Turn<'a> {
     session: &'a SessionInner,
     connection: Connection,
-    _exclusive: tokio::sync::MutexGuard<'a, ()>,
+    lane: Lane,
+    _exclusive: Option<tokio::sync::MutexGuard<'a, ()>>,
 }
 
 impl SessionInner {
@@ -106,6 +90,8 @@ impl SessionInner {
         namespace: Arc<Namespace>,
         request: &SessionRequest,
     ) -> Result<Self, Error> {
+        let connection = dialer.dial(OPEN).await?;
+        let schema = schema::ensure(&connection, dialer.config(), OPEN).await?;
         let number = keys::id_from(request.runtime.random());
         let context =
             SessionContext::new(keys::session_id(number), request.ttl, Arc::clone(&request.runtime));
@@ -114,17 +100,20 @@ impl SessionInner {
             layout: Layout::new(request.namespace.clone()),
             dialer,
             receipts: Mutex::default(),
+            bounds: Mutex::default(),
             number,
+            schema,
+            blocked_expiry: Notify::new(),
             namespace,
             turns: tokio::sync::Mutex::default(),
-            idle: Mutex::default(),
+            idle: Mutex::new(vec![connection]),
         };
-        let turn = session.turn(OPEN).await?;
-        schema::ensure(&turn.connection, session.config(), OPEN).await?;
-        let micros = request.ttl.map(|ttl| bigint(ttl.as_nanos().div_ceil(1_000)));
-        let call = session.call(OPEN, "open").with(request.ttl.map(|_| number), Type::INT8);
-        let call = call.with(request.node.as_str().as_bytes(), Type::BYTEA).with(micros, Type::INT8);
-        turn.send(Call { writes: micros.is_some(), ..call }).await?;
+        let ttl_micros = request.ttl.map(|ttl| bigint(ttl.as_nanos().div_ceil(1_000)));
+        let mut call = session.call(OPEN, "open_session").with("id", request.ttl.map(|_| number));
+        call.writes = ttl_micros.is_some();
+        session
+            .request::<()>(call.with("node", request.node.as_str()).with("ttl_micros", ttl_micros))
+            .await?;
         Ok(session)
     }
 
@@ -137,17 +126,8 @@ impl SessionInner {
     }
 
     /// Begins a call of `procedure`.
-    pub(crate) fn call<'a>(&self, operation: &'static str, procedure: &'static str) -> Call<'a> {
-        let (known, timeout) = (*lock(&self.namespace.history), self.config().timeout);
-        Call {
-            operation,
-            procedure,
-            arguments: Vec::new(),
-            known,
-            writes: false,
-            work_sets: Vec::new(),
-            timeout,
-        }
+    pub(crate) fn call(&self, operation: &'static str, procedure: &'static str) -> Call {
+        Call::new(operation, procedure, *lock(&self.namespace.history), self.config().timeout)
     }
 
     /// Waits for a turn and its connection. An error means that nothing was sent.
@@ -157,12 +137,32 @@ impl SessionInner {
             return Err(Error::new(ErrorKind::Unavailable, operation)
                 .because("the server has not answered the requests before this one; try again"));
         };
-        Ok(Turn { session: self, connection: self.connection(operation).await?, _exclusive: exclusive })
+        let connection = self.connection(operation).await?;
+        Ok(Turn { session: self, connection, lane: Lane::Requests, _exclusive: Some(exclusive) })
+    }
+
+    /// Like [`turn`](Self::turn), without waiting for any other request.
+    pub(crate) async fn turn_beside_requests(
+        &self,
+        operation: &'static str,
+        lane: Lane,
+    ) -> Result<Turn<'_>, Error> {
+        match self.connection(operation).await {
+            Ok(connection) => Ok(Turn { session: self, connection, lane, _exclusive: None }),
+            // The server may have no connection left. That of the requests is better than none.
+            Err(_) if self.turns.try_lock().is_err() => self.turn(operation).await,
+            Err(error) => Err(error),
+        }
     }
 
     /// Sends `call` once, in its turn.
-    pub(crate) async fn request(&self, call: Call<'_>) -> Result<Answer, Error> {
+    pub(crate) async fn request<B: Body>(&self, call: Call) -> Result<Answer<B>, Error> {
         self.turn(call.operation).await?.send(call).await
+    }
+
+    /// Sends `call` once, without waiting for any other.
+    async fn beside_requests(&self, lane: Lane, call: Call) -> Result<Answer<()>, Error> {
+        self.turn_beside_requests(call.operation, lane).await?.send(call).await
     }
 
     /// Repeats `attempt` while the server is unavailable, as long as a caller waits.
@@ -184,38 +184,32 @@ impl SessionInner {
     }
 
     /// Sends `call` once on `connection`, and learns from the answer.
-    pub(crate) async fn exchange(
+    pub(crate) async fn exchange<B: Body>(
         &self,
         connection: &Connection,
         lane: Lane,
-        call: Call<'_>,
-    ) -> Result<Answer, Error> {
-        let failover = self.config().failover;
-        let barrier: i32 = match failover {
-            Failover::Async if !call.writes => 0,
-            Failover::Async | Failover::None => 1,
-            Failover::Sync => 2,
-        };
-        let is_member = self.context.ttl().is_some();
+        call: Call,
+    ) -> Result<Answer<B>, Error> {
+        let (failover, operation) = (self.config().failover, call.operation);
         let hold = Some(call.known.longest_ttl()).filter(|ttl| !ttl.is_zero()).unwrap_or(USUAL_TTL);
-        let caller: [(&(dyn ToSql + Sync), Type); 8] = [
-            (&self.layout.place(&[]), Type::BYTEA),
-            (&Some(self.number).filter(|_| is_member && call.operation != OPEN), Type::INT8),
-            (&bigint(call.known.generation()), Type::INT8),
-            (&bigint(call.known.revision()), Type::INT8),
-            (&bigint(hold.as_micros()), Type::INT8),
-            (&barrier, Type::INT4),
-            (&self.namespace.lanes.wrapping_add(lane as i64), Type::INT8),
-            (&call.work_sets, Type::BYTEA_ARRAY),
-        ];
-        let mut arguments = caller.to_vec();
-        arguments
-            .extend(call.arguments.iter().map(|(value, of)| (&**value as &(dyn ToSql + Sync), of.clone())));
-        let (text, operation) = (call.text(&self.config().schema), call.operation);
+        let caller = Argument::new(Caller {
+            space: self.layout.place(&[]),
+            session: Some(self.number).filter(|_| self.context.ttl().is_some() && operation != OPEN),
+            generation: bigint(call.known.generation()),
+            revision: bigint(call.known.revision()),
+            hold_micros: bigint(hold.as_micros()),
+            barrier: match failover {
+                Failover::Async if !call.writes => Barrier::Nothing,
+                Failover::Async | Failover::None => Barrier::Disk,
+                Failover::Sync => Barrier::Standby,
+            },
+            lane: self.namespace.lanes.wrapping_add(lane as i64),
+            work_sets: &call.work_sets,
+        });
+        let arguments: Vec<_> = std::iter::once(&caller).chain(&call.arguments).collect();
         connection.signals.has_skipped_standby.store(false, Ordering::SeqCst);
-        let row = connection
-            .answer(operation, call.timeout, connection.client.query_typed_one(&text, &arguments))
-            .await?;
+        let calling = connection.call(&self.schema, call.text(&self.schema), &arguments);
+        let row = connection.answer(operation, call.timeout, calling).await?;
         // A cancelled wait for the standby ends in a success with a warning.
         if failover == Failover::Sync && connection.signals.has_skipped_standby.load(Ordering::SeqCst) {
             return Err(connection
@@ -227,9 +221,9 @@ impl SessionInner {
 
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
         let (kept_from, needed_from) = lock(&self.receipts).needless();
-        let call =
-            self.call("renew the session", "renew").with(kept_from, Type::INT8).with(needed_from, Type::INT8);
-        let answer = self.beside_requests(call).await?;
+        let call = self.call("renew the session", "renew_session");
+        let call = call.with("needless_from", kept_from).with("needed_from", needed_from);
+        let answer = self.beside_requests(Lane::Renewals, call).await?;
         lock(&self.receipts).kept_from = needed_from;
         Ok(Renewal::new(answer.lineage))
     }
@@ -237,7 +231,7 @@ impl SessionInner {
     pub(crate) async fn end_other(&self, other: &SessionId) -> Result<(), Error> {
         const END: &str = "end the session";
         let Some(other) = keys::session_number(other) else { return Ok(()) };
-        self.retry(END, || self.request(self.ending(END, other))).await?;
+        self.retry(END, || self.beside_requests(Lane::Fences, self.ending(END, other))).await?;
         if other == self.number {
             self.context.end().set(EndReason::Lost);
         }
@@ -257,7 +251,11 @@ impl SessionInner {
     async fn end_own(self: Arc<Self>, ttl: Duration) -> bool {
         let confirm = async {
             let mut backoff = Backoff::urgent();
-            while self.beside_requests(self.ending("close the session", self.number)).await.is_err() {
+            while self
+                .beside_requests(Lane::Renewals, self.ending("close the session", self.number))
+                .await
+                .is_err()
+            {
                 backoff.wait(&**self.context.runtime()).await;
             }
         };
@@ -276,21 +274,27 @@ impl SessionInner {
         is_confirmed
     }
 
-    fn ending(&self, operation: &'static str, session: i64) -> Call<'static> {
-        Call { writes: true, ..self.call(operation, "end_session").with(session, Type::INT8) }
+    fn ending(&self, operation: &'static str, session: i64) -> Call {
+        self.call(operation, "close_session").with("id", session).durable()
     }
 
-    /// Sends `call` once, without waiting for any other.
-    async fn beside_requests(&self, call: Call<'_>) -> Result<Answer, Error> {
-        let connection = match self.connection(call.operation).await {
-            Ok(connection) => connection,
-            // The server may have no connection left. That of the requests is better than none.
-            Err(_) if self.turns.try_lock().is_err() => return self.request(call).await,
-            Err(error) => return Err(error),
+    /// Ends the sessions whose expiry a user's transaction has blocked, for as long as this one lives.
+    pub(crate) async fn expire_blocked_sessions(self: Arc<Self>) {
+        let expire = async {
+            loop {
+                self.blocked_expiry.notified().await;
+                let call = self.call("end expired sessions", "expire_sessions");
+                // A later call finds the expiry due again.
+                if let Err(error) = self.beside_requests(Lane::Fences, call).await {
+                    log::debug!(%error, "an expired session was not ended");
+                }
+            }
         };
-        let answer = self.exchange(&connection, Lane::Renewals, call).await?;
-        self.keep(connection);
-        Ok(answer)
+        tokio::select! {
+            biased;
+            () = self.context.end().begun() => {}
+            () = expire => {}
+        }
     }
 
     async fn connection(&self, operation: &'static str) -> Result<Connection, Error> {
@@ -308,36 +312,28 @@ impl SessionInner {
         }
     }
 
-    /// Reads the state of the store that `ha.leave` puts into each answer.
-    fn learn(&self, operation: &'static str, row: &tokio_postgres::Row) -> Result<Answer, Error> {
-        let (Ok(mut numbers), Ok(rows)) =
-            (row.try_get::<_, Vec<i64>>(0), row.try_get::<_, Option<Vec<&[u8]>>>(1))
+    /// Reads an answer, and follows its status.
+    fn learn<B: Body>(&self, operation: &'static str, row: &tokio_postgres::Row) -> Result<Answer<B>, Error> {
+        let read = || {
+            let mut fields = Fields::of(row.try_get::<_, Record<'_>>(0).ok()?.0)?;
+            Some((fields.read::<Status>()?, B::read(&mut fields)?))
+        };
+        let (status, body) = read().ok_or_else(|| malformed(operation))?;
+        let (revision, now) = (status.revision.as_u64(), self.context.now());
+        let Some(lineage) =
+            lock(&self.namespace.history).follow(status.generation, revision, status.hold, now)
         else {
-            return Err(malformed(operation));
-        };
-        let rows = rows.into_iter().flatten().map(Row::parse).collect::<Option<_>>();
-        let (Some(&head), Some(rows)) = (numbers.first_chunk::<6>(), rows) else {
-            return Err(malformed(operation));
-        };
-        numbers.drain(..head.len());
-        let [is_lost, epoch, generation, revision, hold, due] = head.map(i64::unsigned_abs);
-        let (hold, now) = (Duration::from_micros(hold), self.context.now());
-        let Some(lineage) = lock(&self.namespace.history).follow(generation, revision, hold, now) else {
             return Err(Error::new(ErrorKind::Unavailable, operation)
                 .because("the answer is from before a restart or a failover of the server; try again"));
         };
-        if is_lost != 0 {
+        if status.is_lost {
             self.context.end().set(EndReason::Lost);
             return Err(self.context.end().reason().unwrap_or(EndReason::Lost).error(operation));
         }
-        Ok(Answer {
-            epoch,
-            revision: Revision::new(revision),
-            lineage,
-            due: Duration::from_micros(due),
-            numbers,
-            rows,
-        })
+        if status.is_expiry_blocked {
+            self.blocked_expiry.notify_one();
+        }
+        Ok(Answer { status, lineage, body })
     }
 }
 
@@ -352,40 +348,23 @@ impl Turn<'_> {
         self.session.keep(self.connection);
     }
 
-    pub(crate) async fn send(self, call: Call<'_>) -> Result<Answer, Error> {
-        let answer = self.session.exchange(&self.connection, Lane::Requests, call).await?;
+    pub(crate) async fn send<B: Body>(self, call: Call) -> Result<Answer<B>, Error> {
+        let answer = self.session.exchange(&self.connection, self.lane, call).await?;
         self.pass();
         Ok(answer)
     }
 }
 
-impl<'a> Call<'a> {
-    /// Adds an argument.
-    pub(crate) fn with(mut self, value: impl ToSql + Send + Sync + 'a, of: Type) -> Self {
-        self.arguments.push((Box::new(value), of));
-        self
-    }
-
-    /// The statement. Its comment tells an operator who looks at the server what the call is for.
-    fn text(&self, schema: &str) -> String {
-        let Self { operation, procedure, .. } = self;
-        let caller = format!("row($1,$2,$3,$4,$5,$6,$7,$8)::\"{schema}\".caller");
-        let mut text = format!("/* {operation} */ call \"{schema}\".{procedure}({caller}");
-        (9..9 + self.arguments.len()).for_each(|number| _ = write!(text, ",${number}"));
-        text + ",null,null)"
-    }
-}
-
 impl Receipts {
-    /// The number of a new operation, whose receipt stays until it is [resolved](Self::resolve).
+    /// The number of a new receipt, which stays until it is [resolved](Self::resolve).
     pub(crate) fn begin(&mut self) -> i64 {
         self.latest += 1;
         self.unresolved.insert(self.latest);
         self.latest
     }
 
-    pub(crate) fn resolve(&mut self, operation: i64) {
-        self.unresolved.remove(&operation);
+    pub(crate) fn resolve(&mut self, receipt: i64) {
+        self.unresolved.remove(&receipt);
     }
 
     /// The first receipt that can be deleted, and the first that cannot.

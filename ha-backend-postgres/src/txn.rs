@@ -1,54 +1,39 @@
-//! A transaction in the form of `ha.commit`, and its outcome.
+//! A transaction with what the server needs to know of it.
 
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use ha_core::spi::{
-    Committed, Guard, Key, Lineage, Listing, Operation, Order, ReadBack, Revision, Stamp, Txn,
-};
+use ha_core::spi::{Committed, Key, Lineage, Listing, Operation, Revision, Stamp, Txn};
 use ha_core::{Error, ErrorKind};
 
-use crate::keys::{Layout, bigint, part_of_work_set};
+use crate::keys::{Layout, part_of_work_set};
+use crate::page::Scan;
+use crate::step::Step;
+use crate::take::TakeRequest;
 
-/// A transaction with what the server needs to know of it.
+/// A call is closed at this [weight](Request::weight). That bounds how long it holds its locks, and
+/// how many those are.
+const WEIGHT_MAX: usize = 256;
+
 #[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) txn: Txn,
-    /// The number of its receipt; 0 if it writes nothing.
-    pub(crate) operation: i64,
+    /// The number of its receipt, if it may write.
+    pub(crate) receipt: Option<i64>,
     pub(crate) steps: Vec<Step>,
     pub(crate) scans: Vec<Scan>,
+    pub(crate) take: Option<TakeRequest>,
     pub(crate) recipes: BTreeSet<Vec<u8>>,
     /// The work-sets that it reads.
     pub(crate) work_sets: BTreeSet<Vec<u8>>,
 }
 
-/// A guard or an operation. `sql/entries.sql` lists the kinds.
-#[derive(Debug)]
-pub(crate) struct Step {
-    pub(crate) kind: u8,
-    pub(crate) key: Key,
-    pub(crate) place: Vec<u8>,
-    pub(crate) stamp: i64,
-    pub(crate) value: Bytes,
-}
-
-/// A page to read, as `ha.pages` takes it.
-#[derive(Debug)]
-pub(crate) struct Scan {
-    pub(crate) sort: u8,
-    pub(crate) place: Vec<u8>,
-    pub(crate) name: Vec<u8>,
-    /// The youngest revision of creation to show.
-    pub(crate) high: i64,
-    /// One more than the page holds, which shows whether more follow.
-    pub(crate) limit: i32,
-}
-
 impl Request {
     /// Translates `txn`, as one that has no receipt.
     pub(crate) fn new(layout: &Layout, txn: Txn) -> Result<Self, Error> {
-        let guards = txn.guards().iter().map(|guard| Step::of_guard(layout, guard));
+        let take = txn.choice().map(|take| TakeRequest::new(layout, take));
+        let of_take = take.as_ref().map(TakeRequest::guards).unwrap_or_default();
+        let guards = txn.guards().iter().chain(&of_take).map(|guard| Step::of_guard(layout, guard));
         let operations = txn.operations().iter().map(|operation| Step::of_operation(layout, operation));
         let steps: Option<Vec<_>> = guards.chain(operations).collect();
         let scans: Option<Vec<_>> = txn.reads().iter().map(|read| Scan::of(layout, read)).collect();
@@ -56,77 +41,60 @@ impl Request {
             return Err(Error::new(ErrorKind::Unsupported, "commit")
                 .because("this release of the backend does not know a part of the transaction; upgrade it"));
         };
-        let read: BTreeSet<_> = txn.reads().iter().map(|read| &read.collection).collect();
+        let read = txn.reads().iter().map(|read| &read.collection);
+        let read: BTreeSet<_> = read.chain(take.iter().map(|take| &take.wanted.ready)).collect();
         let work_sets = read.iter().filter(|it| part_of_work_set(it).is_some());
         let work_sets = work_sets.map(|collection| layout.recipe(collection)).collect();
         let all: BTreeSet<_> = steps.iter().map(|step| step.key.collection()).chain(read).collect();
         let recipes = all.into_iter().map(|collection| layout.recipe(collection)).collect();
-        Ok(Self { txn, operation: 0, steps, scans, recipes, work_sets })
+        Ok(Self { txn, receipt: None, steps, scans, take, recipes, work_sets })
     }
 
-    /// The answer to the transaction if it was applied at `revision`.
-    pub(crate) fn committed(&self, revision: Revision, reads: Vec<Listing>, lineage: Lineage) -> Committed {
+    pub(crate) fn may_write(&self) -> bool {
+        !self.txn.operations().is_empty() || self.take.is_some()
+    }
+
+    /// The answer to the transaction if it was applied at `revision`, with these `taken` operations.
+    pub(crate) fn committed(
+        &self,
+        revision: Revision,
+        taken: Vec<Operation>,
+        reads: Vec<Listing>,
+        lineage: Lineage,
+    ) -> Committed {
         let stamp = |key: &Key, created| Some(Stamp::new(key.clone(), created, revision, Bytes::new()));
-        let stamps = self.txn.operations().iter().map(|operation| match operation {
+        let stamps = self.txn.operations().iter().chain(&taken).map(|operation| match operation {
             Operation::Create { key, .. } => stamp(key, revision),
             Operation::Update { stamp: before, .. } => stamp(before.key(), before.created()),
             _ => None,
         });
-        Committed::new(revision, stamps.collect(), reads, lineage)
+        Committed::new(revision, stamps.collect(), reads, lineage).with_taken(taken)
     }
 
     /// A rough measure of how long the server works on it. A step of a lock weighs 1.
-    pub(crate) fn weight(&self) -> usize {
-        let steps = self.steps.iter().map(|step| 1 + step.value.len() / 4_096);
+    fn weight(&self) -> usize {
+        let steps = self.steps.iter().map(|step| 1 + step.value.as_ref().map_or(0, Bytes::len) / 4_096);
         let scans = self.txn.reads().iter().map(|read| 1 + read.page.limit() / 16);
-        1 + steps.chain(scans).sum::<usize>()
+        let take = self.take.iter().map(|take| take.wanted.items_max / 2);
+        1 + steps.chain(scans).chain(take).sum::<usize>()
     }
 }
 
-impl Step {
-    fn new(layout: &Layout, kind: u8, key: &Key, stamp: Revision, value: Bytes) -> Self {
-        let place = layout.place(key.collection().segments());
-        Self { kind, key: key.clone(), place, stamp: bigint(stamp.as_u64()), value }
+/// Cuts a batch into the parts that each share one call.
+pub(crate) fn calls<T>(batch: &[T], request: fn(&T) -> &Request) -> Vec<&[T]> {
+    let (mut calls, mut first, mut weight) = (Vec::new(), 0, 0);
+    for (at, part) in batch.iter().enumerate() {
+        weight += request(part).weight();
+        if weight >= WEIGHT_MAX || at + 1 == batch.len() {
+            calls.push(&batch[first..=at]);
+            (first, weight) = (at + 1, 0);
+        }
     }
-
-    fn of_guard(layout: &Layout, guard: &Guard) -> Option<Self> {
-        let (kind, stamp) = match guard {
-            Guard::Absent(_) => (b'a', Revision::default()),
-            Guard::Present(_) => (b'p', Revision::default()),
-            Guard::Held(stamp) => (b'h', stamp.created()),
-            Guard::Unchanged(stamp) => (b'u', stamp.modified()),
-            _ => return None,
-        };
-        Some(Self::new(layout, kind, guard.key(), stamp, Bytes::new()))
-    }
-
-    fn of_operation(layout: &Layout, operation: &Operation) -> Option<Self> {
-        let (kind, stamp, value) = match operation {
-            Operation::Create { value, owned: true, .. } => (b'O', Revision::default(), value.clone()),
-            Operation::Create { value, owned: false, .. } => (b'C', Revision::default(), value.clone()),
-            Operation::Update { stamp, value } => (b'U', stamp.modified(), value.clone()),
-            Operation::Delete { stamp } => (b'D', stamp.created(), Bytes::new()),
-            _ => return None,
-        };
-        Some(Self::new(layout, kind, operation.key(), stamp, value))
-    }
+    calls
 }
 
-impl Scan {
-    fn of(layout: &Layout, read: &ReadBack) -> Option<Self> {
-        let (sort, name, up_to) = match read.page.order() {
-            Order::Name { after } => (b'n', after.as_ref(), None),
-            Order::Only { name } => (b'1', Some(name), None),
-            Order::Oldest => (b'o', None, None),
-            Order::Newest { up_to } => (b'y', None, *up_to),
-            _ => return None,
-        };
-        Some(Self {
-            sort,
-            place: layout.place(read.collection.segments()),
-            name: name.map(|name| name.as_str().into()).unwrap_or_default(),
-            high: up_to.map_or(i64::MAX, |revision| bigint(revision.as_u64())),
-            limit: i32::try_from(read.page.limit() + 1).ok()?,
-        })
-    }
+/// The elements of one set of each of the `requests`, each once.
+pub(crate) fn distinct(requests: &[&Request], set: fn(&Request) -> &BTreeSet<Vec<u8>>) -> Vec<Vec<u8>> {
+    let all: BTreeSet<_> = requests.iter().flat_map(|request| set(request)).collect();
+    all.into_iter().cloned().collect()
 }

@@ -1,12 +1,12 @@
 //! The watches of a session. One task follows all of them, on a connection of its own.
 //!
-//! A commit leaves mail for each watch that it concerns, and rings the watcher by `NOTIFY`. The
-//! mail is the truth, and the bell only says when to fetch it. Bells are lost behind a pooler and
-//! while the queue of `NOTIFY` is full. A task that finds mail without a bell polls until it hears
-//! one again.
+//! A commit records each change for the watches that it concerns, and wakes their watcher by
+//! `NOTIFY`. The notification only says when to fetch the changes. It is lost behind a pooler and
+//! while the queue of `NOTIFY` is full. A task that finds changes without a notification polls until
+//! it gets one again.
 //!
-//! Fetching deletes the mail. After any failure the task therefore begins anew, as another watcher
-//! and with snapshots.
+//! Fetching deletes the changes. After any failure the task therefore begins anew, as another
+//! watcher and with snapshots.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -16,22 +16,24 @@ use std::time::Duration;
 use ha_core::backend::{WatchBuffer, WatchNotice, WatchSender, watch_channel};
 use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
-use ha_core::spi::{Change, Collection, Lineage, Name, WatchStream, WatchTarget};
+use ha_core::spi::{Change, Collection, Lineage, Name, Revision, WatchStream, WatchTarget};
 use ha_core::{Error, ErrorKind};
 use tokio::sync::mpsc;
-use tokio_postgres::types::Type;
 
+use crate::call::{Answer, Body};
 use crate::client::Connection;
-use crate::keys::{self, Row, part_of_work_set};
-use crate::session::{Answer, Lane, SessionInner};
+use crate::keys::{self, part_of_work_set};
+use crate::page::{Found, PageRow, Scan, TaggedEntry};
+use crate::session::{Lane, SessionInner};
+use crate::wire::Fields;
 
 const WATCH: &str = "watch";
 
-/// The longest pause while bells arrive. A lost bell delays a change by this much.
+/// The longest pause while notifications arrive. A lost one delays a change by this much.
 const LISTENING: Duration = Duration::from_secs(1);
-/// The pauses without bells: the first one after a change, and the longest.
+/// The pauses without notifications: the first one after a change, and the longest.
 const POLLING: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(250));
-/// The longest pause while a worker waits for items, since `ha.add` rings no bell.
+/// The longest pause while a worker waits for items, since `ha.add` sends no notification.
 const ADMITTING: Duration = Duration::from_millis(250);
 /// Processes call within this time after a session is due, so that few of them have to end it.
 const SPREAD_MICROS: u64 = 40_000;
@@ -78,10 +80,24 @@ struct Follower {
 struct Watcher {
     connection: Connection,
     id: i64,
-    /// No mail of an earlier transaction is left; `None` before the first call.
-    oldest: Option<i64>,
-    hears_bells: bool,
+    /// No change of an earlier transaction is left; `None` before the first call.
+    oldest_sender: Option<i64>,
+    gets_notifications: bool,
     polling: Backoff,
+}
+
+/// The answer of `poll_watches`. The tag of an entry is the id of its watch.
+struct Polled {
+    /// `None` if the server has forgotten the watcher.
+    oldest_sender: Option<i64>,
+    changes: Found,
+    snapshots: Found,
+}
+
+impl Body for Polled {
+    fn read(fields: &mut Fields<'_>) -> Option<Self> {
+        Some(Self { oldest_sender: fields.read()?, changes: fields.read()?, snapshots: fields.read()? })
+    }
 }
 
 impl Watches {
@@ -169,20 +185,20 @@ impl Follower {
         let mut watcher = Watcher::connect(&self.session).await?;
         self.ended.clear();
         self.wanted = self.watches.keys().copied().collect();
-        let (mut needed_at, mut was_rung) = (self.session.context.now(), true);
+        let (mut needed_at, mut was_notified) = (self.session.context.now(), true);
         while self.session.context.now() < needed_at + LINGER {
             self.obey_all();
             let begun: Vec<i64> =
                 std::iter::from_fn(|| self.wanted.pop_first()).take(SNAPSHOTS_MAX).collect();
             let answer = self.fetch(&mut watcher, &begun).await?;
-            let has_mail = answer.rows.iter().any(|row| row.tag < 0);
-            if has_mail || !begun.is_empty() {
+            let has_changes = !answer.body.changes.0.is_empty();
+            if has_changes || !begun.is_empty() {
                 watcher.polling = Backoff::new(POLLING.0, POLLING.1);
             }
-            watcher.hears_bells &= was_rung || !has_mail;
-            let next = self.next_call(&mut watcher, answer.due);
+            watcher.gets_notifications &= was_notified || !has_changes;
+            let next = self.next_call(&mut watcher, answer.status.due);
             self.deliver(&begun, answer);
-            was_rung = self.wait(&mut watcher, next).await?;
+            was_notified = self.wait(&mut watcher, next).await?;
             if !self.watches.is_empty() {
                 needed_at = self.session.context.now();
             }
@@ -190,57 +206,53 @@ impl Follower {
         Ok(())
     }
 
-    async fn fetch(&mut self, watcher: &mut Watcher, begun: &[i64]) -> Result<Answer, Error> {
+    async fn fetch(&mut self, watcher: &mut Watcher, begun: &[i64]) -> Result<Answer<Polled>, Error> {
         let (session, layout) = (&self.session, &self.session.layout);
-        let targets = || begun.iter().filter_map(|id| self.watches.get(id));
-        let recipes: Vec<_> = targets().map(|watch| layout.recipe(&watch.collection)).collect();
-        let places: Vec<_> = targets().map(|watch| layout.place(watch.collection.segments())).collect();
-        let names: Vec<_> =
-            targets().map(|watch| watch.name.as_ref().map_or("", Name::as_str).as_bytes()).collect();
+        let targets = || begun.iter().filter_map(|id| Some((*id, self.watches.get(id)?)));
+        let recipes: Vec<_> = targets().map(|(_, watch)| layout.recipe(&watch.collection)).collect();
+        let scan = |watch: &Watch| Scan::of_watch(layout, &watch.collection, watch.name.as_ref());
+        let scans: Vec<_> = targets().map(|(id, watch)| (id, scan(watch))).collect();
+        let pages: Vec<_> =
+            scans.iter().map(|(id, scan)| PageRow { tag: *id, scan, created_min: 0 }).collect();
         let mut call = session
-            .call(WATCH, "follow")
-            .with(watcher.id, Type::INT8)
-            .with(watcher.oldest, Type::INT8)
-            .with(std::mem::take(&mut self.ended), Type::INT8_ARRAY)
-            .with(begun, Type::INT8_ARRAY)
-            .with(recipes, Type::BYTEA_ARRAY)
-            .with(places, Type::BYTEA_ARRAY)
-            .with(names, Type::BYTEA_ARRAY);
-        call.work_sets = self.work_sets.values().map(Vec::as_slice).collect();
+            .call(WATCH, "poll_watches")
+            .with("me", watcher.id)
+            .with("oldest_sender", watcher.oldest_sender)
+            .with("ended", std::mem::take(&mut self.ended))
+            .with("begun", pages)
+            .with("recipes", recipes);
+        call.work_sets = self.work_sets.values().cloned().collect();
         // A large snapshot may be why the earlier attempts have timed out.
         call.timeout *= 1 << self.failures.min(3);
-        let answer = session.exchange(&watcher.connection, Lane::Watches, call).await?;
-        let Some(oldest) = answer.numbers.first() else {
+        let answer = session.exchange::<Polled>(&watcher.connection, Lane::Watches, call).await?;
+        if answer.body.oldest_sender.is_none() {
             return Err(
                 Error::new(ErrorKind::Unavailable, WATCH).because("the server has forgotten the watches")
             );
-        };
-        (watcher.oldest, self.failures) = (Some(*oldest), 0);
+        }
+        (watcher.oldest_sender, self.failures) = (answer.body.oldest_sender, 0);
         Ok(answer)
     }
 
     /// A buffer that waits for its snapshot ignores the changes, which are older.
-    fn deliver(&mut self, begun: &[i64], answer: Answer) {
-        let mut changes = keys::by_tag(answer.rows);
-        let mut snapshots = changes.split_off(&0);
-        for (tag, rows) in changes {
-            if let Some(watch) = self.watches.get(&tag.saturating_neg()) {
-                watch.change(rows, answer.lineage);
+    fn deliver(&mut self, begun: &[i64], Answer { status, lineage, mut body }: Answer<Polled>) {
+        for (id, changes) in body.changes.0 {
+            if let Some(watch) = self.watches.get(&id) {
+                watch.change(changes, lineage);
             }
         }
-        for (tag, id) in (1..).zip(begun) {
+        for id in begun {
             let Some(watch) = self.watches.get_mut(id) else { continue };
-            let rows = snapshots.remove(&tag).unwrap_or_default();
-            watch.enter(answer.lineage);
-            (watch.generation, watch.is_interrupted) = (Some(answer.lineage.generation()), false);
-            let entries = rows.into_iter().map(|row| row.into_entry(&watch.collection));
-            watch.buffer.update(|buffer| buffer.snapshot(entries, answer.revision, answer.lineage));
+            let entries = body.snapshots.entries(*id, &watch.collection);
+            watch.enter(lineage);
+            (watch.generation, watch.is_interrupted) = (Some(lineage.generation()), false);
+            watch.buffer.update(|buffer| buffer.snapshot(entries, status.revision, lineage));
         }
     }
 
     fn next_call(&self, watcher: &mut Watcher, due: Duration) -> Instant {
         let random = self.session.context.runtime().random();
-        let pause = match (watcher.hears_bells, self.work_sets.is_empty()) {
+        let pause = match (watcher.gets_notifications, self.work_sets.is_empty()) {
             (false, _) => watcher.polling.pause(random),
             (true, false) => ADMITTING,
             (true, true) => LISTENING,
@@ -251,8 +263,8 @@ impl Follower {
     /// Waits until there is a reason to call. Returns false if only the time has come.
     async fn wait(&mut self, watcher: &mut Watcher, until: Instant) -> Result<bool, Error> {
         let signals = &watcher.connection.signals;
-        // A pooler passes a bell on only during a call, so such a bell proves nothing.
-        if std::pin::pin!(signals.bell.notified()).enable() {
+        // A pooler passes a notification on only during a call, so such a one proves nothing.
+        if std::pin::pin!(signals.notification.notified()).enable() {
             return Ok(true);
         }
         let mut timer = self.session.context.runtime().sleep_until(until);
@@ -263,8 +275,8 @@ impl Follower {
                     let error = watcher.connection.error(ErrorKind::Unavailable, WATCH);
                     return Err(error.because("the connection broke"));
                 }
-                () = signals.bell.notified() => {
-                    watcher.hears_bells = true;
+                () = signals.notification.notified() => {
+                    watcher.gets_notifications = true;
                     break;
                 }
                 () = &mut timer => return Ok(false),
@@ -310,7 +322,7 @@ impl Watcher {
         }
         let (id, polling) =
             (if config.listens { number } else { -number }, Backoff::new(POLLING.0, POLLING.1));
-        Ok(Self { connection, id, oldest: None, hears_bells: config.listens, polling })
+        Ok(Self { connection, id, oldest_sender: None, gets_notifications: config.listens, polling })
     }
 }
 
@@ -330,9 +342,9 @@ impl Watch {
         self.enter(lineage);
     }
 
-    fn change(&self, rows: Vec<Row>, lineage: Lineage) {
-        let mut revision = keys::revision(0);
-        let change = |row: Row| {
+    fn change(&self, rows: Vec<TaggedEntry>, lineage: Lineage) {
+        let mut revision = Revision::default();
+        let change = |row: TaggedEntry| {
             let (is_removal, entry) = (row.is_removal(), row.into_entry(&self.collection));
             revision = revision.max(entry.stamp().modified());
             if is_removal { Change::Removed(entry.stamp().clone()) } else { Change::Put(entry) }

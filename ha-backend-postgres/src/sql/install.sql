@@ -8,5 +8,5 @@ alter table ha.pending enable always trigger at_commit;
 
 -- Revisions begin at the time in microseconds, so they grow beyond those of a dropped schema.
 select setval('ha.revision', ha.micros(clock_timestamp() - to_timestamp(0)));
-select ha.certify('', to_timestamp(0), '0');
+select ha.write_witness('', to_timestamp(0), '0');
 revoke execute on all routines in schema ha from public;

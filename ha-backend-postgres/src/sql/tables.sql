@@ -7,7 +7,8 @@ begin
         create schema ha;
     elsif exists (select from pg_class where relnamespace = to_regnamespace('ha'))
        or exists (select from pg_proc where pronamespace = to_regnamespace('ha')) then
-        raise duplicate_schema using message = 'the schema is not empty';
+        raise duplicate_schema using message = 'the schema is not empty',
+            hint = 'Name another one with schema= in the url, or leave that option out.';
     end if;
 end $$;
 
@@ -125,7 +126,8 @@ create table ha.completed (
 -- One condition of a fence. Without `modified` the entry may have any value.
 create type ha.guard as (place bytea, name bytea, created bigint, modified bigint);
 
--- A row lives within one transaction, and makes its COMMIT check the guards again.
+-- A row lives within one transaction, and makes its COMMIT check the guards again. `gates` has their
+-- fence locks.
 create unlogged table ha.pending (guards ha.guard[] not null, gates bigint[] not null, result jsonb)
 with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
 
@@ -139,13 +141,4 @@ create type ha.caller as (
     barrier    int,      -- the answer waits for 0: nothing, 1: the disk, 2: a standby too
     lane       bigint,   -- one for each kind of connection of a process
     work_sets  bytea[]   -- those whose outbox is to be admitted first
-);
-
--- What a call knows about the store. `generation` is null without a valid witness.
-create type ha.state as (
-    generation bigint,
-    hold_until timestamptz,
-    due        timestamptz,
-    deadline   timestamptz,  -- null unless the caller has a living session
-    epoch      bigint
 );

@@ -78,18 +78,19 @@ begin
         hint = 'Roll back and stop the work. If this happens every time, check the namespace.';
 end $$;
 
--- Fails unless the guards hold now. It locks nothing. Returns the gates of their entries and owners.
+-- Fails unless the guards hold now. It locks nothing. Returns the fence locks of their entries
+-- and owners.
 create or replace function ha.require(guards ha.guard[]) returns bigint[] language plpgsql as $$
-declare g ha.guard; session bigint; gates bigint[];
+declare g ha.guard; session bigint; locks bigint[];
 begin
     foreach g in array guards loop
         select owner into session from ha.entry
         where place = g.place and name = g.name and created = g.created
           and modified = coalesce(g.modified, modified);
         if not found then perform ha.refuse(); end if;
-        gates := gates || array[ha.gate(g.place, g.name), session];
+        locks := locks || array[ha.fence_lock(g.place, g.name), session];
     end loop;
-    return gates;
+    return locks;
 end $$;
 
 -- From here to the end of the COMMIT no process can release, expire or take over the grant.
@@ -99,8 +100,8 @@ declare g ha.guard;
 begin
     -- SET CONSTRAINTS can run this early. A client that freezes then must not keep the locks.
     perform set_config('idle_in_transaction_session_timeout', '1s', true),
-        pg_advisory_xact_lock_shared(gate)
-    from (select gate from unnest(new.gates) gate where gate is not null order by 1) gates;
+        pg_advisory_xact_lock_shared(lock)
+    from (select lock from unnest(new.gates) lock where lock is not null order by 1) locks;
     -- A row lock fails if the row has changed since the snapshot of a repeatable read.
     foreach g in array new.guards loop
         if g.modified is null then

@@ -1,15 +1,28 @@
 -- Upgrades the store of the high-availability toolkit, also while processes use it.
--- Run all of this in one transaction, as the owner of the store.
+-- Run all of this in one transaction, as the owner of the store or as a superuser.
 --
--- It creates no object. So grants stay valid, and `pg_restore --clean` of an earlier dump still
--- drops the whole schema.
+-- It changes no table. It drops no routine, since a call that is under way may still need it.
 
 -- Calls queue behind this transaction while it waits for the view `trusted`.
 set local lock_timeout = '1s';
 
 do $$
 begin
-    if not ha.formats() <@ array[1, 2] then
+    if not ha.formats() <@ array[1, 2, 3] then
         raise 'the store has the formats %, of a later release', ha.formats();
+    end if;
+    -- The new objects belong to the owner of the others.
+    perform set_config('role', pg_get_userbyid(proowner), true)
+    from pg_proc where oid = 'ha.formats'::regproc;
+    perform set_config('toolkit.earlier_routines', array_agg(oid)::text, true)
+    from pg_proc where pronamespace = to_regnamespace('ha');
+    -- `add` gets more parameters. Its name stays unique, so that a grant needs no list of them.
+    if to_regprocedure('ha.add(text, text, text, jsonb)') is not null then
+        drop function if exists ha.add_of_format_1;
+        alter function ha.add(text, text, text, jsonb) rename to add_of_format_1;
+        -- The body names its parameters by the name of the function.
+        create or replace function ha.add_of_format_1(namespace text, work_set text, id text, payload jsonb)
+        returns void language plpgsql security definer set search_path = pg_catalog, pg_temp
+        as 'begin perform ha.add(namespace, work_set, id, payload); end';
     end if;
 end $$;

@@ -8,3 +8,24 @@ from pg_database d
 where datname = current_database() and w.started = pg_postmaster_start_time() and w.xmin = w.born::xid
   and w.home = 'ha.entry'::regclass::oid
   and age(d.xmin) > pg_current_xact_id()::text::bigint - w.born::text::bigint;
+
+-- The roles that could call `add` can call the new one. Those of processes, which could call `commit`,
+-- get all new routines. Other roles get none.
+do $$
+declare routine regprocedure; model oid; grantee text; option text;
+begin
+    for routine, model in
+        select oid, case proname when 'add' then to_regproc('ha.add_of_format_1') else 'ha.commit'::regproc end
+        from pg_proc where pronamespace = to_regnamespace('ha')
+          and oid <> all (current_setting('toolkit.earlier_routines')::oid[])
+    loop
+        execute format('revoke execute on routine %s from public', routine);
+        for grantee, option in
+            select case acl.grantee when 0 then 'public' else acl.grantee::regrole::text end,
+                case when is_grantable then 'with grant option' end
+            from pg_proc, aclexplode(coalesce(proacl, acldefault('f', proowner))) acl where oid = model
+        loop
+            execute format('grant execute on routine %s to %s %s', routine, grantee, option);
+        end loop;
+    end loop;
+end $$;

@@ -25,6 +25,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("commits", run:
     a_crash_under_load_loses_no_answered_commit,
     a_client_that_freezes_while_it_sends_or_reads_holds_no_lock,
     a_listing_of_collections_holds_up_no_commit,
+    a_listing_of_entries_holds_up_no_commit_of_its_recipe,
 );
 
 /// A gateway on which the next commits meet the faults that the test pushes, the last one first.
@@ -194,4 +195,26 @@ async fn a_listing_of_collections_holds_up_no_commit() {
     assert!(!listing.is_finished());
     drop(obstacle);
     assert!(listing.await.unwrap().unwrap().names().iter().any(|name| name.as_str() == "work"));
+}
+
+async fn a_listing_of_entries_holds_up_no_commit_of_its_recipe() {
+    let server = start(&[]);
+    let url = format!("{}?timeout=60s", server.url());
+    let (lister, writer, obstacle) = (session(&url).await, session(&url).await, client(&server.url()).await);
+    let first = write(&*writer, take("a")).await;
+    // The listing stands still before it reads.
+    sql(
+        &server,
+        "set role app; alter function ha.read_pages rename to read_at_once; \
+         create function ha.read_pages(pages ha.page[]) returns ha.tagged_entry[] language plpgsql set lock_timeout = 0 \
+         as 'begin perform pg_advisory_xact_lock(7); return ha.read_at_once(pages); end'",
+    );
+    obstacle.batch_execute("select pg_advisory_lock(7)").await.unwrap();
+    let listing = tokio::spawn(async move { lister.list(&things(), Page::by_name(9)).await.unwrap() });
+    until(&server, "exists (select from pg_locks where objid = 7 and not granted)").await;
+    let second = soon("the commit is answered", write(&*writer, take("b"))).await;
+    drop(obstacle);
+    let listing = listing.await.unwrap();
+    assert_eq!(listing.entries().iter().map(Entry::stamp).collect::<Vec<_>>(), [&first, &second]);
+    assert_eq!(listing.revision(), second.modified());
 }

@@ -2,6 +2,7 @@
 //! of users. Each test has servers of its own.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
+mod additions;
 mod commits;
 mod failover;
 #[path = "../support/gateway.rs"]
@@ -19,6 +20,7 @@ mod server;
 mod sessions;
 mod site;
 mod soak;
+mod stalls;
 mod tls;
 mod transactions;
 mod upgrade;
@@ -38,6 +40,8 @@ fn main() -> ExitCode {
     let tests = [
         transactions::TESTS,
         items::TESTS,
+        additions::TESTS,
+        stalls::TESTS,
         released::TESTS,
         failover::TESTS,
         restore::TESTS,
@@ -50,6 +54,6 @@ fn main() -> ExitCode {
         watches::TESTS,
     ];
     let mut trials = trials(&[], &tests);
-    trials.push(soak::trial());
+    trials.extend(soak::trials());
     run_trials(THREADS, trials)
 }

@@ -1,13 +1,18 @@
 //! The first connection: the installation, and each refusal with its remedy.
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
+
+use ha_conformance::CommitFault;
 use ha_conformance::servers::Test;
 use ha_conformance::servers::testbed::{LONG, run};
 use ha_core::ErrorKind::{self, Denied, Incompatible, InvalidInput, Unavailable};
 use ha_core::spi::{Collection, Name, Page, Txn};
 use tokio::task::JoinSet;
 
+use crate::gateway::Gateway;
 use crate::server::{client, config, sql};
-use crate::site::{open, session, start, take, until, write};
+use crate::site::{open, session, start, take, through, until, write};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("opening", run:
     twenty_first_starts_install_once_and_are_granted_at_once,
@@ -18,6 +23,9 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("opening", run:
     too_many_connections_name_their_remedy,
     a_socket_reaches_the_same_store,
     names_and_values_never_become_sql,
+    the_forms_of_other_clients_and_a_password_file_work,
+    the_schema_public_of_prisma_stays_that_of_the_service,
+    calls_are_prepared_only_where_no_pooler_can_be,
 );
 
 /// Checks that no session can be opened at `url`, and what the error says.
@@ -81,9 +89,9 @@ async fn a_foreign_schema_and_a_newer_format_are_refused() {
     let serve = |formats| {
         sql(&server, &format!("create or replace function ha.formats() returns int[] return array{formats}"))
     };
-    serve("[1, 2, 3]");
+    serve("[1, 2, 3, 4]");
     session(&server.url()).await;
-    serve("[3]");
+    serve("[4]");
     refused(&server.url(), Incompatible, "upgrade this program").await;
 }
 
@@ -126,5 +134,73 @@ async fn names_and_values_never_become_sql() {
         let found: Vec<_> =
             listing.entries().iter().map(|entry| (entry.stamp(), &entry.value()[..])).collect();
         assert_eq!(found, [(&stamp, text.as_bytes())]);
+    }
+}
+
+async fn the_forms_of_other_clients_and_a_password_file_work() {
+    let server = start(&[]);
+    sql(&server, "alter role app password 'a:b c'");
+    server.stop();
+    server.write("pg_hba.conf", b"host all app 127.0.0.0/8 scram-sha-256\n");
+    server.launch();
+    let (at, ip, path) = (server.address(), server.address().ip(), server.folder().path().join("pgpass"));
+    std::fs::write(&path, "other:*:*:app:trustno1\r\nnamed:5432:app:app:a\\:b c\r\n").unwrap();
+    let by_file = format!("host=named hostaddr={ip} user=app passfile={}", path.display());
+    std::fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
+    refused(&by_file, Denied, ".pgpass").await;
+    std::fs::set_permissions(&path, Permissions::from_mode(0o600)).unwrap();
+    let holder = session(&by_file).await;
+    write(&*holder, take("a")).await;
+    for url in [
+        format!("host={ip} dbname=app user=app password='a:b c' keepalives=1"),
+        format!("postgresql+psycopg://app:a%3Ab%20c@{at}/app?client_encoding=utf8"),
+        format!("jdbc:postgresql://{at}/app?user=app&password=a:b+c&ApplicationName=shop&tcpKeepAlive=true"),
+        format!("postgresql://app:a%3Ab%20c@{at}/app?schema=public&connection_limit=5&pgbouncer=true"),
+    ] {
+        assert!(!session(&url).await.commit(take("a")).await.unwrap().is_committed(), "{url}");
+    }
+}
+
+async fn the_schema_public_of_prisma_stays_that_of_the_service() {
+    let stores =
+        "select string_agg(pronamespace::regnamespace::text, ' ') from pg_proc where proname = 'formats'";
+    for (before, after, expected) in
+        [("create table orders ()", "drop table orders", "ha"), ("", "create table orders ()", "public")]
+    {
+        let server = start(&[]);
+        let url = format!("{}?schema=public", server.url());
+        sql(&server, before);
+        let holder = session(&url).await;
+        write(&*holder, take("a")).await;
+        sql(&server, after);
+        assert!(!session(&url).await.commit(take("a")).await.unwrap().is_committed());
+        assert_eq!(sql(&server, stores), expected);
+        let granted = client(&server.url()).await.batch_execute(&config(&url).grants_sql("postgres")).await;
+        assert_eq!(granted.is_ok(), expected == "public", "{granted:?}");
+    }
+}
+
+async fn calls_are_prepared_only_where_no_pooler_can_be() {
+    let server = start(&[]);
+    let gateway = Gateway::start(server.address(), |_| CommitFault::Pass);
+    session(&server.url()).await;
+    // A renewal notes whether its connection has prepared it.
+    sql(
+        &server,
+        "set role app; create table seen (what text); \
+         create function note() returns trigger language plpgsql as $$ begin \
+             insert into public.seen select count(*) > 0 from pg_prepared_statements where statement like '%renew%'; \
+             return null; end $$; \
+         create trigger note after update on ha.session execute function note()",
+    );
+    let indirect = through(gateway.address);
+    for (url, expected) in [
+        (server.url(), "true"),
+        (format!("{}?prepare=no", server.url()), "false"),
+        (indirect.clone(), "false"),
+        (format!("{indirect}&prepare=yes"), "true"),
+    ] {
+        session(&url).await.renew().await.unwrap();
+        assert_eq!(sql(&server, "delete from seen returning what"), expected, "{url}");
     }
 }

@@ -150,7 +150,7 @@ impl Deployment for Database {
              insert into ha.session select * from sessions where space = $space
              on conflict (id) do update set deadline = excluded.deadline, epoch = excluded.epoch;
              delete from ha.witness where space = $space;
-             select ha.tend(row($space, null, 0, 0, 1000000, 0, 0, '{{}}'));
+             select ha.maintain(row($space, null, 0, 0, 1000000, 0, 0, '{{}}'), null);
              update ha.namespace set hold_until = clock_timestamp() + ha.span({}), due = '-infinity'
              where space = $space",
             hold.as_micros()

@@ -55,7 +55,7 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
             let ttl = wanted.min(node.granted_ttl().unwrap_or(wanted));
             let operator = Operator { settings, node };
             examine(&operator, &options, ttl, &mut findings).await;
-            kept = guarantees(&operator, &mut findings).await;
+            kept = guarantees(&operator).await;
             settings::leave(&operator.node).await;
         }
         Err(error) => findings.push(("store", Err(advise(error)))),
@@ -155,15 +155,10 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
     }
 }
 
-/// Says which promises the store meets. It adds a finding for a store that needs an upgrade.
-async fn guarantees(operator: &Operator, findings: &mut Findings) -> Vec<Promise> {
-    const UPGRADE: &str = "the store has the routines of an earlier release, which miss a database that is \
-                           restored from a template; as its owner, run what `hactl postgres-schema --upgrade` prints";
+/// Says which promises the store meets.
+async fn guarantees(operator: &Operator) -> Vec<Promise> {
     let Ok((_, url)) = operator.settings.config.clone().into_builder() else { return Vec::new() };
     let servers = promises::ask_servers(&url, operator.node.runtime()).await;
-    if servers.needs_upgrade {
-        findings.push(("schema", Ok(Passed::Warning(UPGRADE.to_owned()))));
-    }
     vec![
         promises::one_holder(&url, operator.node.capabilities(), servers),
         promises::verified_server(&url, servers),

@@ -27,7 +27,6 @@ pub(super) struct Servers {
     /// Of PostgreSQL, as are the rest.
     is_replicated: Option<bool>,
     is_verified: Option<bool>,
-    pub(super) needs_upgrade: bool,
 }
 
 pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Servers {
@@ -45,7 +44,6 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
                     can_lose_data: None,
                     is_replicated: Some(found.is_replicated),
                     is_verified: Some(found.is_verified),
-                    needs_upgrade: found.needs_upgrade,
                 };
             }
             Err(error) => tracing::warn!(%error, "the server does not say how it is set up"),

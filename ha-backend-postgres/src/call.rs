@@ -1,0 +1,151 @@
+//! One call of a procedure: its arguments, and what each answer says about the store.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use bytes::BytesMut;
+use ha_core::backend::RollbackState;
+use ha_core::spi::{Lineage, Revision};
+use tokio_postgres::types::IsNull;
+
+use crate::wire::{self, Argument, Decode, Encode, Fields};
+
+/// A call of a procedure, without its first argument: the [`Caller`].
+#[derive(Debug)]
+pub(crate) struct Call {
+    pub(crate) operation: &'static str,
+    procedure: &'static str,
+    names: Vec<&'static str>,
+    pub(crate) arguments: Vec<Argument>,
+    /// The history that the call is sent in.
+    pub(crate) known: RollbackState,
+    /// Whether the answer has to be durable also where reads may be stale. The server knows that
+    /// of a commit by itself.
+    pub(crate) writes: bool,
+    /// The work-sets whose outbox the server admits first.
+    pub(crate) work_sets: Vec<Vec<u8>>,
+    pub(crate) timeout: Duration,
+}
+
+impl Call {
+    pub(crate) fn new(
+        operation: &'static str,
+        procedure: &'static str,
+        known: RollbackState,
+        timeout: Duration,
+    ) -> Self {
+        let (names, arguments, work_sets) = Default::default();
+        Self { operation, procedure, names, arguments, known, writes: false, work_sets, timeout }
+    }
+
+    /// Adds the argument `name`.
+    pub(crate) fn with(mut self, name: &'static str, value: impl Encode) -> Self {
+        self.names.push(name);
+        self.arguments.push(Argument::new(value));
+        self
+    }
+
+    /// Marks the call as one that [writes](Self::writes).
+    pub(crate) fn durable(mut self) -> Self {
+        self.writes = true;
+        self
+    }
+
+    /// The statement. Its comment tells an operator who looks at the server what the call is for.
+    pub(crate) fn text(&self, schema: &str) -> String {
+        let Self { operation, procedure, .. } = self;
+        let mut text = format!("/* {operation} */ call \"{schema}\".{procedure}(caller => $1");
+        (2..).zip(&self.names).for_each(|(number, name)| _ = write!(text, ", {name} => ${number}"));
+        text + ", answer => null)"
+    }
+}
+
+/// What an answer waits for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Barrier {
+    Nothing = 0,
+    Disk = 1,
+    Standby = 2,
+}
+
+/// A `ha.caller`.
+pub(crate) struct Caller<'a> {
+    pub(crate) space: Vec<u8>,
+    pub(crate) session: Option<i64>,
+    pub(crate) generation: i64,
+    pub(crate) revision: i64,
+    pub(crate) hold_micros: i64,
+    pub(crate) barrier: Barrier,
+    pub(crate) lane: i64,
+    pub(crate) work_sets: &'a [Vec<u8>],
+}
+
+impl Encode for Caller<'_> {
+    fn encode(&self, out: &mut BytesMut) -> IsNull {
+        let Self { space, session, generation, revision, hold_micros, barrier, lane, work_sets } = self;
+        wire::row(
+            out,
+            &[space, session, generation, revision, hold_micros, &(*barrier as i32), lane, work_sets],
+        )
+    }
+}
+
+/// A `ha.status`.
+#[derive(Debug)]
+pub(crate) struct Status {
+    pub(crate) is_lost: bool,
+    pub(crate) epoch: u64,
+    pub(crate) generation: u64,
+    pub(crate) revision: Revision,
+    /// How long new grants are held back.
+    pub(crate) hold: Duration,
+    /// How soon a session of the namespace can run out.
+    pub(crate) due: Duration,
+    pub(crate) is_expiry_blocked: bool,
+}
+
+impl Decode for Status {
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        let mut fields = Fields::of(bytes)?;
+        Some(Self {
+            is_lost: fields.read()?,
+            epoch: fields.read()?,
+            generation: fields.read()?,
+            revision: fields.read()?,
+            hold: Duration::from_micros(fields.read()?),
+            due: Duration::from_micros(fields.read()?),
+            is_expiry_blocked: fields.read()?,
+        })
+    }
+}
+
+/// The fields of an answer behind its status.
+pub(crate) trait Body: Sized {
+    fn read(fields: &mut Fields<'_>) -> Option<Self>;
+}
+
+impl Body for () {
+    fn read(_: &mut Fields<'_>) -> Option<Self> {
+        Some(())
+    }
+}
+
+impl<T: Decode> Body for Option<T> {
+    fn read(fields: &mut Fields<'_>) -> Option<Self> {
+        fields.read()
+    }
+}
+
+impl<T: Decode> Body for Vec<T> {
+    fn read(fields: &mut Fields<'_>) -> Option<Self> {
+        fields.read()
+    }
+}
+
+/// The answer of a procedure.
+#[derive(Debug)]
+pub(crate) struct Answer<B> {
+    pub(crate) status: Status,
+    pub(crate) lineage: Lineage,
+    pub(crate) body: B,
+}

@@ -1,0 +1,86 @@
+//! The guards and operations of a transaction, as the server takes them.
+
+use bytes::{Bytes, BytesMut};
+use ha_core::spi::{Guard, Key, Operation, Stamp};
+use tokio_postgres::types::IsNull;
+
+use crate::keys::{Layout, bigint};
+use crate::wire::{self, Encode};
+
+/// A guard or an operation. `sql/types.sql` lists the kinds.
+#[derive(Debug)]
+pub(crate) struct Step {
+    pub(crate) kind: &'static str,
+    pub(crate) key: Key,
+    pub(crate) place: Vec<u8>,
+    created: i64,
+    modified: i64,
+    /// Only an operation has one. That of a deletion is empty.
+    pub(crate) value: Option<Bytes>,
+}
+
+impl Step {
+    fn new(
+        layout: &Layout,
+        kind: &'static str,
+        key: &Key,
+        stamp: Option<&Stamp>,
+        value: Option<Bytes>,
+    ) -> Self {
+        Self {
+            kind,
+            key: key.clone(),
+            place: layout.place(key.collection().segments()),
+            created: stamp.map_or(0, |stamp| bigint(stamp.created().as_u64())),
+            modified: stamp.map_or(0, |stamp| bigint(stamp.modified().as_u64())),
+            value,
+        }
+    }
+
+    /// Returns `None` for a guard that this release does not know.
+    pub(crate) fn of_guard(layout: &Layout, guard: &Guard) -> Option<Self> {
+        let (kind, stamp) = match guard {
+            Guard::Absent(_) => ("absent", None),
+            Guard::Present(_) => ("present", None),
+            Guard::Held(stamp) => ("held", Some(stamp)),
+            Guard::Unchanged(stamp) => ("unchanged", Some(stamp)),
+            _ => return None,
+        };
+        Some(Self::new(layout, kind, guard.key(), stamp, None))
+    }
+
+    /// Returns `None` for an operation that this release does not know.
+    pub(crate) fn of_operation(layout: &Layout, operation: &Operation) -> Option<Self> {
+        let (kind, stamp, value) = match operation {
+            Operation::Create { value, owned: true, .. } => ("create_owned", None, value.clone()),
+            Operation::Create { value, owned: false, .. } => ("create", None, value.clone()),
+            Operation::Update { stamp, value } => ("update", Some(stamp), value.clone()),
+            Operation::Delete { stamp } => ("delete", Some(stamp), Bytes::new()),
+            _ => return None,
+        };
+        Some(Self::new(layout, kind, operation.key(), stamp, Some(value)))
+    }
+
+    /// Writes a persistent entry that is as `stamp` shows it, or absent.
+    pub(crate) fn put(layout: &Layout, key: &Key, stamp: Option<&Stamp>, value: Bytes) -> Self {
+        Self::new(layout, if stamp.is_some() { "update" } else { "create" }, key, stamp, Some(value))
+    }
+
+    /// The step as one of the transaction with this number in its round.
+    pub(crate) fn row(&self, txn: i32) -> StepRow<'_> {
+        StepRow { txn, step: self }
+    }
+}
+
+/// A `ha.step`.
+pub(crate) struct StepRow<'a> {
+    txn: i32,
+    step: &'a Step,
+}
+
+impl Encode for StepRow<'_> {
+    fn encode(&self, out: &mut BytesMut) -> IsNull {
+        let Step { kind, key, place, created, modified, value } = self.step;
+        wire::row(out, &[&self.txn, kind, place, &key.name().as_str(), created, modified, &value.as_deref()])
+    }
+}
