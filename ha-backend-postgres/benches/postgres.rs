@@ -7,7 +7,6 @@
 #![expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
 
 #[path = "../tests/support/server.rs"]
-#[expect(dead_code, reason = "the tests use the rest")]
 mod server;
 
 use std::future::poll_fn;
@@ -17,12 +16,12 @@ use std::time::{Duration, Instant};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::{Proxy, testbed};
 use ha_core::Coordinator;
-use ha_core::work_set::Item;
-use tokio::sync::mpsc;
+use ha_core::work_set::{Item, WorkSet};
+use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
 use tokio_postgres::{Client, NoTls};
 
-use server::{client, connect, version};
+use server::{client, connect, sql, version};
 
 const ROUNDS: usize = 9;
 /// A round of this figure is one hand-over.
@@ -61,6 +60,9 @@ fn main() {
             fence(url).await;
             beside_writers(&server, "release_beside_writers", false).await;
             beside_writers(&server, "expiry_beside_writers", true).await;
+        }
+        if is_wanted("counts") {
+            counts(&flush).await;
         }
     });
 }
@@ -175,19 +177,8 @@ async fn work_set(url: &str, name: &str, at_once: usize, count: usize) {
     let mut round = 0;
     let ours = async || {
         round += 1;
-        let jobs = |node: &Coordinator| node.work_set::<String>("jobs").unwrap();
-        let items = (0..count).map(|number| Item::new(format!("{round}-{number}"), "payload".to_owned()));
-        jobs(&nodes[0]).add_all(items).await.unwrap();
-        let workers = nodes.iter().map(jobs).map(|jobs| async move {
-            while let Some(claims) =
-                Some(jobs.claim(at_once).await.unwrap()).filter(|claims| !claims.is_empty())
-            {
-                assert!(
-                    jobs.complete_all(claims.iter().map(|claim| (claim, ()))).await.iter().all(Result::is_ok)
-                );
-            }
-        });
-        rate(count, workers).await
+        fill(&nodes[0], round, count).await;
+        rate(count, nodes.iter().map(|node| claim_by_hand(jobs(node), at_once))).await
     };
     let plain = async || {
         let fill =
@@ -196,6 +187,21 @@ async fn work_set(url: &str, name: &str, at_once: usize, count: usize) {
         rate(count, clients.iter().map(|client| skip_locked(Arc::clone(client), at_once))).await
     };
     compare(name, "items/s", ">= 0.4", ROUNDS, ours, plain).await;
+}
+
+fn jobs(node: &Coordinator) -> WorkSet<String> {
+    node.work_set("jobs").unwrap()
+}
+
+async fn fill(node: &Coordinator, round: usize, count: usize) {
+    let items = (0..count).map(|number| Item::new(format!("{round}-{number}"), "payload".to_owned()));
+    jobs(node).add_all(items).await.unwrap();
+}
+
+async fn claim_by_hand(jobs: WorkSet<String>, at_once: usize) {
+    while let Some(claims) = Some(jobs.claim(at_once).await.unwrap()).filter(|claims| !claims.is_empty()) {
+        assert!(jobs.complete_all(claims.iter().map(|claim| (claim, ()))).await.iter().all(Result::is_ok));
+    }
 }
 
 async fn skip_locked(client: Arc<Client>, at_once: usize) {
@@ -264,4 +270,61 @@ async fn beside_writers(server: &Postgres, name: &str, expires: bool) {
     let late = waiter.await.unwrap().1 - start;
     println!("figure postgres_{name} {:.3} s target <= 1", late.as_secs_f64());
     writers.join_all().await;
+}
+
+/// What the server does for one lock and for one item. Counting slows it, so it is another server.
+async fn counts(flush: &str) {
+    const COUNT: usize = 960;
+    let counting = "shared_preload_libraries = pg_stat_statements\npg_stat_statements.track = all\n\
+                    log_lock_waits = on\ndeadlock_timeout = 1ms\ncommit_siblings = 0";
+    let server = Postgres::start(version(), &[flush, counting]).unwrap();
+    sql(&server, "create extension pg_stat_statements");
+    let nodes = nodes(&server.url(), "counts", 8).await;
+    let locks = async {
+        for _ in 0..COUNT {
+            nodes[0].mutex("m").unwrap().acquire().await.unwrap().release().await.unwrap();
+        }
+    };
+    count(&server, "a lock and its release", COUNT, locks).await;
+    for concurrency in [1, 24] {
+        fill(&nodes[0], concurrency, COUNT).await;
+        let (jobs, all_begun, mut begun) = (jobs(&nodes[0]), Notify::new(), 0);
+        let runner = jobs.run(concurrency, |_| {
+            begun += 1;
+            (begun == COUNT).then(|| all_begun.notify_one());
+            async { Ok(()) }
+        });
+        let run = async {
+            tokio::select! {
+                ended = runner => panic!("the runner has ended with {ended:?}"),
+                () = all_begun.notified() => {}
+            }
+        };
+        count(&server, &format!("an item of a runner with {concurrency} handlers"), COUNT, run).await;
+    }
+    fill(&nodes[0], 0, COUNT).await;
+    let workers = async { _ = rate(COUNT, nodes.iter().map(|node| claim_by_hand(jobs(node), 1))).await };
+    count(&server, "an item of eight workers that claim by hand", COUNT, workers).await;
+}
+
+/// Prints the counts of `work`, divided by how many `times` it does its job.
+async fn count(server: &Postgres, what: &str, times: usize, work: impl Future<Output = ()>) {
+    let read = || {
+        let calls = "select coalesce(sum(calls), 0) from pg_stat_statements where";
+        let queries = [
+            format!("{calls} toplevel and query like '%call %'"),
+            format!("{calls} not toplevel and query not like 'call %'"),
+            // A call waits for one flush if it writes receipts. These have one round each.
+            format!("{calls} query like 'insert into%receipt%'"),
+        ];
+        let log = std::fs::read_to_string(server.folder().path().join("log")).unwrap();
+        let counts = queries.iter().map(|query| sql(server, query).parse().unwrap());
+        counts.chain([log.matches("still waiting").count() as f64]).collect::<Vec<f64>>()
+    };
+    let before = read();
+    work.await;
+    let counts = read().into_iter().zip(before).map(|(after, before)| (after - before) / times as f64);
+    let names = ["calls", "statements", "flushes", "waits of over 1 ms for a lock"];
+    let counts: Vec<_> = counts.zip(names).map(|(count, name)| format!("{count:.2} {name}")).collect();
+    println!("{what}: {}", counts.join(", "));
 }

@@ -42,6 +42,8 @@ impl PostgresBackend {
         capabilities.lists_collections = true;
         capabilities.has_clock = true;
         capabilities.watches_tell_values = true;
+        // Room for a runner's largest batch. Each entry that a commit changes costs an advisory lock.
+        capabilities.operations_max = 220;
         capabilities.takes = true;
         capabilities.settles_with_takes = true;
         // A promoted standby may lack commits, and the old primary may go on answering.

@@ -47,7 +47,7 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
         _ => {
             let mut cargo = named(workspace, name);
             if *name == "peers" {
-                cargo.env("HA_BENCH_PEERS", peers::prepare(workspace)?);
+                cargo.env("HA_BENCH_PEERS", peers::prepare(workspace, parts)?);
             }
             figures.extend(measure(cargo.arg("--").args(parts))?);
         }

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 
 use crate::apt::{Apt, create_directory};
-use crate::command;
 use crate::failure::Failure;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
+use crate::{command, conda};
 
 /// A program that comes out of a package.
 #[derive(Debug)]
@@ -33,8 +33,8 @@ struct Tool {
 enum Program {
     /// This file of the package, with the unpacked libraries.
     Binary(&'static str),
-    /// This file of a newer release, with the unpacked C library and its loader.
-    WithLoader(&'static str),
+    /// This `file` of a package of conda-forge, which is installed into the folder `prefix`.
+    Conda { prefix: &'static str, file: &'static str },
     /// A Java runtime with these archives of `usr/share/java`; the class to run is an argument.
     Java(&'static [&'static str]),
     /// This file of the package, under another name beside it: what it does, depends on its name.
@@ -219,11 +219,12 @@ const AROUND_POSTGRES: &[Tool] = &[
         version: &["--version"],
     },
     Tool {
-        name: "postgres-17",
-        package: "postgresql-17",
-        libraries: &["libc6", "libg", "libicu", "libk", "libldap", "libpq", "libs", "libxml2", "libzstd"],
-        releases: &["trixie"],
-        program: Program::WithLoader("usr/lib/postgresql/17/bin/postgres"),
+        name: "postgres-18",
+        package: "postgresql=18",
+        libraries: &[],
+        releases: &[],
+        // The tests expect the folder that Debian has.
+        program: Program::Conda { prefix: "usr/lib/postgresql/18", file: "bin/postgres" },
         version: &["--version"],
     },
 ];
@@ -422,7 +423,13 @@ fn apt(tools: &Path, releases: &[&str]) -> Result<Apt, Failure> {
 fn get(workspace: &Workspace, tool: &Tool) -> Result<(), Failure> {
     let tools = workspace.target().join("tools");
     let root = tools.join("packages").join(tool.name);
-    apt(&tools, tool.releases)?.unpack(&root, &[tool.package], tool.libraries)?;
+    if let Program::Conda { prefix, .. } = tool.program {
+        if !conda::install(&root.join(prefix), &[tool.package.to_owned()])? {
+            return Err(Failure::new(format!("{} comes from conda-forge; install micromamba", tool.name)));
+        }
+    } else {
+        apt(&tools, tool.releases)?.unpack(&root, &[tool.package], tool.libraries)?;
+    }
     if let Program::Renamed { file, name } = tool.program {
         let (file, renamed) = (root.join(file), root.join(file).with_file_name(name));
         fs::copy(&file, &renamed).map_err(Failure::because(format!("copy {}", file.display())))?;
@@ -453,13 +460,7 @@ pub(crate) fn write_script(launcher: &Path, text: &str) -> Result<(), Failure> {
 fn script(root: &Path, program: Program) -> String {
     match program {
         Program::Binary(program) => binary(root, Path::new(program)),
-        Program::WithLoader(program) => {
-            let root = root.display();
-            format!(
-                "#!/bin/sh\nfor loader in '{root}'/usr/lib/*-linux-*/ld-linux*; do\n  \
-                 exec \"$loader\" --library-path \"${{loader%/*}}\" '{root}/{program}' \"$@\"\ndone\n"
-            )
-        }
+        Program::Conda { prefix, file } => binary(root, &Path::new(prefix).join(file)),
         Program::Renamed { file, name } => binary(root, &Path::new(file).with_file_name(name)),
         Program::Java(archives) => {
             let root = root.display();

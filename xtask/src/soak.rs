@@ -57,8 +57,10 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
         "postgres" => ("postgres_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
         _ => return Err(Failure::new(format!("unknown soak `{name}`; `cargo xtask help` lists them"))),
     };
-    if name != "local" {
-        setup::run(workspace)?;
+    match name {
+        "local" => {}
+        "postgres" => setup::everything(workspace)?,
+        _ => _ = setup::run(workspace)?,
     }
     suite::soak(workspace, program, variables, arguments)
 }

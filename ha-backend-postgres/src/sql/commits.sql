@@ -52,7 +52,8 @@ declare
     -- For each step: its row, and its transaction if it fails or is blocked.
     addresses tid[]; failed int[]; blocked int[];
     txn ha.txn; number int := 0; revisions bigint[]; receipts ha.receipt[]; outcomes ha.outcome[] := '{}';
-    plan record; taken ha.step[] := '{}'; entries ha.tagged_entry[] := '{}';
+    plan record; taken ha.step[] := '{}'; claimed ha.claimed; claims ha.claimed[] := '{}';
+    entries ha.tagged_entry[] := '{}';
 begin
     if cardinality(round.steps) > 0 then
         select array_agg(coalesce(e.ctid, '(0,0)')),
@@ -85,7 +86,7 @@ begin
             round.steps := round.steps || plan.steps;
             round.kinds := round.kinds || plan.kinds;
             round.places := round.places || plan.places;
-            round.pages := round.pages || plan.pages;
+            claims := claims || row(number, (txn.take).items, plan.ids)::ha.claimed;
         end if;
         if txn.has_operations then
             revisions[number] := nextval('ha.revision');
@@ -101,6 +102,9 @@ begin
     if cardinality(round.pages) > 0 then
         entries := ha.read_pages(round.pages);
     end if;
+    foreach claimed in array claims loop
+        entries := entries || ha.read_claimed(claimed);
+    end loop;
     result := row(outcomes, entries, taken)::ha.round_result;
 end $$;
 

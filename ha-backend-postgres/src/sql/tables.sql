@@ -58,7 +58,8 @@ create table ha.receipt (
     primary key (session, operation)
 ) with (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
 
--- A place is the namespace and the segments of a collection, each followed by the byte FF.
+-- A place is the namespace and the segments of a collection, each followed by the byte FF. A batch
+-- updates all items of a page at once. With room for that, it writes no index.
 create table ha.entry (
     place    bytea,
     name     bytea,
@@ -67,7 +68,7 @@ create table ha.entry (
     owner    bigint,
     value    bytea not null,
     primary key (place, name)
-) with (fillfactor = 80, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 5000);
+) with (fillfactor = 50, autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 5000);
 -- Every row qualifies. The condition keeps the planner from using this index to find a name.
 create index on ha.entry (place, created, name) where created > 0;
 create index on ha.entry (owner) where owner is not null;

@@ -32,15 +32,16 @@ create or replace function ha.signed_number(n bigint) returns bytea language sql
     select ha.number((n << 1) # (n >> 63))
 $$;
 
--- Returns the operations of a take, with their kinds and places, and the pages that read its items.
+-- Returns the operations of a take, with their kinds and places, and the ids that it claims.
 create or replace function ha.plan_take(take ha.take,
-    out steps ha.step[], out kinds text[], out places bytea[], out pages ha.page[]) language plpgsql as $$
+    out steps ha.step[], out kinds text[], out places bytea[], out ids bytea[]) language plpgsql as $$
 declare
     txn int := (take.claim).txn; step ha.step;
     due ha.entry[]; next_due int := 1; list ha.entry; after bytea := '';
-    ids bytea[] := '{}'; content record; taken int; rest bigint; bytes numeric := 0; claim bytea := E'\\x01';
+    content record; taken int; rest bigint; bytes numeric := 0; claim bytea := E'\\x01';
 begin
     steps := '{}';
+    ids := '{}';
     due := array(select e from ha.entry e where place = take.later and name < take.first_not_due
         order by name limit take.due_max + 1);
     if cardinality(due) > take.due_max and not take.is_sorted then
@@ -82,7 +83,6 @@ begin
     end loop;
     taken := cardinality(ids);
     if taken > 0 then
-        pages := array(select row(-txn, 'only', take.items, id, null, null, null)::ha.page from unnest(ids) id);
         step := take.claim;
         step.value := claim;
         steps := steps || step;
@@ -99,4 +99,13 @@ begin
         kinds := kinds || step.kind;
         places := places || step.place;
     end loop;
+end $$;
+
+-- The claimed items that exist, in their order.
+create or replace function ha.read_claimed(claimed ha.claimed) returns ha.tagged_entry[] language plpgsql as $$
+declare tag bigint := -claimed.txn; items bytea := claimed.place;
+begin
+    return array(
+        select row(tag, id, created, modified, owner, value)::ha.tagged_entry
+        from unnest(claimed.ids) id, lateral (select * from ha.entry where place = items and name = id offset 0) item);
 end $$;

@@ -71,6 +71,9 @@ begin
         announcement     ha.step
     );
 
+    -- The items that the take of a transaction has claimed.
+    create type ha.claimed as (txn int, place bytea, ids bytea[]);
+
     -- `receipt` is null if the transaction cannot write.
     create type ha.txn as (receipt bigint, has_operations bool, is_granting bool, take ha.take);
 

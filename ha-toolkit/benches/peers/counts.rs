@@ -30,7 +30,7 @@ pub(crate) fn of(work: Work, server: &Server, processes: &mut [Process]) -> Resu
     }
     println!("\n{part} on {}:", store.name());
     println!("  {:<8} system calls  wake-ups  packets  client µs  server µs", "");
-    let mut row = Row { part, store, target: None, figures: Vec::new() };
+    let mut row = Row { part, store, targets: Vec::new(), figures: Vec::new() };
     for process in processes {
         let round = |_| work.round_within(process, |process, command| costs(process, server, command));
         let costs: Vec<Costs> = (0..rounds).map(round).collect::<Result<_, _>>()?;

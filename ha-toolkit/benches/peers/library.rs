@@ -14,6 +14,9 @@
 //! | `fill QUEUE ITEMS` | adds items | `ok` |
 //! | `drain QUEUE ITEMS CONCURRENCY` | runs a worker with empty handlers until all are completed | items, seconds |
 //! | `completed QUEUE` | asks the server | the number of completed items |
+//! | `work QUEUE CONCURRENCY` | runs such a worker until it has been idle for half a second | items, and the seconds since 1970 of the first and the last |
+//! | `left QUEUE` | asks the server | the number of items that are not completed |
+//! | `wake QUEUE ITEMS` | adds each item to an idle worker, from another client | the seconds until each handler began |
 
 use std::process::Command;
 use std::time::Duration;
@@ -26,7 +29,10 @@ use crate::{folder, ours};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Library {
+    /// On PostgreSQL its runner prefetches, as graphile-worker does.
     Ours,
+    /// Ours without prefetching.
+    OursPlain,
     Go,
     Curator,
     RedisPy,
@@ -34,6 +40,7 @@ pub(crate) enum Library {
     Rslock,
     BullMq,
     Apalis,
+    Graphile,
 }
 
 impl Library {
@@ -41,6 +48,8 @@ impl Library {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Ours => "ours",
+            Self::OursPlain => "plain",
+            Self::Graphile => "graphile",
             Self::Go => "go",
             Self::Curator => "curator",
             Self::RedisPy => "redis-py",
@@ -61,6 +70,7 @@ impl Library {
             (Self::Tooz, Store::Etcd) => format!("etcd3+http://{address}?api_version=v3"),
             (Self::Tooz, Store::ZooKeeper) => format!("zookeeper://{address}"),
             (_, Store::Redis) => format!("redis://{address}"),
+            (_, Store::Postgres) => format!("postgres://app@{address}/app"),
             _ => address.to_string(),
         }
     }
@@ -83,9 +93,10 @@ pub(crate) struct Process {
 impl Process {
     /// Starts the process, and waits until it has connected.
     pub(crate) fn start(library: Library, endpoint: Endpoint, ttl: Duration) -> Result<Self, Failure> {
-        let mut program = if library == Library::Ours {
+        let mut program = if matches!(library, Library::Ours | Library::OursPlain) {
             let mut program = Command::new(std::env::current_exe()?);
-            program.arg(ours::ROLE);
+            let prefetches = library == Library::Ours && endpoint.store == Store::Postgres;
+            program.args([ours::ROLE, if prefetches { "200" } else { "0" }]);
             program
         } else {
             Command::new(folder()?.join("bin").join(library.name()))
@@ -121,9 +132,13 @@ impl Process {
     /// Runs a command whose answer is `N` numbers.
     pub(crate) fn ask<const N: usize>(&mut self, command: &str) -> Result<[f64; N], Failure> {
         self.send(command)?;
+        self.numbers()?.try_into().map_err(|numbers| self.failure(&format!("it answered {numbers:?}")))
+    }
+
+    /// Waits for an answer that consists of numbers.
+    pub(crate) fn numbers(&mut self) -> Result<Vec<f64>, Failure> {
         let answer = self.answer()?;
         let numbers: Option<Vec<f64>> = answer.split(' ').map(|word| word.parse().ok()).collect();
-        let numbers = numbers.and_then(|numbers| numbers.try_into().ok());
         numbers.ok_or_else(|| self.failure(&format!("it answered {answer:?}")))
     }
 

@@ -11,6 +11,7 @@
 mod counts;
 mod library;
 mod ours;
+mod postgres;
 mod results;
 mod speed;
 mod store;
@@ -25,15 +26,15 @@ use library::{Library, Process};
 use speed::Work;
 use store::{Server, Store};
 
-const PARTS: [&str; 7] = ["lock", "many", "contended", "items", "counts", "stop", "kill"];
+const PARTS: [&str; 8] = ["lock", "many", "contended", "items", "wake", "counts", "stop", "kill"];
 /// Our default. Every library gets it.
 const TTL: Duration = Duration::from_secs(10);
 
 fn main() -> Result<(), Failure> {
     let words: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    if let [ours::ROLE, url, ttl] = words[..] {
-        return ours::serve(url, Duration::from_secs(ttl.parse()?));
+    if let [ours::ROLE, prefetch, url, ttl] = words[..] {
+        return ours::serve(url, Duration::from_secs(ttl.parse()?), prefetch.parse()?);
     }
     let names = Store::ALL.map(Store::name);
     if let Some(unknown) = words.iter().find(|word| !names.contains(word) && !PARTS.contains(word)) {
@@ -44,7 +45,11 @@ fn main() -> Result<(), Failure> {
         println!("no figures beside peers: `cargo xtask bench peers` builds and measures them");
         return Ok(());
     }
-    let (stores, parts) = (chosen(&Store::ALL, Store::name, &words), chosen(&PARTS, |part| part, &words));
+    let (mut stores, parts) = (chosen(&Store::ALL, Store::name, &words), chosen(&PARTS, |part| part, &words));
+    // No peer has locks there.
+    if stores.pop_if(|store| *store == Store::Postgres).is_some() {
+        postgres::measure(&parts)?;
+    }
     for store in &stores {
         measure_locks(*store, &parts)?;
     }
@@ -69,7 +74,7 @@ fn chosen<T: Copy>(all: &[T], name: impl Fn(T) -> &'static str, words: &[&str]) 
 
 /// The processes live through all parts, as a service would.
 fn measure_locks(store: Store, parts: &[&str]) -> Result<(), Failure> {
-    if parts.iter().all(|part| ["items", "kill"].contains(part)) {
+    if parts.iter().all(|part| ["items", "wake", "kill"].contains(part)) {
         return Ok(());
     }
     let server = Server::start(store)?;

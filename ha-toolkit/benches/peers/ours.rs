@@ -2,22 +2,27 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use ha::Coordinator;
 use ha::lock::{Mutex, MutexGuard};
-use ha::work_set::{Attempt, Item};
+use ha::work_set::{Attempt, Item, WorkSet};
 use ha_conformance::figures::{Failure, failed};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
 
 /// The first argument that makes the benchmark's program run this side.
 pub(crate) const ROLE: &str = "as-ours";
 
+/// A worker that has had no item for this long takes the queue for empty.
+const IDLE: Duration = Duration::from_millis(500);
+/// The time between the start of one item and the next addition.
+const PAUSE: Duration = Duration::from_millis(20);
+
 /// Runs the [commands](crate::library) on the input.
 #[tokio::main]
-pub(crate) async fn serve(url: &str, ttl: Duration) -> Result<(), Failure> {
-    let mut service = Service { url, ttl, nodes: Vec::new(), held: None };
+pub(crate) async fn serve(url: &str, ttl: Duration, prefetch: usize) -> Result<(), Failure> {
+    let mut service = Service { url, ttl, prefetch, nodes: Vec::new(), held: None };
     for line in std::io::stdin().lines() {
         let answer = Box::pin(service.run(&line?)).await?;
         println!("{answer}");
@@ -28,7 +33,8 @@ pub(crate) async fn serve(url: &str, ttl: Duration) -> Result<(), Failure> {
 struct Service<'a> {
     url: &'a str,
     ttl: Duration,
-    /// That of `connect`, and then those of `contend`.
+    prefetch: usize,
+    /// That of `connect`, and then those of `contend` or `wake`.
     nodes: Vec<Coordinator>,
     held: Option<MutexGuard>,
 }
@@ -57,6 +63,17 @@ impl Service<'_> {
             ["completed", queue] => {
                 return Ok(self.node()?.work_set::<u32>(queue)?.stats().await?.done.to_string());
             }
+            ["work", queue, concurrency] => return work(&self.worker(queue)?, concurrency.parse()?).await,
+            ["left", queue] => {
+                let stats = self.worker(queue)?.stats().await?;
+                return Ok((stats.ready + stats.claimed + stats.dead).to_string());
+            }
+            ["wake", queue, items] => {
+                if self.nodes.len() < 2 {
+                    self.connect().await?;
+                }
+                return wake(&self.nodes[1].work_set(queue)?, &self.worker(queue)?, items.parse()?).await;
+            }
             _ => return Err(format!("unknown command {command:?}").into()),
         }
         Ok("ok".to_owned())
@@ -70,6 +87,10 @@ impl Service<'_> {
 
     fn node(&self) -> Result<&Coordinator, Failure> {
         self.nodes.first().ok_or_else(|| failed("run a command before `connect`"))
+    }
+
+    fn worker(&self, queue: &str) -> Result<WorkSet<u32>, Failure> {
+        Ok(self.node()?.work_set(queue)?.prefetch(self.prefetch))
     }
 
     async fn stop(&mut self) -> Result<(), Failure> {
@@ -145,5 +166,47 @@ async fn drain(node: &Coordinator, queue: &str, items: u32, concurrency: usize) 
             Err(failed("keep the runner going"))
         }
         stats = drained => Ok(stats.map(|_| items)?),
+    }
+}
+
+async fn work(worker: &WorkSet<u32>, concurrency: usize) -> Result<String, Failure> {
+    let (calls, mut first, mut last) = (AtomicU32::new(0), None, Duration::ZERO);
+    let handler = |_: Attempt<u32>| {
+        calls.fetch_add(1, Ordering::Relaxed);
+        last = UNIX_EPOCH.elapsed().unwrap_or_default();
+        first.get_or_insert(last);
+        async { Ok(()) }
+    };
+    let idle = async {
+        let mut before = None;
+        while before.replace(calls.load(Ordering::Relaxed)) != before {
+            tokio::time::sleep(IDLE).await;
+        }
+    };
+    tokio::select! {
+        ended = worker.run(concurrency, handler) => ended?,
+        () = idle => {}
+    }
+    Ok(format!("{} {} {}", calls.into_inner(), first.unwrap_or_default().as_secs_f64(), last.as_secs_f64()))
+}
+
+async fn wake(producer: &WorkSet<u32>, worker: &WorkSet<u32>, items: u32) -> Result<String, Failure> {
+    let (starts, mut started) = mpsc::unbounded_channel();
+    let handler = move |_: Attempt<u32>| std::future::ready(Ok(starts.send(Instant::now()).is_ok()));
+    let adding = async {
+        tokio::time::sleep(IDLE).await;
+        let mut seconds = Vec::new();
+        for number in 0..items {
+            let added = Instant::now();
+            drop(producer.add(&number.to_string(), &number).await?);
+            let start = started.recv().await.ok_or_else(|| failed("keep the runner going"))?;
+            seconds.push((start - added).as_secs_f64().to_string());
+            tokio::time::sleep(PAUSE).await;
+        }
+        Ok(seconds.join(" "))
+    };
+    tokio::select! {
+        ended = worker.run(24, handler) => Err(ended.map_or_else(Failure::from, |()| failed("keep the runner going"))),
+        seconds = adding => seconds,
     }
 }

@@ -14,8 +14,8 @@ use crate::store::Store;
 pub(crate) struct Row {
     pub(crate) part: &'static str,
     pub(crate) store: Store,
-    /// A peer, and the target of the ratio of our median to its median.
-    pub(crate) target: Option<(Library, &'static str)>,
+    /// Peers, each with the target of the ratio of our median to its median.
+    pub(crate) targets: Vec<(Library, &'static str)>,
     /// Ours come first.
     pub(crate) figures: Vec<(Library, Vec<f64>)>,
 }
@@ -37,17 +37,21 @@ impl Row {
         for (peer, figures) in peers {
             let (name, ratio) =
                 (format!("{store}_{part}_to_{}", peer.name()), median(ours) / median(figures));
-            match self.target.filter(|(library, _)| library == peer) {
-                Some((_, target)) => println!("figure {name} {ratio:.2} ratio target {target}"),
+            match self.target(*peer) {
+                Some(target) => println!("figure {name} {ratio:.2} ratio target {target}"),
                 None => println!("{name}: {ratio:.2} ratio"),
             }
         }
     }
 
+    fn target(&self, peer: Library) -> Option<&'static str> {
+        self.targets.iter().find(|(library, _)| *library == peer).map(|(_, target)| *target)
+    }
+
     /// Adds one line to `results.jsonl`.
     pub(crate) fn save(&self) -> Result<(), Failure> {
         let series = |(library, figures): &(Library, Vec<f64>)| {
-            let target = self.target.filter(|(peer, _)| peer == library).map(|(_, target)| target);
+            let target = self.target(*library);
             json!({ "library": library.name(), "target": target, "figures": figures })
         };
         let series: Vec<_> = self.figures.iter().map(series).collect();

@@ -44,8 +44,8 @@ impl Work {
             (Self::Many, Store::ZooKeeper) => Some((Library::Curator, ">= 2.5")),
             (Self::Contended, Store::Etcd) => Some((Library::Go, ">= 12")),
             (Self::Contended, Store::ZooKeeper) => Some((Library::Curator, ">= 2")),
-            (Self::Items, _) => Some((Library::BullMq, ">= 5")),
-            (Self::Many | Self::Contended, Store::Redis) => None,
+            (Self::Items, Store::Redis) => Some((Library::BullMq, ">= 5")),
+            (Self::Many | Self::Contended, Store::Redis) | (Self::Items, _) | (_, Store::Postgres) => None,
         }
     }
 
@@ -102,7 +102,7 @@ pub(crate) fn compare(work: Work, store: Store, processes: &mut [Process]) -> Re
         .collect();
     let figures = take_turns(work.name(), &mut contenders)?;
     let figures = libraries.into_iter().zip(figures).collect();
-    let row = Row { part: work.name(), store, target: work.target(store), figures };
+    let row = Row { part: work.name(), store, targets: Vec::from_iter(work.target(store)), figures };
     row.print(if work == Work::Lock { "µs" } else { "a second" });
     row.save()
 }

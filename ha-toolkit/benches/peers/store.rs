@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use ha_conformance::Missing;
 use ha_conformance::figures::{Failure, failed};
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 
@@ -15,16 +16,18 @@ pub(crate) enum Store {
     Etcd,
     ZooKeeper,
     Redis,
+    Postgres,
 }
 
 impl Store {
-    pub(crate) const ALL: [Self; 3] = [Self::Etcd, Self::ZooKeeper, Self::Redis];
+    pub(crate) const ALL: [Self; 4] = [Self::Etcd, Self::ZooKeeper, Self::Redis, Self::Postgres];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Etcd => "etcd",
             Self::ZooKeeper => "zk",
             Self::Redis => "redis",
+            Self::Postgres => "postgres",
         }
     }
 
@@ -34,6 +37,7 @@ impl Store {
             Self::Etcd => &[Library::Ours, Library::Go, Library::Tooz],
             Self::ZooKeeper => &[Library::Ours, Library::Curator, Library::Tooz],
             Self::Redis => &[Library::Ours, Library::Rslock, Library::RedisPy, Library::Tooz],
+            Self::Postgres => &[],
         }
     }
 }
@@ -45,11 +49,12 @@ pub(crate) struct Endpoint {
     pub(crate) address: SocketAddr,
 }
 
-/// One server with its data in memory. It runs until this is dropped.
+/// One server, which runs until this is dropped. Only PostgreSQL has its data on a disk.
 pub(crate) enum Server {
     Etcd(Etcd),
     ZooKeeper(ZooKeeper),
     Redis(Redis),
+    Postgres(Postgres),
 }
 
 impl Server {
@@ -58,6 +63,7 @@ impl Server {
             Store::Etcd => Etcd::builder().program("etcd-3.5").start().map(Self::Etcd),
             Store::ZooKeeper => ZooKeeper::builder().start().map(Self::ZooKeeper),
             Store::Redis => Redis::builder().without_persistence().start().map(Self::Redis),
+            Store::Postgres => Postgres::start_on_disk(Postgres::OLDEST).map(Self::Postgres),
         };
         started.map_err(|missing| missing.to_string().into())
     }
@@ -67,6 +73,7 @@ impl Server {
             Self::Etcd(etcd) => (Store::Etcd, etcd.member(0).client_address()),
             Self::ZooKeeper(zookeeper) => (Store::ZooKeeper, zookeeper.member(0).client_address()),
             Self::Redis(redis) => (Store::Redis, redis.server(0).address()),
+            Self::Postgres(postgres) => (Store::Postgres, postgres.address()),
         };
         Endpoint { store, address }
     }
@@ -76,6 +83,8 @@ impl Server {
             Self::Etcd(etcd) => etcd.member(0).process_id(),
             Self::ZooKeeper(zookeeper) => zookeeper.member(0).process_id(),
             Self::Redis(redis) => redis.server(0).process_id(),
+            // It has a process for each connection.
+            Self::Postgres(_) => None,
         };
         id.ok_or_else(|| failed("find the process of the server"))
     }

@@ -42,7 +42,7 @@ pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(),
         }));
     }
     let figures = libraries.into_iter().zip(take_turns("stop", &mut contenders)?).collect();
-    let row = Row { part: "stop", store: server.endpoint().store, target: None, figures };
+    let row = Row { part: "stop", store: server.endpoint().store, targets: Vec::new(), figures };
     row.print("ms");
     row.save()
 }
@@ -57,7 +57,7 @@ pub(crate) fn after_kill(stores: &[Store]) -> Result<(), Failure> {
         };
         let running: Vec<_> = servers.iter().map(Server::endpoint).map(begin).collect();
         for (store, threads) in stores.iter().zip(running) {
-            let mut row = Row { part: "kill", store: *store, target: None, figures: Vec::new() };
+            let mut row = Row { part: "kill", store: *store, targets: Vec::new(), figures: Vec::new() };
             for (library, thread) in threads {
                 let figures = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
                 row.figures.push((library, figures));

@@ -21,7 +21,7 @@ use crate::{command, hatk, javascript, setup};
 
 const SOURCES: &str = "ha-toolkit/benches/peers/libraries";
 
-pub(crate) const NPM: [&str; 2] = ["bullmq@6.9.0", "ioredis@6.2.0"];
+pub(crate) const NPM: [&str; 3] = ["bullmq@6.9.0", "graphile-worker@0.17.3", "ioredis@6.2.0"];
 /// The requirements of the tests of `hatk` pin these, and all that they depend on.
 const PYPI: [&str; 4] = ["etcd3gw", "kazoo", "redis", "tooz"];
 
@@ -77,13 +77,18 @@ fn folder(workspace: &Workspace) -> PathBuf {
     workspace.target().join("peers")
 }
 
-/// Gets the servers and all peers ready. Returns the folder for `HA_BENCH_PEERS`.
-pub(crate) fn prepare(workspace: &Workspace) -> Result<PathBuf, Failure> {
-    setup::fetch(workspace, &["etcd-3.5", "redis-server", "zookeeper"])?;
+/// Gets the servers and the peers ready for the benchmark's `words`. Returns the folder for
+/// `HA_BENCH_PEERS`.
+pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, Failure> {
+    setup::fetch(workspace, &["postgres-15"])?;
     let peers = Peers { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) };
-    peers.go()?;
-    peers.java().map_err(Failure::because("build the peer in Java, which needs a JDK 17 or later"))?;
-    peers.python()?;
+    let names_other_store = words.iter().any(|word| ["etcd", "redis", "zk"].contains(word));
+    if names_other_store || !words.contains(&"postgres") {
+        setup::fetch(workspace, &["etcd-3.5", "redis-server", "zookeeper"])?;
+        peers.go()?;
+        peers.java().map_err(Failure::because("build the peer in Java, which needs a JDK 17 or later"))?;
+        peers.python()?;
+    }
     peers.javascript()?;
     peers.rust()?;
     Ok(peers.folder)
@@ -142,10 +147,13 @@ impl Peers<'_> {
 
     fn javascript(&self) -> Result<(), Failure> {
         // Node.js looks for packages only in the folders above a script.
-        let script = javascript::install(self.workspace, "peers", &NPM)?.join("bullmq.mjs");
-        fs::copy(self.sources.join("bullmq.mjs"), &script)
-            .map_err(Failure::because(format!("write {}", script.display())))?;
-        self.add_launcher("bullmq", &[&"node", &script])
+        let folder = javascript::install(self.workspace, "peers", &NPM)?;
+        ["bullmq", "graphile"].iter().try_for_each(|name| {
+            let (file, script) = (format!("{name}.mjs"), folder.join(name).with_extension("mjs"));
+            fs::copy(self.sources.join(file), &script)
+                .map_err(Failure::because(format!("write {}", script.display())))?;
+            self.add_launcher(name, &[&"node", &script])
+        })
     }
 
     fn rust(&self) -> Result<(), Failure> {

@@ -236,12 +236,13 @@ impl Claimer {
         let may_prefetch = !core.control.settings().has_limit();
         let terms_of = |want: &Want| Terms {
             max_abandons: want.policy.retry.max_abandons,
-            is_prefetched: may_prefetch && want.policy.prefetch() > 0 && want.limit < core.limits.items,
+            is_prefetched: may_prefetch && want.policy.prefetch() > 0 && want.limit < core.limits.batch,
         };
         let terms = self.wants.front().map(terms_of).unwrap_or_default();
         let sharing = self.wants.iter().take_while(|want| terms_of(want) == terms);
         let items = sharing.map(|want| want.most(terms.is_prefetched)).fold(0_usize, usize::saturating_add);
-        Demand { items: items.min(core.limits.items), terms, takes_suspect: core.held.admits_suspect() }
+        let most = if terms.is_prefetched { core.limits.batch } else { core.limits.items };
+        Demand { items: items.min(most), terms, takes_suspect: core.held.admits_suspect() }
     }
 
     /// Answers the non-blocking callers while this process may claim nothing.

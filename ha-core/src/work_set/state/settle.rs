@@ -318,7 +318,7 @@ impl Settler {
         context: &'a Context<'_>,
     ) -> Option<(Vec<Settlement>, Draft<'a>)> {
         let (mut draft, now) = (core.draft(context)?, millis(context.wall));
-        let count = self.queue.len().min(core.limits.items);
+        let count = self.queue.len().min(core.limits.batch);
         draft.reserve(count);
         let (mut settlements, mut claims) = (Vec::with_capacity(count), BTreeSet::new());
         let mut ending_by_list: BTreeMap<&Name, usize> = BTreeMap::new();
@@ -331,7 +331,7 @@ impl Settler {
             // Another handle may end the claim, but the options of the one that made it apply.
             settlement.policy = held.policy;
             let (record, position) = (settlement.verdict.apply(held, now), settlement.verdict.position(held));
-            let is_full = settlements.len() >= core.limits.items
+            let is_full = settlements.len() >= core.limits.batch
                 || !draft.fits(&record, position, ending_by_list.len() + 1);
             // A second verdict on a claim waits for the result of the first.
             if is_full || !claims.insert(settlement.claim) {

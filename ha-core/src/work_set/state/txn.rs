@@ -28,6 +28,8 @@ pub(super) struct Limits {
     pub(super) steps: usize,
     /// The items that a request reads or writes, and that a list names.
     pub(super) items: usize,
+    /// The items that a prefetching claim takes, and that a request settles.
+    pub(super) batch: usize,
     /// The bytes of all payloads.
     pub(super) bytes: usize,
 }
@@ -37,13 +39,16 @@ impl Limits {
     const RESERVE: usize = 4;
     /// The lists that a claim or a completion changes: one ends, and one begins.
     const LISTS: usize = 2;
+    /// A claim list with this many of the longest ids still fits into a value.
+    const LARGE_BATCH: usize = 200;
 
     pub(super) fn of(capabilities: &Capabilities) -> Self {
         let steps = capabilities.operations_max.saturating_sub(Self::RESERVE).max(1);
         // The items of one addition fit into one claim and into one completion, with no remainder.
         let items = steps.saturating_sub(Self::LISTS).clamp(1, 100);
+        let batch = if steps >= Self::LARGE_BATCH + 2 * Self::LISTS { Self::LARGE_BATCH } else { items };
         // Half a megabyte is well below the limits of the servers.
-        Self { steps, items, bytes: 512 * 1024 }
+        Self { steps, items, batch, bytes: 512 * 1024 }
     }
 }
 
@@ -157,7 +162,7 @@ impl<'a> Draft<'a> {
             Stage::Done { .. } => usize::from(self.done.ids.is_empty()),
             Stage::Dead { .. } => 1,
         };
-        let has_room = self.done.ids.len() < self.limits.items
+        let has_room = self.done.ids.len() < self.limits.batch
             && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.items);
         let steps = self.steps + 1 + list + more;
         let bytes = self.bytes + record.payload.as_ref().len() + record.reason.len();

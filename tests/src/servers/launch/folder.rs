@@ -27,7 +27,10 @@ impl Folder {
     #[must_use]
     pub fn new(name: &str) -> Self {
         let above = Path::new(IN_MEMORY);
-        let above = if above.is_dir() { above.to_path_buf() } else { std::env::temp_dir() };
+        Self::below(&if above.is_dir() { above.to_path_buf() } else { std::env::temp_dir() }, name)
+    }
+
+    pub(crate) fn below(above: &Path, name: &str) -> Self {
         let random = std::collections::hash_map::RandomState::new().build_hasher().finish();
         let path = above.join(format!("ha-{name}-{}-{random:016x}", std::process::id()));
         if let Err(error) = fs::create_dir_all(&path) {

@@ -66,7 +66,7 @@ impl Installation {
         ["postgres", "initdb"].into_iter().for_each(|program| installation.wrap(program));
         run(Command::new("chmod").args(["-R", "a+rX"]).arg(&installation.root));
         hand_over(&installation.root, 0o755);
-        installation.initialize();
+        installation.initialize(&installation.template(), 1);
         installation
     }
 
@@ -74,27 +74,20 @@ impl Installation {
         self.root.join(format!("usr/lib/postgresql/{}/bin/{name}", self.version))
     }
 
-    /// Replaces `program` by a script that runs it with the unpacked libraries. A package of a
-    /// newer Debian brings its C library, which needs its own loader.
+    /// Replaces `program` by a script that runs it with the unpacked libraries.
     fn wrap(&self, program: &str) {
         let (script, binary) = (self.program(program), self.program(&format!("{program}.bin")));
         let libraries = self.root.join(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH));
-        let is_loader =
-            |file: &PathBuf| file.file_name().is_some_and(|it| it.to_string_lossy().starts_with("ld-linux"));
-        let loader = fs::read_dir(&libraries).unwrap().map(|file| file.unwrap().path()).find(is_loader);
-        let start = match loader {
-            Some(loader) => format!("exec {loader:?} --library-path {libraries:?}"),
-            None => format!("LD_LIBRARY_PATH={libraries:?} exec"),
-        };
         fs::rename(&script, &binary).unwrap();
-        fs::write(&script, format!("#!/bin/sh\n{start} {binary:?} \"$@\"\n")).unwrap();
+        fs::write(&script, format!("#!/bin/sh\nLD_LIBRARY_PATH={libraries:?} exec {binary:?} \"$@\"\n"))
+            .unwrap();
         fs::set_permissions(&script, Permissions::from_mode(0o755)).unwrap();
     }
 
-    fn initialize(&self) {
-        let template = self.template();
-        let data = template.to_str().unwrap();
-        let options = ["-D", data, "-U", "postgres", "-E", "UTF8", "--no-locale", "-N", "--wal-segsize=1"];
+    /// Makes the data of a new server, whose files of WAL have this many `megabytes`.
+    pub(super) fn initialize(&self, template: &Path, megabytes: u32) {
+        let (data, segment) = (template.to_str().unwrap(), format!("--wal-segsize={megabytes}"));
+        let options = ["-D", data, "-U", "postgres", "-E", "UTF8", "--no-locale", "-N", &segment];
         run(Command::new("env").args(self.command("initdb", &options)));
         let statements = self.root.join("statements");
         fs::write(&statements, "create role app login\ncreate database app owner app\n").unwrap();

@@ -40,7 +40,7 @@ impl Postgres {
     /// The oldest major version that the toolkit supports.
     pub const OLDEST: u32 = 15;
     /// The newest major version that `cargo xtask` unpacks.
-    pub const NEWEST: u32 = 17;
+    pub const NEWEST: u32 = 18;
 
     /// Starts a new server of this major `version`. `settings` are lines of `postgresql.conf`.
     ///
@@ -50,6 +50,27 @@ impl Postgres {
         let installation = Installation::of(version)?;
         let server = Self::with_data(&installation, &installation.template());
         server.configure(settings);
+        server.launch();
+        Ok(server)
+    }
+
+    /// Starts a new server for a benchmark. Its data is on a disk, below `/var/tmp`, and its memory
+    /// and WAL have the sizes that PostgreSQL comes with.
+    ///
+    /// # Errors
+    /// As [`start`](Self::start).
+    pub fn start_on_disk(version: u32) -> Result<Self, Missing> {
+        let (installation, folder) =
+            (Installation::of(version)?, Folder::below(Path::new("/var/tmp"), "postgres"));
+        hand_over(folder.path(), 0o755);
+        installation.initialize(&folder.path().join("data"), 16);
+        let server = Self {
+            process: Mutex::default(),
+            installation,
+            address: Address::free(&[PORT]).port(PORT),
+            folder,
+        };
+        server.configure(&["shared_buffers = 128MB", "max_wal_size = 1GB"]);
         server.launch();
         Ok(server)
     }

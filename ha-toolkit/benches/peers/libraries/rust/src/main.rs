@@ -2,6 +2,7 @@
 #![expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
 
 mod locks;
+mod postgres_queue;
 mod queue;
 
 use std::time::{Duration, Instant};
@@ -13,6 +14,7 @@ async fn main() -> Result<(), Failure> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["rslock", url, ttl] => locks::serve(url, Duration::from_secs(ttl.parse()?)).await,
+        ["apalis", url, _] if url.starts_with("postgres") => postgres_queue::serve(url).await,
         ["apalis", url, _] => queue::serve(url).await,
         _ => Err("the arguments are `rslock` or `apalis`, a URL, and a ttl in seconds".into()),
     }
