@@ -107,8 +107,8 @@ impl Backend for PostgresBackend {
         let inner = Arc::new(self.open(&request).await?);
         inner.context.spawn("postgres-expiry", Arc::clone(&inner).expire_blocked_sessions());
         let session = PostgresSession {
-            commits: Commits::default(),
-            listings: Listings::default(),
+            commits: Commits::new(),
+            listings: Listings::new(),
             watches: Watches::start(&inner),
             capabilities: Arc::clone(&self.capabilities),
             inner,

@@ -18,7 +18,7 @@ const COMMIT: &str = "commit";
 const CHECK: &str = "check";
 
 /// The commits of one session.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Commits {
     batcher: Batcher<Part, Reply>,
     /// Blocked commits wait one at a time, so they need one further connection together.
@@ -46,6 +46,10 @@ enum Reply {
 }
 
 impl Commits {
+    pub(crate) fn new() -> Self {
+        Self { batcher: Batcher::serial(txn::WEIGHT_MAX), blocked: tokio::sync::Mutex::default() }
+    }
+
     /// Sends one copy of a transaction.
     pub(crate) async fn send(&self, session: &Arc<SessionInner>, part: Part) -> Result<Attempt, Error> {
         let sender = Arc::clone(session);
@@ -100,7 +104,11 @@ async fn send_batch(session: Arc<SessionInner>, batch: Vec<Part>) -> Vec<Reply> 
     for parts in txn::calls(&batch, |part| &part.request) {
         match session.turn(COMMIT).await {
             Ok(turn) => replies.extend(send_call(&session, turn, parts, Fences::Try).await),
-            Err(error) => replies.extend(parts.iter().map(|_| Reply::NotSent(for_operation(&error, COMMIT)))),
+            Err(error) => {
+                // The rest would each wait for a connection in vain.
+                replies.resize_with(batch.len(), || Reply::NotSent(for_operation(&error, COMMIT)));
+                break;
+            }
         }
     }
     replies

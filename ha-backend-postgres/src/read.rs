@@ -16,7 +16,7 @@ use crate::wire::Fields;
 pub(crate) const LIST: &str = "list";
 
 /// The listings of one session. Those that wait at the same time share a call.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Listings(Batcher<Request, Result<Vec<Listing>, Error>>);
 
 /// The answer of `list_pages`.
@@ -32,6 +32,10 @@ impl Body for Pages {
 }
 
 impl Listings {
+    pub(crate) fn new() -> Self {
+        Self(Batcher::serial(txn::WEIGHT_MAX))
+    }
+
     /// One attempt to read the pages of `reads`, a transaction that has nothing else.
     pub(crate) async fn pages(&self, session: &Arc<SessionInner>, reads: Txn) -> Result<Vec<Listing>, Error> {
         if reads.reads().is_empty() {

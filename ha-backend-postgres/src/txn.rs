@@ -13,7 +13,7 @@ use crate::take::TakeRequest;
 
 /// A call is closed at this [weight](Request::weight). That bounds how long it holds its locks, and
 /// how many those are.
-const WEIGHT_MAX: usize = 256;
+pub(crate) const WEIGHT_MAX: usize = 256;
 
 #[derive(Debug)]
 pub(crate) struct Request {

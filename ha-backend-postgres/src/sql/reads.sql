@@ -1,25 +1,40 @@
 
 -- Pages of entries, and the names of collections.
 
--- The entries of one page are adjacent, and in its order.
+-- The entries of one page are adjacent, and in its order. Each sort has a statement of its own,
+-- because starting a scan costs more than running it.
 create or replace function ha.read_pages(pages ha.page[]) returns ha.tagged_entry[] language plpgsql as $$
+declare one ha.page; sorts text[]; entries ha.tagged_entry[] := '{}';
 begin
-    return array(
-        select row(page.tag, e.name, created, modified, owner, value)::ha.tagged_entry
-        from unnest(pages) page, lateral (
-            (select * from ha.entry where page.sort = 'only' and place = page.place and name = page.name)
-            union all
-            (select * from ha.entry where page.sort = 'name' and place = page.place and name > page.name
-             order by name limit page.rows_max)
-            union all
-            (select * from ha.entry where page.sort = 'oldest' and place = page.place
-               and created > 0 and created >= page.created_min
-             order by created, name limit page.rows_max)
-            union all
-            (select * from ha.entry where page.sort = 'newest' and place = page.place
-               and created > 0 and created between page.created_min and page.created_max
-             order by created desc, name desc limit page.rows_max)
-            offset 0) e);
+    foreach one in array pages loop
+        sorts := sorts || one.sort;
+    end loop;
+    if 'only' = any (sorts) then entries := entries || array(
+        select row(tag, e.name, created, modified, owner, value)::ha.tagged_entry from unnest(pages) page, lateral (
+            select * from ha.entry where place = page.place and name = page.name
+            limit 1) e
+        where sort = 'only');
+    end if;
+    if 'name' = any (sorts) then entries := entries || array(
+        select row(tag, e.name, created, modified, owner, value)::ha.tagged_entry from unnest(pages) page, lateral (
+            select * from ha.entry where place = page.place and name > page.name
+            order by name limit rows_max) e
+        where sort = 'name');
+    end if;
+    if 'oldest' = any (sorts) then entries := entries || array(
+        select row(tag, e.name, created, modified, owner, value)::ha.tagged_entry from unnest(pages) page, lateral (
+            select * from ha.entry where place = page.place and created > 0 and created >= created_min
+            order by created, name limit rows_max) e
+        where sort = 'oldest');
+    end if;
+    if 'newest' = any (sorts) then entries := entries || array(
+        select row(tag, e.name, created, modified, owner, value)::ha.tagged_entry from unnest(pages) page, lateral (
+            select * from ha.entry where place = page.place and created > 0
+              and created between created_min and created_max
+            order by created desc, name desc limit rows_max) e
+        where sort = 'newest');
+    end if;
+    return entries;
 end $$;
 
 -- Takes the locks of `recipes` in a fixed order.

@@ -27,7 +27,8 @@ const PASSED_MAX: usize = 256;
 /// than its content. `Q` is one transaction in the form of the store, and `A` is its answer.
 ///
 /// A transaction goes [`alone`](Self::alone) if no other one is under way. Those that arrive
-/// meanwhile are [sent](Self::send) in batches of at most 32, which have no collection in common.
+/// meanwhile are [sent](Self::send) in batches, by default of at most 32. Those of one batch have
+/// no collection in common.
 pub struct Batcher<Q, A>(Arc<Mutex<State<Q, A>>>);
 
 struct State<Q, A> {
@@ -35,6 +36,8 @@ struct State<Q, A> {
     is_alone: bool,
     /// How many tasks send batches.
     tasks: usize,
+    tasks_max: usize,
+    parts_max: usize,
     waiting: VecDeque<Part<Q, A>>,
 }
 
@@ -43,6 +46,20 @@ struct Part<Q, A> {
     request: Q,
     touched: Vec<Collection>,
     answer: oneshot::Sender<A>,
+}
+
+impl<Q, A> Batcher<Q, A> {
+    /// A batcher with one batch under way, of up to `parts_max` transactions. It suits a store that
+    /// serves a session's requests one after the other, with a flush for each.
+    #[must_use]
+    pub fn serial(parts_max: usize) -> Self {
+        Self::new(1, parts_max.max(1))
+    }
+
+    fn new(tasks_max: usize, parts_max: usize) -> Self {
+        let state = State { is_alone: false, tasks: 0, tasks_max, parts_max, waiting: VecDeque::new() };
+        Self(Arc::new(Mutex::new(state)))
+    }
 }
 
 impl<Q: Send + 'static, A: Send + 'static> Batcher<Q, A> {
@@ -85,7 +102,7 @@ impl<Q: Send + 'static, A: Send + 'static> Batcher<Q, A> {
     fn push(&self, part: Part<Q, A>) -> Option<Task<Q, A>> {
         let mut state = lock(&self.0);
         state.waiting.push_back(part);
-        let is_needed = state.tasks < TASKS_MAX;
+        let is_needed = state.tasks < state.tasks_max;
         state.tasks += usize::from(is_needed);
         is_needed.then(|| Task { state: Arc::clone(&self.0), is_done: false })
     }
@@ -93,7 +110,7 @@ impl<Q: Send + 'static, A: Send + 'static> Batcher<Q, A> {
 
 impl<Q, A> Default for Batcher<Q, A> {
     fn default() -> Self {
-        Self(Arc::new(Mutex::new(State { is_alone: false, tasks: 0, waiting: VecDeque::new() })))
+        Self::new(TASKS_MAX, PARTS_MAX)
     }
 }
 
@@ -136,7 +153,8 @@ impl<Q, A> Task<Q, A> {
         let mut state = lock(&self.state);
         self.is_done = state.waiting.is_empty();
         state.tasks -= usize::from(self.is_done);
-        (!self.is_done).then(|| take_batch(&mut state.waiting))
+        let parts_max = state.parts_max;
+        (!self.is_done).then(|| take_batch(&mut state.waiting, parts_max))
     }
 }
 
@@ -156,10 +174,10 @@ impl<Q, A> Drop for Task<Q, A> {
 }
 
 /// Takes the first transaction, and those that can share its request. The others keep their order.
-fn take_batch<Q, A>(waiting: &mut VecDeque<Part<Q, A>>) -> Vec<Part<Q, A>> {
+fn take_batch<Q, A>(waiting: &mut VecDeque<Part<Q, A>>, parts_max: usize) -> Vec<Part<Q, A>> {
     let mut touched: BTreeSet<Collection> = BTreeSet::new();
     let (mut chosen, mut passed) = (Vec::new(), Vec::new());
-    while chosen.len() < PARTS_MAX
+    while chosen.len() < parts_max
         && passed.len() < PASSED_MAX
         && let Some(part) = waiting.pop_front()
     {
@@ -191,7 +209,8 @@ mod tests {
 
     fn batches(requests: &[&str]) -> Vec<Vec<String>> {
         let mut waiting = requests.iter().map(|request| part(request).0).collect();
-        let next = || take_batch(&mut waiting).into_iter().map(|part| part.request).collect::<Vec<_>>();
+        let next =
+            || take_batch(&mut waiting, PARTS_MAX).into_iter().map(|part| part.request).collect::<Vec<_>>();
         std::iter::repeat_with(next).take_while(|batch| !batch.is_empty()).collect()
     }
 
@@ -235,6 +254,15 @@ mod tests {
         let answers: Vec<_> = answers.into_iter().map(|mut answer| answer.try_recv().unwrap()).collect();
         assert_eq!(answers, ["a of 3", "b of 3", "c of 3"]);
         assert!(batcher.alone().is_some());
+    }
+
+    #[test]
+    fn a_serial_batcher_has_one_task_and_its_own_size() {
+        let batcher = Batcher::serial(2);
+        let mut tasks: Vec<_> =
+            ["a", "b", "c"].into_iter().filter_map(|name| batcher.push(part(name).0)).collect();
+        assert_eq!(tasks.len(), 1);
+        assert_eq!([(); 2].map(|()| tasks[0].next().unwrap().len()), [2, 1]);
     }
 
     #[test]

@@ -180,6 +180,10 @@ impl Adder {
 
     /// Answers the finished calls at the head of the queue.
     pub(super) fn answer_finished(&mut self, out: &mut Outputs) {
+        if let Some(call) = self.calls.front_mut() {
+            let first_open = call.unfinished().next();
+            call.first_open = first_open.unwrap_or(call.progress.len());
+        }
         while let Some(call) = pop_if(&mut self.calls, Call::is_finished) {
             self.one_by_one = self.one_by_one.saturating_sub(1);
             out.push(call.answer());
@@ -225,6 +229,8 @@ struct Call {
     items: Vec<(Name, Record)>,
     /// One element for each item.
     progress: Vec<Progress>,
+    /// All items before this one are final. Without it, each request of a large call would scan them.
+    first_open: usize,
     /// The handle's retention. It applies only to a done item that stores none.
     retention: Retention,
     /// Whether some of the items were added, or may have been.
@@ -260,16 +266,16 @@ impl Call {
             let first = *first_of.entry(id).or_insert(at);
             progress.push(if first == at { Progress::Unknown } else { Progress::Duplicate(first) });
         }
-        Self { caller, items, progress, retention, may_be_applied: false }
+        Self { caller, items, progress, first_open: 0, retention, may_be_applied: false }
     }
 
     /// The indexes of the items that are still to be written.
     fn unfinished(&self) -> impl Iterator<Item = usize> {
-        self.progress.iter().enumerate().filter(|(_, progress)| !progress.is_final()).map(|(at, _)| at)
+        (self.first_open..self.progress.len()).filter(|at| !self.progress[*at].is_final())
     }
 
     fn is_finished(&self) -> bool {
-        self.progress.iter().all(Progress::is_final)
+        self.unfinished().next().is_none()
     }
 
     fn answer(self) -> Output<Delivery> {

@@ -1,6 +1,7 @@
 //! How a busy runner saves requests: it settles and claims at once, and it can prefetch.
 
 use ha_core::work_set::{Failure, Retry};
+use tokio::sync::watch;
 
 use super::handlers::Handlers;
 use super::{add, beside, counts, drained, seen, work};
@@ -91,11 +92,18 @@ async fn a_death_counts_against_no_prefetched_item_until_it_is_a_suspect(cx: Con
     add(&work(&producer), 3).await;
     let mut killer = String::new();
     for name in ["first", "second"] {
-        let ((dying, thread), mut handlers) = (cx.doomed_node(name).await, Handlers::new(&cx));
-        handlers.spawn(work(&dying).prefetch(9), 1);
-        let handler = handlers.next().await;
-        assert_eq!(handler.attempt.number(), 1, "at the {name} worker");
-        handler.attempt.id().clone_into(&mut killer);
+        let ((dying, thread), begun) = (cx.doomed_node(name).await, watch::Sender::new(None));
+        let doomed = work(&dying).prefetch(9);
+        let mut runner = Box::pin(doomed.run(1, |attempt| {
+            begun.send_replace(Some((attempt.id().to_owned(), attempt.number())));
+            std::future::pending::<Result<(), Failure>>()
+        }));
+        beside(&mut runner, cx.until("a handler begins", 20, async || begun.borrow().is_some())).await;
+        // A dead process gives nothing back.
+        std::mem::forget(runner);
+        let (id, number) = begun.send_replace(None).unwrap();
+        assert_eq!(number, 1, "at the {name} worker");
+        killer = id;
         thread.stop();
     }
     let survivor = work(&producer);
