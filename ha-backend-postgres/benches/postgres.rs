@@ -312,7 +312,8 @@ async fn count(server: &Postgres, what: &str, times: usize, work: impl Future<Ou
     let read = || {
         let calls = "select coalesce(sum(calls), 0) from pg_stat_statements where";
         let queries = [
-            format!("{calls} toplevel and query like '%call %'"),
+            // Each call reads the state of its namespace once.
+            format!("{calls} query like 'select n.generation%'"),
             format!("{calls} not toplevel and query not like 'call %'"),
             // A call waits for one flush if it writes receipts. These have one round each.
             format!("{calls} query like 'insert into%receipt%'"),

@@ -1,8 +1,9 @@
 use std::time::Duration;
 
 use super::{
-    Bundle, List, Part, Retention, behind, behind_time, claims_name, done_name, due_name, has_suspects,
-    max_abandons_of, priority_of, ready_name, ready_since, retention_of, suspects_name, time_of, worker_of,
+    Bundle, List, Part, Retention, Terms, behind, behind_time, claims_name, done_name, due_name,
+    has_suspects, is_prefetched, max_abandons_of, priority_of, ready_name, ready_since, retention_of,
+    suspects_name, time_of, worker_of,
 };
 use crate::names::Name;
 
