@@ -169,10 +169,10 @@ async fn the_schema_public_of_prisma_stays_that_of_the_service() {
     {
         let server = start(&[]);
         let url = format!("{}?schema=public", server.url());
-        sql(&server, before);
+        sql(&server, &format!("set role app; {before}"));
         let holder = session(&url).await;
         write(&*holder, take("a")).await;
-        sql(&server, after);
+        sql(&server, &format!("set role app; {after}"));
         assert!(!session(&url).await.commit(take("a")).await.unwrap().is_committed());
         assert_eq!(sql(&server, stores), expected);
         let granted = client(&server.url()).await.batch_execute(&config(&url).grants_sql("postgres")).await;
