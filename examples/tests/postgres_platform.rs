@@ -45,7 +45,8 @@ fn the_platform_passes_its_verification_on_one_database_and_fails_it_without_fen
         let ended = platform.output().unwrap();
         let said = String::from_utf8_lossy(&ended.stdout) + String::from_utf8_lossy(&ended.stderr);
         assert_eq!(ended.status.code(), Some(code), "{said}");
-        assert_eq!(said.contains("FAILED  no write is taken"), code == 1, "{said}");
+        // The successor has recorded the late tick already, so it shows only as a missing refusal.
+        assert_eq!(said.contains("FAILED  late writes of a frozen node are refused"), code == 1, "{said}");
         assert!(!output.join("records.db").exists());
     }
 }
