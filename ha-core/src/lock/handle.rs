@@ -520,8 +520,9 @@ impl Inbox {
 #[cfg(test)]
 #[expect(clippy::disallowed_methods, reason = "these are tasks of a service")]
 mod tests {
+    use std::sync::Arc;
     use std::sync::atomic::{AtomicBool, Ordering};
-    use std::sync::{Arc, mpsc};
+    use std::sync::mpsc::{self, RecvTimeoutError};
     use std::time::Duration;
 
     use super::{Content, Inbox};
@@ -549,7 +550,7 @@ mod tests {
         let (thread, inbox) = (IoThread::start().unwrap(), Arc::new(Inbox::default()));
         for round in 0..200 {
             let (first, second) = (2 * round, 2 * round + 1);
-            let (done, is_done) = mpsc::channel();
+            let ((done, is_done), (resumed, has_resumed)) = (mpsc::channel(), mpsc::channel());
             inbox.open(first, None);
             inbox.open(second, None);
             let (here, there, answering) = (Arc::clone(&inbox), Arc::clone(&inbox), Arc::clone(&inbox));
@@ -557,6 +558,7 @@ mod tests {
                 take(&here, first).await;
                 // This blocks the thread.
                 is_done.recv_timeout(Duration::from_secs(5)).unwrap();
+                resumed.send(()).unwrap();
             });
             let waiting = tokio::spawn(async move {
                 take(&there, second).await;
@@ -577,6 +579,11 @@ mod tests {
                 );
             };
             thread.runtime().spawn("test", Box::pin(answers));
+            // Tokio may leave a worker asleep that could steal from a blocked one. A new task wakes
+            // it, but does not free a task in the LIFO slot, which is what this test is about.
+            while has_resumed.recv_timeout(Duration::from_millis(100)) == Err(RecvTimeoutError::Timeout) {
+                drop(tokio::spawn(std::future::ready(())));
+            }
             working.await.unwrap();
             waiting.await.unwrap();
         }
