@@ -5,7 +5,7 @@ use tokio::sync::watch;
 
 use super::handlers::Handlers;
 use super::{add, beside, counts, drained, seen, work};
-use crate::cases::common::{COMMITS, counted_node, script_commits};
+use crate::cases::common::{COMMITS, counted_node, panic_quietly, script_commits};
 use crate::faults::CommitFault;
 use crate::fixtures::{Context, HOUR};
 
@@ -14,6 +14,7 @@ crate::case::cases! {
     a_result_and_the_next_claim_share_a_request { guarantee: "G334" }
     the_counts_stay_exact_if_such_requests_are_lost { guarantee: "G334", needs: [COMMITS] }
     prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back { guarantee: "G335" }
+    a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item { guarantee: "G335" }
     a_runner_does_not_prefetch_where_each_claim_has_to_count { guarantee: "G335" }
     a_death_counts_against_no_prefetched_item_until_it_is_a_suspect { guarantee: "G335" }
 }
@@ -71,6 +72,35 @@ async fn prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back(cx: 
     running.into_iter().for_each(|handler| handler.finish());
     cx.within("the shutdown ends", 20, shutdown).await.unwrap().unwrap();
     assert_eq!(counts(&work(&producer)).await, [6, 0, 3, 0]);
+}
+
+async fn a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    let (own, watched) = (&work(&node).retry(Retry::default().max_failures(1)).prefetch(4), work(&producer));
+    add(&watched, 5).await;
+    let (begun, may_end) = (&watch::Sender::new(Vec::new()), &watch::Sender::new(false));
+    let runner = own.run(1, |attempt| async move {
+        begun.send_modify(|ids| ids.push(attempt.id().to_owned()));
+        if begun.borrow().len() == 1 {
+            panic_quietly();
+        }
+        may_end.subscribe().wait_for(|may_end| *may_end).await?;
+        Ok(own.add("next", &9).await?.is_new())
+    });
+    let give_back = async {
+        cx.until("the others are back", 20, async || counts(&watched).await == [3, 1, 0, 1]).await;
+        may_end.send_replace(true);
+    };
+    let stop = async {
+        cx.until("the second handler begins", 20, async || begun.borrow().len() == 2).await;
+        tokio::join!(node.shutdown(HOUR), give_back).0
+    };
+    cx.within("the shutdown ends", 60, async { tokio::try_join!(runner, stop) }).await.unwrap();
+    assert_eq!(counts(&watched).await, [4, 0, 1, 1]);
+    let begun = begun.borrow().clone();
+    for id in (0..5).map(|at| format!("i-{at:05}")) {
+        assert_eq!(seen(&watched, &id).await.failures(), u32::from(id == begun[0]), "{id}");
+    }
 }
 
 async fn a_runner_does_not_prefetch_where_each_claim_has_to_count(cx: Context) {
