@@ -158,6 +158,8 @@ defects! {
     NewLimitMissed,
     /// The death of a worker counts against the items that it had prefetched.
     PrefetchCounted,
+    /// A call that deletes dead letters also deletes an item that was redriven since it was chosen.
+    RedrivenItemRemoved,
     /// The deletion of a work-set deletes the lists of items that were added meanwhile.
     DeletedBesideItems,
 

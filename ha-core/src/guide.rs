@@ -16,6 +16,7 @@
 //! * [`limits`]: at most *n* at once, or in a span of time, on all nodes together.
 //! * [`jobs`]: work at fixed times, cron expressions, changes of the clocks, missed times.
 //! * [`operating`]: configuration, probes, events, metrics, spans, and what to alert on.
+//! * [`problems`]: every way in which a platform fails to do its work; the terms of an election.
 //! * [`steering`]: seeing who holds what; handing over, draining, pausing.
 //! * [`defaults`]: every default with its reason.
 //! * [`writing_a_backend`]: for a store that is not there yet.
@@ -74,6 +75,10 @@ pub mod limits {
 
 pub mod jobs {
     #![doc = include_str!("guide/jobs.md")]
+}
+
+pub mod problems {
+    #![doc = include_str!("guide/problems.md")]
 }
 
 pub mod defaults {

@@ -150,6 +150,12 @@ pub const ALL: &[Metric] = &[
     gauge("ha_job_running", &["job_name"], "1 while a run goes on"),
     gauge("ha_job_paused", &["job_name"], "1 while an operator has paused the job"),
     gauge("ha_job_unreadable", &["job_name"], "1 while the record of the job is corrupt"),
+    gauge(
+        "ha_problems",
+        &["cause", "severity"],
+        "problems of the namespace; `hactl status --check` lists them",
+    ),
+    gauge("ha_problems_read_timestamp_seconds", &[], "when the problems were last read from the store"),
     counter("ha_attempts_total", &["work_set", "outcome"], "handlers of a runner that have ended"),
     histogram("ha_attempt_seconds", &["work_set"], "how long it took from a claim to the end of its handler"),
 ];
@@ -221,6 +227,8 @@ mod tests {
             "ha_job_running{job_name}",
             "ha_job_paused{job_name}",
             "ha_job_unreadable{job_name}",
+            "ha_problems{cause,severity}",
+            "ha_problems_read_timestamp_seconds{}",
             "ha_attempts_total{work_set,outcome}",
             "ha_attempt_seconds{work_set}",
         ];

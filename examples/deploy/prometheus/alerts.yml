@@ -3,6 +3,30 @@
 # Several processes may report the gauges of one namespace, so the rules take their maximum. A gauge
 # without a known value is NaN. `max` ignores it, and it exceeds no threshold.
 groups:
+  # The verdict of the console and of `hactl status --check`. A crash loop changes its cause every
+  # few seconds, so this does not tell causes apart.
+  - name: ha-problems
+    rules:
+      - alert: HaProblems
+        expr: max by (namespace, severity) (max_over_time(ha_problems{severity=~"warning|critical"}[1m])) > 0
+        for: 3m
+        annotations:
+          summary: "{{ $labels.namespace }} has a problem: see `hactl status --check`."
+
+      - alert: HaProblemsStale
+        expr: time() - max by (namespace) (max_over_time(ha_problems_read_timestamp_seconds[1d])) > 300
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "No process can read the problems of {{ $labels.namespace }}."
+
+      - alert: HactlTaskHeldBack
+        expr: hactl_task_held_back == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.task }} keeps failing on {{ $labels.node }}."
+
   - name: ha-work-sets
     rules:
       - alert: HaWorkSetStalled

@@ -278,3 +278,39 @@ tests:
           - exp_labels: { namespace: shop, node: a, severity: critical }
             exp_annotations:
               summary: "Work on a went on after its grant was lost."
+
+  - name: a crash loop alerts although its cause changes, and a restart or a notice does not
+    interval: 30s
+    input_series:
+      - series: 'ha_problems{namespace="shop", cause="failing", severity="critical"}'
+        values: '1 0 1 0 1 0 1 0'
+      - series: 'ha_problems{namespace="shop", cause="no-leader", severity="critical"}'
+        values: '0 1 0 1 0 1 0 1'
+      - series: 'ha_problems{namespace="shop", cause="restarted", severity="warning"}'
+        values: '1 1 0x5'
+      - series: 'ha_problems{namespace="shop", cause="paused", severity="notice"}'
+        values: '1x7'
+      - series: 'ha_problems_read_timestamp_seconds{namespace="shop"}'
+        values: '0+30x7'
+      - series: 'hactl_task_held_back{node="box-1", task="bot"}'
+        values: '0 1x6'
+    alert_rule_test:
+      - alertname: HaProblems
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { namespace: shop, severity: critical }
+            exp_annotations:
+              summary: "shop has a problem: see `hactl status --check`."
+      - alertname: HactlTaskHeldBack
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { node: box-1, task: bot, severity: warning }
+            exp_annotations:
+              summary: "bot keeps failing on box-1."
+      - { alertname: HaProblemsStale, eval_time: 4m, exp_alerts: [] }
+      - alertname: HaProblemsStale
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { namespace: shop, severity: critical }
+            exp_annotations:
+              summary: "No process can read the problems of shop."

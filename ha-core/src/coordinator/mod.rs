@@ -22,7 +22,7 @@ use self::signal::Termination;
 use crate::election::Election;
 use crate::error::{Error, ErrorKind};
 use crate::group::Group;
-use crate::inspect::Inspector;
+use crate::inspect::{Inspector, TaskInfo};
 use crate::job::{Job, Schedule};
 use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
@@ -229,6 +229,44 @@ impl Coordinator {
     #[must_use]
     pub fn inspect(&self) -> Inspector {
         Inspector::new(self.shared())
+    }
+
+    /// Shows operators the state of this process's own tasks, as `hactl` does for its commands. A
+    /// task in trouble is a [problem](crate::guide::problems). Returns when a shutdown begins.
+    ///
+    /// It calls `tasks` once a second, within this future. Run it once for each coordinator.
+    ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use std::time::Duration;
+    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+    /// # let last_error = || None::<String>;
+    /// use ha_core::inspect::{TaskInfo, TaskState};
+    ///
+    /// let report = node.report_tasks(|| match last_error() {
+    ///     Some(error) => vec![TaskInfo::new("poller", TaskState::Failing).because(&error)],
+    ///     None => vec![TaskInfo::new("poller", TaskState::Running)],
+    /// });
+    /// # let report = async { tokio::try_join!(report, node.shutdown(Duration::from_secs(5))) };
+    /// report.await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Guarantees
+    /// * It writes at most once a second, and only after a change, a new session or a rollback.
+    /// * A report has at most 32 KiB. It ends with the session of its process.
+    ///
+    /// # Errors
+    /// `Unsupported` on an observer. The call waits through outages.
+    ///
+    /// # Cancel safety
+    /// The last report stays until the session ends.
+    pub async fn report_tasks(&self, tasks: impl FnMut() -> Vec<TaskInfo>) -> Result<(), Error> {
+        crate::report::task::keep_current(self.shared(), tasks).await
     }
 
     /// Asks other nodes to hand over, let go, drain or pause.

@@ -105,7 +105,8 @@ impl Driver for State {
 
 /// Hands a leadership to its caller, or back to the machine if the session has run out.
 fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Arc<Lifetime>>) {
-    let Elected { caller, candidacy, leadership, stamp, vacancy: Vacancy { predecessor, since } } = elected;
+    let Elected { caller, candidacy, leadership, stamp, vacancy: Vacancy { predecessor, since, .. } } =
+        elected;
     let life = match life {
         Some(life) if life.is_valid() => life,
         Some(life) if planted(Bug::ExpiredGrantHandedOut) => life,

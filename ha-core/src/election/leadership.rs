@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use super::record::Predecessor;
+use super::record::{Ending, Predecessor, TermEnd};
 use super::state::{Request, State, TRANSFER};
 use crate::engine::Engine;
 use crate::error::Error;
@@ -52,12 +52,40 @@ impl Leadership {
     ///
     /// # Cancel safety
     /// The resignation goes on in the background.
-    pub async fn resign(mut self) -> Result<(), Error> {
+    pub async fn resign(self) -> Result<(), Error> {
+        self.resign_as(None).await
+    }
+
+    /// Like [`resign`](Self::resign), and stores `reason` in the
+    /// [history of the terms](crate::inspect::ElectionInfo::terms). It is cut to 200 characters.
+    ///
+    /// # Errors
+    /// None at present.
+    ///
+    /// # Cancel safety
+    /// The resignation goes on in the background.
+    pub async fn resign_because(self, reason: &str) -> Result<(), Error> {
+        self.resign_as(Some(Ending::new(TermEnd::Resigned, reason))).await
+    }
+
+    /// Like [`resign_because`](Self::resign_because), for a leader that cannot do its work. If no
+    /// other node takes over, operators see that as a [problem](crate::inspect::Problem).
+    ///
+    /// # Errors
+    /// None at present.
+    ///
+    /// # Cancel safety
+    /// The resignation goes on in the background.
+    pub async fn fail(self, reason: &str) -> Result<(), Error> {
+        self.resign_as(Some(Ending::new(TermEnd::Failed, reason))).await
+    }
+
+    async fn resign_as(mut self, ending: Option<Ending>) -> Result<(), Error> {
         if self.engine.shared().is_forked() {
             return Ok(());
         }
         let (caller, done) = self.engine.callers.changes.register();
-        self.begin_resigning(Some(caller));
+        self.begin_resigning(Some(caller), ending);
         // If the answer never comes, the session has ended, and the leadership with it.
         drop(done.await);
         Ok(())
@@ -121,10 +149,11 @@ impl Leadership {
         }
     }
 
-    fn begin_resigning(&mut self, caller: Option<u64>) {
+    fn begin_resigning(&mut self, caller: Option<u64>, ending: Option<Ending>) {
+        let ending = ending.or_else(|| self.grant.loss().map(Ending::after)).unwrap_or(Ending::PLAIN);
         self.resigned = true;
         self.engine.callers.end(self.engine.shared(), self.id, LossReason::Released);
-        self.engine.request(Request::Resign { leadership: self.id, caller });
+        self.engine.request(Request::Resign { leadership: self.id, caller, ending });
     }
 }
 
@@ -139,7 +168,9 @@ impl Deref for Leadership {
 impl Drop for Leadership {
     fn drop(&mut self) {
         if !self.resigned && !self.engine.shared().is_forked() {
-            self.begin_resigning(None);
+            let panicked =
+                std::thread::panicking().then(|| Ending::new(TermEnd::Failed, "its work panicked"));
+            self.begin_resigning(None, panicked);
         }
     }
 }

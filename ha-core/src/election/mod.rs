@@ -6,12 +6,13 @@
 
 // `state` is the protocol, and says why it is safe. `driver` carries its results to the callers of
 // `Election`, `leadership` and `leading`. `observer` is a second machine, which only watches.
-// `record` is the stored format, and `report` reads it for operators. Partitions and jobs use this
-// election too.
+// `record` and `history` are the stored format, and `report` reads it for operators. Partitions and
+// jobs use this election too.
 
 mod driver;
 #[cfg(test)]
 mod fuzz_test;
+pub(crate) mod history;
 mod leadership;
 mod leading;
 mod observer;
@@ -26,7 +27,7 @@ use std::sync::Arc;
 pub use leadership::{Leadership, TransferError};
 pub use leading::Leading;
 pub use observer::{Leader, LeaderObserver, Observation, Observer};
-pub use record::Predecessor;
+pub use record::{Predecessor, TermEnd};
 
 pub(crate) use record::Keys;
 

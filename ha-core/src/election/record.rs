@@ -5,6 +5,7 @@
 //! | `candidates/<session>-<n>` | the candidate's session | [`CandidateRecord`] |
 //! | `record/leader` | the leader's session | [`LeaderRecord`] |
 //! | `record/tenure` | persistent | [`TenureRecord`] |
+//! | `record/history` | persistent | the latest terms: see [`history`](super::history) |
 
 use std::cmp::Reverse;
 
@@ -14,8 +15,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
+use crate::session::{Kind, LossReason};
 use crate::spi::{Entry, Revision};
 use crate::time::Timestamp;
+
+/// How much of the reason for the end of a term is stored.
+const REASON_CHARS: usize = 200;
 
 /// The collections and keys of one election.
 #[derive(Clone, Debug)]
@@ -24,6 +29,8 @@ pub(crate) struct Keys {
     pub(super) record: Collection,
     pub(crate) leader: Key,
     pub(crate) tenure: Key,
+    /// The election inside another recipe keeps no history.
+    pub(super) history: Option<Key>,
 }
 
 impl Keys {
@@ -34,6 +41,7 @@ impl Keys {
             candidates: Collection::of(kind, &[election, &Name::internal("candidates")]),
             leader: record.key(Name::internal("leader")),
             tenure: record.key(Name::internal("tenure")),
+            history: (kind == Kind::Election.segment()).then(|| record.key(Name::internal("history"))),
             record,
         }
     }
@@ -81,6 +89,64 @@ pub(super) struct TenureRecord {
     /// has no effect once that candidate is gone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) handover: Option<u64>,
+    /// When the term began. Earlier releases write neither this nor the next two fields.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) since: Option<Timestamp>,
+    /// When the node resigned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ended: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ending: Option<Ending>,
+}
+
+/// How and why a leader resigns.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Ending {
+    pub(super) end: TermEnd,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) reason: Option<String>,
+}
+
+impl Ending {
+    /// A resignation without a reason.
+    pub(super) const PLAIN: Self = Self { end: TermEnd::Resigned, reason: None };
+
+    pub(super) fn new(end: TermEnd, reason: &str) -> Self {
+        Self { end, reason: Some(reason.chars().take(REASON_CHARS).collect()) }
+    }
+
+    /// The resignation that follows the loss of a grant.
+    pub(super) fn after(loss: LossReason) -> Self {
+        let end = match loss {
+            LossReason::Released => return Self::PLAIN,
+            LossReason::Drained => TermEnd::Drained,
+            LossReason::Expired | LossReason::SessionLost | LossReason::Unhealthy => TermEnd::Failed,
+            _ => TermEnd::Resigned,
+        };
+        Self::new(end, &loss.to_string())
+    }
+}
+
+/// How a term has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum TermEnd {
+    /// The node still leads.
+    Ongoing,
+    /// The leader resigned in good order.
+    Resigned,
+    /// The leader named its successor.
+    HandedOver,
+    /// An operator drained the leader's node.
+    Drained,
+    /// The leader resigned because it could not do its work.
+    Failed,
+    /// The leader crashed, froze or was cut off.
+    Vanished,
+    /// A process of another release has recorded the end, or has overwritten it.
+    #[serde(other)]
+    Unknown,
 }
 
 /// How the previous term of an election ended.

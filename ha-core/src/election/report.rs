@@ -2,8 +2,10 @@
 
 use serde::Serialize;
 
+use super::history::{self, TermInfo};
 use super::record::{
-    CandidateRecord, Keys, LeaderRecord, Predecessor, decode, handover, predecessor, priority_of, rank,
+    CandidateRecord, Keys, LeaderRecord, Predecessor, TermEnd, decode, handover, predecessor, priority_of,
+    rank,
 };
 use crate::error::Error;
 use crate::names::{Key, Name};
@@ -25,6 +27,10 @@ pub struct ElectionInfo {
     /// How the last completed term ended. `None` if the leader runs a release that does not record
     /// it.
     pub last_term: Option<Predecessor>,
+    /// The latest terms, the newest first. The store keeps 8 KiB of them, which is about fifty.
+    ///
+    /// Of several terms in a row that earlier releases have led, only the last one is here.
+    pub terms: Vec<TermInfo>,
     #[serde(skip)]
     leader_priority: Option<i32>,
 }
@@ -69,11 +75,15 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
     }
     let tenure = record.iter().find(|entry| *entry.key() == keys.tenure);
     let last_term = Some(tenure.map_or(Predecessor::First, predecessor));
+    let history = record.iter().find(|entry| Some(entry.key()) == keys.history.as_ref());
+    let with_base =
+        |term: TermInfo| TermInfo { token: term.token.map(|it| reading.token(it.as_u64())), ..term };
     let mut info = ElectionInfo {
         leader: None,
         address: None,
         candidates: Vec::new(),
         last_term,
+        terms: history::terms(history, tenure).into_iter().map(with_base).collect(),
         leader_priority: None,
     };
     if let Some(entry) = record.iter().find(|entry| *entry.key() == keys.leader) {
@@ -82,6 +92,10 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
         standing.retain(|candidate| candidate.owner() != entry.owner());
         info.leader = Some(reading.holder(entry.clone(), node, since, note));
         (info.address, info.last_term) = (address, after);
+        if let Some(present) = info.terms.first_mut() {
+            let token = Some(reading.token(entry.created().as_u64()));
+            (present.token, present.since, present.end) = (token, since, TermEnd::Ongoing);
+        }
     }
     let hint = tenure.and_then(handover);
     standing.sort_by_cached_key(|entry| rank(entry, hint));
@@ -92,7 +106,7 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
     Ok(Some(info))
 }
 
-/// The key of the entry that each new term rewrites. It is the only one that outlasts the nodes.
+/// The key of the entry that each new term rewrites. In a job it alone outlasts the nodes.
 pub(crate) fn tenure_key(kind: Kind, name: &Name) -> Key {
     Keys::new(kind.segment(), name).tenure
 }

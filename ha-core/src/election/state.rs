@@ -21,9 +21,10 @@ mod tests;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use super::history;
 use super::record::{
-    CandidateRecord, Keys, LeaderRecord, Predecessor, TenureRecord, decode, encode, handover, predecessor,
-    priority_of, rank,
+    CandidateRecord, Ending, Keys, LeaderRecord, Predecessor, TenureRecord, TermEnd, decode, encode,
+    handover, predecessor, priority_of, rank,
 };
 use crate::defects::{Bug, planted};
 use crate::engine::{
@@ -87,7 +88,7 @@ pub(super) enum Request {
     /// The caller of `Campaign` has stopped waiting.
     Cancel { caller: u64 },
     /// The holder has ended its work. Resign, and answer `caller` when that is done.
-    Resign { leadership: u64, caller: Option<u64> },
+    Resign { leadership: u64, caller: Option<u64>, ending: Ending },
     /// Hand leadership over to the node `target`.
     Transfer { target: Name, caller: u64 },
     /// An operator wants `leadership` to end, and may have named a successor.
@@ -139,6 +140,8 @@ pub(super) struct Elected {
 pub(super) struct Vacancy {
     pub(super) predecessor: Predecessor,
     pub(super) since: Option<Instant>,
+    /// When the new term begins, on the wall clock.
+    pub(super) until: Timestamp,
 }
 
 type Outputs = Vec<Output<Delivery>>;
@@ -217,6 +220,7 @@ enum Lead {
         scope: Resignation,
         is_sent: bool,
         caller: Option<u64>,
+        ending: Ending,
     },
 }
 
@@ -226,6 +230,7 @@ struct Term {
     leadership: u64,
     leader: Stamp,
     tenure: Stamp,
+    since: Option<Timestamp>,
 }
 
 /// How much the commit of a resignation does.
@@ -246,11 +251,14 @@ struct Handover {
     caller: Option<u64>,
     /// The resignation was sent, and its outcome is unknown.
     is_in_doubt: bool,
+    /// The reason that the history shows.
+    reason: &'static str,
 }
 
 impl Handover {
-    fn to(candidate: &Entry, caller: Option<u64>) -> Self {
-        Self { candidate: candidate.key().clone(), created: candidate.created(), caller, is_in_doubt: false }
+    fn to(candidate: &Entry, caller: Option<u64>, reason: &'static str) -> Self {
+        let (candidate, created) = (candidate.key().clone(), candidate.created());
+        Self { candidate, created, caller, is_in_doubt: false, reason }
     }
 
     fn fail(self, kind: ErrorKind, reason: &str, out: &mut Outputs) {
@@ -474,8 +482,8 @@ impl State {
             }
             Request::Campaign { caller, candidacy } => self.waiters.push_back(Waiter { caller, candidacy }),
             Request::Cancel { caller } => self.waiters.retain(|waiter| waiter.caller != caller),
-            Request::Resign { leadership, caller } => {
-                if !self.begin_resigning(leadership, caller) {
+            Request::Resign { leadership, caller, ending } => {
+                if !self.begin_resigning(leadership, caller, ending) {
                     out.extend(caller.map(resigned));
                 }
             }
@@ -483,7 +491,7 @@ impl State {
             Request::StepDown { leadership, successor } => self.on_step_down(leadership, successor, out),
             Request::Undelivered { leadership, caller, candidacy } => {
                 // If that term is over, it belonged to an earlier session. The present one is good.
-                if self.begin_resigning(leadership, None) {
+                if self.begin_resigning(leadership, None, Ending::after(LossReason::Expired)) {
                     self.session.mark_expired();
                 }
                 self.waiters.push_front(Waiter { caller, candidacy });
@@ -498,18 +506,19 @@ impl State {
                 if !is_healthy && let Some(leadership) = self.leadership() {
                     // A hung service cannot resign, so the machine does not wait for the holder.
                     out.push(ended(leadership, LossReason::Unhealthy));
-                    self.begin_resigning(leadership, None);
+                    self.begin_resigning(leadership, None, Ending::after(LossReason::Unhealthy));
                 }
             }
         }
     }
 
     /// Marks the leader entry for deletion. Returns false if `leadership` is already over.
-    fn begin_resigning(&mut self, leadership: u64, caller: Option<u64>) -> bool {
+    fn begin_resigning(&mut self, leadership: u64, caller: Option<u64>, ending: Ending) -> bool {
         match &mut self.lead {
             Lead::Leading { term, .. } if term.leadership == leadership => {
                 let term = term.clone();
-                self.lead = Lead::Resigning { term, scope: Resignation::Whole, is_sent: false, caller };
+                self.lead =
+                    Lead::Resigning { term, scope: Resignation::Whole, is_sent: false, caller, ending };
                 true
             }
             // The machine resigns for an unhealthy service, whose holder now waits for that.
@@ -545,7 +554,14 @@ impl State {
         }
         let reason = if successor.is_some() { LossReason::Transferred } else { LossReason::Requested };
         if let Some(Successor { candidate, created }) = successor {
-            self.handover.get_or_insert(Handover { candidate, created, caller: None, is_in_doubt: false });
+            let reason = "an operator asked for a transfer";
+            self.handover.get_or_insert(Handover {
+                candidate,
+                created,
+                caller: None,
+                is_in_doubt: false,
+                reason,
+            });
         }
         out.push(ended(leadership, reason));
     }
@@ -580,7 +596,7 @@ impl State {
         for stamp in self.orphans.take_unsent() {
             self.pending.commit(Purpose::DeleteOrphan(stamp.clone()), Txn::new().delete(stamp), out);
         }
-        self.send_resignation(out);
+        self.send_resignation(context, out);
         self.send_withdrawal(out);
         self.send_join(context, out);
         self.send_grant(context, out);
@@ -635,8 +651,10 @@ impl State {
         }
     }
 
-    fn send_resignation(&mut self, out: &mut Outputs) {
-        let Lead::Resigning { term, scope, is_sent: is_sent @ false, .. } = &mut self.lead else { return };
+    fn send_resignation(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        let Lead::Resigning { term, scope, is_sent: is_sent @ false, ending, .. } = &mut self.lead else {
+            return;
+        };
         *is_sent = true;
         let mut leader = term.leader.clone();
         if planted(Bug::ResignsWhatItSees) {
@@ -644,10 +662,14 @@ impl State {
         }
         let mut txn = Txn::new().delete(leader);
         if *scope == Resignation::Whole {
+            let handed_over = self.handover.as_ref().map(|it| Ending::new(TermEnd::HandedOver, it.reason));
             let tenure = TenureRecord {
                 node: self.node.as_str().into(),
                 released: true,
                 handover: self.handover.as_ref().map(|handover| handover.created.as_u64()),
+                since: term.since,
+                ended: Some(Timestamp::of(context.wall)),
+                ending: Some(handed_over.unwrap_or_else(|| ending.clone())),
             };
             txn = txn.update(term.tenure.clone(), encode(&tenure));
             if let Candidate::Standing { stamp, .. } = &self.candidate {
@@ -708,26 +730,38 @@ impl State {
         self.pending.commit(Purpose::Grant(vacancy), txn, out);
     }
 
-    /// Adds the creation of the leader entry and the new tenure to `txn`. The tenure is replaced by
-    /// its stamp, so the predecessor is right if the commit succeeds.
+    /// Adds the creation of the leader entry, the new tenure and the history to `txn`. The tenure is
+    /// replaced by its stamp, so the predecessor is right if the commit succeeds.
     fn with_grant(&self, txn: Txn, candidacy: &Candidacy, context: &Context<'_>) -> (Txn, Vacancy) {
-        let node = self.node.as_str().to_owned();
+        let (node, now) = (self.node.as_str(), Timestamp::of(context.wall));
         let old_tenure = self.watches.record.get(&self.keys.tenure);
         let predecessor = old_tenure.map_or(Predecessor::First, predecessor);
         let leader = encode(&LeaderRecord {
-            node: node.clone(),
+            node: node.to_owned(),
             address: candidacy.address.clone(),
-            since: Some(Timestamp::of(context.wall)),
+            since: Some(now),
             note: candidacy.note.to_text(),
             after: Some(predecessor.clone()),
         });
-        let tenure = encode(&TenureRecord { node, released: false, handover: None });
-        let txn = txn.create_owned(self.keys.leader.clone(), leader, Naming::Reusable);
-        let txn = match old_tenure {
-            None => txn.create_persistent(self.keys.tenure.clone(), tenure, Naming::Reusable),
-            Some(entry) => txn.update(entry.stamp().clone(), tenure),
+        let tenure = encode(&TenureRecord {
+            node: node.to_owned(),
+            released: false,
+            handover: None,
+            since: Some(now),
+            ended: None,
+            ending: None,
+        });
+        let put = |txn: Txn, key: &Key, old: Option<&Entry>, value| match old {
+            None => txn.create_persistent(key.clone(), value, Naming::Reusable),
+            Some(entry) => txn.update(entry.stamp().clone(), value),
         };
-        (txn, Vacancy { predecessor, since: self.watches.vacant_since })
+        let txn = txn.create_owned(self.keys.leader.clone(), leader, Naming::Reusable);
+        let mut txn = put(txn, &self.keys.tenure, old_tenure, tenure);
+        if let Some(key) = &self.keys.history {
+            let old = self.watches.record.get(key);
+            txn = put(txn, key, old, history::with_new_term(old, old_tenure, node, now));
+        }
+        (txn, Vacancy { predecessor, since: self.watches.vacant_since, until: now })
     }
 
     /// The creation revision of the candidate that the last leader named as its successor.
@@ -765,7 +799,7 @@ impl State {
         if now < since + PREEMPT_AFTER {
             self.outranked_since = Some(since);
         } else {
-            self.handover = Some(Handover::to(best, None));
+            self.handover = Some(Handover::to(best, None, "a candidate had a higher priority"));
             out.push(ended(term.leadership, LossReason::Transferred));
         }
     }
@@ -789,7 +823,7 @@ impl State {
         match purpose {
             Purpose::JoinAndGrant(vacancy) | Purpose::Grant(vacancy) => {
                 if let (Some(leader), Some(tenure)) = (stamps.next(), stamps.next()) {
-                    let term = self.new_term(leader, tenure);
+                    let term = self.new_term(leader, tenure, Some(vacancy.until));
                     self.on_granted(term, committed.revision, vacancy, out);
                 }
             }
@@ -807,9 +841,9 @@ impl State {
         }
     }
 
-    fn new_term(&mut self, leader: Stamp, tenure: Stamp) -> Term {
+    fn new_term(&mut self, leader: Stamp, tenure: Stamp, since: Option<Timestamp>) -> Term {
         self.last_leadership += 1;
-        Term { leadership: self.last_leadership, leader, tenure }
+        Term { leadership: self.last_leadership, leader, tenure, since }
     }
 
     fn on_granted(&mut self, term: Term, revision: Revision, vacancy: Vacancy, out: &mut Outputs) {
@@ -821,7 +855,8 @@ impl State {
         if planted(Bug::UnwantedLeadershipKept) {
             return defects::never_resign(self, term);
         }
-        self.lead = Lead::Resigning { term, scope: Resignation::Whole, is_sent: false, caller: None };
+        let ending = Ending::new(TermEnd::Resigned, "it no longer stood when it was elected");
+        self.lead = Lead::Resigning { term, scope: Resignation::Whole, is_sent: false, caller: None, ending };
     }
 
     fn elect_first_waiter(
@@ -1005,7 +1040,8 @@ impl State {
                 "this node has lost that leadership meanwhile"
             }
             Some(candidate) => {
-                self.handover = Some(Handover::to(candidate, Some(caller)));
+                self.handover =
+                    Some(Handover::to(candidate, Some(caller), "the service asked for a transfer"));
                 return out.push(ended(leadership, LossReason::Transferred));
             }
         };

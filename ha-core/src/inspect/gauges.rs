@@ -103,20 +103,25 @@ impl Gauges {
 
 impl fmt::Display for Gauges {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut previous = "";
-        for (Series { name, labels }, value) in self.values() {
-            if name != previous {
-                let metric = metrics::ALL.iter().find(|metric| metric.name == name);
-                writeln!(f, "# HELP {name} {}", metric.map_or("", |metric| metric.description))?;
-                writeln!(f, "# TYPE {name} gauge")?;
-                previous = name;
-            }
-            write!(f, "{name}{{namespace=\"{}\"", escape(&self.namespace))?;
-            labels.iter().try_for_each(|(label, text)| write!(f, ",{label}=\"{}\"", escape(text)))?;
-            writeln!(f, "}} {value}")?;
-        }
-        Ok(())
+        write_text(f, &self.namespace, self.values())
     }
+}
+
+/// Writes gauges in the text format of Prometheus.
+pub(super) fn write_text(f: &mut fmt::Formatter<'_>, namespace: &str, values: Values) -> fmt::Result {
+    let mut previous = "";
+    for (Series { name, labels }, value) in values {
+        if name != previous {
+            let metric = metrics::ALL.iter().find(|metric| metric.name == name);
+            writeln!(f, "# HELP {name} {}", metric.map_or("", |metric| metric.description))?;
+            writeln!(f, "# TYPE {name} gauge")?;
+            previous = name;
+        }
+        write!(f, "{name}{{namespace=\"{}\"", escape(namespace))?;
+        labels.iter().try_for_each(|(label, text)| write!(f, ",{label}=\"{}\"", escape(text)))?;
+        writeln!(f, "}} {value}")?;
+    }
+    Ok(())
 }
 
 fn job_gauges(job: &JobInfo) -> impl Iterator<Item = (&'static str, f64)> {
@@ -131,7 +136,7 @@ fn job_gauges(job: &JobInfo) -> impl Iterator<Item = (&'static str, f64)> {
     gauges.into_iter().filter_map(|(name, value)| Some((name, value?)))
 }
 
-async fn all_names(reading: &Reading, kind: Kind) -> Result<Vec<Name>, Error> {
+pub(super) async fn all_names(reading: &Reading, kind: Kind) -> Result<Vec<Name>, Error> {
     let (mut all, mut page) = (Vec::new(), kind.first_page());
     while let Some(names) = reading.names(&mut page).await? {
         all.extend(names);
@@ -140,12 +145,12 @@ async fn all_names(reading: &Reading, kind: Kind) -> Result<Vec<Name>, Error> {
     Ok(all)
 }
 
-fn seconds(time: Timestamp) -> f64 {
+pub(super) fn seconds(time: Timestamp) -> f64 {
     float(time.as_millis()) / 1_000.0
 }
 
 #[expect(clippy::cast_precision_loss, reason = "counts and times stay far below 2^53")]
-fn float(number: u64) -> f64 {
+pub(super) fn float(number: u64) -> f64 {
     number as f64
 }
 

@@ -5,27 +5,34 @@
 
 mod gauges;
 pub(crate) mod node;
+mod problems;
 #[cfg(feature = "metrics")]
 mod recording;
+mod rules;
 
 use std::sync::Arc;
 
 use futures_core::Stream;
 use futures_util::stream::try_unfold;
 
+pub use crate::election::history::TermInfo;
 pub use crate::election::report::{Candidate, ElectionInfo};
 pub use crate::group::report::GroupInfo;
 pub use crate::job::report::JobInfo;
 pub use crate::lock::report::{LockInfo, LockKind, Place, Share};
 pub use crate::partition::report::{Assignment, PartitionsInfo};
-pub use crate::report::{AsOf, EntryInfo, Holder, Paged, ProcessInfo, Report};
+pub use crate::report::{
+    AsOf, Cause, EntryInfo, Holder, Paged, Problem, ProcessInfo, Report, Severity, TaskInfo, TaskState,
+};
 pub use crate::session::Kind;
 pub use crate::slots::report::SlotsInfo;
 pub use crate::time::Timestamp;
 pub use crate::work_set::backlog::Backlog;
+pub use crate::work_set::dead_letters::DeadLetters;
 pub use crate::work_set::report::{ItemInfo, ItemState, WorkSetInfo, Worker};
 pub use gauges::Gauges;
 pub use node::{Holding, NodeInfo, Role};
+pub use problems::Problems;
 
 use crate::error::Error;
 use crate::names::{Collection, Name};
@@ -35,7 +42,9 @@ use crate::session::Shared;
 use crate::session::commands::{Command, Wish};
 use crate::spi::{CollectionPage, Order, Page};
 use crate::store::Watch;
+use crate::work_set::DeadLetterFilter;
 use crate::{election, group, job, lock, partition, slots, work_set};
+use rules::Judged;
 
 /// An entry in the queue of a lock: the better name of [`Place`].
 pub type QueueEntry = Place;
@@ -95,14 +104,14 @@ impl Inspector {
         Names { shared: Arc::clone(&self.shared), page: kind.first_page() }
     }
 
-    /// The leader, the candidates, and how the last term ended.
+    /// The leader, the candidates, and the latest terms with how each one ended.
     ///
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn election(&self, name: &str) -> Result<Report<Option<ElectionInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("election", name)?);
         let found = election::report::read(&reading, Kind::Election, &name).await?;
-        reading.report_on(Kind::Election, &name, found).await
+        judged(&reading, &name, found).await
     }
 
     /// The holders and waiters of a lock of any kind. It takes two requests for up to a thousand of
@@ -113,7 +122,7 @@ impl Inspector {
     pub async fn lock(&self, name: &str) -> Result<Report<Option<LockInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("lock", name)?);
         let found = lock::report::read(&reading, &name).await?;
-        reading.report_on(Kind::Lock, &name, found).await
+        judged(&reading, &name, found).await
     }
 
     /// Watches the queue of a lock, which need not exist. Each item means that [`lock`](Self::lock)
@@ -135,7 +144,7 @@ impl Inspector {
     pub async fn group(&self, name: &str) -> Result<Report<Option<GroupInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("group", name)?);
         let found = group::report::read(&reading, Kind::Group.segment(), &name).await?;
-        reading.report_on(Kind::Group, &name, found).await
+        judged(&reading, &name, found).await
     }
 
     /// Which node has which partitions, and which node assigns.
@@ -145,7 +154,7 @@ impl Inspector {
     pub async fn partitions(&self, name: &str) -> Result<Report<Option<PartitionsInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("partitions", name)?);
         let found = partition::report::read(&reading, &name).await?;
-        reading.report_on(Kind::Partitions, &name, found).await
+        judged(&reading, &name, found).await
     }
 
     /// The holders of slots.
@@ -165,7 +174,7 @@ impl Inspector {
     pub async fn job(&self, name: &str) -> Result<Report<Option<JobInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("job", name)?);
         let found = job::report::read(&reading, &name).await?;
-        reading.report_on(Kind::Job, &name, found).await
+        judged(&reading, &name, found).await
     }
 
     /// The processes named `name` or `<name>/…`, and all that they hold or wait for.
@@ -178,7 +187,7 @@ impl Inspector {
     pub async fn node(&self, name: &str) -> Result<Report<Option<NodeInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("node", name)?);
         let found = node::read(&reading, &name).await?;
-        reading.report_on(Kind::Node, &name, found).await
+        judged(&reading, &name, found).await
     }
 
     /// The process that has exactly the name `node`, without what it holds. It takes two requests.
@@ -188,7 +197,7 @@ impl Inspector {
     pub async fn process(&self, node: &str) -> Result<Report<Option<ProcessInfo>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("node", node)?);
         let found = reading.process(&name).await?;
-        reading.report_on(Kind::Node, &name, found).await
+        judged(&reading, &name, found).await
     }
 
     /// The counts and workers of a work-set. Naming the workers takes a request for each node.
@@ -214,6 +223,40 @@ impl Inspector {
     pub async fn backlog(&self, name: &str) -> Result<Report<Option<Backlog>>, Error> {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
         let found = work_set::backlog::read(&reading, &name).await?;
+        reading.report_on(Kind::WorkSet, &name, found).await
+    }
+
+    /// The [`backlog`](Self::backlog), with the [problems](Report::problems) of the work-set. It takes
+    /// up to seven more requests, which read the settings and a few items.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn backlog_with_problems(&self, name: &str) -> Result<Report<Option<Backlog>>, Error> {
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let found = problems::work_set(&reading, &name).await?;
+        let problems = problems::judge(&reading, &name, found.as_ref());
+        let report = reading.report_on(Kind::WorkSet, &name, found.map(|(backlog, _)| backlog)).await?;
+        Ok(Report { problems, ..report })
+    }
+
+    /// The dead letters that `filter` chooses, the newest first: up to `limit` of them, and a
+    /// thousand at most. `after` is the [`next`](DeadLetters::next) of the previous page.
+    ///
+    /// Each call takes a request for every thousand dead letters of the work-set, one after the
+    /// other, and a request for each item of the page. A filter by age also reads each item that an
+    /// earlier release has buried.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors), and `InvalidInput` for a bad cursor.
+    pub async fn dead_letters(
+        &self,
+        name: &str,
+        filter: &DeadLetterFilter,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Report<DeadLetters>, Error> {
+        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let found = work_set::dead_letters::read(&reading, &name, filter, after, limit).await?;
         reading.report_on(Kind::WorkSet, &name, found).await
     }
 
@@ -299,7 +342,48 @@ impl Inspector {
     /// It only reads.
     #[cfg(feature = "metrics")]
     pub async fn record_gauges(&self, interval: std::time::Duration) -> Result<(), Error> {
-        recording::run(&self.shared, interval).await
+        recording::run(&self.shared, recording::Source::WorkSetsAndJobs, interval).await
+    }
+
+    /// All [problems](crate::guide::problems) of the namespace, the worst first.
+    ///
+    /// It reads every node and every recipe, so it takes a request for each lock.
+    ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+    /// assert!(node.work_set::<u32>("mails")?.add("order-17", &17).await?.is_new());
+    ///
+    /// let found = node.inspect().problems().await?.found;
+    /// assert!(!found.is_well());
+    /// assert_eq!(found.problems[0].to_string(), r#"work-set "mails" has 1 open item and no worker"#);
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// `Unsupported` if the backend cannot list collections. Otherwise as [all
+    /// reports](Self#errors), except that a corrupt record is a problem.
+    pub async fn problems(&self) -> Result<Report<Problems>, Error> {
+        let reading = Reading::begin(&self.shared);
+        let problems = Problems::read(&reading).await?;
+        Ok(reading.report(problems))
+    }
+
+    /// Like [`record_gauges`](Self::record_gauges), for the number of [problems](Self::problems) with
+    /// each cause. Needs the feature `metrics`.
+    ///
+    /// # Errors
+    /// As [`record_gauges`](Self::record_gauges).
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    #[cfg(feature = "metrics")]
+    pub async fn record_problems(&self, interval: std::time::Duration) -> Result<(), Error> {
+        recording::run(&self.shared, recording::Source::Problems, interval).await
     }
 
     /// All pending commands of operators, and all drains and pauses. Those of a job are in
@@ -320,6 +404,16 @@ impl Inspector {
     pub async fn wishes(&self) -> Result<Report<Vec<Wish>>, Error> {
         self.commands().await
     }
+}
+
+/// The report on one thing, with its problems.
+async fn judged<T: Judged>(
+    reading: &Reading,
+    name: &Name,
+    found: Option<T>,
+) -> Result<Report<Option<T>>, Error> {
+    let problems = problems::judge(reading, name, found.as_ref());
+    Ok(Report { problems, ..reading.report_on(T::KIND, name, found).await? })
 }
 
 /// The names of all things of one kind. Get them from [`Inspector::names`].

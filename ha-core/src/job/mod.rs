@@ -393,7 +393,8 @@ impl Job {
         let due = self.due(last.as_ref(), awaited.as_ref(), caller, now);
         let is_paused = stored.pause.is_some();
         // A pause keeps the time that it holds back.
-        history.upcoming = awaited.filter(|_| is_paused).or_else(|| Some(self.upcoming(last.as_ref(), now)));
+        history.upcoming =
+            awaited.filter(|_| is_paused).or_else(|| Some(self.upcoming(last.as_ref(), caller, now)));
         if is_paused || (due.is_none() && stored.request.is_none()) {
             let txn = self.with_edit(Txn::new(), &stored, last);
             let is_news = !txn.operations().is_empty() || history != History::decode(stored.history.as_ref());
@@ -460,9 +461,12 @@ impl Job {
     }
 
     /// The first time after `now` that can be begun.
-    fn upcoming(&self, last: Option<&Record>, now: Timestamp) -> Upcoming {
+    fn upcoming(&self, last: Option<&Record>, caller: Caller, now: Timestamp) -> Upcoming {
         let after = last.map_or(now, |last| last.run.due.max(now));
-        Upcoming { schedule: self.schedule.to_string(), due: self.schedule.next_after(after) }
+        let due = self.schedule.next_after(after);
+        let begin_by =
+            due.filter(|_| matches!(caller, Caller::Crontab)).and_then(|it| self.schedule.next_after(it));
+        Upcoming { schedule: self.schedule.to_string(), due, begin_by }
     }
 
     /// The time for which a run is to begin `now`. `awaited` is what a holder with this schedule

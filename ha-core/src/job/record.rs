@@ -122,6 +122,9 @@ pub(crate) struct History {
 pub(super) struct Upcoming {
     pub(super) schedule: String,
     pub(super) due: Option<Timestamp>,
+    /// The time after `due`, if a crontab starts the job. That may come at any time in between.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) begin_by: Option<Timestamp>,
 }
 
 impl History {

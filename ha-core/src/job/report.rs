@@ -44,6 +44,9 @@ pub struct JobInfo {
     pub pause: Option<JobCommand>,
     /// The [request](crate::steer::Steering::run_job) for a run that has not begun yet.
     pub request: Option<JobCommand>,
+    /// When the next run is late. That is after `next_due` if a crontab starts the job.
+    #[serde(skip)]
+    pub(crate) begin_by: Option<Timestamp>,
 }
 
 /// Reads the job `name`. Returns `None` if the store has nothing of it.
@@ -71,14 +74,17 @@ async fn read_once(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Er
     };
     let (last, history) = stored.decode()?;
     let (last_scheduled_run, in_force) = last.map(|last| (last.run, last.schedule)).unzip();
+    let begin_by = history.upcoming.as_ref().and_then(|it| it.begin_by);
     let (schedule, next_due) = history.upcoming.map(|it| (it.schedule, it.due)).unzip();
     let (last_run, paused) = (history.runs.first().cloned(), stored.pause.is_some());
     let is_held = |run: &LastRun| holder.as_ref().is_some_and(|holder| holder.token == run.token);
     // An old release begins a time, and leaves the next one as it is.
     let is_open = |due: &Timestamp| last_scheduled_run.as_ref().is_none_or(|run| run.due < *due);
+    let next_due = next_due.flatten().filter(|due| !paused && is_open(due));
     Ok(Some(JobInfo {
         running: last_run.as_ref().is_some_and(|run| run.finished.is_none() && is_held(run)),
-        next_due: next_due.flatten().filter(|due| !paused && is_open(due)),
+        next_due,
+        begin_by: next_due.map(|due| begin_by.unwrap_or(due)),
         schedule: schedule.or(in_force.flatten().map(|it| it.text)),
         last_run,
         holder,

@@ -3,15 +3,20 @@
 //! Each recipe has a `report.rs` that decodes its entries through a [`Reading`]. `crate::inspect`
 //! calls those, so the common types stand here, below the recipes.
 
+mod problem;
 mod reading;
+pub(crate) mod task;
 
 use serde::Serialize;
+
+pub use problem::{Cause, Problem, Severity};
+pub use task::{TaskInfo, TaskState};
 
 pub(crate) use reading::{Reading, each};
 
 use crate::names::Name;
 use crate::session::commands::Wish;
-use crate::session::registration::Record;
+use crate::session::registration::{self, Record};
 use crate::spi::{Entry, Stamp};
 use crate::time::Timestamp;
 use crate::token::Token;
@@ -28,6 +33,10 @@ pub struct Report<T> {
     pub found: T,
     /// The commands of operators that concern the thing.
     pub wishes: Vec<Wish>,
+    /// What is wrong with the thing. Only the reports on an election, a lock, a group, partitions, a
+    /// job, a node or a process have it, and
+    /// [`backlog_with_problems`](crate::inspect::Inspector::backlog_with_problems).
+    pub problems: Vec<Problem>,
 }
 
 /// The time and the revision of a report.
@@ -111,17 +120,27 @@ pub struct ProcessInfo {
     pub ttl_ms: u64,
     /// The id of the process that does the work, on its machine.
     pub pid: Option<u32>,
+    /// Whether its release can report tasks, and records the history of terms and attempts.
+    pub reports: bool,
+    /// The tasks that it [reports](crate::Coordinator::report_tasks), those in trouble first.
+    pub tasks: Vec<TaskInfo>,
 }
 
 impl ProcessInfo {
-    pub(crate) fn of(node: &Name, entry: &Entry) -> Option<Self> {
-        let Record { ttl_ms, process, since, .. } = Record::of(entry)?;
+    /// `entries` are those in the collection of the node.
+    pub(crate) fn of(node: &Name, entries: &[Entry]) -> Option<Self> {
+        let find = |key| entries.iter().find(|entry| *entry.key() == key);
+        let entry = find(registration::key(node))?;
+        let Record { ttl_ms, process, since, reports, .. } = Record::of(entry)?;
+        let tasks = find(task::key(node)).filter(|tasks| tasks.owner() == entry.owner());
         Some(Self {
             node: node.to_string(),
             session: entry.owner()?.to_string(),
             since,
             ttl_ms,
             pid: process.pid,
+            reports,
+            tasks: tasks.map(task::decode).unwrap_or_default(),
         })
     }
 }

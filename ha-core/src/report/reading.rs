@@ -94,7 +94,7 @@ impl Reading {
 
     /// The process that has the name `node`.
     pub(crate) async fn process(&self, node: &Name) -> Result<Option<ProcessInfo>, Error> {
-        Ok(self.one(&registration::key(node)).await?.and_then(|entry| ProcessInfo::of(node, &entry)))
+        Ok(ProcessInfo::of(node, &self.all(registration::key(node).collection()).await?))
     }
 
     /// The processes of all nodes.
@@ -149,6 +149,7 @@ impl Reading {
             as_of: AsOf { time: self.began, revision, generation },
             found,
             wishes: Vec::new(),
+            problems: Vec::new(),
         }
     }
 

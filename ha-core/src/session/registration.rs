@@ -68,7 +68,7 @@ impl Registration {
     ) -> Self {
         let key = key(&shared.identity().node);
         let mut record = identified.record(session.ttl().unwrap_or_default());
-        record.since = Some(shared.timestamp());
+        (record.since, record.reports) = (Some(shared.timestamp()), true);
         Self { shared, session, identified, own, key, record }
     }
 
@@ -282,6 +282,9 @@ pub(crate) struct Record {
     /// When the session took the name. Only releases that obey operator commands write it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) since: Option<Timestamp>,
+    /// Whether the release reports its tasks, and records terms and attempts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) reports: bool,
 }
 
 impl Record {
@@ -291,6 +294,7 @@ impl Record {
             process,
             helper: None,
             since: None,
+            reports: false,
         }
     }
 

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 
 use super::claim::Recorded;
 use super::headers::{self, Headers};
+use super::history::PastAttempt;
 use super::record::{Record, Stage, Tally};
 use crate::error::{Error, ErrorKind};
 use crate::spi::Entry;
@@ -199,6 +200,15 @@ impl<T> Seen<T> {
     #[must_use]
     pub fn reason(&self) -> &str {
         &self.record.reason
+    }
+
+    /// The last five attempts that did not complete the item, the newest first.
+    ///
+    /// A completion, a cancellation and a redrive clear them. So does a failure on a worker of an
+    /// earlier release.
+    #[must_use]
+    pub fn history(&self) -> Vec<PastAttempt> {
+        self.record.history.attempts()
     }
 }
 

@@ -14,27 +14,31 @@
 // `claim.rs`, `stream.rs` a claimed item; a stream of them
 // `item.rs`               an item that is added or read
 // `changes.rs`            replacing, postponing, cancelling, redriving and removing items
+// `dead_letters.rs`       finding, redriving and deleting dead letters by a filter
 // `delete.rs`             deleting the work-set
-// `record.rs`, `lists.rs` the stored format, with `headers.rs`
+// `record.rs`, `lists.rs` the stored format, with `headers.rs` and `history.rs`
 // `report.rs`             the view of operators
-// `backlog.rs`            how many items wait, and since when
+// `backlog.rs`            how many items wait, and since when; `samples.rs` says why
 
 mod attempt;
 pub(crate) mod backlog;
 mod changes;
 mod claim;
+pub(crate) mod dead_letters;
 mod delete;
 mod driver;
 mod failure;
 #[cfg(test)]
 mod fuzz_test;
 mod headers;
+mod history;
 mod item;
 mod lists;
 mod options;
 mod record;
 pub(crate) mod report;
 mod runner;
+pub(crate) mod samples;
 #[cfg(feature = "tower")]
 mod service;
 mod settings;
@@ -57,8 +61,10 @@ pub use crate::slots::{Slot, Slots};
 pub use attempt::Attempt;
 pub use changes::{Cancelled, Postponed, Replaced};
 pub use claim::{Claim, Recorded, Settled};
+pub use dead_letters::DeadLetterFilter;
 pub use failure::Failure;
 pub use headers::Headers;
+pub use history::{AttemptEnd, PastAttempt};
 pub use item::{Added, Item, Seen, Stats, Status};
 pub use options::{Retention, Retry};
 pub use settings::Settings;
@@ -144,7 +150,8 @@ impl<T> WorkSet<T> {
     pub const HEADER_BYTES: usize = headers::HEADER_BYTES;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
-        let make = || (State::new(name.clone(), shared.capabilities()), WorkSetCallers::default());
+        let state = || State::new(name.clone(), shared.identity().node.clone(), shared.capabilities());
+        let make = || (state(), WorkSetCallers::default());
         let engine = Engine::of(shared, "work-set", &name, make);
         Self { engine, policy: Policy::default(), payload: PhantomData }
     }
@@ -550,6 +557,8 @@ impl<T> WorkSet<T> {
     }
 
     /// Lists up to `limit` dead letters in the order of their ids, beginning behind `after`.
+    /// [`Inspector::dead_letters`](crate::inspect::Inspector::dead_letters) filters them, and lists
+    /// the newest first.
     ///
     /// # Errors
     /// As [`get`](Self::get).

@@ -2,8 +2,11 @@
 //!
 //! [`lists`](super::lists) has the lists. All times are in milliseconds since 1970.
 
+use std::borrow::Cow;
+
 use bytes::Bytes;
 
+use super::history::{AttemptEnd, History, Occasion};
 use super::lists::has_suspects;
 use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
@@ -12,6 +15,15 @@ use crate::spi::Entry;
 
 /// The first byte of every value: the version of its format.
 pub(super) const FORMAT: u8 = 1;
+
+/// Stands between the reason of an open item and its history.
+///
+/// Earlier releases drop what they do not know, and an open item has no spare field. They take the
+/// history for a part of the reason, and keep it until they store another reason.
+const HISTORY_MARK: char = '\u{1e}';
+
+/// The first byte of a [`Letter`] with a time. No UTF-8 text has it.
+const LETTER_MARK: u8 = 0xff;
 
 /// The collections of one work-set.
 #[derive(Clone, Debug)]
@@ -102,6 +114,8 @@ pub(super) struct Record<P = Bytes> {
     pub(super) abandons: u32,
     /// The reason of the last failure.
     pub(super) reason: String,
+    /// A done item is stored without it.
+    pub(super) history: History,
     /// The payload, or the result once the item is done.
     pub(super) payload: P,
 }
@@ -126,8 +140,8 @@ impl Record {
     pub(super) const DUE_MAX: u64 = (1 << 48) - 1;
 
     pub(super) fn ready(priority: i8, due: u64, payload: Bytes) -> Self {
-        let (stage, reason) = (Stage::Open { due }, String::new());
-        Self { stage, list: None, priority, claims: 0, failures: 0, abandons: 0, reason, payload }
+        let (stage, reason, history) = (Stage::Open { due }, String::new(), History::default());
+        Self { stage, list: None, priority, claims: 0, failures: 0, abandons: 0, reason, history, payload }
     }
 
     #[cfg(test)]
@@ -154,7 +168,7 @@ impl Record {
 
     /// A copy that borrows the payload, as the base of the item's next value.
     pub(super) fn borrowed(&self) -> Record<&[u8]> {
-        let Self { stage, list, priority, claims, failures, abandons, reason, payload } = self;
+        let Self { stage, list, priority, claims, failures, abandons, reason, history, payload } = self;
         Record {
             stage: stage.clone(),
             list: list.clone(),
@@ -163,6 +177,7 @@ impl Record {
             failures: *failures,
             abandons: *abandons,
             reason: reason.clone(),
+            history: history.clone(),
             payload,
         }
     }
@@ -179,14 +194,22 @@ impl<'a> Record<&'a [u8]> {
         let (claims, failures, abandons) = (reader.small()?, reader.small()?, reader.small()?);
         let (one, two) = (reader.number()?, reader.number()?);
         let text = std::str::from_utf8(reader.bytes()?).ok()?;
-        let reason = std::str::from_utf8(reader.bytes()?).ok()?.into();
+        let reason = std::str::from_utf8(reader.bytes()?).ok()?;
         let (stage, list) = match tag {
             0 => (Stage::Open { due: one }, Some(name(text)?)),
             1 => (Stage::Done { at: one, token: two, until: u64::from_str_radix(text, 16).ok() }, None),
             2 => (Stage::Dead { at: one }, None),
             _ => return None,
         };
-        Some(Self { stage, list, priority, claims, failures, abandons, reason, payload: reader.rest() })
+        let (reason, history) = match (&stage, reason.rsplit_once(HISTORY_MARK)) {
+            (Stage::Dead { .. }, _) => (reason, text),
+            (_, Some((reason, history))) if history.is_empty() || history.starts_with("[{") => {
+                (reason, history)
+            }
+            _ => (reason, ""),
+        };
+        let (reason, history, payload) = (reason.into(), History(history.into()), reader.rest());
+        Some(Self { stage, list, priority, claims, failures, abandons, reason, history, payload })
     }
 
     /// Decodes an item without copying. An unreadable one becomes a dead letter, so that no worker
@@ -201,15 +224,16 @@ impl<'a> Record<&'a [u8]> {
             abandons: 0,
             reason: "its record is not one that this release can read; redrive it to try, or remove it"
                 .into(),
+            history: History::default(),
             payload: entry.value(),
         })
     }
 
     /// Makes the payload a slice of `value`, which the record was parsed from.
     fn own(self, value: &Bytes) -> Record {
-        let Self { stage, list, priority, claims, failures, abandons, reason, payload } = self;
+        let Self { stage, list, priority, claims, failures, abandons, reason, history, payload } = self;
         let payload = value.slice_ref(payload);
-        Record { stage, list, priority, claims, failures, abandons, reason, payload }
+        Record { stage, list, priority, claims, failures, abandons, reason, history, payload }
     }
 }
 
@@ -221,16 +245,23 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
             Stage::Done { at, token, .. } => (1, at, token),
             Stage::Dead { at } => (2, at, 0),
         };
-        // This uses the field of the list, which earlier releases ignore in a done item.
-        let until = match self.stage {
-            Stage::Done { until: Some(until), .. } => format!("{until:x}"),
-            _ => String::new(),
+        // Earlier releases ignore the field of the list in an item that has ended.
+        let (text, history): (Cow<'_, str>, &str) = match self.stage {
+            Stage::Open { .. } => (list.map_or("", Name::as_str).into(), &self.history.0),
+            Stage::Done { until, .. } => (until.map(|it| format!("{it:x}")).unwrap_or_default().into(), ""),
+            Stage::Dead { .. } => (self.history.0.as_str().into(), ""),
         };
-        let text = list.map_or(until.as_str(), Name::as_str);
+        // A mark in the reason itself must not pass for the start of a history.
+        let needs_mark = !history.is_empty() || self.reason.contains(HISTORY_MARK);
+        let reason: Cow<'_, str> = if needs_mark && !matches!(self.stage, Stage::Dead { .. }) {
+            format!("{}{HISTORY_MARK}{history}", self.reason).into()
+        } else {
+            self.reason.as_str().into()
+        };
         let [claims, failures, abandons] = [self.claims, self.failures, self.abandons].map(u64::from);
         let priority = u64::from(self.priority.cast_unsigned());
         let numbers = [u64::from(FORMAT), tag, priority, claims, failures, abandons, one, two];
-        let texts = [text, self.reason.as_str()];
+        let texts = [&*text, &*reason];
         let payload = self.payload.as_ref();
         // With the exact capacity, `Bytes` needs no second allocation to remember the spare room.
         let length = numbers.into_iter().map(Writer::length_of).sum::<usize>()
@@ -246,6 +277,11 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
     /// Counts the present claim.
     pub(super) fn claimed(self) -> Self {
         Self { claims: self.claims.saturating_add(1), ..self }
+    }
+
+    /// Adds the present claim to the history.
+    pub(super) fn noting(self, occasion: Occasion<'_>, end: AttemptEnd, reason: &str) -> Self {
+        Self { history: self.history.with(self.claims, occasion, end, reason), ..self }
     }
 
     /// Counts an abandoned claim. The item is ready again, or a dead letter after `most` of them.
@@ -267,6 +303,37 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
     /// Whether the item is open and names `list`.
     pub(super) fn is_open_in(&self, list: &Name) -> bool {
         matches!(self.stage, Stage::Open { .. }) && self.list.as_ref() == Some(list)
+    }
+}
+
+impl<P: AsRef<[u8]>> Record<P> {
+    /// The bytes of the fields that can be long.
+    pub(super) fn size(&self) -> usize {
+        self.payload.as_ref().len() + self.reason.len() + self.history.0.len()
+    }
+}
+
+/// The value of an entry in `dead`. It repeats what a filter needs of the item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Letter<'a> {
+    /// When the item died. Earlier releases write only the reason, and never read it.
+    pub(super) at: Option<u64>,
+    pub(super) reason: &'a str,
+}
+
+impl<'a> Letter<'a> {
+    pub(super) fn encode(at: u64, reason: &str) -> Bytes {
+        let mut writer = Writer::default();
+        writer.raw(&[LETTER_MARK]);
+        writer.number(at);
+        writer.raw(reason.as_bytes());
+        writer.finish().into()
+    }
+
+    pub(super) fn decode(value: &'a [u8]) -> Self {
+        let mut reader = Reader::new(value.strip_prefix(&[LETTER_MARK]).unwrap_or(value));
+        let at = if value.first() == Some(&LETTER_MARK) { reader.number() } else { None };
+        Self { at, reason: std::str::from_utf8(reader.rest()).unwrap_or_default() }
     }
 }
 

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::lists::{Bundle, worker_of};
 use super::record::{Keys, Record, Stage};
-use super::{Settings, Stats};
+use super::{PastAttempt, Settings, Stats};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Paged, Reading, each};
@@ -81,6 +81,8 @@ pub struct ItemInfo {
     pub ended: Option<Timestamp>,
     /// The reason of the last failure.
     pub reason: Option<String>,
+    /// The [last attempts](super::Seen::history), the newest first.
+    pub history: Vec<PastAttempt>,
 }
 
 /// An id in a claim list. The claim stands while the item is still open in `list`.
@@ -186,7 +188,18 @@ pub(crate) async fn claimed_by(
         .collect())
 }
 
-async fn by_id(reading: &Reading, keys: &Keys, ids: Vec<&Name>) -> Result<Vec<Entry>, Error> {
+/// Those of these items that are dead letters, in the same order.
+pub(super) async fn dead_items(
+    reading: &Reading,
+    keys: &Keys,
+    ids: Vec<&Name>,
+) -> Result<Vec<ItemInfo>, Error> {
+    let entries = by_id(reading, keys, ids).await?;
+    let items = entries.iter().map(|entry| item(reading, entry, &Claims::new()));
+    Ok(items.filter(|item| item.state == ItemState::Dead).collect())
+}
+
+pub(super) async fn by_id(reading: &Reading, keys: &Keys, ids: Vec<&Name>) -> Result<Vec<Entry>, Error> {
     let keys: Vec<_> = ids.into_iter().map(|id| keys.items.key(id.clone())).collect();
     Ok(each(&keys, |key| Box::pin(reading.one(key))).await?.into_iter().flatten().collect())
 }
@@ -204,6 +217,7 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
         priority: record.priority,
         due: None,
         ended: None,
+        history: record.history.attempts(),
         reason: Some(record.reason).filter(|reason| !reason.is_empty()),
     };
     match record.stage {

@@ -1,4 +1,4 @@
-//! The gauges of work-sets and jobs, and the alert rules that rely on them.
+//! The gauges of work-sets, jobs and problems, and the alert rules that rely on them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,6 +18,7 @@ const HOUR: Duration = Duration::from_secs(3_600);
 
 const READ_AT: &str = "ha_gauges_read_timestamp_seconds{}";
 const READY: &str = "ha_work_set_items{work_set=mails,state=ready}";
+const CORRUPT: &str = "ha_problems{cause=unreadable,severity=critical}";
 const SUCCESS: &str = "ha_job_last_success_timestamp_seconds{job_name=backup}";
 
 pub(crate) async fn connect(backend: &Arc<MemoryBackend>) -> Coordinator {
@@ -69,7 +70,7 @@ pub(crate) async fn assert_gauges_follow_the_store(recorded: &Recorded) {
         assert_eq!(reader.steer().delete_job("old").await.unwrap(), Answer::Done);
         until(&reader, "the deletion", || is_unknown("ha_job_paused{job_name=old}") && is_one(READY)).await;
         backend.faults().cut("box-1");
-        until(&reader, "the expiry", || is_unknown(READY) && is_unknown(SUCCESS)).await;
+        until(&reader, "the expiry", || [READY, SUCCESS, CORRUPT].into_iter().all(is_unknown)).await;
         let last_reading = recorded.gauge(READ_AT);
         assert!(last_reading > 0.0);
         backend.faults().heal("box-1");
@@ -77,12 +78,13 @@ pub(crate) async fn assert_gauges_follow_the_store(recorded: &Recorded) {
 
         // A corrupt job loses its gauges, and the others go on.
         corrupt_last_run(&backend, &reader).await;
-        let is_named = || is_one("ha_job_unreadable{job_name=backup}");
+        let is_named = || is_one("ha_job_unreadable{job_name=backup}") && is_one(CORRUPT);
         until(&reader, "the notice", || is_named() && is_unknown(SUCCESS) && is_one(READY)).await;
         reader.shutdown(Duration::from_secs(60)).await.unwrap();
     };
-    let (ended, ()) = tokio::join!(inspector.record_gauges(INTERVAL), story);
-    ended.unwrap();
+    let (gauges, problems, ()) =
+        tokio::join!(inspector.record_gauges(INTERVAL), inspector.record_problems(INTERVAL), story);
+    gauges.and(problems).unwrap();
     assert!(is_unknown(READY) && recorded.gauge(READ_AT) > 0.0, "{recorded:#?}");
 }
 

@@ -220,6 +220,7 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::LimitedClaimsRace
         | Bug::NewLimitMissed
         | Bug::PrefetchCounted
+        | Bug::RedrivenItemRemoved
         | Bug::DeletedBesideItems
         | Bug::LateUseHandedOut
         | Bug::OtherClockBelieved

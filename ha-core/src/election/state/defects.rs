@@ -2,8 +2,9 @@
 
 use super::{Lead, Outputs, Purpose, Resignation, State, Term, Vacancy, Watches};
 use crate::defects::{Bug, planted};
-use crate::election::record::{Keys, LeaderRecord, Predecessor, decode};
+use crate::election::record::{Ending, Keys, LeaderRecord, Predecessor, decode};
 use crate::spi::{Entry, Revision, Stamp};
+use crate::time::Timestamp;
 
 /// [`Bug::SessionsRecordIsMine`], [`Bug::NodesRecordIsMine`]: leads by a leader entry that merely
 /// has the session or the name of this process.
@@ -20,8 +21,8 @@ pub(super) fn adopt_leader_entry(state: &mut State, out: &mut Outputs) {
     };
     if looks_own && state.may_lead() && state.lead == Lead::None {
         let revision = record.revision();
-        let term = state.new_term(leader.stamp().clone(), tenure.stamp().clone());
-        let vacancy = Vacancy { predecessor: Predecessor::First, since: None };
+        let term = state.new_term(leader.stamp().clone(), tenure.stamp().clone(), None);
+        let vacancy = Vacancy { predecessor: Predecessor::First, since: None, until: Timestamp::default() };
         state.elect_first_waiter(term, revision, vacancy, out);
     }
 }
@@ -36,7 +37,13 @@ pub(super) fn forget_unwanted_grant(state: &mut State) {
 
 /// [`Bug::UnwantedLeadershipKept`]: marks the resignation as sent without sending it.
 pub(super) fn never_resign(state: &mut State, term: Term) {
-    state.lead = Lead::Resigning { term, scope: Resignation::Whole, is_sent: true, caller: None };
+    state.lead = Lead::Resigning {
+        term,
+        scope: Resignation::Whole,
+        is_sent: true,
+        caller: None,
+        ending: Ending::PLAIN,
+    };
 }
 
 /// [`Bug::ResignsWhatItSees`]: the leader entry in the view, which may belong to another process.

@@ -1,8 +1,9 @@
 use bytes::Bytes;
 
-use super::{Counted, Record, Stage, Tally, Worker};
+use super::{Counted, Letter, Record, Stage, Tally, Worker};
 use crate::names::{Collection, Name};
 use crate::spi::{Entry, Revision, Stamp};
+use crate::work_set::history::{AttemptEnd, History, Occasion};
 
 fn name(text: &str) -> Name {
     Name::parse(text).unwrap()
@@ -41,6 +42,25 @@ fn records_are_read_as_they_were_written() {
     assert_eq!(Worker::decode(&worker.encode()), Some(worker));
     let tally = Tally { ready: -5, claimed: i64::MIN, done: i64::MAX, dead: 0 };
     assert_eq!(Tally::decode(&tally.encode()), Some(tally));
+}
+
+#[test]
+fn a_history_lasts_until_the_item_is_done_and_no_reason_can_forge_one() {
+    let occasion = Occasion { node: Some("box-1"), session: "s", now: 7 };
+    for record in records() {
+        let noted = record.clone().noting(occasion, AttemptEnd::Failed, "a\u{1e}b");
+        let is_done = matches!(record.stage, Stage::Done { .. });
+        let history = if is_done { History::default() } else { noted.history.clone() };
+        assert_eq!(Record::decode(&encoded(&noted)), Some(Record { history, ..noted.clone() }));
+        let forged = Record { reason: format!("x\u{1e}{}", noted.history.0), ..record };
+        assert_eq!(Record::decode(&encoded(&forged)), Some(forged));
+    }
+}
+
+#[test]
+fn a_dead_letter_of_an_earlier_release_has_a_reason_and_no_time() {
+    assert_eq!(Letter::decode("\u{ff}too large".as_bytes()), Letter { at: None, reason: "\u{ff}too large" });
+    assert_eq!(Letter::decode(&Letter::encode(1 << 41, "no")), Letter { at: Some(1 << 41), reason: "no" });
 }
 
 #[test]

@@ -20,12 +20,13 @@ use crate::engine::{Context, Output, invariant};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};
+use crate::work_set::dead_letters::Selection;
 use crate::work_set::item::Status;
 use crate::work_set::lists::{Cancellations, List};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Keys, Record, Stage};
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(in crate::work_set) enum Edit {
     /// Stores this record, unless the item is claimed.
     Replace(Record),
@@ -39,6 +40,10 @@ pub(in crate::work_set) enum Edit {
     Remove,
     /// Deletes done and cancelled items.
     RemoveDone,
+    /// Redrives the items that are selected dead letters. All others count as absent.
+    RedriveSelected(Selection),
+    /// Deletes the items that are selected dead letters. All others count as absent.
+    RemoveSelected(Selection),
 }
 
 /// What an edit does to one item.
@@ -70,9 +75,20 @@ impl Edit {
                     ..record.clone()
                 })
             }
-            (Self::Redrive, Counted::Dead) => anew(Record::ready(record.priority, 0, record.payload.clone())),
-            (Self::Remove, _) | (Self::RemoveDone, Counted::Done) => Change::Delete,
+            (Self::Redrive | Self::RedriveSelected(_), Counted::Dead) => {
+                anew(Record::ready(record.priority, 0, record.payload.clone()))
+            }
+            (Self::Remove | Self::RemoveSelected(_), _) | (Self::RemoveDone, Counted::Done) => Change::Delete,
             _ => Change::Keep,
+        }
+    }
+
+    /// Whether the edit is meant for this item. The write requires the item to be as it was judged.
+    fn selects(&self, record: &Record) -> bool {
+        match self {
+            Self::RemoveSelected(_) if planted(Bug::RedrivenItemRemoved) => true,
+            Self::RedriveSelected(selection) | Self::RemoveSelected(selection) => selection.has(record),
+            _ => true,
         }
     }
 
@@ -83,7 +99,7 @@ impl Edit {
 
     /// Whether the edit has to tell waiting items from claimed ones.
     fn concerns_open_items(&self) -> bool {
-        !matches!(self, Self::Redrive | Self::RemoveDone)
+        matches!(self, Self::Replace(_) | Self::Postpone { .. } | Self::Cancel(_) | Self::Remove)
     }
 }
 
@@ -260,7 +276,8 @@ impl Batch {
         let (mut found, mut shortened, mut interrupted) = (Vec::new(), BTreeSet::new(), Vec::new());
         for id in ids {
             // An id that is repeated counts only the first time.
-            let Some((stamp, record)) = self.items.remove(id) else {
+            let Some((stamp, record)) = self.items.remove(id).filter(|(_, record)| edit.selects(record))
+            else {
                 if let Edit::Replace(fresh) = edit {
                     draft.create_item(id, fresh);
                 }

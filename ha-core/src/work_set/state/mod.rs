@@ -206,6 +206,8 @@ pub(super) struct State {
 #[derive(Debug)]
 struct Core {
     name: Name,
+    /// The node of this process.
+    node: Name,
     keys: Keys,
     limits: Limits,
     session: SessionState,
@@ -378,8 +380,8 @@ impl Machine for State {
 }
 
 impl State {
-    pub(super) fn new(name: Name, capabilities: &Capabilities) -> Self {
-        let core = Core::new(name, capabilities);
+    pub(super) fn new(name: Name, node: Name, capabilities: &Capabilities) -> Self {
+        let core = Core::new(name, node, capabilities);
         Self {
             claimer: Claimer::new(&core.keys, capabilities),
             core,
@@ -700,12 +702,13 @@ impl State {
 }
 
 impl Core {
-    fn new(name: Name, capabilities: &Capabilities) -> Self {
+    fn new(name: Name, node: Name, capabilities: &Capabilities) -> Self {
         let keys = Keys::new(&name);
         Self {
             workers: Workers::new(keys.workers.clone()),
             control: Control::new(keys.settings.clone()),
             name,
+            node,
             keys,
             limits: Limits::of(capabilities),
             session: SessionState::default(),
@@ -749,8 +752,7 @@ impl Core {
 
     /// Whether `worker` is a name that this process has, or had, in its present session.
     fn is_own_name(&self, worker: &Name) -> bool {
-        let session = self.session.id().map(|session| session.as_str());
-        worker.as_str().rsplit_once('-').map(|(session, _)| session) == session
+        workers::session_of(worker) == self.session.id().map(|session| session.as_str())
     }
 
     /// Notices that an operator has deleted a worker entry of this process. The claims under that

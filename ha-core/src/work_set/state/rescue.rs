@@ -17,13 +17,14 @@ use super::claim::Claimer;
 use super::held::{ClaimList, Holdings};
 use super::shares::Share;
 use super::txn::{Draft, Items, Position, found_items, millis, read_items};
-use super::workers::OwnWrites;
+use super::workers::{OwnWrites, session_of};
 use super::{Core, Outputs, Purpose, Reply};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Change, Committed, Conflict, Listing, Order, Page, Stamp, Txn, WatchEvent};
+use crate::work_set::history::{AttemptEnd, Occasion};
 use crate::work_set::lists::{Bundle, Terms, behind, is_prefetched, max_abandons_of, worker_of};
 use crate::work_set::record::{Counted, Record, Stage, Tally};
 
@@ -372,6 +373,7 @@ impl Found {
             max_abandons: max_abandons_of(name).unwrap_or(core.policy.retry.max_abandons),
             is_prefetched: is_prefetched(name) && !planted(Bug::PrefetchCounted),
         });
+        let occasion = Occasion { node: None, session: session_of(&self.worker).unwrap_or_default(), now };
         let (mut rest, mut is_whole) = (Bundle::default(), true);
         for (at, (list, id)) in self.bundle.items().enumerate() {
             let item = items.get(id);
@@ -380,7 +382,7 @@ impl Found {
                 rest.add(list, id);
                 continue;
             }
-            let change = claimed.map(|(stamp, record)| (stamp, reopened(record, terms, now)));
+            let change = claimed.map(|(stamp, record)| (stamp, reopened(record, terms, occasion)));
             let was_read = at < core.limits.items;
             match change {
                 Some((stamp, (record, position))) if was_read && draft.fits(&record, position, 1) => {
@@ -401,7 +403,7 @@ impl Found {
 
 /// Returns a claimed item as it is after its rescue. `terms` is `None` if its worker lives.
 /// [`held`](super::held) explains suspects.
-fn reopened(record: &Record, terms: Option<Terms>, now: u64) -> (Record, Position) {
+fn reopened(record: &Record, terms: Option<Terms>, occasion: Occasion<'_>) -> (Record, Position) {
     let open = Record { stage: Stage::Open { due: 0 }, ..record.clone() };
     let Some(Terms { max_abandons, is_prefetched }) = terms else {
         return (open.claimed(), Position::after_release(record));
@@ -411,7 +413,8 @@ fn reopened(record: &Record, terms: Option<Terms>, now: u64) -> (Record, Positio
         // from its next attempt on.
         return (open, Position::Suspect);
     }
-    let abandoned = open.claimed().abandoned(max_abandons, now, DIED);
+    let noted = open.claimed().noting(occasion, AttemptEnd::Abandoned, "the worker died");
+    let abandoned = noted.abandoned(max_abandons, occasion.now, DIED);
     let is_suspect = record.is_suspect() || abandoned.abandons >= max_abandons / 2;
     (abandoned, if is_suspect { Position::Suspect } else { Position::Last })
 }

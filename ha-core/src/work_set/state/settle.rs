@@ -25,6 +25,7 @@ use crate::session::LossReason;
 use crate::spi::{Conflict, Txn};
 use crate::time::Instant;
 use crate::work_set::claim::{Recorded, Settled};
+use crate::work_set::history::{AttemptEnd, Occasion};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Counted, Record, Stage};
 
@@ -72,9 +73,12 @@ impl Verdict {
     ///
     /// A failed item is due again after the back-off of
     /// [`Retry::wait`](crate::work_set::Retry::wait).
-    fn apply<'a>(&'a self, held: &'a Held, now: u64) -> Record<&'a [u8]> {
-        let Policy { retry, retention, .. } = held.policy;
-        let before = held.record.borrowed();
+    fn apply<'a>(&'a self, held: &'a Held, occasion: Occasion<'_>) -> Record<&'a [u8]> {
+        let (Policy { retry, retention, .. }, now) = (held.policy, occasion.now);
+        let mut before = held.record.borrowed();
+        if let Some((end, reason)) = self.for_history() {
+            before = before.noting(occasion, end, reason);
+        }
         match self {
             Self::Complete(result) => {
                 let stage = Stage::Done { at: now, token: held.token, until: Some(retention.end(now)) };
@@ -96,6 +100,15 @@ impl Verdict {
             }
             Self::Release => Record { stage: Stage::Open { due: 0 }, ..before },
             Self::Overdue => before.abandoned(retry.max_abandons, now, OVERDUE),
+        }
+    }
+
+    fn for_history(&self) -> Option<(AttemptEnd, &str)> {
+        match self {
+            Self::Fail(reason) | Self::Bury(reason) => Some((AttemptEnd::Failed, reason)),
+            Self::Postpone { reason, .. } => Some((AttemptEnd::Postponed, reason)),
+            Self::Overdue => Some((AttemptEnd::Abandoned, "the claim was not settled before its deadline")),
+            Self::Complete(_) | Self::Release => None,
         }
     }
 
@@ -317,7 +330,8 @@ impl Settler {
         core: &'a Core,
         context: &'a Context<'_>,
     ) -> Option<(Vec<Settlement>, Draft<'a>)> {
-        let (mut draft, now) = (core.draft(context)?, millis(context.wall));
+        let (mut draft, session) = (core.draft(context)?, core.session.id()?.as_str());
+        let occasion = Occasion { node: Some(core.node.as_str()), session, now: millis(context.wall) };
         let count = self.queue.len().min(core.limits.batch);
         draft.reserve(count);
         let (mut settlements, mut claims) = (Vec::with_capacity(count), BTreeSet::new());
@@ -330,7 +344,8 @@ impl Settler {
             };
             // Another handle may end the claim, but the options of the one that made it apply.
             settlement.policy = held.policy;
-            let (record, position) = (settlement.verdict.apply(held, now), settlement.verdict.position(held));
+            let (record, position) =
+                (settlement.verdict.apply(held, occasion), settlement.verdict.position(held));
             let is_full = settlements.len() >= core.limits.batch
                 || !draft.fits(&record, position, ending_by_list.len() + 1);
             // A second verdict on a claim waits for the result of the first.

@@ -19,7 +19,7 @@ use crate::work_set::lists::{
     Bundle, List, Terms, claims_name, done_name, due_name, ready_name, suspects_name,
 };
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Counted, Keys, Record, Stage, Tally, Worker};
+use crate::work_set::record::{Counted, Keys, Letter, Record, Stage, Tally, Worker};
 
 /// How much fits into one request.
 #[derive(Clone, Copy, Debug)]
@@ -165,7 +165,7 @@ impl<'a> Draft<'a> {
         let has_room = self.done.ids.len() < self.limits.batch
             && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.items);
         let steps = self.steps + 1 + list + more;
-        let bytes = self.bytes + record.payload.as_ref().len() + record.reason.len();
+        let bytes = self.bytes + record.size();
         self.is_empty() || (has_room && steps <= self.limits.steps && bytes <= self.limits.bytes)
     }
 
@@ -332,7 +332,7 @@ impl<'a> Draft<'a> {
     ) -> Option<Name> {
         let length = record.payload.as_ref().len();
         self.steps += 1;
-        self.bytes += length + record.reason.len();
+        self.bytes += record.size();
         self.change.step(1, from, Some(record.stage.counted()));
         match &record.stage {
             Stage::Open { .. } => {
@@ -353,8 +353,8 @@ impl<'a> Draft<'a> {
                 }
                 self.done.ids.push(id.clone());
             }
-            Stage::Dead { .. } => {
-                let (key, value) = (self.keys.dead.key(id.clone()), record.reason.clone());
+            Stage::Dead { at } => {
+                let (key, value) = (self.keys.dead.key(id.clone()), Letter::encode(*at, &record.reason));
                 self.edit(|txn| txn.create_persistent(key, value, Naming::Reusable));
                 self.steps += 1;
             }

@@ -201,3 +201,8 @@ pub(super) fn unique_name(session: &SessionId, context: &Context<'_>) -> Name {
     let number = context.numbers.fetch_add(1, Ordering::Relaxed);
     Name::internal(format!("{session}-{number:x}"))
 }
+
+/// The session in the name of a worker.
+pub(super) fn session_of(worker: &Name) -> Option<&str> {
+    worker.as_str().rsplit_once('-').map(|(session, _)| session)
+}

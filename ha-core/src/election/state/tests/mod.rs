@@ -6,7 +6,7 @@ mod interleavings;
 mod rules;
 
 use super::{Candidacy, Delivery, Elected, OnDrain, Request, State};
-use crate::election::record::Keys;
+use crate::election::record::{Ending, Keys};
 use crate::names::Name;
 use crate::runtime::Instant;
 use crate::testing::model_test::{News, Play, Random, Scene};
@@ -49,7 +49,7 @@ impl Play for State {
     }
 
     fn let_go(leadership: u64, caller: Option<u64>) -> Request {
-        Request::Resign { leadership, caller }
+        Request::Resign { leadership, caller, ending: Ending::PLAIN }
     }
 
     fn meddle(caller: u64, random: &mut Random) -> Option<(Request, bool)> {

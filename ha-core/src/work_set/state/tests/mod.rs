@@ -54,7 +54,7 @@ fn settle(claim: u64, caller: Option<u64>, verdict: Verdict) -> Request {
 impl Play for State {
     fn create(_: usize) -> Self {
         let name = Name::parse("w").unwrap();
-        Self::new(name, &Capabilities::new("model", Scope::Threads))
+        Self::new(name, Name::internal("node"), &Capabilities::new("model", Scope::Threads))
     }
 
     fn want(caller: u64, _: &mut Random, _: Instant) -> Request {

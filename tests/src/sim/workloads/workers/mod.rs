@@ -16,8 +16,8 @@ use std::time::Duration;
 use futures_core::Stream;
 use ha_core::rate::{Rate, RateLimit};
 use ha_core::work_set::{
-    Attempt, Cancelled, Failure, Headers, InFlight, Item, Postponed, Replaced, Retention, Retry, Status,
-    WorkSet,
+    Attempt, Cancelled, DeadLetterFilter, Failure, Headers, InFlight, Item, Postponed, Replaced, Retention,
+    Retry, Status, WorkSet,
 };
 use ha_core::{Coordinator, Error};
 
@@ -30,6 +30,8 @@ use stored::{Set, State};
 
 /// The work-set that always has workers. Its ids are few, so that the calls meet.
 const MAILS: Set = Set { name: "mails", ids: &["m0", "m1", "m2", "m3", "m4", "m5", "m6", "m7"] };
+/// The item of `MAILS` that callers delete if it is a dead letter.
+const REMOVABLE: &str = "m0";
 /// The work-set that is deleted again and again.
 const SCRATCH: Set = Set { name: "scratch", ids: &["s0", "s1", "s2"] };
 
@@ -274,6 +276,10 @@ impl Node {
                 3 => self.spawn(self.clone().wait_for(id)),
                 4 | 5 => self.postpone(id).await,
                 6..=8 => self.cancel(&self.mails, id).await,
+                9 => {
+                    let chosen = DeadLetterFilter::new().ids([REMOVABLE]);
+                    self.ask(self.mails.remove_dead_letters(&chosen)).await;
+                }
                 _ => self.replace(&self.mails, id).await,
             }
         }

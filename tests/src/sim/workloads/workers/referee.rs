@@ -8,7 +8,7 @@
 //! | Q4 | an item becomes what its handler has returned, or fails at its deadline; only an open item is completed or cancelled | G246, G256 |
 //! | Q5 | once the run is calm, a handler is dropped within a second of its deadline or its cancellation | G248, G257 |
 //! | Q6 | each answer of `replace`, `postpone`, `cancel` and `wait_for` was true during the call | G254, G256, G258 |
-//! | Q7 | no open item is deleted or loses its list; a dead letter is deleted only after the stored retention | G260, G261 |
+//! | Q7 | no open item is deleted or loses its list; a dead letter is deleted only after the stored retention, or on request | G260, G261, G338 |
 //! | Q8 | a process has no more valid handlers than its concurrency | G247, G262 |
 //! | Q9 | a claim and the valid claims before it are no more than the limit that was stored at its commit | G251, G253 |
 //! | Q10 | no span has more attempts than the stored rate allows | G252, G253, G332 |
@@ -31,7 +31,7 @@ use ha_core::spi::{Operation, Revision, SessionId};
 use ha_core::work_set::{Headers, Settings, Status};
 
 use super::stored::{Set, State, Stored};
-use super::{BACK_OFF, FAILURES, MAILS, Outcome, RETRY_AFTER, SCRATCH, headers_of};
+use super::{BACK_OFF, FAILURES, MAILS, Outcome, REMOVABLE, RETRY_AFTER, SCRATCH, headers_of};
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, Process, nanos};
 use crate::sim::world::node::WALL_CLOCKS;
@@ -190,7 +190,7 @@ impl Referee {
             (_, State::Done) => (before.state == State::Claimed { token: after.payload }, "Q4"),
             (_, State::Cancelled) => (before.is_open(), "Q4"),
             (_, State::Unlisted) => (false, "Q7"),
-            (State::Dead { at }, State::Gone) => {
+            (State::Dead { at }, State::Gone) if id != REMOVABLE => {
                 self.cluster.counters.add(Counter::DeadLetterExpired);
                 (settings.dead_retention.is_some_and(|time| at + nanos(time) <= latest_clock), "Q7")
             }

@@ -1,0 +1,138 @@
+//! The latest terms of an election, and how each one ended.
+//!
+//! The entry `record/history` has a line of JSON for each term, the newest first. Only the commit
+//! that elects a leader writes it, so the history costs no request. That commit begins a line for
+//! the new term, and completes the line of the previous term from the tenure. It copies the older
+//! lines without parsing them.
+//!
+//! Earlier releases write only the tenure. The next grant or report finds their last term there.
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::record::{Ending, TenureRecord, TermEnd, decode, encode};
+use crate::spi::Entry;
+use crate::time::Timestamp;
+use crate::token::Token;
+
+/// The size of a history, which is about fifty terms. Each candidate receives it at each election.
+const BYTES_MAX: usize = 8 * 1024;
+
+/// One term of an election. The times are those of the leader's wall clock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TermInfo {
+    /// The node that led.
+    pub node: String,
+    /// The token of the term. `None` if the leader's release does not record it.
+    pub token: Option<Token>,
+    /// When the term began. `None` if the leader's release does not record it.
+    pub since: Option<Timestamp>,
+    /// When the leader resigned. A leader that has vanished leaves no time; its term ended before
+    /// the next one began.
+    pub ended: Option<Timestamp>,
+    /// How the term ended.
+    pub end: TermEnd,
+    /// Why the term ended, if the leader has recorded that.
+    pub reason: Option<String>,
+}
+
+impl TermInfo {
+    /// The latest term, given that its leader entry is gone.
+    fn of_tenure(tenure: TenureRecord) -> Self {
+        let end = if tenure.released { TermEnd::Resigned } else { TermEnd::Vanished };
+        let Ending { end, reason } = tenure.ending.unwrap_or(Ending { end, reason: None });
+        Self { node: tenure.node, token: None, since: tenure.since, ended: tenure.ended, end, reason }
+    }
+}
+
+/// Returns the history with a term of `node` that begins at `since`.
+pub(super) fn with_new_term(
+    history: Option<&Entry>,
+    tenure: Option<&Entry>,
+    node: &str,
+    since: Timestamp,
+) -> Bytes {
+    let new = TermInfo {
+        node: node.to_owned(),
+        token: None,
+        since: Some(since),
+        ended: None,
+        end: TermEnd::Ongoing,
+        reason: None,
+    };
+    let (latest, older) = split(history, tenure);
+    let mut lines = Vec::with_capacity(BYTES_MAX);
+    for term in [new].iter().chain(&latest) {
+        lines.extend_from_slice(&encode(term));
+        lines.push(b'\n');
+    }
+    let fitting = &older[..older.len().min(BYTES_MAX.saturating_sub(lines.len()))];
+    let whole = fitting.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+    lines.extend_from_slice(&fitting[..whole]);
+    lines.into()
+}
+
+/// Returns all terms, the newest first, as they are if no node leads. Tokens lack the token base.
+///
+/// A line that cannot be read is left out, because no safety rests on the history.
+pub(super) fn terms(history: Option<&Entry>, tenure: Option<&Entry>) -> Vec<TermInfo> {
+    let (mut terms, older) = split(history, tenure);
+    terms.extend(older.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()));
+    terms
+}
+
+/// Returns the terms that need the tenure to be complete, and the lines of the older ones.
+fn split<'a>(history: Option<&'a Entry>, tenure: Option<&Entry>) -> (Vec<TermInfo>, &'a [u8]) {
+    let mut lines = history.map_or(&[][..], |entry| entry.value()).splitn(2, |byte| *byte == b'\n');
+    let begun: Option<TermInfo> = lines.next().and_then(|line| serde_json::from_slice(line).ok());
+    // The commit that wrote the history has also created the leader entry.
+    let token = history.map(|entry| Token::new(entry.stamp().modified().as_u64()));
+    let last = tenure.and_then(|entry| decode(entry).ok()).map(TermInfo::of_tenure);
+    let latest = match (last, begun) {
+        (Some(last), Some(begun)) if last.node == begun.node && last.since == begun.since => {
+            vec![TermInfo { token, ..last }]
+        }
+        (last, begun) => {
+            let overwritten = begun.map(|begun| TermInfo { token, end: TermEnd::Unknown, ..begun });
+            last.into_iter().chain(overwritten).collect()
+        }
+    };
+    (latest, lines.next().unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fuzz::entry;
+
+    fn begin(history: Option<&Entry>, tenure: Option<&Entry>, node: &str, since: u64) -> (Entry, Entry) {
+        let history = entry(with_new_term(history, tenure, node, Timestamp::from_millis(since)));
+        (history, entry(encode(&serde_json::json!({ "node": node, "released": false, "since": since }))))
+    }
+
+    #[test]
+    fn the_oldest_terms_make_room_for_new_ones() {
+        let (mut history, mut tenure) = begin(None, None, "box-1/timers", 0);
+        for since in 1..500 {
+            (history, tenure) = begin(Some(&history), Some(&tenure), "box-1/timers", since);
+            assert!(history.value().len() <= BYTES_MAX);
+        }
+        let times: Vec<_> = terms(Some(&history), Some(&tenure)).iter().map(|term| term.since).collect();
+        let newest_first = (0..500).rev().map(|since| Some(Timestamp::from_millis(since)));
+        assert!(times.len() > 50 && times.iter().copied().eq(newest_first.take(times.len())), "{times:?}");
+    }
+
+    #[test]
+    fn a_term_of_an_earlier_release_keeps_the_history() {
+        let (history, _) = begin(None, None, "new", 1);
+        let old = entry(Bytes::from_static(br#"{"node":"old","released":true}"#));
+        let (history, tenure) = begin(Some(&history), Some(&old), "newer", 2);
+        let terms = terms(Some(&history), Some(&tenure));
+        let ends: Vec<_> = terms.iter().map(|term| (term.node.as_str(), term.end)).collect();
+        assert_eq!(
+            ends,
+            [("newer", TermEnd::Vanished), ("old", TermEnd::Resigned), ("new", TermEnd::Unknown)]
+        );
+    }
+}

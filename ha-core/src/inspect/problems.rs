@@ -1,0 +1,109 @@
+//! The problems of a whole namespace, and their gauges.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use super::gauges::{Series, Values, all_names, float, seconds, write_text};
+use super::rules::Judged;
+use crate::error::Error;
+use crate::names::Name;
+use crate::report::{Cause, Problem, Reading, Severity, each};
+use crate::session::Kind;
+use crate::time::Timestamp;
+use crate::work_set::backlog::{self, Backlog};
+use crate::work_set::samples::{self, Samples};
+use crate::{election, group, job, lock, partition};
+
+/// The gauge that tells an alert whether the counts are current.
+pub(super) const READ_AT: &str = "ha_problems_read_timestamp_seconds";
+
+/// The kinds that have rules.
+const KINDS: [Kind; 7] =
+    [Kind::Node, Kind::Election, Kind::Partitions, Kind::WorkSet, Kind::Job, Kind::Lock, Kind::Group];
+
+/// All problems of a namespace. Get them from [`Inspector::problems`](super::Inspector::problems).
+///
+/// `Display` writes their number for each cause in the text format of Prometheus.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Problems {
+    /// The namespace.
+    pub namespace: String,
+    /// When the reading began.
+    pub time: Timestamp,
+    /// The problems, the worst first.
+    pub problems: Vec<Problem>,
+}
+
+impl Problems {
+    /// Whether there is no warning and nothing critical.
+    #[must_use]
+    pub fn is_well(&self) -> bool {
+        self.problems.iter().all(|problem| problem.severity == Severity::Notice)
+    }
+
+    pub(super) async fn read(reading: &Reading) -> Result<Self, Error> {
+        let (shared, mut problems) = (reading.shared(), Vec::new());
+        for kind in KINDS {
+            let names = all_names(reading, kind).await?;
+            let found = each(&names, |name| Box::pin(of_thing(reading, kind, name))).await?;
+            problems.extend(found.into_iter().flatten());
+        }
+        let namespace = shared.identity().namespace.to_string();
+        if shared.lineage().hold_until().is_some_and(|until| shared.runtime().now() < until) {
+            let message = "gets no new grants yet, because the store is new or may have lost data";
+            problems.push(Problem::new(None, &namespace, Cause::Recovering, message.to_owned()));
+        }
+        problems.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
+        Ok(Self { namespace, time: reading.began(), problems })
+    }
+
+    /// The labels name no thing, so that the number of series is fixed.
+    pub(super) fn values(&self) -> Values {
+        let counts = Cause::ALL.iter().map(|cause| {
+            let labels = vec![("cause", cause.to_string()), ("severity", cause.severity().to_string())];
+            let count = self.problems.iter().filter(|problem| problem.cause == *cause).count();
+            (Series { name: "ha_problems", labels }, float(count as u64))
+        });
+        counts.chain([(Series { name: READ_AT, labels: Vec::new() }, seconds(self.time))]).collect()
+    }
+}
+
+impl fmt::Display for Problems {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_text(f, &self.namespace, self.values())
+    }
+}
+
+/// Reads all that the rules need of a work-set.
+pub(super) async fn work_set(reading: &Reading, name: &Name) -> Result<Option<(Backlog, Samples)>, Error> {
+    let Some(backlog) = backlog::read(reading, name).await? else { return Ok(None) };
+    Ok(Some((backlog, samples::read(reading, name, &backlog).await?)))
+}
+
+/// The problems of `found`, which is the report on `name`.
+pub(super) fn judge(reading: &Reading, name: &Name, found: Option<&impl Judged>) -> Vec<Problem> {
+    found.map(|found| found.problems(name.as_str(), reading.began())).unwrap_or_default()
+}
+
+/// One corrupt record is a problem, and hides no other one.
+async fn of_thing(reading: &Reading, kind: Kind, name: &Name) -> Result<Vec<Problem>, Error> {
+    let read = async {
+        Ok(match kind {
+            Kind::Node => judge(reading, name, reading.process(name).await?.as_ref()),
+            Kind::Election => {
+                judge(reading, name, election::report::read(reading, kind, name).await?.as_ref())
+            }
+            Kind::Partitions => judge(reading, name, partition::report::read(reading, name).await?.as_ref()),
+            Kind::WorkSet => judge(reading, name, work_set(reading, name).await?.as_ref()),
+            Kind::Job => judge(reading, name, job::report::read(reading, name).await?.as_ref()),
+            Kind::Lock => judge(reading, name, lock::report::read(reading, name).await?.as_ref()),
+            Kind::Group => {
+                judge(reading, name, group::report::read(reading, kind.segment(), name).await?.as_ref())
+            }
+            Kind::Slots | Kind::Collection => Vec::new(),
+        })
+    };
+    read.await.or_else(|error| Problem::of_error(kind, name.as_str(), &error).map(|it| vec![it]).ok_or(error))
+}

@@ -1,0 +1,263 @@
+//! The rules that find the problems in a report. They do no I/O.
+//!
+//! The console, `hactl status` and the metrics all get their problems from here. `guide/problems.md`
+//! lists the rules for users.
+
+use std::time::Duration;
+
+use super::{Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, PartitionsInfo, TermInfo};
+use crate::election::TermEnd;
+use crate::group::Status;
+use crate::report::{Cause, Problem, ProcessInfo, TaskState};
+use crate::session::Kind;
+use crate::time::Timestamp;
+use crate::work_set::samples::{Sample, Samples};
+
+const MINUTE: Duration = Duration::from_secs(60);
+/// A longer wait is a problem: for a lock, or of an item for a worker.
+const LONG_WAIT: Duration = Duration::from_secs(5 * 60);
+/// A planned hand-over leaves an election vacant for less than this.
+const HAND_OVER: Duration = Duration::from_secs(3);
+/// This many failures in a row are no accident: of the leaders of an election, or of one item.
+const STREAK: u8 = 3;
+/// The failed terms of an unstable election have all begun within this time.
+const STREAK_WITHIN: Duration = Duration::from_secs(10 * 60);
+
+/// The thing that is judged, and the problems that it has so far.
+pub(super) struct Findings<'a> {
+    kind: Kind,
+    name: &'a str,
+    now: Timestamp,
+    problems: Vec<Problem>,
+}
+
+impl Findings<'_> {
+    fn add(&mut self, cause: Cause, since: Option<Timestamp>, message: String) {
+        self.problems.push(Problem { since, ..Problem::new(Some(self.kind), self.name, cause, message) });
+    }
+
+    fn has_lasted(&self, since: Option<Timestamp>, span: Duration) -> bool {
+        since.is_some_and(|since| self.now.saturating_since(since) >= span)
+    }
+}
+
+/// A report that has rules.
+pub(super) trait Judged {
+    const KIND: Kind;
+
+    fn judge(&self, found: &mut Findings<'_>);
+
+    /// The problems of the thing `name` at the time `now`, the worst first.
+    fn problems(&self, name: &str, now: Timestamp) -> Vec<Problem> {
+        let mut found = Findings { kind: Self::KIND, name, now, problems: Vec::new() };
+        self.judge(&mut found);
+        found.problems.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
+        found.problems
+    }
+}
+
+impl Judged for ElectionInfo {
+    const KIND: Kind = Kind::Election;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        let past = &self.terms[self.terms.len().min(self.leader.iter().len())..];
+        let (last, ended) = (past.first(), past.first().and_then(|term| term.ended));
+        let how = last.map(|term| format!("{}, and ", end_of(term))).unwrap_or_default();
+        if let Some(leader) = &self.leader {
+            let streak = past.get(..STREAK.into()).filter(|terms| {
+                terms.iter().all(|term| {
+                    matches!(term.end, TermEnd::Failed | TermEnd::Vanished)
+                        && term.since.is_some()
+                        && !found.has_lasted(term.since, STREAK_WITHIN)
+                })
+            });
+            if let Some([latest, .., first]) = streak.filter(|_| !found.has_lasted(leader.since, MINUTE)) {
+                found.add(
+                    Cause::Unstable,
+                    first.ended,
+                    format!("keeps losing its leader: {}", end_of(latest)),
+                );
+            }
+        } else if let Some(next) = self.candidates.first() {
+            if ended.is_none() || found.has_lasted(ended, HAND_OVER) {
+                found.add(Cause::Electing, ended, format!("has no leader yet: {how}{} is next", next.node));
+            }
+        } else if last.is_none_or(|term| term.end == TermEnd::Resigned) {
+            found.add(Cause::Vacant, ended, format!("is vacant: {how}no node stands"));
+        } else {
+            found.add(Cause::NoLeader, ended, format!("has no leader: {how}no node stands"));
+        }
+    }
+}
+
+/// Says how a term that is over has ended.
+fn end_of(TermInfo { node, end, reason, .. }: &TermInfo) -> String {
+    let verb = match end {
+        TermEnd::Drained => return format!("{node} was drained"),
+        TermEnd::HandedOver => "has handed over",
+        TermEnd::Failed => "has failed",
+        TermEnd::Vanished => "has vanished",
+        TermEnd::Resigned | TermEnd::Ongoing | TermEnd::Unknown => "has resigned",
+    };
+    reason.iter().fold(format!("{node} {verb}"), |text, reason| format!("{text} ({reason})"))
+}
+
+impl Judged for LockInfo {
+    const KIND: Kind = Kind::Lock;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        if let (Some(holder), Some(waiter)) = (self.holders.first(), self.waiters.first())
+            && found.has_lasted(waiter.holder.since, LONG_WAIT)
+        {
+            let message = format!("keeps {} waiting; {} holds it", waiter.holder.node, holder.holder.node);
+            found.add(Cause::LongWait, waiter.holder.since, message);
+        }
+    }
+}
+
+impl Judged for GroupInfo {
+    const KIND: Kind = Kind::Group;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        let unready =
+            || self.members.iter().filter(|member| !member.ready && member.status == Status::Active);
+        if let Some(first) = unready().next() {
+            let (count, members) = (unready().count(), counted(self.members.len() as u64, "member"));
+            let state = if first.state.is_empty() { String::new() } else { format!(": {}", first.state) };
+            let message = format!("has {count} of {members} not ready, such as {}{state}", first.node);
+            // A standby is not ready either, so a group is in trouble only if no member serves.
+            let is_served = self.members.iter().any(|member| member.is_available());
+            found.add(if is_served { Cause::PartlyReady } else { Cause::NotReady }, None, message);
+        }
+    }
+}
+
+impl Judged for PartitionsInfo {
+    const KIND: Kind = Kind::Partitions;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        if self.members.is_empty() {
+            return found.add(Cause::NoMember, None, "have no member, so none of them runs".to_owned());
+        }
+        let is_member = |node: &str| self.members.binary_search_by(|it| it.node.as_str().cmp(node)).is_ok();
+        let absent = || self.owners.iter().filter(|owner| !is_member(&owner.node));
+        let orphaned: usize = absent().map(|owner| owner.assigned.len() + owner.revoking.len()).sum();
+        let why = match absent().next() {
+            Some(owner) => format!("{} is gone", owner.node),
+            None if self.members.iter().any(|member| member.is_available()) => {
+                "no member has taken them".into()
+            }
+            None => "each member is drained or not ready".into(),
+        };
+        let idle = orphaned + self.unassigned.len();
+        if idle > 0 {
+            found.add(
+                Cause::Incomplete,
+                None,
+                format!("have {idle} of {} without a live owner: {why}", self.count),
+            );
+        }
+    }
+}
+
+impl Judged for (Backlog, Samples) {
+    const KIND: Kind = Kind::WorkSet;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        let (Backlog { ready, claimed, dead, since, workers, paused, .. }, samples) = (self.0, &self.1);
+        if samples.has_unreadable_settings {
+            found.add(Cause::Unreadable, None, "has unreadable settings, so no worker claims".to_owned());
+        }
+        if paused {
+            found.add(Cause::Paused, None, format!("is paused, with {}", counted(ready, "ready item")));
+        } else if workers == 0 && ready + claimed > 0 {
+            let items = counted(ready + claimed, "open item");
+            found.add(Cause::NoWorker, since, format!("has {items} and no worker"));
+        } else if found.has_lasted(since, LONG_WAIT) {
+            let (items, workers) = (counted(ready, "ready item"), counted(workers, "worker"));
+            found.add(
+                Cause::Behind,
+                since,
+                format!("is behind, with {items}, {claimed} running and {workers}"),
+            );
+        }
+        if let Some((Sample { id, reason }, failures)) = &samples.delayed
+            && *failures >= STREAK.into()
+        {
+            let message = format!("has an item that has failed {failures} times, {}: {reason}", id.as_str());
+            found.add(Cause::Retrying, None, message);
+        }
+        if dead > 0 {
+            let example =
+                samples.dead.as_ref().map(|it| format!(", such as {}: {}", it.id.as_str(), it.reason));
+            let message = format!("has {}{}", counted(dead, "dead letter"), example.unwrap_or_default());
+            found.add(Cause::DeadLetters, None, message);
+        }
+    }
+}
+
+impl Judged for JobInfo {
+    const KIND: Kind = Kind::Job;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        if self.paused {
+            return found.add(Cause::Paused, self.pause.as_ref().map(|it| it.since), "is paused".to_owned());
+        }
+        if found.has_lasted(self.begin_by, MINUTE) {
+            let (cause, message) = match &self.holder {
+                Some(it) if self.running => {
+                    (Cause::Overrunning, format!("still runs on {}, past its next time", it.node))
+                }
+                Some(it) => {
+                    (Cause::Overdue, format!("is overdue: {} has the job, and has not begun", it.node))
+                }
+                None => (Cause::Overdue, "is overdue: no node has the job".to_owned()),
+            };
+            found.add(cause, self.next_due, message);
+        }
+        // A job that always fails is a problem also during its next run.
+        let Some(run) = self.history.get(usize::from(self.running)) else { return };
+        if let Some(reason) = &run.failure {
+            found.add(Cause::Failed, run.finished, format!("has failed on {}: {reason}", run.node));
+        } else if run.finished.is_none() {
+            found.add(Cause::CutShort, None, format!("was cut short on {}", run.node));
+        }
+    }
+}
+
+impl Judged for ProcessInfo {
+    const KIND: Kind = Kind::Node;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        if !self.reports {
+            let message = "runs an earlier release, which does not report its tasks";
+            found.add(Cause::NotReporting, None, message.to_owned());
+        }
+        for task in &self.tasks {
+            let (cause, what) = match task.state {
+                TaskState::Standby | TaskState::Starting | TaskState::Running => continue,
+                TaskState::Restarted => (Cause::Restarted, "has restarted"),
+                TaskState::Unfit => (Cause::Unfit, "is unfit for"),
+                TaskState::HeldBack => (Cause::HeldBack, "keeps failing at"),
+                TaskState::Stalled => (Cause::Stalled, "is stalled at"),
+                TaskState::Failing => (Cause::Failing, "is failing at"),
+            };
+            let message =
+                task.reason.iter().fold(format!("{what} {}", task.name), |it, why| format!("{it}: {why}"));
+            found.add(cause, task.since, message);
+        }
+    }
+}
+
+impl Judged for NodeInfo {
+    const KIND: Kind = Kind::Node;
+
+    fn judge(&self, found: &mut Findings<'_>) {
+        let now = found.now;
+        found.problems.extend(self.processes.iter().flat_map(|process| process.problems(&process.node, now)));
+    }
+}
+
+fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

@@ -1,0 +1,167 @@
+//! A way in which a platform fails to do its work. `crate::inspect` has the rules that find them.
+
+use std::fmt;
+
+use serde::{Serialize, Serializer};
+
+use crate::error::{Error, ErrorKind};
+use crate::session::Kind;
+use crate::time::Timestamp;
+use crate::visible::Visible;
+
+/// Something that an operator should know. The [guide](crate::guide::problems) lists all causes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Problem {
+    /// How bad it is. That follows from the cause.
+    pub severity: Severity,
+    /// What is wrong, for programs.
+    pub cause: Cause,
+    /// The kind of the thing that has the problem; `None` for the namespace as a whole.
+    pub kind: Option<Kind>,
+    /// The name of that thing, or of the namespace.
+    pub name: String,
+    /// What is wrong, for people. It continues a sentence that begins with the name, and may quote
+    /// stored text.
+    pub message: String,
+    /// Since when it is so, if the store shows that.
+    pub since: Option<Timestamp>,
+}
+
+impl Problem {
+    pub(crate) fn new(kind: Option<Kind>, name: &str, cause: Cause, message: String) -> Self {
+        Self { severity: cause.severity(), cause, kind, name: name.to_owned(), message, since: None }
+    }
+
+    /// Returns the problem behind a report that has failed with `error`. Returns `None` if the
+    /// error says nothing about the thing, as in an outage.
+    #[must_use]
+    pub fn of_error(kind: Kind, name: &str, error: &Error) -> Option<Self> {
+        matches!(error.kind(), ErrorKind::Corrupt | ErrorKind::TypeMismatch)
+            .then(|| Self::new(Some(kind), name, Cause::Unreadable, format!("is unreadable: {error}")))
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = self.kind.map_or_else(|| "namespace".to_owned(), |kind| kind.to_string());
+        write!(f, "{kind} {:?} {}", self.name, Visible(&self.message))
+    }
+}
+
+/// How bad a [`Problem`] is. A greater one is worse.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Severity {
+    /// It is probably meant so, and needs no attention.
+    Notice,
+    /// Work is late or at risk, or a part of it has failed.
+    Warning,
+    /// Work is not being done.
+    Critical,
+}
+
+impl fmt::Display for Severity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Notice => "notice",
+            Self::Warning => "warning",
+            Self::Critical => "critical",
+        })
+    }
+}
+
+/// Defines [`Cause`] from one table of names and severities.
+macro_rules! causes {
+    ($($(#[$doc:meta])* $variant:ident = $name:literal, $severity:ident;)*) => {
+        /// What is wrong. Its text, such as `no-leader`, stands in JSON and in the labels of metrics.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[non_exhaustive]
+        pub enum Cause {
+            $($(#[$doc])* $variant,)*
+        }
+
+        impl Cause {
+            /// All of them.
+            pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
+
+            /// The severity of each problem with this cause.
+            #[must_use]
+            pub fn severity(self) -> Severity {
+                match self {
+                    $(Self::$variant => Severity::$severity,)*
+                }
+            }
+        }
+
+        impl fmt::Display for Cause {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.pad(match self {
+                    $(Self::$variant => $name,)*
+                })
+            }
+        }
+    };
+}
+
+causes! {
+    /// The leader has vanished, failed or been drained, and no node stands.
+    NoLeader = "no-leader", Critical;
+    /// Candidates stand, and none leads.
+    Electing = "electing", Warning;
+    /// The last three leaders have failed or vanished within ten minutes.
+    Unstable = "unstable", Warning;
+    /// The leader has resigned in good order, and no node stands.
+    Vacant = "vacant", Notice;
+    /// The first waiter of a lock has waited for five minutes.
+    LongWait = "long-wait", Warning;
+    /// Partitions have no member.
+    NoMember = "no-member", Critical;
+    /// A partition has no live owner.
+    Incomplete = "incomplete", Warning;
+    /// No member of a group is ready.
+    NotReady = "not-ready", Warning;
+    /// A member of a group is not ready, but another one is.
+    PartlyReady = "partly-ready", Notice;
+    /// A work-set has open items and no worker.
+    NoWorker = "no-worker", Critical;
+    /// An item has been ready for five minutes.
+    Behind = "behind", Warning;
+    /// An item has failed three times, and waits for its next attempt.
+    Retrying = "retrying", Warning;
+    /// A work-set has dead letters.
+    DeadLetters = "dead-letters", Warning;
+    /// An operator has paused a work-set or a job.
+    Paused = "paused", Notice;
+    /// The time of a job has been over for a minute, and no node has begun the run.
+    Overdue = "overdue", Critical;
+    /// The run of a job goes on a minute beyond the time of the next one.
+    Overrunning = "overrunning", Warning;
+    /// The last run of a job has failed.
+    Failed = "failed", Critical;
+    /// The last run of a job has no end, because its node died or stopped.
+    CutShort = "cut-short", Warning;
+    /// A task reports [`Failing`](super::TaskState::Failing).
+    Failing = "failing", Critical;
+    /// A task reports [`Restarted`](super::TaskState::Restarted).
+    Restarted = "restarted", Warning;
+    /// A task reports [`Unfit`](super::TaskState::Unfit).
+    Unfit = "unfit", Warning;
+    /// A task reports [`HeldBack`](super::TaskState::HeldBack).
+    HeldBack = "held-back", Warning;
+    /// A task reports [`Stalled`](super::TaskState::Stalled).
+    Stalled = "stalled", Warning;
+    /// A node runs a release that reports no tasks, so their problems do not show.
+    NotReporting = "not-reporting", Notice;
+    /// A stored record cannot be read.
+    Unreadable = "unreadable", Critical;
+    /// The store holds back new grants.
+    Recovering = "recovering", Warning;
+}
+
+impl Serialize for Cause {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}

@@ -1,0 +1,310 @@
+//! Finds dead letters by reason and age, and redrives or deletes them.
+//!
+//! A scan pages through `dead` by name, one request at a time. Some stores have no index by age, so
+//! a page in that order would make them sort the whole collection. The entries repeat the reason and
+//! the time, and the scan reads no item. It takes no lock and writes nothing.
+//!
+//! The scan only nominates items. The edit judges each item again, and requires it to be unchanged.
+//! So an item that was redriven meanwhile is never deleted.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde::Serialize;
+use wildmatch::WildMatch;
+
+use super::WorkSet;
+use super::record::{Keys, Letter, Record, Stage};
+use super::report::{ItemInfo, by_id, dead_items};
+use super::state::Edit;
+use crate::error::{Effect, Error, ErrorKind};
+use crate::names::Name;
+use crate::report::{Paged, Reading};
+use crate::spi::{Entry, Page};
+use crate::time::Timestamp;
+
+/// Chooses among the dead letters of a work-set. A new filter chooses all, and each method narrows it.
+///
+/// ```
+/// # use std::sync::Arc;
+/// # use std::time::Duration;
+/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha_core::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// use ha_core::work_set::DeadLetterFilter;
+///
+/// let mails = node.work_set::<u32>("mails")?;
+/// # assert!(mails.add("order-17", &17).await?.is_new());
+/// # assert!(mails.next(1).await?.remove(0).bury("timeout after 5s").await?.is_applied());
+/// let timeouts = DeadLetterFilter::new().reason("timeout*").newer_than(Duration::from_secs(3_600));
+///
+/// for item in node.inspect().dead_letters("mails", &timeouts, None, 20).await?.found.items {
+///     println!("{} failed on {:?}", item.id, item.history[0].node);
+/// }
+/// assert_eq!(mails.redrive_dead_letters(&timeouts).await?, 1);
+/// # Ok(())
+/// # }
+/// ```
+///
+/// An age compares the wall clock of the caller with that of the worker that stored the failure.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[must_use = "a filter does nothing until it is passed to a call"]
+pub struct DeadLetterFilter {
+    condition: Condition,
+    ids: Option<BTreeSet<String>>,
+}
+
+/// What a filter asks of the reason and the age.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Condition {
+    pattern: Option<WildMatch>,
+    /// In lowercase.
+    text: Option<String>,
+    older_than: Option<Duration>,
+    newer_than: Option<Duration>,
+}
+
+impl DeadLetterFilter {
+    /// Creates a filter that chooses all dead letters.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Chooses those whose whole reason matches `pattern`. `*` stands for any text and `?` for one
+    /// character. The letter case counts.
+    pub fn reason(mut self, pattern: &str) -> Self {
+        self.condition.pattern = Some(WildMatch::new(pattern));
+        self
+    }
+
+    /// Chooses those whose reason contains `text`, in any letter case.
+    pub fn reason_contains(mut self, text: &str) -> Self {
+        self.condition.text = Some(text.to_lowercase());
+        self
+    }
+
+    /// Chooses those that died at least `age` before the call.
+    pub fn older_than(mut self, age: Duration) -> Self {
+        self.condition.older_than = Some(age);
+        self
+    }
+
+    /// Chooses those that died less than `age` before the call.
+    pub fn newer_than(mut self, age: Duration) -> Self {
+        self.condition.newer_than = Some(age);
+        self
+    }
+
+    /// Chooses only among these ids.
+    pub fn ids(mut self, ids: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.ids = Some(ids.into_iter().map(Into::into).collect());
+        self
+    }
+}
+
+/// A [`Condition`] at the time of a call.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Selection {
+    condition: Condition,
+    now: Timestamp,
+}
+
+impl Selection {
+    /// Whether `record` is a dead letter that meets the condition.
+    pub(super) fn has(&self, record: &Record<impl Sized>) -> bool {
+        matches!(record.stage, Stage::Dead { at } if self.has_age(at) && self.has_reason(&record.reason))
+    }
+
+    fn has_reason(&self, reason: &str) -> bool {
+        let Condition { pattern, text, .. } = &self.condition;
+        pattern.as_ref().is_none_or(|pattern| pattern.matches(reason))
+            && text.as_ref().is_none_or(|text| reason.to_lowercase().contains(text))
+    }
+
+    fn has_age(&self, at: u64) -> bool {
+        let age = self.now.saturating_since(Timestamp::from_millis(at));
+        self.condition.older_than.is_none_or(|least| age >= least)
+            && self.condition.newer_than.is_none_or(|most| age < most)
+    }
+
+    fn asks_for_age(&self) -> bool {
+        self.condition.older_than.or(self.condition.newer_than).is_some()
+    }
+}
+
+/// A page of the dead letters that a [`DeadLetterFilter`] chooses.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct DeadLetters {
+    /// How many dead letters the filter chooses, on all pages together.
+    pub matching: u64,
+    /// The items of this page, the newest first.
+    pub items: Vec<ItemInfo>,
+    /// What to pass as `after` for the next page; `None` on the last one.
+    pub next: Option<String>,
+}
+
+impl<T> WorkSet<T> {
+    /// [Redrives](Self::redrive) the dead letters that `filter` chooses, and returns their number.
+    ///
+    /// # Guarantees
+    /// An item is changed only if it is a chosen dead letter at that instant. The call visits each
+    /// id once, so it ends although redriven items die again.
+    ///
+    /// # Errors
+    /// As [`redrive`](Self::redrive). After an error, call it again for the rest.
+    ///
+    /// # Cancel safety
+    /// Some of the items may be redriven.
+    pub async fn redrive_dead_letters(&self, filter: &DeadLetterFilter) -> Result<u64, Error> {
+        self.edit_dead_letters("redrive items", filter, Edit::RedriveSelected).await
+    }
+
+    /// Deletes the dead letters that `filter` chooses, and returns their number.
+    ///
+    /// # Guarantees
+    /// As [`redrive_dead_letters`](Self::redrive_dead_letters). Unlike [`remove`](Self::remove), it
+    /// spares an item that another operator has redriven meanwhile.
+    ///
+    /// # Errors
+    /// As [`redrive`](Self::redrive). After an error, call it again for the rest.
+    ///
+    /// # Cancel safety
+    /// Some of the items may be deleted.
+    pub async fn remove_dead_letters(&self, filter: &DeadLetterFilter) -> Result<u64, Error> {
+        self.edit_dead_letters("remove items", filter, Edit::RemoveSelected).await
+    }
+
+    async fn edit_dead_letters(
+        &self,
+        operation: &'static str,
+        filter: &DeadLetterFilter,
+        edit: fn(Selection) -> Edit,
+    ) -> Result<u64, Error> {
+        self.refuse_observer(operation)?;
+        let (reading, keys) = (Reading::begin(self.engine.shared()), self.keys());
+        let mut scan = Scan::new(&reading, &keys, filter);
+        let edit = edit(scan.selection.clone());
+        let apply = async |ids: Vec<Name>| {
+            // An edit makes this process join the work-set.
+            let found =
+                if ids.is_empty() { Vec::new() } else { self.edit(operation, ids, edit.clone()).await? };
+            Ok::<_, Error>(found.iter().flatten().count() as u64)
+        };
+        if let Some(ids) = &filter.ids {
+            return apply(ids.iter().map(|id| Name::parse(id)).collect::<Result<_, _>>()?).await;
+        }
+        let mut count = 0;
+        while !scan.is_done() {
+            let step = async { apply(scan.next().await?.into_iter().map(|it| it.id).collect()).await };
+            count += step.await.map_err(|it| if count > 0 { it.with_effect(Effect::Unknown) } else { it })?;
+        }
+        Ok(count)
+    }
+}
+
+/// Reads the newest `limit` dead letters that `filter` chooses behind the cursor `after`.
+pub(crate) async fn read(
+    reading: &Reading,
+    name: &Name,
+    filter: &DeadLetterFilter,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<DeadLetters, Error> {
+    let (keys, after) = (Keys::new(name), after.map(Position::parse).transpose()?);
+    let limit = limit.clamp(1, Page::MAX_LIMIT);
+    let (mut scan, mut matching, mut newest) = (Scan::new(reading, &keys, filter), 0, Vec::new());
+    while !scan.is_done() {
+        let found = scan.next().await?;
+        matching += found.len() as u64;
+        newest.extend(found.into_iter().filter(|it| after.as_ref().is_none_or(|after| it < after)));
+        newest.sort_unstable_by(|one, other| other.cmp(one));
+        // One more shows whether there is a next page.
+        newest.truncate(limit + 1);
+    }
+    let next = (newest.len() > limit).then(|| newest[limit - 1].cursor());
+    let items = dead_items(reading, &keys, newest.iter().take(limit).map(|it| &it.id).collect()).await?;
+    Ok(DeadLetters { matching, items, next })
+}
+
+/// The place of a dead letter in the order in which the store has received them.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Position {
+    created: u64,
+    id: Name,
+}
+
+impl Position {
+    fn of(letter: &Entry) -> Self {
+        Self { created: letter.created().as_u64(), id: letter.key().name().clone() }
+    }
+
+    fn cursor(&self) -> String {
+        format!("{}/{}", self.created, self.id.as_str())
+    }
+
+    fn parse(cursor: &str) -> Result<Self, Error> {
+        let parse = |(created, id): (&str, &str)| {
+            Some(Self { created: created.parse().ok()?, id: Name::parse(id).ok()? })
+        };
+        cursor.split_once('/').and_then(parse).ok_or_else(|| {
+            Error::new(ErrorKind::InvalidInput, "list dead letters after")
+                .on(format_args!("{cursor:?}"))
+                .because("that is no cursor; pass the `next` of the previous page")
+        })
+    }
+}
+
+/// One pass over the dead letters of a work-set.
+struct Scan<'a> {
+    reading: &'a Reading,
+    keys: &'a Keys,
+    selection: Selection,
+    ids: Option<&'a BTreeSet<String>>,
+    /// `None` behind the last page.
+    page: Option<Page>,
+}
+
+impl<'a> Scan<'a> {
+    fn new(reading: &'a Reading, keys: &'a Keys, filter: &'a DeadLetterFilter) -> Self {
+        let selection = Selection { condition: filter.condition.clone(), now: reading.began() };
+        Self {
+            reading,
+            keys,
+            selection,
+            ids: filter.ids.as_ref(),
+            page: Some(Page::by_name(Page::MAX_LIMIT)),
+        }
+    }
+
+    fn is_done(&self) -> bool {
+        self.page.is_none()
+    }
+
+    /// Returns the chosen dead letters of the next page.
+    async fn next(&mut self) -> Result<Vec<Position>, Error> {
+        let Some(page) = self.page.take() else { return Ok(Vec::new()) };
+        let Paged { items: letters, next } = self.reading.page(&self.keys.dead, page).await?;
+        self.page = next.map(|last| Page::after(Name::internal(last), Page::MAX_LIMIT));
+        let (mut chosen, mut undated) = (Vec::new(), Vec::new());
+        for entry in &letters {
+            let Letter { at, reason } = Letter::decode(entry.value());
+            let is_meant = self.ids.is_none_or(|ids| ids.contains(entry.key().name().as_str()));
+            if !is_meant || !self.selection.has_reason(reason) {
+                continue;
+            }
+            if at.is_none() && self.selection.asks_for_age() {
+                undated.push(Position::of(entry));
+            } else if at.is_none_or(|at| self.selection.has_age(at)) {
+                chosen.push(Position::of(entry));
+            }
+        }
+        // If an earlier release has buried an item, only the item itself has the time.
+        let items = by_id(self.reading, self.keys, undated.iter().map(|it| &it.id).collect()).await?;
+        let selected = items.iter().filter(|item| self.selection.has(&Record::view(item)));
+        let selected: BTreeSet<&Name> = selected.map(|item| item.key().name()).collect();
+        chosen.extend(undated.into_iter().filter(|it| selected.contains(&it.id)));
+        Ok(chosen)
+    }
+}

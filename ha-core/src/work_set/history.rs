@@ -1,0 +1,102 @@
+//! The last attempts at an item that did not complete it.
+//!
+//! The history is a part of the item's [`Record`](super::record::Record), so it costs no request
+//! and ends with the item. It is stored as a JSON array, the newest attempt first.
+
+use serde::{Deserialize, Serialize};
+
+use crate::time::Timestamp;
+
+const ATTEMPTS_MAX: usize = 5;
+/// With the largest payload and headers, an item still fits into an entry.
+const BYTES_MAX: usize = 4 * 1024;
+/// The record keeps more of the latest reason.
+const REASON_CHARS: usize = 200;
+
+/// An attempt that did not complete its item.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PastAttempt {
+    /// How often the item had been claimed, this attempt included.
+    pub number: u32,
+    /// When the attempt ended, or when another worker found it abandoned.
+    pub time: Timestamp,
+    /// The node of the worker. `None` if the worker died, because its name ends with its session.
+    pub node: Option<String>,
+    /// The session of the worker.
+    pub session: String,
+    /// How the attempt ended.
+    pub end: AttemptEnd,
+    /// The first 200 characters of the reason.
+    pub reason: String,
+}
+
+/// How an attempt has ended without completing its item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum AttemptEnd {
+    /// The handler failed, panicked or missed its deadline.
+    Failed,
+    /// The handler asked for a later attempt.
+    Postponed,
+    /// The worker died, or did not settle the claim in time.
+    Abandoned,
+    /// A later release has recorded the attempt.
+    #[serde(other)]
+    Unknown,
+}
+
+/// The worker of an attempt, and when that attempt ended.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Occasion<'a> {
+    pub(super) node: Option<&'a str>,
+    pub(super) session: &'a str,
+    /// In milliseconds since 1970.
+    pub(super) now: u64,
+}
+
+/// The stored form of a history. It is empty for most items, and is parsed only on demand.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct History(pub(super) String);
+
+impl History {
+    /// A history that cannot be read is empty, because no safety rests on it.
+    pub(super) fn attempts(&self) -> Vec<PastAttempt> {
+        if self.0.is_empty() { Vec::new() } else { serde_json::from_str(&self.0).unwrap_or_default() }
+    }
+
+    /// Returns the history with a further attempt, and without those that no longer fit.
+    pub(super) fn with(&self, number: u32, occasion: Occasion<'_>, end: AttemptEnd, reason: &str) -> Self {
+        let latest = PastAttempt {
+            number,
+            time: Timestamp::from_millis(occasion.now),
+            node: occasion.node.map(str::to_owned),
+            session: occasion.session.to_owned(),
+            end,
+            reason: reason.chars().take(REASON_CHARS).collect(),
+        };
+        let attempts: Vec<_> = [latest].into_iter().chain(self.attempts()).take(ATTEMPTS_MAX).collect();
+        let encode = |count| serde_json::to_string(&attempts[..count]).ok();
+        let fitting = (1..=attempts.len()).rev().filter_map(encode).find(|text| text.len() <= BYTES_MAX);
+        Self(fitting.unwrap_or_default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn after_nine_failures(text: &str) -> History {
+        let occasion = Occasion { node: Some(text), session: "s", now: 7 };
+        (1..=9).fold(History::default(), |it, number| it.with(number, occasion, AttemptEnd::Failed, text))
+    }
+
+    #[test]
+    fn the_newest_attempts_stay_within_both_limits() {
+        let numbers = |history: &History| Vec::from_iter(history.attempts().iter().map(|it| it.number));
+        assert_eq!(numbers(&after_nine_failures("timeout")), [9, 8, 7, 6, 5]);
+        let escaped = after_nine_failures(&"\u{1}".repeat(200));
+        assert!(numbers(&escaped) == [9] && escaped.0.len() <= BYTES_MAX);
+    }
+}

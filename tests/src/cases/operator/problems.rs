@@ -1,0 +1,176 @@
+//! The list of problems: each cause shows while it lasts, and no longer.
+//!
+//! The scenarios of `hactl` have the causes that need a frozen process or an earlier release.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use ha_core::Coordinator;
+use ha_core::group::Profile;
+use ha_core::inspect::{Cause, TaskInfo, TaskState};
+use ha_core::job::Schedule;
+use ha_core::spi::Collection;
+use ha_core::steer::Answer;
+use ha_core::work_set::{DeadLetterFilter, Retry};
+
+use crate::cases::common::{COLLECTIONS, EXPIRE, counted_node};
+use crate::faults::Fault;
+use crate::fixtures::{Context, HOUR, Ledger, WallClock, Worker, name, queued};
+use crate::verbs::Verbs;
+
+crate::case::cases! {
+    "problems";
+    of_an_election { guarantee: "G339", needs: [COLLECTIONS] }
+    of_a_work_set { guarantee: "G339", needs: [COLLECTIONS] }
+    of_a_job { guarantee: "G339", needs: [COLLECTIONS] }
+    of_a_lock_a_group_and_partitions { guarantee: "G339", needs: [COLLECTIONS] }
+    a_corrupt_record_hides_no_other_problem { guarantee: "G339", needs: [COLLECTIONS] }
+    a_report_follows_the_tasks_and_is_written_only_after_a_change {
+        guarantee: "G340", needs: [COLLECTIONS, EXPIRE]
+    }
+}
+
+/// Waits until the problems are `expected`: the cause of each one, and words of its message.
+async fn shows(cx: &Context, reader: &Coordinator, expected: &[(Cause, &str)]) {
+    let is_so = async || {
+        let mut found = reader.inspect().problems().await.unwrap().found.problems;
+        // A new store holds back grants at first.
+        found.retain(|problem| problem.cause != Cause::Recovering);
+        let mut pairs = found.iter().zip(expected);
+        found.len() == expected.len()
+            && pairs.all(|(it, (cause, words))| it.cause == *cause && it.to_string().contains(words))
+    };
+    cx.until(&format!("the problems are {expected:?}"), 20, is_so).await;
+}
+
+async fn of_an_election(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let node = clock.node(&cx, "a").await;
+    let lead = async || node.election("e").unwrap().campaign().await.unwrap();
+    lead().await.resign().await.unwrap();
+    shows(&cx, &node, &[(Cause::Vacant, "a has resigned")]).await;
+    assert!(node.inspect().problems().await.unwrap().found.is_well());
+    for _ in 0..3 {
+        lead().await.fail("exit code 3").await.unwrap();
+    }
+    shows(&cx, &node, &[(Cause::NoLeader, r#"election "e" has no leader: a has failed (exit code 3)"#)])
+        .await;
+    let problems = node.inspect().problems().await.unwrap().found;
+    assert!(!problems.is_well());
+    assert!(problems.to_string().contains(r#"cause="no-leader",severity="critical"} 1"#), "{problems}");
+    let _leadership = lead().await;
+    shows(&cx, &node, &[(Cause::Unstable, "exit code 3")]).await;
+    clock.advance(Duration::from_secs(60));
+    shows(&cx, &node, &[]).await;
+}
+
+async fn of_a_work_set(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let node = clock.node(&cx, "a").await;
+    let retry = Retry::default().max_failures(4).backoff(HOUR).backoff_max(HOUR);
+    let work = node.work_set::<u8>("w").unwrap().retry(retry);
+    let fail = async |reason| work.next(1).await.unwrap().remove(0).fail(reason).await.unwrap().is_applied();
+    assert!(work.add("item", &0).await.unwrap().is_new());
+    shows(&cx, &node, &[(Cause::NoWorker, "1 open item")]).await;
+    assert!(fail("first").await);
+    shows(&cx, &node, &[]).await;
+    for _ in 0..2 {
+        clock.advance(HOUR * 2);
+        shows(&cx, &node, &[(Cause::Behind, "1 ready item")]).await;
+        assert!(fail("no route to host").await);
+    }
+    shows(&cx, &node, &[(Cause::Retrying, "failed 3 times, item: no route to host")]).await;
+    clock.advance(HOUR * 2);
+    assert!(fail("gave up").await);
+    shows(&cx, &node, &[(Cause::DeadLetters, "such as item: gave up")]).await;
+    assert_eq!(node.steer().pause("w").await.unwrap(), Answer::Done);
+    assert_eq!(work.redrive_dead_letters(&DeadLetterFilter::new()).await.unwrap(), 1);
+    clock.advance(HOUR);
+    shows(&cx, &node, &[(Cause::Paused, "1 ready item")]).await;
+}
+
+async fn of_a_job(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let node = clock.node(&cx, "a").await;
+    let job = node.job("j", Schedule::every(HOUR).unwrap()).unwrap();
+    job.next().await.unwrap().fail("no such table").await.unwrap();
+    let failed = (Cause::Failed, "on a: no such table");
+    shows(&cx, &node, &[failed]).await;
+    clock.advance(HOUR + HOUR / 2);
+    shows(&cx, &node, &[(Cause::Overdue, "no node has the job"), failed]).await;
+    let run = job.next().await.unwrap();
+    clock.advance(HOUR);
+    shows(&cx, &node, &[failed, (Cause::Overrunning, "still runs on a")]).await;
+    run.finish().await.unwrap();
+    drop(job.next().await.unwrap());
+    shows(&cx, &node, &[(Cause::CutShort, "on a")]).await;
+    clock.advance(HOUR);
+    job.begin_if_due().await.unwrap().unwrap().finish().await.unwrap();
+    // A crontab may come at any time in the next interval.
+    clock.advance(HOUR);
+    shows(&cx, &node, &[]).await;
+    clock.advance(HOUR);
+    shows(&cx, &node, &[(Cause::Overdue, "")]).await;
+}
+
+async fn of_a_lock_a_group_and_partitions(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let (a, b) = (clock.node(&cx, "a").await, clock.node(&cx, "b").await);
+    let (guard, mutex) = (a.mutex("m").unwrap().acquire().await.unwrap(), b.mutex("m").unwrap());
+    let waiter = tokio::spawn(async move { drop(mutex.acquire().await) });
+    queued(&cx, &*cx.observer().await, "m", 2).await;
+    shows(&cx, &a, &[]).await;
+    clock.advance(Duration::from_secs(300));
+    shows(&cx, &a, &[(Cause::LongWait, "keeps b waiting; a holds it")]).await;
+    guard.release().await.unwrap();
+    waiter.await.unwrap();
+
+    let member = b.group("g").unwrap().join(Profile::new().ready(false).state("loading")).await.unwrap();
+    shows(&cx, &a, &[(Cause::NotReady, "b: loading")]).await;
+    let _other = a.group("g").unwrap().join(Profile::new()).await.unwrap();
+    shows(&cx, &a, &[(Cause::PartlyReady, "1 of 2 members")]).await;
+    member.set_ready(true).await.unwrap();
+
+    let ledger = Ledger::new();
+    let worker = Worker::start(&ledger, &b, b.partitions("p", 2).unwrap());
+    ledger.until(&cx, ["b"], [2]).await;
+    shows(&cx, &a, &[]).await;
+    assert_eq!(a.steer().drain("b").await.unwrap(), Answer::Done);
+    shows(&cx, &a, &[(Cause::Incomplete, "2 of 2")]).await;
+    worker.stop().await;
+    shows(&cx, &a, &[(Cause::NoMember, "none of them runs")]).await;
+}
+
+async fn a_corrupt_record_hides_no_other_problem(cx: Context) {
+    let node = cx.node("a").await;
+    let leader = Collection::parse(&["election", "e", "record"]).unwrap().key(name("leader"));
+    cx.session().await.put(&leader, "?").await;
+    assert!(node.work_set("w").unwrap().add("item", &0).await.unwrap().is_new());
+    shows(&cx, &node, &[(Cause::Unreadable, "leader"), (Cause::NoWorker, "")]).await;
+}
+
+async fn a_report_follows_the_tasks_and_is_written_only_after_a_change(cx: Context) {
+    let ((node, requests), operator) = (counted_node(&cx, "a").await, cx.operator().await);
+    let states = [TaskState::Failing, TaskState::Restarted, TaskState::Unfit, TaskState::HeldBack];
+    let tasks = Arc::new(Mutex::new(states.map(|it| TaskInfo::new("bot", it).because("exit 3")).to_vec()));
+    let (reporter, source) = (node.clone(), Arc::clone(&tasks));
+    let reporting =
+        tokio::spawn(async move { reporter.report_tasks(|| source.lock().unwrap().clone()).await });
+    let causes = [Cause::Failing, Cause::Restarted, Cause::Unfit, Cause::HeldBack];
+    shows(&cx, &operator, &causes.map(|cause| (cause, "bot: exit 3"))).await;
+
+    *tasks.lock().unwrap() = vec![TaskInfo::new("packs", TaskState::Stalled)];
+    shows(&cx, &operator, &[(Cause::Stalled, r#"node "a" is stalled at packs"#)]).await;
+    let before = requests.others();
+    tokio::time::sleep(Duration::from_millis(1_200)).await;
+    assert_eq!(requests.others(), before, "an unchanged report is written again");
+
+    let entries = async || cx.observer().await.all(&Collection::parse(&["_ha", "nodes", "a"]).unwrap()).await;
+    let first = entries().await[1].owner().unwrap().clone();
+    cx.inject(Fault::Expire(first.clone())).await;
+    let is_renewed = async || entries().await.get(1).is_some_and(|report| report.owner() != Some(&first));
+    cx.until("the next session reports", 100, is_renewed).await;
+    node.shutdown(cx.ttl() * 10).await.unwrap();
+    reporting.await.unwrap().unwrap();
+    shows(&cx, &operator, &[]).await;
+}
