@@ -126,7 +126,7 @@ function askForToken(action, problem) {
   open("Log in", content, [closeButton("Back"), h("button.primary", null, "Log in")], async () => {
     const token = dialog.querySelector("input")?.value.trim() ?? "";
     if (!/^[!-~]+$/.test(token)) return askForToken(action, "a token has only visible characters of ASCII");
-    const { status, body } = await post("login", {}, token);
+    const { status, body } = await post("login", {}, { token });
     if (status !== 204) return askForToken(action, body.error);
     sessionStorage.setItem(TOKEN, token);
     lookAgain();
@@ -151,7 +151,9 @@ async function perform(action) {
   const attempt = { action, at: now(), answer: "pending" };
   attempts.unshift(attempt);
   show(attempt);
-  const { status, body } = await post("actions", action.request, sessionStorage.getItem(TOKEN) ?? "");
+  const { status, body } = await post("actions", action.request, {
+    token: sessionStorage.getItem(TOKEN) ?? "",
+  });
   // The console rejects a request before it acts. Any other failure may have come afterwards.
   const isRejected = status >= 400 && status < 500;
   Object.assign(

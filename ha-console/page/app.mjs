@@ -6,7 +6,7 @@
 
 import { loginButton, takeTokenFromLink } from "./actions.mjs";
 import { h, render, visible } from "./dom.mjs";
-import { findings } from "./findings.mjs";
+import { findings, needsAttention } from "./findings.mjs";
 import { clock, number } from "./format.mjs";
 import { connection, endOfView, follow, knowledge, now, platform } from "./live.mjs";
 import { empty, heading } from "./parts.mjs";
@@ -58,8 +58,8 @@ function draw() {
 
 function drawPage() {
   if (!platform) {
-    const text = connection.hasFailed
-      ? "The console gives no answer. This page keeps trying."
+    const text = connection.failure
+      ? `The console gives no answer (${connection.failure}). This page keeps trying.`
       : "Connecting…";
     return render(root, h("main", null, empty(text)));
   }
@@ -73,7 +73,7 @@ function drawPage() {
     view(kind, found),
   );
   render(root, topBar(), navigation(path, found), h("main", { tabindex: -1 }, notice(), content));
-  const problems = found.filter(({ tone }) => tone === "bad" || tone === "warn").length;
+  const problems = found.filter(needsAttention).length;
   const title = name || (kind ? KINDS[kind].title : path && "Timeline") || "Overview";
   document.title = visible(`${problems > 0 ? `(${problems}) ` : ""}${title} · ${platform.last.namespace}`);
   endOfView();
@@ -151,8 +151,11 @@ const banner = (title, text) => h("p.notice", { role: "alert" }, h("strong", nul
 function notice() {
   const { frame, is_recovering: isRecovering } = platform.last;
   if (!connection.isOpen) {
-    const title = connection.hasFailed ? "The console gives no answer." : "Connecting again.";
-    return banner(title, `This page shows the state of ${clock(now())}, and keeps trying.`);
+    const title = connection.failure ? "The console gives no answer." : "Connecting again.";
+    return banner(title, [
+      `This page shows the state of ${clock(now())}, and keeps trying.`,
+      h("small", null, connection.failure),
+    ]);
   }
   const away = ALL_KINDS.filter((kind) => knowledge(kind) === "unknown");
   if (away.length > 0) {
@@ -196,7 +199,8 @@ function moveRow(step) {
 function onKey(event) {
   const { key, target } = event;
   if (key === "Escape" && target instanceof HTMLInputElement && root.contains(target)) target.blur();
-  const isTyping = target instanceof HTMLInputElement || document.querySelector("dialog[open]");
+  const isField = target instanceof HTMLInputElement && target.type !== "checkbox";
+  const isTyping = isField || document.querySelector("dialog[open]");
   if (!platform || isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   const paths = new Map([
     ["o", ""],
@@ -236,6 +240,7 @@ function onNavigation(event) {
   });
 }
 
+root.replaceChildren();
 const theme = localStorage.getItem(THEME);
 if (theme) document.documentElement.dataset.theme = theme;
 takeTokenFromLink();

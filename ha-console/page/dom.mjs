@@ -143,6 +143,7 @@ function setProperty(element, name, value) {
   if (name.startsWith("on")) Reflect.set(element, name, typeof value === "function" ? value : null);
   // The policy of the page forbids the attribute `style`, and allows this way.
   else if (name === "style") /** @type {HTMLElement} */ (element).style.cssText = String(value ?? "");
+  else if (name === "checked") Reflect.set(element, name, Boolean(value));
   else if (name === "value") Reflect.set(element, name, value ?? "");
   else if (value === null || value === undefined || value === false) element.removeAttribute(name);
   else element.setAttribute(name, value === true ? "" : String(value));

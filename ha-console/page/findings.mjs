@@ -1,102 +1,51 @@
-// Judges each thing, and so answers "is all well?". The README lists these rules.
+// Collects the problems of all things, and so answers "is all well?". The rules are in `ha-core`.
 
 /** @import { Tone } from "./parts.mjs" */
-/** @import { Election, Group, Job, Kind, Lock, Partitions, Run, WorkSet } from "./types.mjs" */
+/** @import { Election, Group, Job, Judged, Kind, Lock, Partitions, Problem, Run, WorkSet } from "./types.mjs" */
 
-import { MINUTE, SECOND, counted, isOf, machineOf, number, span } from "./format.mjs";
+import { MINUTE, SECOND, isOf, machineOf, number, span, withoutColours } from "./format.mjs";
 import { asOf, knowledge, now, platform } from "./live.mjs";
-import { memberState } from "./parts.mjs";
+import { toneOfProblem } from "./parts.mjs";
 
-/** A wait that is longer than this deserves a look: for a lock, or of an item for a worker. */
-const LONG_WAIT = 5 * MINUTE;
-/** A job may begin this much after its time. */
-const LATE = MINUTE;
 /** A node that has left is shown for so long. */
 const MISSED_FOR = 5 * MINUTE;
 
-/** @typedef {[tone: Tone, state: string, explanation?: string]} Verdict With an explanation, the overview lists it. */
+/** @typedef {[tone: Tone, state: string]} Verdict */
 /** @typedef {{tone: Tone, kind: Kind, name: string, text: string}} Finding */
 
+/** The state of a thing that has a problem. @type {(thing: Judged) => Verdict | undefined} */
+export function worstProblem({ problems: [worst] }) {
+  return worst && [toneOfProblem(worst), worst.cause.replaceAll("-", " ")];
+}
+
 /** @type {(election: Election) => Verdict} */
-export function judgeElection({ leader, candidates, last_term: last }) {
-  if (leader) return ["good", "has a leader"];
-  const vanished = typeof last === "object" && last?.vanished?.node;
-  if (candidates.length > 0)
-    return ["warn", "electing", `has no leader yet; ${counted(candidates.length, "candidate")}`];
-  if (vanished) return ["bad", "no leader", `has no leader: ${vanished} has vanished, and no node stands`];
-  // The store keeps an election for good, also one that no service uses any more.
-  return ["idle", "vacant", "is vacant: its last leader has resigned, and no node stands"];
+export function judgeElection(election) {
+  return worstProblem(election) ?? (election.leader ? ["good", "has a leader"] : ["info", "changing"]);
 }
 
 /** @type {(lock: Lock) => Verdict} */
-export function judgeLock({ holders, waiters }) {
-  if (waiters.length === 0) return ["good", "held"];
-  const [state, waited] = [
-    `${number(waiters.length)} waiting`,
-    asOf("lock") - (waiters[0].since ?? Infinity),
-  ];
-  if (waited < LONG_WAIT) return ["info", state];
-  return [
-    "warn",
-    state,
-    `has kept ${waiters[0].node} waiting for ${span(waited)}; ${holders[0]?.node} holds it`,
-  ];
+export function judgeLock(lock) {
+  if (lock.waiters.length === 0) return ["good", "held"];
+  return [worstProblem(lock)?.[0] ?? "info", `${number(lock.waiters.length)} waiting`];
 }
 
 /** @type {(partitions: Partitions) => Verdict} */
-export function judgePartitions({ count, members, owners, unassigned }) {
-  const present = new Set(members.map(({ node }) => node));
-  const absent = owners.filter(({ node }) => !present.has(node));
-  const idle = absent.reduce((sum, owner) => sum + owner.assigned.length + owner.revoking.length, unassigned);
-  if (members.length === 0) return ["bad", "no member", "have no member, so none of them runs"];
-  if (idle > 0)
-    return ["warn", "incomplete", `have ${number(idle)} of ${number(count)} without a live owner`];
-  return owners.some(({ revoking }) => revoking.length > 0) ? ["info", "moving"] : ["good", "assigned"];
+export function judgePartitions(partitions) {
+  const isMoving = partitions.owners.some(({ revoking }) => revoking.length > 0);
+  return worstProblem(partitions) ?? (isMoving ? ["info", "moving"] : ["good", "assigned"]);
 }
 
 /** @type {(workSet: WorkSet) => Verdict} */
-export function judgeWorkSet({ paused, ready, claimed, dead, since, workers }) {
-  const waited = asOf("work-set") - (since ?? Infinity);
-  const letters = dead > 0 ? `; it has ${counted(dead, "dead letter")}` : "";
-  if (paused)
-    return [
-      dead > 0 ? "warn" : "info",
-      "paused",
-      `is paused, with ${counted(ready, "ready item")}${letters}`,
-    ];
-  if (workers === 0 && ready + claimed > 0) {
-    return ["bad", "no worker", `has ${counted(ready + claimed, "open item")} and no worker${letters}`];
-  }
-  if (waited >= LONG_WAIT)
-    return ["warn", "behind", `has an item that has waited for ${span(waited)}${letters}`];
-  if (dead > 0) return ["warn", "dead letters", `has ${counted(dead, "dead letter")}`];
-  return ready + claimed > 0 ? ["good", "working"] : ["good", "idle"];
-}
-
-/** When the page first saw each report. @type {WeakMap<Job, number>} */
-const seenAt = new WeakMap();
-
-/**
- * A report takes several requests. A run that ends between two of them looks cut short, until the
- * next report.
- * @param {Job} job
- */
-function hasLasted(job) {
-  if (!seenAt.has(job)) seenAt.set(job, now());
-  return now() - (seenAt.get(job) ?? 0) >= 2 * SECOND;
+export function judgeWorkSet(workSet) {
+  const worst = worstProblem(workSet);
+  if (worst && workSet.paused) return [worst[0], "paused"];
+  return worst ?? ["good", workSet.ready + workSet.claimed > 0 ? "working" : "idle"];
 }
 
 /** @type {(job: Job) => Verdict} */
 export function judgeJob(job) {
-  const ended = job.history.at(job.running ? 1 : 0);
-  const late = asOf("job") - (job.next_due ?? Infinity);
-  if (job.paused) return ["info", "paused", "is paused"];
-  if (job.running) return ["good", "running"];
-  if (late > LATE) return ["bad", "overdue", `is overdue by ${span(late)}`];
-  if (ended?.failure !== undefined) return ["bad", "failed", `has failed on ${ended.node}: ${ended.failure}`];
-  if (ended && !ended.finished)
-    return hasLasted(job) ? ["warn", "cut short", `was cut short on ${ended.node}`] : ["idle", "ending"];
-  return job.request ? ["info", "requested"] : ["good", "scheduled"];
+  if (job.running) return [worstProblem(job)?.[0] ?? "good", "running"];
+  return worstProblem(job) ?? (job.request ? ["info", "requested"] : ["good", "scheduled"]);
 }
 
 /** @type {(run: Run, isRunning: boolean) => [Tone, string]} */
@@ -107,10 +56,8 @@ export function judgeRun(run, isRunning) {
 }
 
 /** @type {(group: Group) => Verdict} */
-export function judgeGroup({ members }) {
-  const unready = members.filter((member) => memberState(member)[0] === "warn").length;
-  if (unready === 0) return members.length > 0 ? ["good", "ready"] : ["idle", "empty"];
-  return ["warn", "not ready", `has ${number(unready)} of ${counted(members.length, "member")} not ready`];
+export function judgeGroup(group) {
+  return worstProblem(group) ?? (group.members.length > 0 ? ["good", "ready"] : ["idle", "empty"]);
 }
 
 /**
@@ -135,7 +82,8 @@ export function departures() {
 }
 
 /**
- * A process that ends is routine, so only a whole machine that is gone is a warning.
+ * What the rules cannot see: the store keeps nothing of a node that is gone. A process that ends is
+ * routine, so only a whole machine is a warning.
  * @returns {Finding[]}
  */
 function aboutNodes() {
@@ -164,25 +112,22 @@ function aboutNodes() {
   return [...found.values()];
 }
 
-/** All that deserves attention, the worst first. A kind that is unknown has no findings. */
+/** @type {(problem: Problem) => Finding} */
+function describe(problem) {
+  const { kind, name, message, since } = problem;
+  const age = since === null ? "" : ` (for ${span(asOf(kind) - since)})`;
+  return { tone: toneOfProblem(problem), kind, name, text: withoutColours(message) + age };
+}
+
+/** @type {(finding: Finding) => boolean} */
+export const needsAttention = ({ tone }) => tone === "bad" || tone === "warn";
+
+/** All that an operator should know, the worst first. A kind that is unknown has no findings. */
 export function findings() {
   const found = aboutNodes();
-  /** @type {<T>(kind: Kind, things: Map<string, T>, judge: (report: T) => Verdict) => void} */
-  const add = (kind, things, judge) => {
-    for (const [name, report] of things) {
-      const [tone, , text] = judge(report);
-      if (text) found.push({ tone, kind, name, text });
-    }
-  };
-  const { things, unreadable } = platform;
-  add("election", things.election, judgeElection);
-  add("partitions", things.partitions, judgePartitions);
-  add("work-set", things["work-set"], judgeWorkSet);
-  add("job", things.job, judgeJob);
-  add("lock", things.lock, judgeLock);
-  add("group", things.group, judgeGroup);
-  for (const [kind, name, error] of unreadable.values())
-    found.push({ tone: "bad", kind, name, text: `is unreadable: ${error}` });
+  for (const things of [...Object.values(platform.things), platform.unreadable]) {
+    for (const { problems } of things.values()) for (const problem of problems) found.push(describe(problem));
+  }
   const order = ["bad", "warn", "info", "idle"];
   const known = found.filter(({ kind }) => knowledge(kind) !== "unknown");
   return known.toSorted((one, other) => order.indexOf(one.tone) - order.indexOf(other.tone));

@@ -47,6 +47,13 @@ export function dateAndClock(time) {
   return `${date.getFullYear()}-${twoDigits(date.getMonth() + 1)}-${twoDigits(date.getDate())} ${clock(time)}`;
 }
 
+/** Removes the sequences that colour a text on a terminal. @param {string} text */
+export function withoutColours(text) {
+  const [first, ...others] = text.split("\u001b[");
+  const plain = others.map((piece) => /^[\d;:]*[mK](.*)/s.exec(piece)?.[1] ?? `\u001b[${piece}`);
+  return first + plain.join("");
+}
+
 /** @param {number} perSecond */
 export function rate(perSecond) {
   return `${perSecond >= 10 || perSecond === 0 ? number(Math.round(perSecond)) : perSecond.toFixed(1)}/s`;

@@ -1,12 +1,14 @@
-// What the page knows of the platform. It follows the stream of the console, and asks for items.
+// What the page knows of the platform. It polls the console for frames, and asks for items.
 
-/** @import { Change, Gap, Kind, Message, Reports, WorkSet } from "./types.mjs" */
+/** @import { Change, Gap, Kind, Message, Reports, Unreadable, WorkSet } from "./types.mjs" */
 
 import { MINUTE, SECOND, isOf, sorted } from "./format.mjs";
 
-/** The console sends a frame each second. After this long without one, it counts as gone. */
+/** The pause between a frame and the next request. */
+const PAUSE = 400;
+/** After this long without a frame, the console counts as gone. */
 const SILENCE = 4 * SECOND;
-/** A browser has six connections to a host, so a tab that stays hidden gives its stream up. */
+/** A tab that stays hidden stops polling, so that the console stops reading for it. */
 const HIDDEN_FOR = 30 * SECOND;
 export const SAMPLED_FOR = 5 * MINUTE;
 
@@ -23,7 +25,7 @@ class Picture {
     group: new Map(),
     slots: new Map(),
   };
-  /** The errors of records that cannot be read. @type {Map<string, [Kind, string, string]>} */
+  /** The things whose records cannot be read. @type {Map<string, Unreadable>} */
   unreadable = new Map();
   /** Oldest first. @type {Change[]} */
   changes = [];
@@ -71,7 +73,7 @@ class Picture {
     const before = things.size;
     this.unreadable.delete(`${kind} ${name}`);
     if (report && "unreadable" in report) {
-      this.unreadable.set(`${kind} ${name}`, [kind, name, String(report.unreadable)]);
+      this.unreadable.set(`${kind} ${name}`, /** @type {Unreadable} */ (report));
     }
     if (report && !("unreadable" in report)) things.set(name, report);
     else things.delete(name);
@@ -82,14 +84,15 @@ class Picture {
 /** The views run only once there is a picture. @type {Picture} */
 export let platform;
 
-export const connection = { isOpen: false, hasFailed: false, heardAt: 0 };
+/** `failure` says why the last request for a frame has failed. */
+export const connection = { isOpen: false, failure: "", heardAt: 0 };
 
 /** @typedef {{at: number, ready: number, ended: number, total: number}} Sample */
 /** @type {Map<string, Sample[]>} */
 export const samples = new Map();
 
-/** @type {EventSource | undefined} */
-let source;
+/** @type {AbortController | undefined} */
+let polling;
 /** @type {() => void} */
 let notify;
 let hiddenAt = 0;
@@ -102,44 +105,57 @@ export function follow(onChange) {
     if (!document.hidden) supervise();
   });
   setInterval(supervise, SECOND);
-  connect();
+  void connect();
 }
 
 function supervise() {
   const isResting = document.hidden && performance.now() - hiddenAt > HIDDEN_FOR;
-  if (source && isResting) disconnect(false);
-  else if (source && performance.now() - connection.heardAt > SILENCE) disconnect(true);
-  else if (!source && !isResting) connect();
+  if (polling && isResting) disconnect("");
+  else if (polling && performance.now() - connection.heardAt > SILENCE) disconnect("its answer is late");
+  else if (!polling && !isResting) void connect();
   notify();
 }
 
-function connect() {
+/** Polls until a request fails. Its frame may be lost, so the next connection begins anew. */
+async function connect() {
   /** The old picture stays until the new one is whole. @type {Picture | undefined} */
   let fresh;
+  polling = new AbortController();
+  const { signal } = polling;
   connection.heardAt = performance.now();
-  source = new EventSource(new URL("api/events", import.meta.url));
-  source.addEventListener("error", () => disconnect(true));
-  source.addEventListener("message", (event) => {
-    /** @type {Message} */
-    const message = JSON.parse(event.data);
-    connection.heardAt = performance.now();
-    fresh ??= new Picture(message);
-    fresh.apply(message);
-    if (fresh !== platform && !message.frame.is_complete) return;
-    platform = fresh;
-    Object.assign(connection, { isOpen: true, hasFailed: false });
-    sampleWorkSets();
-    notify();
-  });
+  while (!signal.aborted) {
+    const { status, body } = await post("frame", { browser: fresh?.last.browser }, { signal });
+    if (signal.aborted) return;
+    if (status !== 200 || !body.frame) return disconnect(body.error);
+    fresh = receive(fresh, body);
+    if (fresh.last.frame.is_complete) await new Promise((resolve) => setTimeout(resolve, PAUSE));
+  }
 }
 
-/** @param {boolean} hasFailed */
-function disconnect(hasFailed) {
-  source?.close();
-  source = undefined;
-  reported = "";
+/**
+ * Returns the picture with `message`. That is a new one if the console has forgotten this page.
+ * @param {Picture | undefined} before
+ * @param {Message} message
+ */
+function receive(before, message) {
+  const picture = before?.last.browser === message.browser ? before : new Picture(message);
+  connection.heardAt = performance.now();
+  picture.apply(message);
+  if (picture !== platform && !message.frame.is_complete) return picture;
+  if (picture !== platform) reported = "";
+  platform = picture;
+  Object.assign(connection, { isOpen: true, failure: "" });
+  sampleWorkSets();
+  notify();
+  return picture;
+}
+
+/** @param {string} failure */
+function disconnect(failure) {
+  polling?.abort();
+  polling = undefined;
   samples.clear();
-  Object.assign(connection, { isOpen: false, hasFailed });
+  Object.assign(connection, { isOpen: false, failure });
   notify();
 }
 
@@ -192,20 +208,21 @@ function sampleWorkSets() {
  * Posts to the console, and returns its answer.
  * @param {string} path
  * @param {object} body
- * @param {string} [token]
+ * @param {{token?: string, signal?: AbortSignal}} [options]
  * @returns {Promise<{status: number, body: any}>} The status is 0 without an answer.
  */
-export async function post(path, body, token) {
-  const headers = { "content-type": "application/json", ...(token && { authorization: `Bearer ${token}` }) };
-  const request = {
-    method: "POST",
-    headers,
-    body: JSON.stringify(body),
-    signal: AbortSignal.timeout(2 * MINUTE),
-  };
+export async function post(path, body, { token, signal = AbortSignal.timeout(2 * MINUTE) } = {}) {
+  // A proxy with a login of its own needs the header `Authorization`.
+  const headers = { "content-type": "application/json", ...(token && { "x-console-token": token }) };
+  /** @type {RequestInit} */
+  const request = { method: "POST", headers, body: JSON.stringify(body), signal, redirect: "manual" };
   try {
     const response = await fetch(new URL(`api/${path}`, import.meta.url), request);
-    const error = `the console answers with status ${response.status}`;
+    // The console itself answers in JSON, and redirects nothing.
+    const isLogin = response.type === "opaqueredirect" || response.status === 401;
+    const error = isLogin
+      ? "a proxy asks for a login; reload the page"
+      : `the answer has status ${response.status}`;
     return { status: response.status, body: await response.json().catch(() => ({ error })) };
   } catch {
     return { status: 0, body: { error: "the console gives no answer" } };
@@ -231,7 +248,7 @@ const lookups = new Map();
 
 /**
  * Returns the latest answer to a query. The page asks again for as long as a view shows it.
- * @param {"work-set" | "items" | "item"} path
+ * @param {"work-set" | "items" | "dead-letters" | "item"} path
  * @param {object} query
  * @param {number} pause Between an answer and the next request.
  * @returns {{value?: any, error?: string}}

@@ -1,10 +1,10 @@
 // The pieces that all views are made of.
 
 /** @import { Child, Children } from "./dom.mjs" */
-/** @import { Candidate, Holder, Kind, Member, Reports } from "./types.mjs" */
+/** @import { Candidate, Holder, Kind, Member, Problem, Reports } from "./types.mjs" */
 
 import { h } from "./dom.mjs";
-import { SECOND, dateAndClock, matcher, number, span } from "./format.mjs";
+import { SECOND, dateAndClock, matcher, number, span, withoutColours } from "./format.mjs";
 import { asOf, knowledge, look, platform } from "./live.mjs";
 import { KINDS, href, parameter, withParameters } from "./route.mjs";
 
@@ -13,7 +13,8 @@ import { KINDS, href, parameter, withParameters } from "./route.mjs";
 /**
  * @template Row
  * @typedef {[heading: string, cell: (row: Row, name: string) => Child, classes?: string]} Column
- * The class `number` aligns a column to the right, and `extra` hides it on a phone.
+ * The class `number` aligns a column to the right. On a phone `extra` hides it, and `long` gives it a line
+ * of its own.
  */
 
 /** A page of a table is short enough to draw within milliseconds. */
@@ -52,7 +53,7 @@ export function badge(tone, text) {
 /**
  * The badge for the state of a thing. It claims no state that the page does not know.
  * @param {Kind} kind
- * @param {[Tone, string, string?]} state
+ * @param {[Tone, string]} state
  */
 export function stateBadge(kind, [tone, text]) {
   return knowledge(kind) === "unknown" ? h("span.badge.unknown", null, `was: ${text}`) : badge(tone, text);
@@ -77,6 +78,11 @@ export function when(kind, time) {
   const ahead = time - asOf(kind);
   const text = ahead > 0 ? `in ${span(ahead)}` : `${span(-ahead)} ago`;
   return h("time", { title: dateAndClock(time) }, Math.abs(ahead) < SECOND ? "now" : text);
+}
+
+/** Why something has failed. @param {string | null | undefined} text */
+export function reason(text) {
+  return text ? h("span.reason", null, withoutColours(text)) : NONE;
 }
 
 /** @param {string | number} value */
@@ -247,7 +253,7 @@ export function watched(kind, name) {
  * @template {Kind} K
  * @param {K} kind
  * @param {string} name
- * @param {(report: Reports[K]) => {state?: [Tone, string, string?], actions?: Child, content: Child}} describe
+ * @param {(report: Reports[K]) => {state?: [Tone, string], actions?: Child, content: Child}} describe
  */
 export function detailView(kind, name, describe) {
   look(kind, name);
@@ -256,11 +262,34 @@ export function detailView(kind, name, describe) {
   if (!report) {
     const absent =
       kind === "lock" ? "No node holds this lock or waits for it." : "The store has nothing of this name.";
-    const text = platform.unreadable.get(`${kind} ${name}`)?.[2] ?? unless(kind, absent);
+    const text = platform.unreadable.get(`${kind} ${name}`)?.unreadable ?? unless(kind, absent);
     return [heading(name, { above }), h("section.card", null, empty(text))];
   }
   const { state, actions, content } = describe(report);
-  return [heading(name, { above, beside: state && stateBadge(kind, state), actions }), content];
+  return [
+    heading(name, { above, beside: state && stateBadge(kind, state), actions }),
+    problemsCard(report.problems),
+    content,
+  ];
+}
+
+/**
+ * @param {Problem} problem
+ * @returns {Tone}
+ */
+export function toneOfProblem({ severity, cause }) {
+  if (severity === "notice") return cause === "vacant" ? "idle" : "info";
+  return severity === "warning" ? "warn" : "bad";
+}
+
+/** The problems that need attention, on the page of their thing. @param {Problem[]} problems */
+export function problemsCard(problems) {
+  const items = problems
+    .filter(({ severity }) => severity !== "notice")
+    .map((it) =>
+      h("li", null, h("span.dot", { class: toneOfProblem(it) }), reason(`${it.name} ${it.message}`)),
+    );
+  return items.length > 0 && card("Problems", h("ul.findings", null, items));
 }
 
 /**

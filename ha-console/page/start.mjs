@@ -2,4 +2,6 @@
 
 const folder = new URL(location.href);
 folder.pathname = folder.pathname.replace(/\/?$/, "/");
+// A browser refuses requests to an address with the login of a proxy.
+Object.assign(folder, { username: "", password: "" });
 await import(new URL("app.mjs", folder).href);

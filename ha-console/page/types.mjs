@@ -5,6 +5,40 @@
 /** @typedef {number | string} Token A string if it is too large for a number. */
 
 /**
+ * @typedef {object} Problem
+ * @property {"notice" | "warning" | "critical"} severity
+ * @property {string} cause
+ * @property {Kind} kind
+ * @property {string} name
+ * @property {string} message It continues a sentence that begins with the name.
+ * @property {number | null} since
+ */
+
+/** @typedef {{problems: Problem[]}} Judged Each thing has its problems, the worst first. */
+/** @typedef {{unreadable: string} & Judged} Unreadable */
+/** @typedef {{name: string, state: string, reason: string | null, since: number | null}} Task */
+
+/**
+ * @typedef {object} Term
+ * @property {string} node
+ * @property {Token | null} token
+ * @property {number | null} since
+ * @property {number | null} ended
+ * @property {string} end
+ * @property {string | null} reason
+ */
+
+/**
+ * @typedef {object} PastAttempt
+ * @property {number} number
+ * @property {number} time
+ * @property {string | null} node
+ * @property {string} session
+ * @property {string} end
+ * @property {string} reason
+ */
+
+/**
  * @typedef {object} Holder
  * @property {string} node
  * @property {Token} token
@@ -14,10 +48,13 @@
 
 /**
  * @typedef {object} Process
+ * @property {Problem[]} problems
  * @property {string} session
  * @property {number | null} since
  * @property {number} ttl_ms
  * @property {number | null} pid
+ * @property {boolean} reports
+ * @property {Task[]} tasks
  */
 
 /**
@@ -30,16 +67,19 @@
 
 /**
  * @typedef {object} Election
+ * @property {Problem[]} problems
  * @property {Holder | null} leader
  * @property {string | null} address
  * @property {Candidate[]} candidates
  * @property {"first" | {released?: {node: string}, vanished?: {node: string}} | null} last_term
+ * @property {Term[]} terms The newest first.
  */
 
 /** @typedef {Holder & {share: "whole" | "read" | {permits: number}}} QueueEntry */
 
 /**
  * @typedef {object} Lock
+ * @property {Problem[]} problems
  * @property {"mutex" | "rw-lock" | {semaphore: number}} kind
  * @property {QueueEntry[]} holders
  * @property {QueueEntry[]} waiters
@@ -57,12 +97,13 @@
  * @property {string} status
  */
 
-/** @typedef {{members: Member[], drained: string[]}} Group */
-/** @typedef {{holders: Record<string, Holder>}} Slots */
+/** @typedef {{members: Member[], drained: string[]} & Judged} Group */
+/** @typedef {{holders: Record<string, Holder>} & Judged} Slots */
 /** @typedef {{node: string, assigned: number[], revoking: number[], standby: number[]}} Owner */
 
 /**
  * @typedef {object} Partitions
+ * @property {Problem[]} problems
  * @property {number} count
  * @property {Holder | null} assignor
  * @property {Member[]} members
@@ -72,6 +113,7 @@
 
 /**
  * @typedef {object} WorkSet
+ * @property {Problem[]} problems
  * @property {number} ready
  * @property {number} delayed
  * @property {number} uncounted
@@ -99,6 +141,7 @@
 
 /**
  * @typedef {object} Job
+ * @property {Problem[]} problems
  * @property {Run | null} last_run
  * @property {Holder | null} holder
  * @property {Candidate[]} candidates
@@ -180,6 +223,7 @@
  * @property {number | null} due
  * @property {number | null} ended
  * @property {string | null} reason
+ * @property {PastAttempt[]} history The newest first.
  */
 
 /**
@@ -190,6 +234,7 @@
  * @property {number} attempts
  * @property {number} failures
  * @property {number} abandonments
+ * @property {PastAttempt[]} history The newest first.
  * @property {string} reason
  * @property {{payload: string | null, result: string | null, headers: Record<string, string>} | null} content
  */

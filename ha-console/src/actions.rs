@@ -10,18 +10,18 @@ use axum::Json;
 use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
-use ha_core::inspect::ItemState;
 use ha_core::steer::Answer;
-use ha_core::work_set::{Cancelled, WorkSet};
+use ha_core::work_set::{Cancelled, DeadLetterFilter, WorkSet};
 use ha_core::{Coordinator, Effect, Error};
 use serde::{Deserialize, Serialize};
 
+use crate::items::Filter;
 use crate::shared::{Refusal, Shared, within};
 
 /// How long a change of items may take. `steer` waits as long for its commands.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How many dead letters one step redrives.
-const BATCH: usize = 200;
+/// The header in which the page sends the token. `Authorization` may belong to a proxy.
+const TOKEN_HEADER: &str = "x-console-token";
 /// The start of the name under which `steer` opens its sessions. Sixteen hex digits follow.
 const OPERATOR: &str = "operator-";
 
@@ -35,6 +35,8 @@ pub(crate) enum Action {
     Resume { name: String },
     Redrive { name: String, id: String },
     RedriveAll { name: String },
+    RedriveDeadLetters { name: String, filter: Filter },
+    DeleteDeadLetters { name: String, filter: Filter },
     Cancel { name: String, id: String },
     RunJob { name: String },
     PauseJob { name: String },
@@ -50,7 +52,7 @@ pub(crate) enum Outcome {
     Unknown(String),
 }
 
-/// Proves that the request has the token. A browser never adds that header by itself, as it would
+/// Proves that the request has the token. A browser never adds those headers by itself, as it would
 /// a cookie.
 #[derive(Debug)]
 pub(crate) struct LoggedIn;
@@ -63,8 +65,11 @@ impl FromRequestParts<Arc<Shared>> for LoggedIn {
             let reason = "this console only looks; start it with --allow-changes";
             return Err(Refusal(StatusCode::FORBIDDEN, reason.to_owned()));
         };
-        let given = request.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        if given.and_then(|given| given.strip_prefix("Bearer ")).is_some_and(|token| login.accepts(token)) {
+        let text = |name: &str| request.headers.get(name)?.to_str().ok();
+        let bearer = text(header::AUTHORIZATION.as_str()).and_then(|given| given.split_once(' '));
+        let bearer =
+            bearer.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer")).map(|(_, token)| token);
+        if text(TOKEN_HEADER).into_iter().chain(bearer).any(|token| login.accepts(token.trim())) {
             return Ok(Self);
         }
         tracing::warn!("the console has refused a request without the right token");
@@ -110,7 +115,15 @@ impl Action {
             Self::PauseJob { name } => steer.pause_job(name).await,
             Self::ResumeJob { name } => steer.resume_job(name).await,
             Self::Redrive { name, id } => return edit(coordinator, name, Edit::Redrive(id)).await,
-            Self::RedriveAll { name } => return edit(coordinator, name, Edit::RedriveAll).await,
+            Self::RedriveAll { name } => {
+                return edit(coordinator, name, Edit::RedriveChosen(&DeadLetterFilter::new())).await;
+            }
+            Self::RedriveDeadLetters { name, filter } => {
+                return edit(coordinator, name, Edit::RedriveChosen(&filter.build())).await;
+            }
+            Self::DeleteDeadLetters { name, filter } => {
+                return edit(coordinator, name, Edit::DeleteChosen(&filter.build())).await;
+            }
             Self::Cancel { name, id } => return edit(coordinator, name, Edit::Cancel(id)).await,
         };
         Ok(match answer? {
@@ -139,7 +152,8 @@ async fn transfer(coordinator: &Coordinator, name: &str, to: &str) -> Result<Ans
 #[derive(Clone, Copy)]
 enum Edit<'a> {
     Redrive(&'a str),
-    RedriveAll,
+    RedriveChosen(&'a DeadLetterFilter),
+    DeleteChosen(&'a DeadLetterFilter),
     Cancel(&'a str),
 }
 
@@ -160,10 +174,16 @@ async fn edit(coordinator: &Coordinator, name: &str, edit: Edit<'_>) -> Result<O
 impl Edit<'_> {
     async fn apply(self, node: &Coordinator, name: &str) -> Result<Outcome, Error> {
         let work_set = node.work_set::<()>(name)?;
+        let done = |word: &str, count: u64| Outcome::Done(Some(format!("{word}: {count}")));
         let change = async {
             match self {
                 Self::Redrive(id) => redrive(&work_set, id).await,
-                Self::RedriveAll => redrive_all(node, &work_set).await,
+                Self::RedriveChosen(filter) => {
+                    Ok(done("redriven", work_set.redrive_dead_letters(filter).await?))
+                }
+                Self::DeleteChosen(filter) => {
+                    Ok(done("deleted", work_set.remove_dead_letters(filter).await?))
+                }
                 Self::Cancel(id) => cancel(&work_set, id).await,
             }
         };
@@ -175,37 +195,6 @@ impl Edit<'_> {
 async fn redrive(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {
     let was_dead = work_set.redrive([id]).await?.contains(&true);
     Ok(if was_dead { Outcome::Done(None) } else { Outcome::Refused(format!("{id:?} is no dead letter now")) })
-}
-
-/// Goes through the ids once, so it ends although redriven items die again.
-async fn redrive_all(node: &Coordinator, work_set: &WorkSet<()>) -> Result<Outcome, Error> {
-    let (mut count, mut after) = (0, None);
-    loop {
-        match redrive_batch(node, work_set, &mut after).await {
-            Ok(redriven) => count += redriven,
-            Err(error) if count == 0 => return Err(error),
-            Err(error) => return Ok(Outcome::Unknown(format!("{count} were redriven, and then: {error}"))),
-        }
-        if after.is_none() {
-            return Ok(Outcome::Done(Some(format!("redriven: {count}"))));
-        }
-    }
-}
-
-/// Redrives the dead letters behind `after`, and moves it on. Returns their number.
-async fn redrive_batch(
-    node: &Coordinator,
-    work_set: &WorkSet<()>,
-    after: &mut Option<String>,
-) -> Result<usize, Error> {
-    let inspect = node.inspect();
-    let page = inspect.items(work_set.name(), Some(ItemState::Dead), after.as_deref(), BATCH).await?.found;
-    *after = page.next;
-    let ids: Vec<&str> = page.items.iter().map(|item| item.id.as_str()).collect();
-    if ids.is_empty() {
-        return Ok(0);
-    }
-    Ok(work_set.redrive(ids).await?.into_iter().filter(|was_dead| *was_dead).count())
 }
 
 async fn cancel(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {

@@ -19,6 +19,7 @@ const MODULES: &[(&str, &str)] = &[
     ("/parts.mjs", include_str!("../page/parts.mjs")),
     ("/route.mjs", include_str!("../page/route.mjs")),
     ("/search.mjs", include_str!("../page/search.mjs")),
+    ("/views/dead-letters.mjs", include_str!("../page/views/dead-letters.mjs")),
     ("/views/elections.mjs", include_str!("../page/views/elections.mjs")),
     ("/views/groups.mjs", include_str!("../page/views/groups.mjs")),
     ("/views/items.mjs", include_str!("../page/views/items.mjs")),

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use axum::http::{StatusCode, header};
 use axum::routing::{get, post};
 use axum::{Router, middleware};
 use ha_core::Coordinator;
@@ -40,7 +41,8 @@ impl Console {
         Self { coordinator, access: Access::default() }
     }
 
-    /// Lets a user with the token of `login` transfer, drain, pause, redrive, cancel and run jobs.
+    /// Lets a user with the token of `login` transfer, drain, pause, redrive, cancel, delete dead
+    /// letters and run jobs.
     ///
     /// An observer opens a session for each change, so it needs the right to write.
     pub fn allow_changes(mut self, login: Login) -> Self {
@@ -63,11 +65,29 @@ impl Console {
         self
     }
 
+    /// Returns routes for the time in which the coordinator has not connected yet.
+    ///
+    /// They answer each request with 503 and the text of `reason`, and make a browser ask again.
+    /// `hosts` are the names of [`allow_host`](Self::allow_host). No connection is kept open, so the
+    /// port can pass to the real console at any time.
+    pub fn waiting(
+        hosts: impl IntoIterator<Item = impl AsRef<str>>,
+        reason: impl Fn() -> String + Clone + Send + Sync + 'static,
+    ) -> Router {
+        let hosts = hosts.into_iter().map(|host| guard::authority_of(host.as_ref())).collect();
+        let answer = move || {
+            let text = format!("The console waits for the store: {}.\nThis page keeps trying.\n", reason());
+            let headers = [(header::REFRESH, "2"), (header::RETRY_AFTER, "2"), (header::CONNECTION, "close")];
+            std::future::ready((StatusCode::SERVICE_UNAVAILABLE, headers, text))
+        };
+        Router::new().fallback(answer).layer(middleware::from_fn_with_state(hosts, guard::check))
+    }
+
     /// Begins to watch, and returns the routes. Mount them with [`Router::nest_service`].
     ///
     /// The console stops when the router and all its connections are dropped, or when the
-    /// coordinator shuts down. A graceful shutdown of the server waits for the streams of open
-    /// pages, so shut the coordinator down first.
+    /// coordinator shuts down. A graceful shutdown of the server waits for the clients of
+    /// `api/events`, so shut the coordinator down first.
     ///
     /// # Panics
     /// Outside of a tokio runtime.
@@ -76,13 +96,15 @@ impl Console {
         reader::start_all(&shared);
         let api = Router::new()
             .route("/api/events", get(stream::events))
+            .route("/api/frame", post(stream::frame))
             .route("/api/look", post(stream::look))
             .route("/api/work-set", post(items::work_set))
             .route("/api/items", post(items::page))
+            .route("/api/dead-letters", post(items::dead_letters))
             .route("/api/item", post(items::one))
             .route("/api/login", post(actions::log_in))
             .route("/api/actions", post(actions::perform));
-        let guard = middleware::from_fn_with_state(Arc::clone(&shared), guard::check);
+        let guard = middleware::from_fn_with_state(shared.access.hosts.as_slice().into(), guard::check);
         api.with_state(shared).merge(assets::router()).layer(guard)
     }
 }

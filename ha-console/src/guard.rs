@@ -13,7 +13,7 @@ use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
-use crate::shared::{Refusal, Shared};
+use crate::shared::Refusal;
 
 /// With trusted types, the browser itself refuses to make markup from a string.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
@@ -30,8 +30,9 @@ const HEADERS: [(&str, &str); 6] = [
     ("x-content-type-options", "nosniff"),
 ];
 
-pub(crate) async fn check(State(shared): State<Arc<Shared>>, request: Request, next: Next) -> Response {
-    let mut response = match objection(&request, &shared.access.hosts) {
+/// `hosts` are the names beside loopback.
+pub(crate) async fn check(State(hosts): State<Arc<[String]>>, request: Request, next: Next) -> Response {
+    let mut response = match objection(&request, &hosts) {
         Some(reason) => Refusal(StatusCode::FORBIDDEN, reason.to_owned()).into_response(),
         None => next.run(request).await,
     };

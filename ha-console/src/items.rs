@@ -7,7 +7,7 @@ use axum::Json;
 use axum::extract::State;
 use ha_core::Error;
 use ha_core::inspect::{ItemInfo, ItemState};
-use ha_core::work_set::{Seen, Status};
+use ha_core::work_set::{DeadLetterFilter, Seen, Status};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -17,6 +17,8 @@ use crate::thing::exact;
 
 /// How long a request may take, its wait for a turn included.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// The same for a filter, which reads all dead letters.
+const FILTER_PATIENCE: Duration = Duration::from_secs(60);
 /// How many items a page has, unless the request asks for another number.
 const PAGE: usize = 25;
 /// Most states have no index. A search for them looks at so many times so many items, and then
@@ -43,6 +45,33 @@ pub(crate) struct ItemQuery {
     id: String,
 }
 
+#[derive(Debug, Deserialize)]
+pub(crate) struct DeadLetterQuery {
+    name: String,
+    filter: Filter,
+    after: Option<String>,
+}
+
+/// A [`DeadLetterFilter`], as a request names it. A misspelt field must not choose all.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Filter {
+    text: Option<String>,
+    older_than_ms: Option<u64>,
+    newer_than_ms: Option<u64>,
+    ids: Option<Vec<String>>,
+}
+
+impl Filter {
+    pub(crate) fn build(&self) -> DeadLetterFilter {
+        let [older, newer] = [self.older_than_ms, self.newer_than_ms].map(|it| it.map(Duration::from_millis));
+        let filter = self.text.iter().fold(DeadLetterFilter::new(), |it, text| it.reason_contains(text));
+        let filter = older.into_iter().fold(filter, DeadLetterFilter::older_than);
+        let filter = newer.into_iter().fold(filter, DeadLetterFilter::newer_than);
+        self.ids.iter().fold(filter, DeadLetterFilter::ids)
+    }
+}
+
 /// [`ItemState`], as a request names it.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -60,7 +89,7 @@ pub(crate) async fn work_set(
     State(shared): State<Arc<Shared>>,
     Json(query): Json<WorkSetQuery>,
 ) -> Result<Json<Value>, Refusal> {
-    let report = look_up(&shared, shared.coordinator.inspect().work_set(&query.name)).await?;
+    let report = look_up(&shared, PATIENCE, shared.coordinator.inspect().work_set(&query.name)).await?;
     Ok(Json(exact(&report.found)))
 }
 
@@ -68,7 +97,16 @@ pub(crate) async fn page(
     State(shared): State<Arc<Shared>>,
     Json(query): Json<PageQuery>,
 ) -> Result<Json<Value>, Refusal> {
-    Ok(Json(look_up(&shared, search(&shared, query)).await?))
+    Ok(Json(look_up(&shared, PATIENCE, search(&shared, query)).await?))
+}
+
+pub(crate) async fn dead_letters(
+    State(shared): State<Arc<Shared>>,
+    Json(query): Json<DeadLetterQuery>,
+) -> Result<Json<Value>, Refusal> {
+    let (inspect, filter) = (shared.coordinator.inspect(), query.filter.build());
+    let read = inspect.dead_letters(&query.name, &filter, query.after.as_deref(), PAGE);
+    Ok(Json(exact(&look_up(&shared, FILTER_PATIENCE, read).await?.found)))
 }
 
 pub(crate) async fn one(
@@ -76,16 +114,20 @@ pub(crate) async fn one(
     Json(query): Json<ItemQuery>,
 ) -> Result<Json<Value>, Refusal> {
     let work_set = shared.coordinator.work_set::<Box<RawValue>>(&query.name)?;
-    let item = look_up(&shared, work_set.get(&query.id)).await?;
+    let item = look_up(&shared, PATIENCE, work_set.get(&query.id)).await?;
     Ok(Json(item.map_or(Value::Null, |item| describe(&item, shared.access.shows_payloads))))
 }
 
-async fn look_up<T>(shared: &Shared, read: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+async fn look_up<T>(
+    shared: &Shared,
+    patience: Duration,
+    read: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
     let in_turn = async {
         let _turn = shared.lookups.acquire().await;
         read.await
     };
-    within(PATIENCE, Box::pin(in_turn)).await
+    within(patience, Box::pin(in_turn)).await
 }
 
 async fn search(shared: &Shared, query: PageQuery) -> Result<Value, Error> {
@@ -134,6 +176,6 @@ fn describe(item: &Seen<Box<RawValue>>, shows_payloads: bool) -> Value {
     json!({
         "state": state, "priority": item.priority(), "due": item.due(), "attempts": item.attempts(),
         "failures": item.failures(), "abandonments": item.abandonments(), "reason": item.reason(),
-        "content": content,
+        "history": item.history(), "content": content,
     })
 }

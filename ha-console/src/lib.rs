@@ -29,7 +29,7 @@
 // `thing`    reads one election, lock, …, and says which grants it has
 // `history`  turns changed grants into the events of the timeline
 // `mirror`   what all readers know, and what each browser still lacks
-// `stream`   sends that as server-sent events
+// `stream`   sends that in frames
 // `page/`    the scripts, which `assets` serves
 //
 // Each request passes `guard` first. `items` and `actions` ask the store for one request.

@@ -38,6 +38,11 @@ const LINGER: u64 = 5_000;
 /// process did not run.
 const SILENCE_MAX: u64 = 10_000;
 
+/// A page that has not asked for a frame for so many milliseconds is closed.
+const POLL_MAX: u64 = 10_000;
+/// How many pages can poll. A further one takes the place of the page that has asked least lately.
+const PAGES_MAX: usize = 256;
+
 type Key = (Kind, Arc<str>);
 
 #[derive(Debug)]
@@ -76,6 +81,8 @@ struct Browser {
     lacks: BTreeSet<Key>,
     cursor: Cursor,
     on_screen: Vec<(Kind, String)>,
+    /// When it last asked for a frame. `None` for a stream, which leaves when its connection ends.
+    polled_at: Option<u64>,
 }
 
 /// What one round of a reader has found.
@@ -113,12 +120,14 @@ impl Mirror {
             commands: Vec::new(),
             history: History::new(now),
             browsers: BTreeMap::new(),
-            browsers_so_far: 0,
+            // A page that outlives a restart of the console must not meet its id again.
+            browsers_so_far: now.saturating_mul(1_000),
             last_browser_left: None,
         }
     }
 
-    pub(crate) fn has_audience(&self, now: u64) -> bool {
+    pub(crate) fn has_audience(&mut self, now: u64) -> bool {
+        self.browsers.retain(|_, browser| browser.polled_at.is_none_or(|at| now.abs_diff(at) < POLL_MAX));
         !self.browsers.is_empty() || self.last_browser_left.is_some_and(|left| now.abs_diff(left) < LINGER)
     }
 
@@ -187,9 +196,21 @@ impl Mirror {
     pub(crate) fn join(&mut self) -> u64 {
         let lacks = self.things.keys().cloned().collect();
         self.browsers_so_far += 1;
-        let browser = Browser { lacks, cursor: Cursor::default(), on_screen: Vec::new() };
+        let browser = Browser { lacks, cursor: Cursor::default(), on_screen: Vec::new(), polled_at: None };
         self.browsers.insert(self.browsers_so_far, browser);
         self.browsers_so_far
+    }
+
+    /// Notes that the page `id` asks for a frame. Returns its id, which is a new one if the mirror
+    /// does not know the page.
+    pub(crate) fn poll(&mut self, id: Option<u64>, now: u64) -> u64 {
+        let id = id.filter(|id| self.browsers.contains_key(id)).unwrap_or_else(|| self.join());
+        self.browsers.entry(id).and_modify(|browser| browser.polled_at = Some(now));
+        let pages = || self.browsers.iter().filter_map(|(id, browser)| Some((browser.polled_at?, *id)));
+        if let Some((_, oldest)) = pages().min().filter(|_| pages().count() > PAGES_MAX) {
+            self.browsers.remove(&oldest);
+        }
+        id
     }
 
     pub(crate) fn leave(&mut self, id: u64, now: u64) {
@@ -279,6 +300,21 @@ mod tests {
         assert!(mirror.has_audience(1));
         mirror.apply(2, round(names().map(|name| (name, None))));
         assert!(mirror.next_frame(id).is_none());
+    }
+
+    #[test]
+    fn a_page_that_stops_polling_is_forgotten_and_begins_anew() {
+        let mut mirror = Mirror::new(0);
+        mirror.apply(1, round([("a".into(), Some(1))]));
+        let id = mirror.poll(None, 1);
+        assert_eq!(frame(&mut mirror, id)["things"], json!([["node", "a", 1]]));
+        assert!(mirror.has_audience(POLL_MAX) && mirror.poll(Some(id), POLL_MAX) == id);
+        assert_eq!(frame(&mut mirror, id)["things"], json!([]));
+        assert!(!mirror.has_audience(2 * POLL_MAX));
+        let again = mirror.poll(Some(id), 2 * POLL_MAX);
+        assert!(again != id && frame(&mut mirror, again)["things"] == json!([["node", "a", 1]]));
+        (0..PAGES_MAX).for_each(|_| _ = mirror.poll(None, 2 * POLL_MAX));
+        assert!(mirror.next_frame(again).is_none());
     }
 
     #[test]

@@ -1,4 +1,7 @@
-//! Sends the mirror to a browser as server-sent events: first all of it, then what changes.
+//! Sends the mirror to a browser in frames: first all of it, then what changes.
+//!
+//! The page polls. A browser has only six connections to a host, so six pages with a stream each
+//! would block all other requests. Other clients can get the same frames as server-sent events.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -6,7 +9,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::response::sse::{Event, Sse};
 use futures_util::stream::unfold;
@@ -15,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::mirror::Frame;
-use crate::shared::Shared;
+use crate::shared::{Refusal, Shared};
 
 /// A frame comes at least this often, so that a page can tell a dead connection from a calm
 /// platform.
@@ -31,6 +34,25 @@ pub(crate) async fn events(State(shared): State<Arc<Shared>>) -> impl IntoRespon
         let message = browser.next().await?;
         Some((Ok::<_, Infallible>(Event::default().data(message)), browser))
     }))
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct Poll {
+    /// `None` in the first request, and after one that has failed and may have lost a frame.
+    browser: Option<u64>,
+}
+
+pub(crate) async fn frame(
+    State(shared): State<Arc<Shared>>,
+    Json(poll): Json<Poll>,
+) -> Result<impl IntoResponse, Refusal> {
+    let id = shared.mirror().poll(poll.browser, shared.now());
+    if poll.browser != Some(id) {
+        shared.news.send_replace(());
+    }
+    let closing = || Refusal(StatusCode::SERVICE_UNAVAILABLE, "the console shuts down".to_owned());
+    let (message, _) = next_message(&shared, id).ok_or_else(closing)?;
+    Ok(([(header::CONTENT_TYPE, "application/json")], message))
 }
 
 /// What a page shows now. The readers read that in every round.
@@ -72,25 +94,31 @@ impl Browser {
             tokio::time::sleep(GATHER).await;
             self.news.mark_unchanged();
         }
-        let Shared { coordinator, access, .. } = &*self.shared;
-        let health = coordinator.health();
-        if health.closing {
-            return None;
-        }
-        let (mut mirror, now) = (self.shared.mirror(), self.shared.now());
-        mirror.fail_slow_rounds(now);
-        let message = Message {
-            browser: self.id,
-            now,
-            namespace: coordinator.namespace(),
-            backend: coordinator.capabilities().backend,
-            is_recovering: health.recovering,
-            allows_changes: access.login.is_some(),
-            frame: mirror.next_frame(self.id)?,
-        };
-        self.is_complete = message.frame.is_complete;
-        serde_json::to_string(&message).ok()
+        let (message, is_complete) = next_message(&self.shared, self.id)?;
+        self.is_complete = is_complete;
+        Some(message)
     }
+}
+
+/// Takes the next message of a browser, and says whether it then lacks nothing.
+fn next_message(shared: &Shared, id: u64) -> Option<(String, bool)> {
+    let Shared { coordinator, access, .. } = shared;
+    let health = coordinator.health();
+    if health.closing {
+        return None;
+    }
+    let (mut mirror, now) = (shared.mirror(), shared.now());
+    mirror.fail_slow_rounds(now);
+    let message = Message {
+        browser: id,
+        now,
+        namespace: coordinator.namespace(),
+        backend: coordinator.capabilities().backend,
+        is_recovering: health.recovering,
+        allows_changes: access.login.is_some(),
+        frame: mirror.next_frame(id)?,
+    };
+    Some((serde_json::to_string(&message).ok()?, message.frame.is_complete))
 }
 
 impl Drop for Browser {

@@ -165,6 +165,11 @@ async fn a_change_needs_the_permission_of_the_operator_and_the_token() {
         );
     }
     assert!(!a.health().drained);
+    let of_proxy = ("authorization", "Basic b3BzOnB3");
+    for right in [("x-console-token", TOKEN), ("authorization", "bearer 0123456789abcdef")] {
+        let status = site.send("/api/login", &[LOCAL, right, of_proxy], Some(json!({}))).await.status();
+        assert_eq!(status, StatusCode::NO_CONTENT, "{right:?}");
+    }
     assert_eq!(site.post("/api/actions", drain().unwrap()).await["answer"], "done");
     assert!(a.health().drained);
 }
@@ -285,7 +290,13 @@ async fn items_are_paged_and_changed_through_an_observer() {
     let redrive = json!({ "action": "redrive", "name": "w", "id": "007" });
     assert_eq!(act(redrive.clone()).await["answer"], "done");
     assert_eq!(act(redrive).await["answer"], "refused");
-    assert_eq!(act(json!({ "action": "redrive-all", "name": "w" })).await["detail"], "redriven: 229");
+    let found = site.post("/api/dead-letters", json!({ "name": "w", "filter": { "text": "BAD" } })).await;
+    assert_eq!((&found["matching"], &found["items"][0]["history"][0]["node"]), (&json!(229), &json!("a")));
+    let delete = |filter: Value| json!({ "action": "delete-dead-letters", "name": "w", "filter": filter });
+    let misspelt = site.send("/api/actions", &[LOCAL, BEARER], Some(delete(json!({ "id": "008" })))).await;
+    assert_eq!(misspelt.status(), StatusCode::UNPROCESSABLE_ENTITY);
+    assert_eq!(act(delete(json!({ "ids": ["007", "008"] }))).await["detail"], "deleted: 1");
+    assert_eq!(act(json!({ "action": "redrive-all", "name": "w" })).await["detail"], "redriven: 228");
     assert_eq!(act(json!({ "action": "cancel", "name": "w", "id": "007" })).await["answer"], "done");
     assert_eq!(work.get("007").await.unwrap().unwrap().status(), Status::Cancelled);
     assert_eq!(
@@ -293,6 +304,19 @@ async fn items_are_paged_and_changed_through_an_observer() {
         "refused"
     );
     assert_eq!(site.observer.inspect().backlog("misspelt").await.unwrap().found, None);
+}
+
+#[tokio::test]
+async fn a_page_that_polls_gets_each_thing_once_and_all_of_them_after_a_lost_answer() {
+    let site = Site::new(|it| it).await;
+    let _a = site.node("a").await;
+    site.open().await.until_live("node").await;
+    let poll = async |browser: &Value| site.post("/api/frame", json!({ "browser": browser })).await;
+    let has_node = |message: &Value| message["frame"]["things"].to_string().contains(r#"["node","a""#);
+    let first = poll(&Value::Null).await;
+    let second = poll(&first["browser"]).await;
+    assert!(has_node(&first) && !has_node(&second) && second["browser"] == first["browser"], "{second}");
+    assert!(has_node(&poll(&Value::Null).await) && has_node(&poll(&json!(7_777)).await));
 }
 
 #[tokio::test]

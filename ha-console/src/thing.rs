@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use ha_core::election::Predecessor;
 use ha_core::inspect::{
-    Backlog, ElectionInfo, GroupInfo, Holder, JobInfo, Kind, LockInfo, PartitionsInfo, ProcessInfo, Share,
-    SlotsInfo,
+    Backlog, ElectionInfo, GroupInfo, Holder, JobInfo, Kind, LockInfo, PartitionsInfo, Problem, ProcessInfo,
+    Report, Share, SlotsInfo,
 };
 use ha_core::work_set::Stats;
 use ha_core::{Coordinator, Error, ErrorKind, Timestamp};
@@ -57,59 +57,67 @@ pub(crate) enum Part {
 
 /// Reads a thing. Returns `None` if it is not there.
 pub(crate) async fn read(coordinator: &Coordinator, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
-    match read_report(coordinator, kind, name).await {
-        // One bad record must not hide all other things of its kind.
-        Err(error) if matches!(error.kind(), ErrorKind::Corrupt | ErrorKind::TypeMismatch) => {
-            Ok(Some(Thing::new(&json!({ "unreadable": error.to_string() }), Facts::default())))
-        }
+    let error = match read_report(coordinator, kind, name).await {
         // The toolkit keeps this name for itself.
-        Err(error) if error.kind() == ErrorKind::InvalidInput => Ok(None),
-        read => read,
-    }
+        Err(error) if error.kind() == ErrorKind::InvalidInput => return Ok(None),
+        Err(error) => error,
+        read => return read,
+    };
+    // One bad record must not hide all other things of its kind.
+    let Some(problem) = Problem::of_error(kind, name, &error) else { return Err(error) };
+    Ok(Some(Description::new(&json!({ "unreadable": error.to_string() }), Facts::default()).with(&[problem])))
 }
 
 async fn read_report(coordinator: &Coordinator, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
     let inspect = coordinator.inspect();
     Ok(match kind {
-        Kind::Node => inspect.process(name).await?.found.as_ref().map(node),
-        Kind::Election => inspect.election(name).await?.found.as_ref().map(election),
-        Kind::Lock => inspect.lock(name).await?.found.as_ref().map(lock),
-        Kind::Partitions => inspect.partitions(name).await?.found.as_ref().map(partitions),
-        Kind::Job => inspect.job(name).await?.found.as_ref().map(job),
-        Kind::Group => inspect.group(name).await?.found.as_ref().map(group),
-        Kind::Slots => inspect.slots(name).await?.found.as_ref().map(slots),
+        Kind::Node => thing(&inspect.process(name).await?, node),
+        Kind::Election => thing(&inspect.election(name).await?, election),
+        Kind::Lock => thing(&inspect.lock(name).await?, lock),
+        Kind::Partitions => thing(&inspect.partitions(name).await?, partitions),
+        Kind::Job => thing(&inspect.job(name).await?, job),
+        Kind::Group => thing(&inspect.group(name).await?, group),
+        Kind::Slots => thing(&inspect.slots(name).await?, slots),
         // `Inspector::work_set` has the counts too, but takes a request for each node.
-        Kind::WorkSet => match inspect.backlog(name).await?.found {
-            Some(backlog) => Some(work_set(backlog, coordinator.work_set::<()>(name)?.stats().await?)),
-            None => None,
-        },
+        Kind::WorkSet => {
+            let report = inspect.backlog_with_problems(name).await?;
+            let counts = coordinator.work_set::<()>(name)?.stats().await?;
+            thing(&report, |backlog| work_set(*backlog, counts))
+        }
         _ => None,
     })
 }
 
-fn node(process: &ProcessInfo) -> Thing {
-    let token = process.since.map_or(0, Timestamp::as_millis);
-    Thing::new(process, Facts::of([Grant { node: process.node.as_str().into(), part: Part::Shared, token }]))
+fn thing<T>(report: &Report<Option<T>>, describe: impl FnOnce(&T) -> Description) -> Option<Thing> {
+    Some(describe(report.found.as_ref()?).with(&report.problems))
 }
 
-fn election(info: &ElectionInfo) -> Thing {
+fn node(process: &ProcessInfo) -> Description {
+    let token = process.since.map_or(0, Timestamp::as_millis);
+    Description::new(
+        process,
+        Facts::of([Grant { node: process.node.as_str().into(), part: Part::Shared, token }]),
+    )
+}
+
+fn election(info: &ElectionInfo) -> Description {
     let mut json = json!(info);
     for (index, candidate) in info.candidates.iter().enumerate() {
         json["candidates"][index]["outranked_by"] = info.outranking(candidate).map(|(node, _)| node).into();
     }
     let facts = Facts::of(info.leader.iter().map(|leader| Grant::of(leader, Part::Whole)));
-    Thing::new(&json, Facts { last_term: info.last_term.clone(), ..facts })
+    Description::new(&json, Facts { last_term: info.last_term.clone(), ..facts })
 }
 
-fn lock(info: &LockInfo) -> Thing {
+fn lock(info: &LockInfo) -> Description {
     let part = |share: &Share| if *share == Share::Whole { Part::Whole } else { Part::Shared };
     let facts = Facts::of(info.holders.iter().map(|it| Grant::of(&it.holder, part(&it.share))));
     let last_waiter = info.waiters.last().map(|it| it.holder.token.as_u64());
-    Thing::new(info, Facts { last_waiter, ..facts })
+    Description::new(info, Facts { last_waiter, ..facts })
 }
 
 /// Leaves out the tokens, which would be most of the bytes.
-fn partitions(info: &PartitionsInfo) -> Thing {
+fn partitions(info: &PartitionsInfo) -> Description {
     let (mut owners, mut grants) = (Vec::new(), Vec::new());
     for owner in &info.owners {
         let assigned: Vec<u32> = owner.assigned.iter().map(|(partition, _)| *partition).collect();
@@ -124,45 +132,56 @@ fn partitions(info: &PartitionsInfo) -> Thing {
         "count": info.count, "assignor": info.assignor, "members": info.members, "owners": owners,
         "unassigned": info.unassigned.len(),
     });
-    Thing::new(&json, Facts::of(grants))
+    Description::new(&json, Facts::of(grants))
 }
 
-fn job(info: &JobInfo) -> Thing {
+fn job(info: &JobInfo) -> Description {
     let runs = info.history.iter();
     let runs = runs.map(|run| Grant {
         node: run.node.as_str().into(),
         part: Part::Shared,
         token: run.token.as_u64(),
     });
-    Thing::new(info, Facts::of(runs))
+    Description::new(info, Facts::of(runs))
 }
 
-fn group(info: &GroupInfo) -> Thing {
+fn group(info: &GroupInfo) -> Description {
     let stays = info.members.iter().map(|member| Grant {
         node: member.node.as_str().into(),
         part: Part::Shared,
         token: member.incarnation.as_u64(),
     });
-    Thing::new(info, Facts::of(stays))
+    Description::new(info, Facts::of(stays))
 }
 
-fn slots(info: &SlotsInfo) -> Thing {
+fn slots(info: &SlotsInfo) -> Description {
     let holders = info.holders.iter().map(|(slot, holder)| Grant::of(holder, Part::Numbered(*slot)));
-    Thing::new(info, Facts::of(holders))
+    Description::new(info, Facts::of(holders))
 }
 
-fn work_set(backlog: Backlog, counts: Stats) -> Thing {
+fn work_set(backlog: Backlog, counts: Stats) -> Description {
     let mut json = json!(backlog);
     json["done"] = counts.done.into();
     // The rates come from these sums, so they must be of one instant.
     json["ended"] = (counts.done + counts.dead).into();
     json["total"] = (counts.ready + counts.claimed + counts.done + counts.dead).into();
-    Thing::new(&json, Facts::default())
+    Description::new(&json, Facts::default())
 }
 
-impl Thing {
+/// A thing without its problems.
+struct Description {
+    json: Value,
+    facts: Facts,
+}
+
+impl Description {
     fn new(report: &impl Serialize, facts: Facts) -> Self {
-        Self { json: to_raw_value(&exact(report)).unwrap_or_default(), facts }
+        Self { json: exact(report), facts }
+    }
+
+    fn with(mut self, problems: &[Problem]) -> Thing {
+        self.json["problems"] = json!(problems);
+        Thing { json: to_raw_value(&self.json).unwrap_or_default(), facts: self.facts }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tests and measures the page of `ha-console` in headless Chromium.
 //!
-//! The tests are scripts for Node.js. They get Chromium and its fonts from Debian's packages, and
-//! Playwright from npm. Their screenshots stay in `target/console`.
+//! The tests are scripts for Node.js. They get Chromium, its fonts and nginx from Debian's packages,
+//! and Playwright from npm. Their screenshots stay in `target/console`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -58,7 +58,7 @@ const LIBRARIES: &[&str] = &[
 /// The full tier also runs `platform --console` to its end.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     let mut node = node(workspace)?;
-    node.args([
+    node.env("HA_TEST_NGINX", setup::nginx(workspace)?).args([
         "--test",
         "--test-concurrency=1",
         "--test-reporter=spec",

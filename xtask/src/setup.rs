@@ -321,6 +321,10 @@ pub(crate) fn promtool(workspace: &Workspace) -> Result<PathBuf, Failure> {
     Tool::named("promtool")?.find_or_unpack(workspace)
 }
 
+pub(crate) fn nginx(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    Tool::named("nginx")?.find_or_unpack(workspace)
+}
+
 impl Tool {
     fn named(name: &str) -> Result<&'static Self, Failure> {
         let tool = SERVERS.iter().chain(AROUND_POSTGRES).find(|tool| tool.name == name);

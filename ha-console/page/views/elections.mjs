@@ -1,12 +1,12 @@
 // Elections, with their terms.
 
-/** @import { Column } from "../parts.mjs" */
-/** @import { Candidate, Election } from "../types.mjs" */
+/** @import { Column, Tone } from "../parts.mjs" */
+/** @import { Candidate, Election, Term } from "../types.mjs" */
 
 import { actionButton } from "../actions.mjs";
 import { judgeElection } from "../findings.mjs";
-import { clock, span } from "../format.mjs";
-import { asOf, platform } from "../live.mjs";
+import { dateAndClock, span } from "../format.mjs";
+import { asOf } from "../live.mjs";
 import {
   NONE,
   age,
@@ -19,6 +19,7 @@ import {
   link,
   listView,
   nodeLinks,
+  reason,
   stateBadge,
   table,
   token,
@@ -40,10 +41,10 @@ export function list() {
 }
 
 /** @param {Election} election */
-function lastTerm({ last_term: last }) {
-  if (last === "first") return faint("none");
-  if (last?.vanished) return [link("node", last.vanished.node), " vanished"];
-  return last?.released ? [link("node", last.released.node), " stepped down"] : faint("not recorded");
+function lastTerm(election) {
+  const last = election.terms.at(election.leader ? 1 : 0);
+  if (last) return [link("node", last.node), " ", ending(last)[1]];
+  return faint(election.last_term === "first" ? "none" : "not recorded");
 }
 
 /** @param {string} name */
@@ -69,7 +70,7 @@ export function detail(name) {
         table(candidates, columns, { none: "No other node stands.", key: ({ node }) => node, size: 15 }),
         faint("in the order in which they try"),
       ),
-      terms(name, election),
+      terms(election),
     ];
     return { state: judgeElection(election), content };
   });
@@ -97,53 +98,46 @@ function transferButton(name, leader, { node, outranked_by: rival }) {
   });
 }
 
-/** @typedef {{token: string, node: string, since?: number | null, until?: number, end?: string}} Term */
-
-/**
- * The terms that the console has seen, the newest first.
- * @param {string} name
- * @param {Election} election
- */
-function terms(name, { leader }) {
-  /** @type {Map<string, Term>} */
-  const seen = new Map();
-  for (const { kind, names, verb, node, token: term, at } of platform.changes) {
-    if (kind !== "election" || names[0] !== name) continue;
-    seen.set(term, {
-      ...seen.get(term),
-      token: term,
-      node,
-      ...(verb === "got" ? { since: at } : { until: at, end: verb }),
-    });
-  }
-  if (leader)
-    seen.set(String(leader.token), { token: String(leader.token), node: leader.node, since: leader.since });
+/** @param {Election} election */
+function terms(election) {
   /** @type {Column<Term>[]} */
   const columns = [
-    ["Term", (term) => token(term.token)],
     ["Leader", ({ node }) => link("node", node)],
-    ["From", ({ since }) => (since ? clock(since) : faint("earlier")), "extra"],
-    [
-      "Lasted",
-      ({ since, until }) => (since ? span((until ?? asOf("election")) - since) : NONE),
-      "number extra",
-    ],
+    ["From", ({ since }) => (since ? dateAndClock(since) : faint("not recorded"))],
+    ["Lasted", (term) => length(term, election.terms[election.terms.indexOf(term) - 1]), "number extra"],
+    ["Term", (term) => (term.token === null ? NONE : token(term.token)), "number extra"],
     [
       "End",
-      ({ end, until }) =>
-        until ? [ending(end), faint(` ${clock(until)}`)] : stateBadge("election", ["good", "goes on"]),
+      (term) => (term.end === "ongoing" ? stateBadge("election", ending(term)) : badge(...ending(term))),
     ],
+    ["Reason", (term) => term.reason && reason(term.reason), "long"],
   ];
-  const content = table([...seen.values()].toReversed(), columns, {
-    none: "The console has seen no term.",
-    page: "terms",
-    size: 15,
-  });
-  return card("Terms", content, faint("as this console saw them"));
+  const content = table(election.terms, columns, { none: "No node has led yet.", page: "terms", size: 15 });
+  return card("Terms", content, faint("the newest first"));
 }
 
-/** @param {string | undefined} verb */
-function ending(verb) {
-  if (verb === "lost") return badge("bad", "vanished");
-  return badge("idle", verb === "released" ? "stepped down" : "ended");
+/**
+ * A leader that has vanished leaves no time, but its term was over when the next one began.
+ * @param {Term} term
+ * @param {Term | undefined} next
+ */
+function length({ since, ended, end }, next) {
+  const until = end === "ongoing" ? asOf("election") : ended;
+  if (since && until) return span(until - since);
+  return since && next?.since ? `up to ${span(next.since - since)}` : NONE;
+}
+
+/** @type {Record<string, [Tone, string] | undefined>} */
+const ENDS = {
+  ongoing: ["good", "goes on"],
+  resigned: ["idle", "stepped down"],
+  "handed-over": ["idle", "handed over"],
+  drained: ["info", "was drained"],
+  failed: ["bad", "failed"],
+  vanished: ["bad", "vanished"],
+};
+
+/** @type {(term: Term) => [Tone, string]} */
+function ending({ end }) {
+  return ENDS[end] ?? ["idle", "ended"];
 }

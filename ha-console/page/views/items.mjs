@@ -1,21 +1,22 @@
-// The items of a work-set, dead letters first.
+// The items of a work-set, and the page of one item.
 
 /** @import { Child } from "../dom.mjs" */
 /** @import { Column, Tone } from "../parts.mjs" */
-/** @import { Item, ItemDetails, WorkSet } from "../types.mjs" */
+/** @import { Item, ItemDetails, PastAttempt, WorkSet } from "../types.mjs" */
 
 import { actionButton } from "../actions.mjs";
 import { h } from "../dom.mjs";
-import { counted, number } from "../format.mjs";
+import { counted, dateAndClock, number, withoutColours } from "../format.mjs";
 import { lookUp, now } from "../live.mjs";
 import {
-  NONE,
+  badge,
   card,
   empty,
   facts,
   faint,
   heading,
   link,
+  reason,
   stateBadge,
   table,
   tabs,
@@ -23,6 +24,7 @@ import {
   when,
 } from "../parts.mjs";
 import { href, parameter, withParameters } from "../route.mjs";
+import { deadLetters, redriveButton, workerOf } from "./dead-letters.mjs";
 
 /** @type {Record<string, [Tone, string]>} */
 const STATES = {
@@ -66,12 +68,8 @@ export function itemsCard(name, workSet) {
       required: true,
     }),
   );
-  const all = state === "dead" && workSet.dead > 0 && redriveAllButton(name, workSet.dead);
-  return card(
-    "Items",
-    [h("div.toolbar", null, tabs("state", choices, { after: "" }), all), page(name, state)],
-    finder,
-  );
+  const list = state === "dead" ? deadLetters(name, workSet.dead) : page(name, state);
+  return card("Items", [h("div.toolbar", null, tabs("state", choices, { after: "" })), list], finder);
 }
 
 /**
@@ -92,7 +90,7 @@ function page(name, state) {
   /** @type {Column<Item>[]} */
   const columns = [
     ["Item", ({ id }) => h("a.name", { href: href("work-set", name, { item: id }) }, id)],
-    ["Last failure", ({ reason }) => (reason ? h("span.reason", null, reason) : NONE)],
+    ["Last failure", (item) => item.reason && reason(item.reason), "long"],
     ["Attempts", ({ attempts }) => number(attempts), "number extra"],
     own[state] ?? ["Ended", ({ ended }) => when("work-set", ended), "extra"],
     ["", (item) => itemButton(name, item.id, item.state), "number"],
@@ -137,9 +135,23 @@ export function itemView(name, id) {
       ["Priority", item.priority],
       state === "delayed" && ["Due", when("work-set", item.due)],
     ]),
-    item.reason && card("Last failure", h("pre", null, item.reason)),
+    item.reason && card("Last failure", h("pre", null, withoutColours(item.reason))),
+    item.history.length > 0 && attemptsCard(item.history),
     content(item),
   ];
+}
+
+/** @param {PastAttempt[]} history */
+function attemptsCard(history) {
+  /** @type {Column<PastAttempt>[]} */
+  const columns = [
+    ["No.", (attempt) => attempt.number, "narrow"],
+    ["Ended", ({ time }) => dateAndClock(time)],
+    ["Worker", workerOf],
+    ["End", ({ end }) => badge(end === "postponed" ? "idle" : "bad", end)],
+    ["Reason", (attempt) => reason(attempt.reason), "long"],
+  ];
+  return card("Last attempts", table(history, columns, { none: "" }), faint("the newest first"));
 }
 
 /** @param {ItemDetails} item */
@@ -174,15 +186,7 @@ function indent(json) {
  */
 function itemButton(name, id, state) {
   if (state === "done" || state === "cancelled") return false;
-  if (state === "dead") {
-    return actionButton("work-set", {
-      verb: "Redrive",
-      title: `Redrive ${id}`,
-      effects: [`The item becomes ready in ${name}, as if it had never failed. A worker runs it again.`],
-      done: `${id} was made ready again`,
-      request: { action: "redrive", name, id },
-    });
-  }
+  if (state === "dead") return redriveButton(name, id);
   return actionButton("work-set", {
     verb: "Cancel item",
     title: `Cancel ${id}`,
@@ -192,24 +196,6 @@ function itemButton(name, id, state) {
     ],
     done: `${id} is cancelled`,
     request: { action: "cancel", name, id },
-    isDrastic: true,
-  });
-}
-
-/**
- * @param {string} name
- * @param {number} dead
- */
-function redriveAllButton(name, dead) {
-  return actionButton("work-set", {
-    verb: "Redrive all",
-    title: `Redrive all dead letters of ${name}`,
-    effects: [
-      `Every dead letter becomes ready, as if it had never failed. The work-set has ${number(dead)} now.`,
-      "The workers run them again.",
-    ],
-    done: `The dead letters of ${name} were made ready again`,
-    request: { action: "redrive-all", name },
     isDrastic: true,
   });
 }

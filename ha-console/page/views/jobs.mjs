@@ -18,6 +18,7 @@ import {
   faint,
   link,
   listView,
+  reason,
   stateBadge,
   table,
   when,
@@ -97,7 +98,7 @@ function runs({ history, running }) {
       (run) => [
         isRunning(run) ? stateBadge("job", judgeRun(run, true)) : badge(...judgeRun(run, false)),
         " ",
-        h("span.reason", null, run.failure),
+        run.failure ? reason(run.failure) : null,
       ],
     ],
     ["Took", took, "number extra"],

@@ -3,14 +3,14 @@
 /** @import { Child } from "../dom.mjs" */
 /** @import { Holding } from "../holdings.mjs" */
 /** @import { Column, Tone } from "../parts.mjs" */
-/** @import { Item, Kind } from "../types.mjs" */
+/** @import { Item, Kind, Task } from "../types.mjs" */
 
 import { actionButton } from "../actions.mjs";
 import { h } from "../dom.mjs";
-import { departures } from "../findings.mjs";
+import { departures, worstProblem } from "../findings.mjs";
 import { SECOND, counted, isOf, machineOf, matcher, number, sorted, span } from "../format.mjs";
 import { holdings } from "../holdings.mjs";
-import { drainOf, knowledge, lookUp, platform } from "../live.mjs";
+import { drainOf, knowledge, look, lookUp, platform } from "../live.mjs";
 import {
   NONE,
   age,
@@ -20,6 +20,8 @@ import {
   filterField,
   heading,
   link,
+  problemsCard,
+  reason,
   stateBadge,
   table,
   token,
@@ -94,6 +96,8 @@ function summary(held) {
 
 /** @type {(name: string, isConnected: boolean) => [Tone, string]} */
 function stateOf(name, isConnected) {
+  const worst = worstProblem({ problems: platform.things.node.get(name)?.problems ?? [] });
+  if (worst && !drainOf(name)) return worst;
   if (drainOf(name)) return ["info", isConnected ? "drained" : "drained, away"];
   if (isConnected) return ["good", "connected"];
   return knowledge("node") === "loading" ? ["idle", "reading"] : ["warn", "not connected"];
@@ -104,11 +108,13 @@ export function detail(name) {
   const isMeant = (/** @type {string} */ node) => isOf(node, name);
   const [processes, held] = [platform.names("node").filter(isMeant), holdings(isMeant)];
   const [process, machine] = [platform.things.node.get(name), machineOf(name)];
+  if (process) look("node", name);
   const isMachine = processes.some((node) => node !== name);
   const above = [h("a", { href: href("node") }, "Nodes"), machine !== name && [" / ", link("node", machine)]];
   const beside = stateBadge("node", stateOf(name, processes.length > 0));
   return [
     heading(name, { above, beside, actions: drainButton(name, processes.length, held) }),
+    problemsCard(processes.flatMap((node) => platform.things.node.get(node)?.problems ?? [])),
     process &&
       facts([
         ["Connected for", age("node", process.since)],
@@ -116,6 +122,7 @@ export function detail(name) {
         ["Process id", process.pid ?? NONE],
         ["Session", token(process.session)],
       ]),
+    process && tasksCard(process.tasks, process.reports),
     isMachine && card("Processes", nodeTable(processes, "")),
     card(
       "Holds",
@@ -138,6 +145,27 @@ export function detail(name) {
       platform.changes.filter(({ node, from }) => isMeant(node) || (from !== null && isMeant(from))),
     ),
   ];
+}
+
+/** @type {Record<string, Tone | undefined>} */
+const TASK_TONES = { running: "good", standby: "idle", starting: "info", failing: "bad" };
+
+/**
+ * @param {Task[]} tasks
+ * @param {boolean} reports
+ */
+function tasksCard(tasks, reports) {
+  /** @type {Column<Task>[]} */
+  const columns = [
+    ["Task", ({ name }) => h("span.name", null, name)],
+    ["State", ({ state }) => stateBadge("node", [TASK_TONES[state] ?? "warn", state.replace("-", " ")])],
+    ["For", ({ since }) => age("node", since), "number"],
+    ["Last failure", (task) => task.reason && reason(task.reason), "long"],
+  ];
+  const none = "This node runs an earlier release, which does not report its tasks.";
+  return (
+    (tasks.length > 0 || !reports) && card("Tasks", table(tasks, columns, { none, page: "tasks", size: 20 }))
+  );
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import { attemptsCard } from "../actions.mjs";
 import { h } from "../dom.mjs";
+import { judgeElection, needsAttention } from "../findings.mjs";
 import { MINUTE, SECOND, clock, counted, machineOf, number, sorted } from "../format.mjs";
 import { drawLanes, earliest, legend } from "../lanes.mjs";
 import { knowledge, platform } from "../live.mjs";
@@ -36,12 +37,14 @@ export function overview(found) {
  */
 function judge(found) {
   const states = new Set(ALL_KINDS.map(knowledge));
-  const problems = found.filter(({ tone }) => tone === "bad" || tone === "warn").length;
+  const problems = found.filter(needsAttention).length;
   if (states.has("unknown")) return ["unknown", "The state is unknown"];
   if (problems > 0)
-    return [found[0].tone, `${counted(problems, "thing")} ${problems === 1 ? "needs" : "need"} attention`];
+    return [found[0].tone, `${counted(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention`];
   if (states.has("loading")) return ["unknown", "Reading the store…"];
   if (platform.last.is_recovering) return ["warn", "The store grants nothing yet"];
+  const silent = sum(platform.things.node, ({ reports }) => !reports);
+  if (silent > 0) return ["info", `No problem is known, but ${counted(silent, "node")} cannot report`];
   return platform.things.node.size > 0 ? ["good", "All is well"] : ["idle", "No node is connected"];
 }
 
@@ -57,23 +60,31 @@ function verdict(found) {
     h("circle", { cx: 16, cy: 16, r: 16 }),
     h("path", { d: sign }),
   );
-  const { rows, pager } = paged(found, "findings", ROWS);
-  const items = rows.map(({ tone: own, kind, name, text }) =>
-    h(
-      "li",
-      { key: `${kind} ${name}` },
-      h("span.dot", { class: own }),
-      h("span", null, faint(KINDS[kind].one, " "), watched(kind, name), " ", text),
-    ),
-  );
-  const list = items.length > 0 && h("ul.findings", null, items);
+  const notices = found.filter((finding) => !needsAttention(finding));
   return h(
     "section.card.verdict",
     { class: tone, "aria-label": "Health" },
     h("header", null, icon, h("h1", null, title)),
-    list,
-    pager,
+    findingList(found.filter(needsAttention), "findings"),
+    notices.length > 0 && [h("h2.faint", null, "Needs no attention"), findingList(notices, "notices")],
   );
+}
+
+/**
+ * @param {Finding[]} found
+ * @param {string} page
+ */
+function findingList(found, page) {
+  const { rows, pager } = paged(found, page, ROWS);
+  const items = rows.map(({ tone, kind, name, text }) =>
+    h(
+      "li",
+      { key: `${kind} ${name}` },
+      h("span.dot", { class: tone }),
+      h("span", null, faint(KINDS[kind].one, " "), watched(kind, name), " ", text),
+    ),
+  );
+  return [items.length > 0 && h("ul.findings", { key: page }, items), pager];
 }
 
 /** @type {<T>(things: Map<string, T>, count: (report: T) => number | boolean) => number} */
@@ -143,8 +154,10 @@ const leaderOf = (name) => platform.things.election.get(name)?.leader;
 
 /** @param {string} name */
 function leader(name) {
-  const node = leaderOf(name)?.node;
-  return node === undefined ? stateBadge("election", ["warn", "no leader"]) : link("node", node);
+  const election = platform.things.election.get(name);
+  return election?.leader
+    ? link("node", election.leader.node)
+    : election && stateBadge("election", judgeElection(election));
 }
 
 function leaders() {

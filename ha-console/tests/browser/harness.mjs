@@ -5,8 +5,9 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -35,6 +36,35 @@ export async function start(name, ...args) {
   await until(`the first line of ${name}`, () => lines.length > 0 || child.exitCode !== null);
   assert.ok(lines.length > 0, `${name} has ended with ${child.exitCode}`);
   return { child, lines, exited };
+}
+
+export async function freePort() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
+  await once(server.close(), "close");
+  return port;
+}
+
+/**
+ * Starts nginx with one server, and waits until it answers.
+ * @param {string} folder
+ * @param {number} port
+ * @param {string} locations
+ */
+export async function startNginx(folder, port, locations) {
+  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
+    (it) => `${it}_temp_path ${folder}/${it};`,
+  );
+  const [settings, server] = [
+    join(folder, "nginx.conf"),
+    `server { listen 127.0.0.1:${port}; ${locations} }`,
+  ];
+  const http = `http { access_log off; ${paths.join(" ")} ${server} }`;
+  await writeFile(settings, `daemon off; master_process off; pid ${folder}/pid; events {} ${http}`);
+  const nginx = spawn(variable("HA_TEST_NGINX"), ["-e", "stderr", "-c", settings], { stdio: "inherit" });
+  await until("nginx", () => fetch(`http://127.0.0.1:${port}/`).catch(() => false));
+  return nginx;
 }
 
 /**

@@ -90,7 +90,7 @@ describe("the page", { concurrency: 3 }, () => {
     await shows(region(page, "Health"), "All is well");
 
     await scene.play("kill", { node: "box-1/api" });
-    await shows(region(page, "Health"), /1 thing needs attention.*box-1 left/);
+    await shows(region(page, "Health"), /1 problem needs attention.*box-1 left/);
     await shows(row(region(page, "Leaders"), "timers"), "box-2/api");
     await visit(page, "Elections", "timers");
     await shows(row(region(page, "Terms"), "box-1/api"), "vanished");
@@ -201,6 +201,61 @@ describe("the page", { concurrency: 3 }, () => {
     },
   );
 
+  test("filters dead letters, and redrives or deletes a selection", { token: TOKEN }, async (page, scene) => {
+    await scene.begin("worker", "work", "mails", { millis: 0 });
+    await goTo(page, scene, "work-sets/mails");
+    const reasons = { b: "Timeout", c: "no such user", a: "timeout", d: "too large" };
+    for (const [at, [id, fail]] of Object.entries(reasons).entries()) {
+      await scene.play("add", { node: "api", name: "mails", items: items({ [id]: { fail } }) });
+      await page.getByRole("link", { name: `Dead ${at + 1}` }).waitFor();
+    }
+    const list = region(page, "Items");
+    /** @type {(ids: string) => Promise<void>} */
+    const lists = (ids) =>
+      until(ids, async () => (await list.locator("a.name[href*=item]").allInnerTexts()).join("") === ids);
+    const filter = async (/** @type {string} */ text) => {
+      await list.getByLabel("Text in the reason").fill(text);
+      await page.keyboard.press("Enter");
+    };
+    await lists("dacb");
+    await list.getByRole("link", { name: "Over a day" }).click();
+    await shows(list, "Nothing matches");
+    await list.getByRole("link", { name: "Last hour" }).click();
+    await filter("TIMEOUT");
+    await lists("ab");
+    await picture(page, "dead-letters");
+    await act(
+      page,
+      "Redrive matching dead letters of mails",
+      /“TIMEOUT” in the reason.*2 now/,
+      /redriven: 2/,
+    );
+    await filter("");
+    await lists("dc");
+    await list.getByLabel("Select d").check();
+    await act(
+      page,
+      "Delete selected dead letters of mails",
+      /selected item \(1\).*cannot be undone/,
+      /deleted: 1/,
+    );
+    await lists("c");
+    await list.getByRole("link", { name: "c", exact: true }).click();
+    await shows(row(region(page, "Last attempts"), "worker"), /\d:\d\d.*workerfailedno such user/);
+  });
+
+  test("stays usable with eight pages of one browser", {}, async (page, scene) => {
+    await scene.play("add", { node: "api", name: "mails", items: items({ "order-1": {} }) });
+    const context = await stage.browser.newContext();
+    for (let count = 0; count < 8; count += 1) {
+      const other = await context.newPage();
+      await goTo(other, scene, "work-sets/mails?state=ready");
+      await shows(region(other, "Items"), "order-1");
+    }
+    await context.close();
+    await shows(region(page, "Health"), "no worker");
+  });
+
   test("shows why a job has failed, and runs and pauses it", { token: TOKEN }, async (page, scene) => {
     await scene.begin("box-1", "job", "nightly", { seconds: 365 * 86_400, failure: "disk full" });
     await visit(page, "Jobs", "nightly");
@@ -239,7 +294,7 @@ describe("the page", { concurrency: 3 }, () => {
       await picture(page, "action");
       await page.keyboard.press("Escape");
       await act(page, "Transfer timers to box-2/api", /steps down/, /Done.*box-2\/api leads timers/);
-      await shows(row(region(page, "Terms"), "box-1/api"), "stepped down");
+      await shows(row(region(page, "Terms"), "box-1/api"), "handed over");
 
       await visit(page, "Nodes", "box-2/api", "box-2");
       await act(page, "Drain box-2", /It leads timers now/, /Done.*no work left/);
@@ -297,6 +352,7 @@ describe("the page", { concurrency: 3 }, () => {
       items: { [text]: [{ fail: markup }, 0, { header: text }] },
     });
     await scene.begin(text, "work", text, { millis: 0 });
+    await scene.begin(text, "fail", text, { reason: text });
     const isText = async (within = page.getByRole("main")) => {
       await shows(within, shown);
       assert.equal(await page.locator("b, img:not(.brand img), body script").count(), 0);
@@ -309,10 +365,15 @@ describe("the page", { concurrency: 3 }, () => {
       await visit(page, view, shown);
       await isText(page.getByRole("heading", { level: 1 }));
     }
+    await visit(page, "Nodes", shown);
+    await isText(region(page, "Tasks"));
+    await visit(page, "Elections", shown);
+    await isText(region(page, "Terms"));
     await visit(page, "Work-sets", shown);
-    await region(page, "Items").getByRole("link", { name: shown }).click();
+    await region(page, "Items").getByRole("link", { name: shown }).first().click();
     await shows(region(page, "Payload"), `"fail": ${JSON.stringify(markup)}`);
     await isText(region(page, "Headers"));
+    await isText(region(page, "Last attempts"));
     await page.getByRole("button", { name: "Redrive" }).click();
     await isText(page.getByRole("dialog"));
     await page.keyboard.press("Escape");
@@ -368,19 +429,33 @@ describe("the page", { concurrency: 3 }, () => {
   test("fits the width of a phone", { token: TOKEN }, async (page, scene) => {
     await shop(scene);
     await scene.play("hold", { node: `box-1/${"n".repeat(120)}`, names: ["l".repeat(200)] });
+    const reason = "the server of the provider has closed the connection (exit code 75)";
+    await scene.begin("box-1/api", "fail", "bot", { reason });
+    await scene.play("add", { node: "api", name: "mails", items: items({ "order-1": { fail: reason } }) });
     await page.setViewportSize({ width: 360, height: 740 });
     const details = [
       ["Nodes", "box-1/api"],
       ["Elections", "scheduler"],
       ["Locks", "deploy"],
       ["Partitions", "sensors"],
+      ["Work-sets", "mails", "order-1"],
       ["Work-sets", "mails"],
       ["Jobs", "invoices"],
     ];
     for (const [view, ...names] of [...details, ...VIEWS.map((name) => [name])]) {
       await visit(page, view, ...names);
-      await shows(page.getByRole("heading", { level: 1 }), view === "Overview" ? /./ : (names[0] ?? view));
-      const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+      await shows(
+        page.getByRole("heading", { level: 1 }),
+        view === "Overview" ? /./ : (names.at(-1) ?? view),
+      );
+      if (names.includes("mails") || (view === "Nodes" && names.length > 0)) {
+        const box = await page.locator("td .reason", { hasText: reason }).first().boundingBox();
+        assert.ok(box && box.width > 250, `the reason in ${names} has ${box?.width} pixels`);
+        await picture(page, `phone-${names.at(-1)?.replace("/", "-")}`);
+      }
+      const overflow = await page
+        .locator("html, .scroll")
+        .evaluateAll((all) => Math.max(...all.map((box) => box.scrollWidth - box.clientWidth)));
       assert.ok(overflow <= 0, `${view} ${names} is ${overflow} pixels too wide`);
       if (view === "Overview") await picture(page, "phone");
     }

@@ -6,7 +6,20 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 
-import { PATIENCE, act, openStage, picture, region, row, shows, start, until, visit } from "./harness.mjs";
+import {
+  PATIENCE,
+  act,
+  freePort,
+  openStage,
+  picture,
+  region,
+  row,
+  shows,
+  start,
+  startNginx,
+  until,
+  visit,
+} from "./harness.mjs";
 
 const stage = await openStage();
 const folder = await mkdtemp(join(tmpdir(), "ha-console-"));
@@ -39,6 +52,59 @@ describe("hactl console", { concurrency: true }, () => {
     hactl.child.kill("SIGTERM");
     assert.deepEqual(await hactl.exited, [0, null]);
     await shows(page.getByRole("alert"), "The console gives no answer");
+    assert.deepEqual(faults, []);
+    await page.close();
+  });
+
+  it("says why the leader's command crashes, and who has led before the console began", async (t) => {
+    const store = ["--url", `local://${folder}/crash.db`, "--node", "box-1"];
+    const run = ["run", "--lead", "bot", "--restart", "--", "sh", "-c", "echo began; exit 3"];
+    const node = await start("hactl", "--quiet", ...store, ...run);
+    t.after(() => node.child.kill());
+    await until("a second term", () => node.lines.length > 3);
+    const hactl = await start("hactl", ...store, "console", "--listen", "0");
+    t.after(() => hactl.child.kill());
+    const { page, faults } = await stage.open(hactl.lines[0]);
+    await shows(region(page, "Health"), /needs? attention.*box-1\/bot .* bot: .*exit code 3/);
+    await picture(page, "crash-loop");
+    await visit(page, "Nodes", "box-1/bot");
+    await shows(region(page, "Tasks"), /bot.*exit code 3/);
+    await visit(page, "Elections", "bot");
+    await shows(region(page, "Terms"), /box-1\/bot.*failed.*exit code 3/);
+    assert.deepEqual(faults, []);
+    await page.close();
+  });
+
+  it("lets an operator log in behind nginx, with a password and below a path", async (t) => {
+    const [port, token] = [await freePort(), "0123456789abcdef"];
+    await writeFile(join(folder, "proxied-token"), token);
+    await writeFile(join(folder, "users"), "ops:{PLAIN}secret\n");
+    const flags = ["--listen", "0", "--allow-changes", "--token-file", join(folder, "proxied-token")];
+    const hactl = await start(
+      "hactl",
+      "--url",
+      `local://${folder}/proxied.db`,
+      "console",
+      ...flags,
+      "--host",
+      `127.0.0.1:${port}`,
+    );
+    t.after(() => hactl.child.kill());
+    const place = `auth_basic ha; auth_basic_user_file ${folder}/users; proxy_pass ${hactl.lines[0]};`;
+    const nginx = await startNginx(folder, port, `location /ha/ { ${place} }`);
+    t.after(() => nginx.kill());
+
+    const httpCredentials = { username: "ops", password: "secret" };
+    const { page, faults } = await stage.open(`http://127.0.0.1:${port}/ha/`, { httpCredentials });
+    await page.getByRole("button", { name: "Log in" }).click();
+    for (const [given, answer] of [
+      [token.toUpperCase(), "not the token"],
+      [token, "Log out"],
+    ]) {
+      await page.getByRole("dialog").getByLabel("Token").fill(given);
+      await page.keyboard.press("Enter");
+      await shows(page.locator("body"), answer);
+    }
     assert.deepEqual(faults, []);
     await page.close();
   });

@@ -9,6 +9,7 @@ use anyhow::Context;
 use axum::Router;
 use futures_util::future::try_join_all;
 use ha::group::Profile;
+use ha::inspect::{TaskInfo, TaskState};
 use ha::job::Schedule;
 use ha::runtime::IoThread;
 use ha::work_set::{Failure, Item};
@@ -104,6 +105,10 @@ pub(crate) enum Task {
     Job {
         seconds: u64,
         failure: Option<String>,
+    },
+    /// Reports that the task is failing.
+    Fail {
+        reason: String,
     },
 }
 
@@ -246,6 +251,9 @@ impl Task {
             Self::Job { seconds, failure } => {
                 let job = node.job(&name, Schedule::every(Duration::from_secs(seconds))?)?;
                 job.try_run(|_| std::future::ready(failure.clone().map_or(Ok(()), Err))).await
+            }
+            Self::Fail { reason } => {
+                node.report_tasks(|| vec![TaskInfo::new(&name, TaskState::Failing).because(&reason)]).await
             }
         }
     }
