@@ -1,6 +1,7 @@
 //! Reads the output of a command, to pass it on and to say why the command has failed.
 
 use std::os::fd::OwnedFd;
+use std::time::Duration;
 
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
@@ -12,7 +13,11 @@ use crate::guard::Ended;
 use crate::log;
 
 /// How much of the end of standard error is searched for the reason of a failure.
-pub(crate) const REASON_BYTES: usize = 4 * 1024;
+const REASON_BYTES: usize = 4 * 1024;
+
+/// How long a pipe may stay open after its command is dead. The command may have passed it to a
+/// process that lives on, as ssh does to its master.
+const LINGER: Duration = Duration::from_secs(1);
 
 /// Our end, and that of the command.
 pub(crate) fn open_pipe() -> Result<(pipe::Receiver, OwnedFd)> {
@@ -21,7 +26,7 @@ pub(crate) fn open_pipe() -> Result<(pipe::Receiver, OwnedFd)> {
 }
 
 /// Copies `text` to the log. A slow reader holds up the command, but not the verdict on it.
-pub(crate) async fn pass_on(text: &[u8], has_ended: &watch::Sender<bool>) {
+async fn pass_on(text: &[u8], has_ended: &watch::Sender<bool>) {
     log::pass_on(text.to_vec());
     tokio::select! {
         () = until(has_ended, |has_ended| *has_ended) => {}
@@ -29,25 +34,74 @@ pub(crate) async fn pass_on(text: &[u8], has_ended: &watch::Sender<bool>) {
     }
 }
 
+/// Copies the output of a command to the log, and keeps its end for [`reason`].
+pub(crate) async fn relay(pipe: pipe::Receiver, has_ended: &watch::Sender<bool>) -> Vec<u8> {
+    tail(pipe, REASON_BYTES, has_ended, async |text| pass_on(text, has_ended).await).await
+}
+
 /// Reads to the end, shows each piece to `visit`, and keeps the last `most` bytes.
-pub(crate) async fn tail(mut pipe: pipe::Receiver, most: usize, visit: impl AsyncFn(&[u8])) -> Vec<u8> {
+pub(crate) async fn tail(
+    mut pipe: pipe::Receiver,
+    most: usize,
+    has_ended: &watch::Sender<bool>,
+    visit: impl AsyncFn(&[u8]),
+) -> Vec<u8> {
     let (mut kept, mut buffer) = (Vec::new(), vec![0; 4 * 1024]);
-    while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
-        visit(&buffer[..length]).await;
-        kept.extend(&buffer[..length]);
-        kept.drain(..kept.len().saturating_sub(most));
+    let read = async {
+        while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
+            visit(&buffer[..length]).await;
+            kept.extend(&buffer[..length]);
+            kept.drain(..kept.len().saturating_sub(most));
+        }
+    };
+    let linger = async {
+        until(has_ended, |has_ended| *has_ended).await;
+        tokio::time::sleep(LINGER).await;
+    };
+    tokio::select! {
+        biased;
+        () = read => {}
+        () = linger => {}
     }
     kept
 }
 
 /// The last line of `errors`, and how the command has ended.
 pub(crate) fn reason(errors: &[u8], ended: Ended) -> String {
-    let errors = escape_invalid(errors);
-    let said = errors.lines().map(str::trim).rfind(|line| !line.is_empty());
+    let errors = without_colours(&escape_invalid(errors));
+    // A progress bar ends its lines with a carriage return alone.
+    let said = errors.split(['\n', '\r']).map(str::trim).rfind(|line| !line.is_empty());
     said.map_or_else(|| ended.to_string(), |line| format!("{line:.200} ({ended})"))
+}
+
+/// Removes the sequences that colour a text on a terminal, or erase the rest of its line.
+pub(crate) fn without_colours(text: &str) -> String {
+    let mut pieces = text.split("\u{1b}[");
+    let mut plain = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let behind_numbers = piece.trim_start_matches(|it: char| it.is_ascii_digit() || ";:".contains(it));
+        match behind_numbers.strip_prefix(['m', 'K']) {
+            Some(rest) => plain.push_str(rest),
+            None => plain.extend(["\u{1b}[", piece]),
+        }
+    }
+    plain
 }
 
 /// Shows the bytes that are no UTF-8 as `\xe9` and the like.
 fn escape_invalid(bytes: &[u8]) -> String {
     bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::guard::{Reason, Status};
+
+    #[test]
+    fn a_reason_is_the_last_line_that_a_terminal_would_show() {
+        let ended = Ended { status: Some(Status::Exited(3)), reason: Reason::Itself };
+        let errors = b"10%\r\x1b[K\x1b[1;31mdisk\x1b[m is full \x1b[2J\r\n\x1b[0m\n";
+        assert_eq!(reason(errors, ended), "disk is full \u{1b}[2J (exit code 3)");
+    }
 }

@@ -6,7 +6,8 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use rustix::fs::Access;
+use rustix::fs::{Access, AtFlags, CWD};
+use rustix::io::Errno;
 
 use crate::failure::{Cause, Failure, Result};
 
@@ -41,14 +42,8 @@ impl CommandLine {
     /// The same for a command that starts in `folder`, and may have a `path` of its own.
     pub(crate) fn check_in(&self, folder: &Path, path: Option<OsString>) -> Result<()> {
         self.warn_of_shell_syntax();
-        let program = Path::new(&self.program);
-        let places: Vec<PathBuf> = if self.program.as_bytes().contains(&b'/') {
-            vec![folder.join(program)]
-        } else {
-            let path = path.or_else(|| std::env::var_os("PATH")).unwrap_or_else(|| "/bin:/usr/bin".into());
-            std::env::split_paths(&path).map(|place| folder.join(place).join(program)).collect()
-        };
-        if places.iter().any(|file| file.is_file() && rustix::fs::access(file, Access::EXEC_OK).is_ok()) {
+        let (program, places) = (Path::new(&self.program), self.places(folder, path));
+        if places.iter().any(|file| is_program(file)) {
             return Ok(());
         }
         let (cause, advice) = if !self.program.is_empty() && places.iter().any(|file| file.exists()) {
@@ -59,6 +54,15 @@ impl CommandLine {
             (Cause::NotFound, "there is no such program; give its whole path, or set PATH")
         };
         Err(Failure::new(cause, format_args!("cannot run {program:?}: {advice}")))
+    }
+
+    /// The files that the program may be, in the order in which they are tried.
+    pub(crate) fn places(&self, folder: &Path, path: Option<OsString>) -> Vec<PathBuf> {
+        if self.program.as_bytes().contains(&b'/') {
+            return vec![folder.join(&self.program)];
+        }
+        let path = path.or_else(|| std::env::var_os("PATH")).unwrap_or_else(|| "/bin:/usr/bin".into());
+        std::env::split_paths(&path).map(|place| folder.join(place).join(&self.program)).collect()
     }
 
     /// The warning leaves the arguments out, because they may hold a secret.
@@ -107,6 +111,13 @@ impl fmt::Display for CommandLine {
         f.write_str(&quoted(&self.program))?;
         self.arguments.iter().try_for_each(|argument| write!(f, " {}", quoted(argument)))
     }
+}
+
+/// Whether the effective user of this thread may execute `file`.
+pub(crate) fn is_program(file: &Path) -> bool {
+    // Before Linux 5.8 only the real user can be asked about. The start then shows a missing right.
+    let access = rustix::fs::accessat(CWD, file, Access::EXEC_OK, AtFlags::EACCESS);
+    file.is_file() && matches!(access, Ok(()) | Err(Errno::NOSYS))
 }
 
 fn quoted(word: &OsStr) -> String {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use ha_console::{Console, Login};
 use serde_json::json;
 use tokio::net::TcpListener;
+use tokio::sync::watch;
 
 use crate::daemon::{Control, Exit, beside};
 use crate::failure::{Failure, Result};
@@ -25,7 +26,7 @@ pub(crate) struct Options {
     /// A further name under which browsers reach the console; repeatable
     #[arg(long = "host", value_name = "NAME")]
     hosts: Vec<String>,
-    /// Lets users with the token transfer, drain, pause, redrive, cancel and run jobs
+    /// Lets users with the token transfer, drain, pause, redrive, cancel, delete dead letters and run jobs
     #[arg(long)]
     allow_changes: bool,
     /// A file with that token; default: a new one, printed as a link
@@ -38,7 +39,7 @@ pub(crate) struct Options {
 
 pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let login = options.login()?;
-    let listener = TcpListener::bind(options.listen).await.map_err(|error| {
+    let listener = std::net::TcpListener::bind(options.listen).map_err(|error| {
         Failure::own(format!("listen on {}", options.listen))(format!("{error}; choose another --listen"))
     })?;
     let address = listener.local_addr().map_err(Failure::own("read the own address"))?;
@@ -46,17 +47,29 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     // The wait for the store has no end, and a boot must not depend on it.
     systemd::ready();
     let serve = async {
-        let Some(node) = control.unless_stopped(settings.connect_patiently(&Role::Observer)).await else {
+        let obstacle = watch::Sender::new("it has not answered yet".to_owned());
+        let shown = obstacle.subscribe();
+        let waiting = Console::waiting(options.hosts(), move || shown.borrow().clone());
+        let connect = settings
+            .connect_reporting(&Role::Observer, |error| drop(obstacle.send_replace(error.to_string())));
+        let connect = beside(connect, axum::serve(share(&listener)?, waiting).into_future());
+        let Some(node) = control.unless_stopped(connect).await else {
             return Ok(Exit::SUCCESS);
         };
         let node = node?;
         options.announce(&settings, address, login.as_ref())?;
         let router = options.console(node.clone(), login).into_router();
-        let served = control.unless_stopped(axum::serve(listener, router).into_future()).await;
+        let served = control.unless_stopped(axum::serve(share(&listener)?, router).into_future()).await;
         settings::leave(&node).await;
         served.transpose().map(|_| Exit::SUCCESS).map_err(Failure::own("serve the console"))
     };
     beside(Box::pin(serve), systemd::feed_watchdog()).await
+}
+
+/// Returns a further handle of the port, so that it stays open from one server to the next.
+fn share(listener: &std::net::TcpListener) -> Result<TcpListener> {
+    let shared = listener.set_nonblocking(true).and_then(|()| TcpListener::from_std(listener.try_clone()?));
+    shared.map_err(Failure::own("serve the console"))
 }
 
 impl Options {
@@ -67,9 +80,13 @@ impl Options {
         }
     }
 
-    fn console(&self, node: ha::Coordinator, login: Option<Login>) -> Console {
+    fn hosts(&self) -> Vec<String> {
         let own = Some(self.listen.ip()).filter(|ip| !ip.is_unspecified()).map(|ip| ip.to_string());
-        let console = self.hosts.iter().chain(&own).fold(Console::new(node), |it, host| it.allow_host(host));
+        self.hosts.iter().cloned().chain(own).collect()
+    }
+
+    fn console(&self, node: ha::Coordinator, login: Option<Login>) -> Console {
+        let console = self.hosts().iter().fold(Console::new(node), |it, host| it.allow_host(host));
         let console = login.into_iter().fold(console, Console::allow_changes);
         if self.show_payloads { console.show_payloads() } else { console }
     }

@@ -130,6 +130,11 @@ pub(crate) fn predecessor(predecessor: &Predecessor) -> String {
     }
 }
 
+/// A variant of the library, as its JSON names it.
+pub(crate) fn word(variant: &impl Serialize) -> String {
+    json(variant).as_str().unwrap_or("unknown").to_owned()
+}
+
 pub(crate) fn or_none(value: Option<impl Display>) -> String {
     value.map_or_else(|| NONE.into(), |value| value.to_string())
 }

@@ -2,6 +2,7 @@
 //!
 //! A table is turned into the arguments that it stands for, so fields and flags cannot differ.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -16,10 +17,14 @@ use crate::clock::{self, Backoff};
 use crate::daemon::{Control, Daemon, Exit, Startup};
 use crate::disk::Disk;
 use crate::failure::{Failure, Result};
-use crate::listen::Listen;
+use crate::listen::{Entry, Listen};
 use crate::rollout::{Following, install};
 use crate::settings::{self, File, Settings};
-use crate::{output, render, run, systemd};
+use crate::{output, render, run, setup, systemd};
+
+/// The most tables of a file, and the most values of a table. A longer check would hold up a reload.
+const TABLES_MAX: usize = 2_000;
+const VALUES_MAX: usize = 5_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -192,21 +197,28 @@ impl Task {
         match &self.work {
             Work::Run(options) => {
                 let record = run::Record::new(daemon, options);
-                self.repeat(&control, async || run::unit(daemon, options, &record, &control).await).await;
+                self.repeat(record.entry(), &control, async || {
+                    run::unit(daemon, options, &record, &control).await
+                })
+                .await;
             }
             Work::Render(options) => {
                 let entry = render::entry(daemon, options);
-                self.repeat(&control, async || render::unit(daemon, options, &entry, &control).await).await;
+                self.repeat(&entry, &control, async || render::unit(daemon, options, &entry, &control).await)
+                    .await;
             }
             Work::Install(options) => {
                 let entry = install::entry(daemon, options);
-                self.repeat(&control, async || install::unit(daemon, options, &entry, &control).await).await;
+                self.repeat(&entry, &control, async || {
+                    install::unit(daemon, options, &entry, &control).await
+                })
+                .await;
             }
         }
         self.table
     }
 
-    async fn repeat(&self, control: &Control, work: impl AsyncFn() -> Result<Exit>) {
+    async fn repeat(&self, entry: &Entry, control: &Control, work: impl AsyncFn() -> Result<Exit>) {
         let mut backoff = Backoff::default();
         while control.stop_signal().is_none() {
             let began = clock::now();
@@ -217,9 +229,18 @@ impl Task {
             if clock::now() > began + Backoff::LONGEST {
                 backoff.reset();
             }
+            // A `[[run]]` table reports the failures of its command by itself.
+            let has_failed = !ended.as_ref().is_ok_and(|_| matches!(self.work, Work::Run(_)));
             let (pause, how) = (backoff.next(), ended.map_or_else(|it| it.to_string(), |it| it.to_string()));
             tracing::warn!("{} starts again in {pause:?}: {how}", self.place);
+            let failure = has_failed.then(|| format!("it has ended: {how}"));
+            entry.update(|task| task.troubles.end = failure);
             control.unless_stopped(tokio::time::sleep(pause)).await;
+            entry.update(|task| {
+                let troubles = &mut task.troubles;
+                troubles.command =
+                    troubles.end.take().map(|it| (clock::now(), it)).or(troubles.command.take());
+            });
         }
     }
 }
@@ -227,6 +248,13 @@ impl Task {
 /// A renewal counts for `per_mille` of the `ttl`.
 fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
     let file = File::read(path)?;
+    let count = file.run.len() + file.render.len() + file.install.len();
+    if count > TABLES_MAX {
+        return Err(Failure::usage(format_args!(
+            "{} has {count} tables, and the limit is {TABLES_MAX}; split it among several `serve --name`",
+            path.display()
+        )));
+    }
     let runs = file.run.into_iter().enumerate().map(|(at, table)| {
         task(path, format!("[[run]] {}", at + 1), table, |table| {
             let options: run::Options = parse(table)?;
@@ -263,8 +291,8 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
     }
     render::Options::check_together(tasks.iter().filter_map(Task::render))?;
     Following::check_together(tasks.iter().filter_map(Task::following))?;
-    let twin = |(at, task): &(usize, &Task)| tasks[..*at].iter().any(|other| other.table == task.table);
-    if let Some((_, task)) = tasks.iter().enumerate().find(twin) {
+    let mut seen = BTreeSet::new();
+    if let Some(task) = tasks.iter().find(|task| !seen.insert(format!("{:?}", task.table))) {
         return Err(Failure::usage(format_args!(
             "{}, {}: it repeats another table",
             path.display(),
@@ -362,7 +390,21 @@ fn arguments(table: &Table) -> Result<Vec<String>> {
             (_, value) => flags.push(format!("{flag}={}", text(value))),
         }
     }
-    Ok([flags, vec!["--".to_owned()], command].concat())
+    let words = [flags, vec!["--".to_owned()], command].concat();
+    if words.len() > VALUES_MAX {
+        return Err(Failure::usage(format_args!(
+            "it has over {VALUES_MAX} values; let the command read them from a file"
+        )));
+    }
+    // The errors of clap would repeat the whole value.
+    if let Some(word) = words.iter().find(|word| word.len() > setup::WORD_BYTES) {
+        let field = word.strip_prefix("--").and_then(|it| it.split_once('=')).map_or("command", |it| it.0);
+        return Err(Failure::usage(format_args!(
+            "a value of `{field:.40}` has over {} bytes, which no process can be given; put it into a file",
+            setup::WORD_BYTES
+        )));
+    }
+    Ok(words)
 }
 
 /// A list is the words of a command.

@@ -305,9 +305,19 @@ impl Settings {
 
     /// Connects, however long the store is away.
     pub(crate) async fn connect_patiently(&self, role: &Role) -> Result<Coordinator> {
+        self.connect_reporting(role, |_| {}).await
+    }
+
+    /// The same. It calls `failed` with the error of each attempt that it repeats.
+    pub(crate) async fn connect_reporting(
+        &self,
+        role: &Role,
+        failed: impl Fn(&ha::Error),
+    ) -> Result<Coordinator> {
         loop {
             match self.connect(role).await {
                 Err(error) if error.is_transient() || error.kind() == ErrorKind::Timeout => {
+                    failed(&error);
                     tracing::warn!("waiting for the store: {error}");
                     systemd::status(format_args!("waiting for the store: {error}"));
                     tokio::time::sleep(Duration::from_secs(1)).await;

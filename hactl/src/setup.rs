@@ -1,15 +1,23 @@
 //! The user, group, variables and folder of a task's commands.
 
 use std::ffi::{CString, OsString};
+use std::fs::File;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use ha::setting::trimmed;
 use nix::unistd::{Gid, Group, Uid, User};
+use rustix::process::Resource;
 use rustix::thread::CapabilitySet;
 
-use crate::command_line::CommandLine;
-use crate::failure::{Failure, Result};
+use crate::command_line::{CommandLine, is_program};
+use crate::failure::{Cause, Failure, Result};
 use crate::guard::{self, Identity, Place};
+
+/// The longest argument or variable that Linux passes to a process.
+pub(crate) const WORD_BYTES: usize = 128 * 1024 - 1;
+/// The longest name of a user or a group. A much longer one crashes some modules of NSS.
+const NAME_BYTES: usize = 256;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct Setup {
@@ -33,6 +41,7 @@ struct Account {
     id: u32,
     /// `None` for a number that the machine does not list, as is usual in containers.
     listed: Option<User>,
+    /// The groups that list the user as a member.
     groups: Vec<u32>,
 }
 
@@ -58,7 +67,65 @@ impl Setup {
         }
         let path = self.pairs().into_iter().rfind(|(name, _)| *name == "PATH").map(|(_, path)| path);
         let folder = self.folder.as_deref().unwrap_or(Path::new(""));
-        commands.into_iter().try_for_each(|command| command.check_in(folder, path.clone()))
+        commands.into_iter().try_for_each(|command| {
+            command.check_in(folder, path.clone())?;
+            self.check_size(command)?;
+            self.check_rights(command, &command.places(folder, path.clone()))
+        })
+    }
+
+    /// Refuses what the kernel would refuse to pass to `command`.
+    fn check_size(&self, command: &CommandLine) -> Result<()> {
+        let variables = self.variables();
+        let variables = variables.iter().map(|(name, value)| (name.len() + 1 + value.len(), "a variable"));
+        let sizes: Vec<_> =
+            variables.chain(command.arguments.iter().map(|it| (it.len(), "an argument"))).collect();
+        let refuse = |what: &str, size: usize, most: usize| {
+            Err(Failure::usage(format_args!(
+                "cannot run {:?}: {what} would take {size} bytes, and the kernel passes at most {most}; \
+                 put the data into a file",
+                command.program
+            )))
+        };
+        if let Some((size, what)) = sizes.iter().find(|(size, _)| *size > WORD_BYTES) {
+            return refuse(what, *size, WORD_BYTES);
+        }
+        // The rule of execve(2). Each word also takes a zero byte and a pointer.
+        let stack = rustix::process::getrlimit(Resource::Stack).current.and_then(|it| it.try_into().ok());
+        let most = (stack.unwrap_or(usize::MAX) / 4).clamp(WORD_BYTES, 6 << 20);
+        let total = sizes.iter().map(|(size, _)| size + 1 + size_of::<usize>()).sum();
+        if total > most { refuse("its arguments and variables", total, most) } else { Ok(()) }
+    }
+
+    /// Looks at the folder and at the `places` of the program with the rights of the task's user.
+    fn check_rights(&self, command: &CommandLine, places: &[PathBuf]) -> Result<()> {
+        let Some(identity) = self.identity() else { return Ok(()) };
+        // The interpreter of a script has to read it.
+        let scripts: Vec<&PathBuf> =
+            places.iter().filter(|file| is_program(file) && is_script(file)).collect();
+        let can_run =
+            |file: &PathBuf| is_program(file) && (!scripts.contains(&file) || File::open(file).is_ok());
+        let obstacle = || match &self.folder {
+            Some(folder) if !folder.join(".").exists() => {
+                Some(format!("may not enter {folder:?}; see --folder and --user"))
+            }
+            _ if places.iter().any(can_run) => None,
+            _ => Some("may not execute it; see `chmod` for it and its folders, or change --user".to_owned()),
+        };
+        let obstacle = identity.impersonate(obstacle).map_err(Failure::own("take the rights of --user"))?;
+        let user = self.user_name().unwrap_or_else(|| identity.user.to_string());
+        obstacle.map_or(Ok(()), |obstacle| {
+            Err(Failure::new(
+                Cause::CannotRun,
+                format_args!("cannot run {:?}: user {user} {obstacle}", command.program),
+            ))
+        })
+    }
+
+    /// The name or the number of `--user`.
+    pub(crate) fn user_name(&self) -> Option<String> {
+        let account = self.user.as_ref()?;
+        Some(account.listed.as_ref().map_or_else(|| account.id.to_string(), |user| user.name.clone()))
     }
 
     /// The variables for a process that is started with this [`place`](Self::place).
@@ -90,9 +157,17 @@ impl Setup {
         let listed_group = || Some(self.user.as_ref()?.listed.as_ref()?.gid.as_raw());
         let user = self.user.as_ref().map_or(own_user, |account| account.id);
         let group = self.group.or_else(listed_group).unwrap_or(own_group);
-        let groups = self.user.iter().flat_map(|account| account.groups.clone()).collect();
+        let memberships = self.user.iter().flat_map(|account| account.groups.clone());
+        // As after a login, the primary group is a supplementary one too.
+        let groups =
+            listed_group().map(|_| group).into_iter().chain(memberships.filter(|it| *it != group)).collect();
         ((user, group) != (own_user, own_group)).then_some(Identity { user, group, groups })
     }
+}
+
+fn is_script(file: &Path) -> bool {
+    let mut start = [0; 2];
+    File::open(file).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == *b"#!"
 }
 
 /// Without `CAP_KILL` no keeper could end the command. And only a process that was root loses its
@@ -128,7 +203,7 @@ fn check_variable(pair: &str) -> Result<()> {
 type Parsed<T> = std::result::Result<T, String>;
 
 fn account(text: &str) -> Parsed<Account> {
-    let name = trimmed(text);
+    let name = short(text)?;
     let look_up = |error| format!("cannot look the user up: {error}");
     let listed = match id(name) {
         Some(id) => User::from_uid(id.into()).map_err(look_up)?,
@@ -137,15 +212,27 @@ fn account(text: &str) -> Parsed<Account> {
     };
     let id = listed.as_ref().map(|user| user.uid.as_raw()).or(id(name));
     let id = id.ok_or("there is no such user; create it with `useradd --system`, or give a number")?;
-    let groups = match listed.as_ref().and_then(|user| Some((CString::new(&*user.name).ok()?, user.gid))) {
-        Some((name, group)) => nix::unistd::getgrouplist(&name, group).map_err(look_up)?,
+    // The list always has the group that it is given, and `--group` may replace the primary one.
+    let no_group = Gid::from_raw(u32::MAX);
+    let groups = match listed.as_ref().and_then(|user| CString::new(&*user.name).ok()) {
+        Some(name) => nix::unistd::getgrouplist(&name, no_group).map_err(look_up)?,
         None => Vec::new(),
     };
-    Ok(Account { id, listed, groups: groups.into_iter().map(Gid::as_raw).collect() })
+    Ok(Account {
+        id,
+        listed,
+        groups: groups.into_iter().filter(|it| *it != no_group).map(Gid::as_raw).collect(),
+    })
+}
+
+fn short(text: &str) -> Parsed<&str> {
+    Some(trimmed(text))
+        .filter(|name| name.len() <= NAME_BYTES)
+        .ok_or(format!("a name has at most {NAME_BYTES} bytes"))
 }
 
 fn group(text: &str) -> Parsed<u32> {
-    let name = trimmed(text);
+    let name = short(text)?;
     if let Some(id) = id(name) {
         return Ok(id);
     }

@@ -20,7 +20,7 @@ use super::terminal::Terminal;
 use super::tree::{self, Left, ignore};
 use crate::clock;
 
-/// How often a keeper looks at what no signal tells: the terminal, and the rest of a process group.
+/// How often a keeper looks whether the rest of a process group has ended, which no signal tells.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// How long the rest of the process group may outlive the command. A logger in it, such as `tee`,
@@ -112,14 +112,14 @@ impl Keeper {
             if now >= self.deadlines.stop {
                 self.stop(self.deadlines.signal, Reason::Deadline);
             }
-            let is_looking = self.terminal.as_mut().is_some_and(|terminal| terminal.offer(self.command));
+            let next_look = self.terminal.as_mut().map(|terminal| terminal.tend(self.command));
             match hactl.receive() {
                 Received::Message(order, _) => self.obey(order),
                 Received::Closed => return Ok(Reason::Abandoned),
                 Received::Nothing if left == Left::MoreToReap => {}
                 Received::Nothing => {
                     self.set(timer)?;
-                    let at_most = (is_looking || group_stops).then_some(LOOK_EVERY);
+                    let at_most = group_stops.then_some(LOOK_EVERY).or(next_look);
                     super::process::wait(&[hactl, children, timer], at_most);
                 }
             }

@@ -38,6 +38,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use tokio::io::Interest;
 use tokio::net::UnixDatagram;
+use tokio::net::unix::pipe;
 use tokio::sync::watch;
 
 pub(crate) use place::{Identity, Place};
@@ -48,7 +49,7 @@ use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
 use crate::settings::Settings;
 use crate::setup::Setup;
-use crate::{output, signals};
+use crate::{capture, output, signals};
 use protocol::{Launch, Nanos, Order, Received, Report, Request, Socket};
 
 const GUARD: &str = "ha-guard";
@@ -212,6 +213,13 @@ impl<'a> Start<'a> {
     pub(crate) fn captured(line: &'a CommandLine, output: OwnedFd) -> Result<Self> {
         let streams = [nothing()?, copy(&output)?, output];
         Ok(Self::new(line, streams))
+    }
+
+    /// Gives the command a pipe as its standard error, and returns the other end.
+    pub(crate) fn capture_errors(&mut self) -> Result<pipe::Receiver> {
+        let (ours, theirs) = capture::open_pipe()?;
+        self.streams[2] = theirs;
+        Ok(ours)
     }
 
     /// The same command with the user, group, variables and folder of its task.

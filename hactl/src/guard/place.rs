@@ -1,13 +1,20 @@
 //! Who a command is, and where it starts.
 
+use std::io;
+use std::os::fd::{AsFd, BorrowedFd};
 use std::path::PathBuf;
 use std::process::Command;
 
 use nix::unistd::{Gid, setgid, setgroups, setuid};
+use rustix::fs::{FsWord, Mode, OFlags};
+use rustix::{process, thread};
 use serde::{Deserialize, Serialize};
 
 /// Stands before the name of a variable that the shim must not heed.
 const HIDDEN: &str = "HA_HIDDEN_";
+
+/// The file system of pipes that have no name.
+const PIPEFS: FsWord = 0x5049_5045;
 
 /// By default, a command is the user of `hactl`, in its folder.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -22,6 +29,30 @@ pub(crate) struct Identity {
     pub(crate) group: u32,
     /// The supplementary groups. They replace those of `hactl`.
     pub(crate) groups: Vec<u32>,
+}
+
+impl Identity {
+    /// Calls `test` on a thread that has the rights of this identity for files.
+    ///
+    /// Only the effective ids change, so that user cannot send signals to this process meanwhile.
+    pub(crate) fn impersonate<T: Send>(&self, test: impl FnOnce() -> T + Send) -> io::Result<T> {
+        let as_user = || {
+            let groups: Vec<_> = self.groups.iter().copied().map(process::Gid::from_raw).collect();
+            let (own_user, own_group) = (process::getuid(), process::getgid());
+            thread::set_thread_groups(&groups)?;
+            thread::set_thread_res_gid(own_group, process::Gid::from_raw(self.group), own_group)?;
+            thread::set_thread_res_uid(own_user, process::Uid::from_raw(self.user), own_user)?;
+            Ok(test())
+        };
+        // The change makes the kernel forbid core dumps of the whole process.
+        let dumps = process::dumpable_behavior()?;
+        let tested = std::thread::scope(|scope| {
+            let thread = std::thread::Builder::new().spawn_scoped(scope, as_user)?;
+            thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        });
+        process::set_dumpable_behavior(dumps).ok();
+        tested
+    }
 }
 
 impl Place {
@@ -43,6 +74,10 @@ impl Place {
     /// Moves this process there. The folder comes last, so the rights of the new user count for it.
     pub(super) fn enter(&self) -> Result<(), String> {
         if let Some(Identity { user, group, groups }) = &self.identity {
+            for stream in [io::stdin().as_fd(), io::stdout().as_fd(), io::stderr().as_fd()] {
+                // The command still has the stream itself.
+                allow_reopening(stream).ok();
+            }
             let groups: Vec<Gid> = groups.iter().copied().map(Gid::from_raw).collect();
             setgroups(&groups)
                 .and_then(|()| setgid((*group).into()))
@@ -53,4 +88,17 @@ impl Place {
         std::env::set_current_dir(folder)
             .map_err(|error| format!("cannot enter {folder:?}: {error}; see --folder and --user"))
     }
+}
+
+/// Lets another user open a pipe again as `/dev/stderr` or the like, in the direction that it has.
+///
+/// That gives nothing away: only a process that has a pipe without a name can reach it. A change of
+/// the owner would also open the other direction, and would serve only one of several users.
+fn allow_reopening(stream: BorrowedFd<'_>) -> io::Result<()> {
+    if rustix::fs::fstatfs(stream)?.f_type != PIPEFS {
+        return Ok(());
+    }
+    let is_written = rustix::fs::fcntl_getfl(stream)?.contains(OFlags::WRONLY);
+    let right = if is_written { Mode::WGRP | Mode::WOTH } else { Mode::RGRP | Mode::ROTH };
+    Ok(rustix::fs::fchmod(stream, Mode::from_raw_mode(rustix::fs::fstat(stream)?.st_mode) | right)?)
 }

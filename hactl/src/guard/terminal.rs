@@ -2,12 +2,17 @@
 
 use std::fs::File;
 use std::os::fd::OwnedFd;
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, getpid, kill_process_group};
 use rustix::termios::{OptionalActions, Termios, isatty, tcgetattr, tcsetattr, tcsetpgrp};
 
-use super::tree::ignore;
+use super::tree::{self, ignore};
+use crate::clock::{self, Instant};
 use crate::output;
+
+/// How often the process group of the command is searched for a stopped process.
+const SEARCH_EVERY: Duration = Duration::from_millis(250);
 
 #[derive(Debug)]
 pub(super) struct Terminal {
@@ -18,6 +23,7 @@ pub(super) struct Terminal {
     is_lent: bool,
     /// The command was stopped because it used the terminal without having it.
     is_wanted: bool,
+    next_search: Instant,
 }
 
 impl Terminal {
@@ -28,7 +34,14 @@ impl Terminal {
         let device = File::open("/dev/tty").ok()?;
         let (modes, owner) = (tcgetattr(&device).ok()?, Pid::from_raw(owner)?);
         let is_lent = isatty(input) && isatty(output) && front(&device) == Some(owner);
-        Some(Self { device, modes, owner, is_lent, is_wanted: false })
+        Some(Self {
+            device,
+            modes,
+            owner,
+            is_lent,
+            is_wanted: false,
+            next_search: clock::now() + SEARCH_EVERY,
+        })
     }
 
     pub(super) fn is_lent(&self) -> bool {
@@ -37,22 +50,32 @@ impl Terminal {
 
     pub(super) fn stopped(&mut self, command: Pid, signal: i32) {
         if signal == Signal::TSTP.as_raw() {
-            output::complain("\r\nhactl: a suspended command would keep others waiting, so it goes on");
-            ignore(kill_process_group(command, Signal::CONT));
+            resume(command);
         }
         self.is_wanted |= signal == Signal::TTIN.as_raw() || signal == Signal::TTOU.as_raw();
     }
 
-    /// Lends it to a command that waits for it, if `hactl` is in front. True while the command waits on.
+    /// Lets a stopped command go on, with the terminal if it waits for that and `hactl` is in front.
     ///
-    /// The caller has to look again: `fg` sends no signal to a job that the shell believes to run.
-    pub(super) fn offer(&mut self, command: Pid) -> bool {
-        if self.is_wanted && front(&self.device) == Some(self.owner) {
+    /// Returns when to call it again. No signal tells of a stop below the keeper's own child, as that
+    /// of a script's `sleep`. And `fg` sends none to a job that the shell believes to run.
+    pub(super) fn tend(&mut self, command: Pid) -> Duration {
+        if !self.is_wanted && clock::now() >= self.next_search {
+            self.next_search = clock::now() + SEARCH_EVERY;
+            if tree::has_stopped_member(command) {
+                // Behind another group, the likely cause is a use of the terminal.
+                self.is_wanted = front(&self.device) != Some(command);
+                if !self.is_wanted {
+                    resume(command);
+                }
+            }
+        }
+        if self.is_wanted && front(&self.device).is_some_and(|group| [self.owner, command].contains(&group)) {
             (self.is_wanted, self.is_lent) = (false, true);
             ignore(tcsetpgrp(&self.device, command));
             ignore(kill_process_group(command, Signal::CONT));
         }
-        self.is_wanted
+        SEARCH_EVERY
     }
 
     /// Gives it back to `hactl`, with the modes that a killed editor could not restore. False if the
@@ -70,6 +93,11 @@ impl Terminal {
         }
         is_ours
     }
+}
+
+fn resume(command: Pid) {
+    output::complain("\r\nhactl: a suspended command would keep others waiting, so it goes on");
+    ignore(kill_process_group(command, Signal::CONT));
 }
 
 fn front(device: &File) -> Option<Pid> {

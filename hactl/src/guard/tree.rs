@@ -4,7 +4,9 @@
 //! direct child stays taken until it is reaped, so no signal can reach a stranger. A walk over the
 //! whole tree has no such safety.
 
+use std::collections::VecDeque;
 use std::ffi::CStr;
+use std::fmt::Display;
 use std::fs;
 use std::io;
 use std::time::Duration;
@@ -19,6 +21,9 @@ use rustix::process::{
 /// A command that forks all the time sends thousands of orphans a second. Reaping all of them before
 /// looking at the clock again would never end.
 const REAPED_AT_ONCE: usize = 64;
+
+/// How many descendants one search for a stopped process looks at. The clock waits meanwhile.
+const SEARCHED_AT_ONCE: usize = 500;
 
 /// A signal or a message for a process that has just ended fails, and that is fine.
 pub(super) fn ignore<T, E>(_: Result<T, E>) {}
@@ -93,13 +98,29 @@ pub(super) fn kill_children(spared: impl Fn(Pid) -> bool) -> Vec<Pid> {
 
 /// The direct children. The list is complete as long as no other thread reaps.
 pub(super) fn children() -> Vec<Pid> {
-    let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
+    listed_children("self").unwrap_or_else(children_by_scan)
+}
+
+/// `None` if the kernel has no lists of children, or the process is gone.
+fn listed_children(process: impl Display) -> Option<Vec<Pid>> {
+    let threads = fs::read_dir(format!("/proc/{process}/task")).ok()?.flatten();
     let lists: Vec<String> =
         threads.filter_map(|thread| fs::read_to_string(thread.path().join("children")).ok()).collect();
-    if lists.is_empty() {
-        return children_by_scan();
+    let children = lists.iter().flat_map(|list| list.split_whitespace()).filter_map(parse_pid);
+    (!lists.is_empty()).then(|| children.collect())
+}
+
+/// Whether a descendant in the process group `group` is stopped. `wait` reports only children.
+pub(super) fn has_stopped_member(group: Pid) -> bool {
+    let mut unseen = VecDeque::from(listed_children("self").unwrap_or_else(|| vec![group]));
+    for _ in 0..SEARCHED_AT_ONCE {
+        let Some(pid) = unseen.pop_front() else { break };
+        if Stat::of(pid).is_some_and(|stat| stat.is_stopped && stat.group == group.as_raw_pid()) {
+            return true;
+        }
+        unseen.extend(listed_children(pid.as_raw_pid()).unwrap_or_default());
     }
-    lists.iter().flat_map(|list| list.split_whitespace()).filter_map(parse_pid).collect()
+    false
 }
 
 /// For kernels that were built without lists of children.
@@ -120,6 +141,8 @@ fn parse_pid(text: &str) -> Option<Pid> {
 /// A process as `/proc` shows it. Group and session are 0 if they lie outside of our namespace.
 struct Stat {
     is_zombie: bool,
+    /// By a signal, and not by a debugger.
+    is_stopped: bool,
     parent: i32,
     group: i32,
     session: i32,
@@ -131,9 +154,10 @@ impl Stat {
         let text = String::from_utf8_lossy(&bytes);
         // The name before it can contain anything.
         let mut fields = text.rsplit_once(')')?.1.split_whitespace();
-        let is_zombie = fields.next()? == "Z";
+        let state = fields.next()?;
+        let (is_zombie, is_stopped) = (state == "Z", state == "T");
         let mut number = || fields.next()?.parse().ok();
-        Some(Self { is_zombie, parent: number()?, group: number()?, session: number()? })
+        Some(Self { is_zombie, is_stopped, parent: number()?, group: number()?, session: number()? })
     }
 }
 

@@ -1,15 +1,22 @@
 //! What the tasks report about themselves, and the answers that follow from it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use ha::election::LeaderObserver;
+use ha::inspect::{TaskInfo, TaskState};
 use ha::metrics::Kind::{Counter, Gauge};
 use ha::{Coordinator, probe};
 use serde_json::{Value, json};
 
 use super::recorder::{head, labels, lock};
-use crate::clock::{self, Instant};
+use crate::clock::{self, Backoff, Instant};
+
+/// For so long after a failure, a task counts as restarted. No pause before a restart is longer.
+const RECENT: Duration = Backoff::LONGEST;
+/// After so many failed items in a row, the worker is failing, and not only an item.
+const STREAK: u32 = 3;
 
 /// The reports of one process. Tasks write them also if no server reads them.
 #[derive(Clone, Debug, Default)]
@@ -38,6 +45,8 @@ pub(crate) enum Kind {
     Service,
     /// Its commands come and go, as those of jobs and partitions do.
     Changing,
+    /// It runs a command for each item, and holds nothing in between.
+    Worker,
 }
 
 #[derive(Debug, Default)]
@@ -55,6 +64,33 @@ pub(crate) struct Task {
     pub(crate) output: Option<String>,
     pub(crate) starts: u64,
     pub(crate) failures: u64,
+    pub(crate) troubles: Troubles,
+}
+
+/// What keeps a task from its work. Each part of the task sets and clears its own field.
+#[derive(Debug, Default)]
+pub(crate) struct Troubles {
+    /// Why the check fails now.
+    pub(crate) check: Option<String>,
+    pub(crate) lacks_link: bool,
+    /// When and why a command has failed last.
+    pub(crate) command: Option<(Instant, String)>,
+    /// The partitions that the node owns, and that rest after a failure.
+    pub(crate) resting: BTreeSet<u32>,
+    /// How many items in a row the command of a worker has failed at.
+    pub(crate) failed_items: u32,
+    /// Why the task has ended, while `serve` waits to start it again.
+    pub(crate) end: Option<String>,
+    /// Why a file is not as its template says.
+    pub(crate) file: Option<String>,
+    pub(crate) rollout: Option<(TaskState, String)>,
+}
+
+impl Troubles {
+    /// Why the node is not fit for the task.
+    pub(crate) fn unfit(&self) -> Option<&str> {
+        self.check.as_deref().or(self.lacks_link.then_some("an address has no link"))
+    }
 }
 
 /// A metric that each task has.
@@ -127,6 +163,15 @@ impl Board {
         Entry { board: self.clone(), name }
     }
 
+    /// What the store is told of the tasks.
+    pub(crate) fn report(&self) -> Vec<TaskInfo> {
+        let describe = |(name, task): (&String, &Task)| {
+            let (state, reason) = task.verdict();
+            reason.into_iter().fold(TaskInfo::new(name, state), TaskInfo::because)
+        };
+        lock(&self.0).tasks.iter().map(describe).collect()
+    }
+
     /// A standby is ready, or a rollout would wait for ever. An outage of the store changes
     /// nothing, or it would take all nodes out of a load balancer at once.
     pub(super) fn readiness(&self) -> (u16, Value) {
@@ -158,13 +203,21 @@ impl Board {
         let elections = reports.tasks.values().filter_map(|task| task.election.as_ref());
         let elections: BTreeMap<&str, _> = elections.map(|(name, seen)| (name.as_str(), seen)).collect();
         let only = elections.keys().next().copied().filter(|_| elections.len() == 1);
-        let Some(observer) = name.or(only).and_then(|name| elections.get(name)) else {
+        let Some((name, observer)) = name.or(only).and_then(|name| elections.get_key_value(name)) else {
             let names: Vec<_> = elections.keys().collect();
             let error = "ask for /leader/ELECTION, with an election in which this process stands";
             return (404, json!({ "error": error, "elections": names }));
         };
         let answer = probe::leader(node, observer);
-        (answer.status(), json!(answer.body()))
+        let mut body = json!(answer.body());
+        let serves =
+            |task: &Task| task.serving() > 0 && task.election.as_ref().is_some_and(|it| it.0 == *name);
+        // A load balancer must not send requests to a command that does not answer them.
+        if answer.status() == 200 && (reports.is_stopping || !reports.tasks.values().any(serves)) {
+            body["state"] = if reports.is_stopping { "stopping" } else { "not-serving" }.into();
+            return (503, body);
+        }
+        (answer.status(), body)
     }
 
     pub(super) fn metrics(&self) -> String {
@@ -195,6 +248,11 @@ impl Entry {
             change(task);
         }
     }
+
+    /// Why the node is not fit for the task.
+    pub(crate) fn unfit(&self) -> Option<String> {
+        lock(&self.board.0).tasks.get(&self.name)?.troubles.unfit().map(str::to_owned)
+    }
 }
 
 impl Drop for Entry {
@@ -218,6 +276,34 @@ impl Task {
         }
     }
 
+    /// The state for operators, with the worst trouble or the last failure. Unlike readiness, it does
+    /// not look well during each short life of a command that keeps crashing.
+    fn verdict(&self) -> (TaskState, Option<&str>) {
+        let Troubles { command, resting, failed_items, end, file, rollout, .. } = &self.troubles;
+        let failure = command.as_ref().map(|(_, reason)| reason.as_str());
+        let has_just_failed = command.as_ref().is_some_and(|(time, _)| clock::now() <= *time + RECENT);
+        let is_down = self.serving() < self.terms.len() || !resting.is_empty() || *failed_items >= STREAK;
+        if let Some(reason) = end.as_ref().or(file.as_ref()) {
+            (TaskState::Failing, Some(reason))
+        } else if let Some((state, reason)) = rollout {
+            (*state, Some(reason))
+        } else if let Some(reason) = self.troubles.unfit() {
+            (TaskState::Unfit, Some(reason))
+        } else if has_just_failed && is_down {
+            (TaskState::Failing, failure)
+        } else if self.is_held_back() && self.serving() == 0 {
+            (TaskState::HeldBack, failure)
+        } else if has_just_failed && self.kind != Kind::Worker {
+            (TaskState::Restarted, failure)
+        } else if self.serving() > 0 || self.kind == Kind::Worker {
+            (TaskState::Running, failure)
+        } else if self.is_healthy && self.terms.is_empty() {
+            (TaskState::Standby, failure)
+        } else {
+            (TaskState::Starting, failure)
+        }
+    }
+
     fn is_ready(&self) -> bool {
         matches!(self.state(), "running" | "standby")
     }
@@ -238,5 +324,24 @@ impl Task {
             "failure": self.failure,
             "output": self.output,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_shows_until_the_command_has_run_for_a_minute() {
+        let state = |ago: u64, is_serving| {
+            let command = Some((clock::now() - Duration::from_secs(ago), "exit code 1".to_owned()));
+            let troubles = Troubles { command, ..Troubles::default() };
+            let task =
+                Task { is_healthy: true, terms: [(None, is_serving)].into(), troubles, ..Task::default() };
+            assert_eq!(task.verdict().1, Some("exit code 1"));
+            task.verdict().0
+        };
+        let expected = [TaskState::Failing, TaskState::Restarted, TaskState::Running];
+        assert_eq!([state(0, false), state(30, true), state(61, true)], expected);
     }
 }

@@ -7,6 +7,7 @@ mod json_text;
 mod partitions;
 #[cfg(feature = "postgres")]
 mod postgres_schema;
+mod problems;
 mod promises;
 mod rate;
 mod rollout;
@@ -17,19 +18,21 @@ mod watch;
 mod work_set;
 mod worker;
 
+use std::time::Duration;
+
 use ha::Coordinator;
 use serde_json::json;
 
 use crate::daemon::Exit;
-use crate::failure::{HELD_BACK, Result};
+use crate::failure::{Cause, Failure, HELD_BACK, Result};
 use crate::output;
 use crate::settings::{self, Role, Settings};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Shows who holds what, and who waits
+    /// Shows who holds what, who waits, and what is wrong
     Status(status::Options),
-    /// Prints the gauges of all work-sets and jobs, in the text format of Prometheus
+    /// Prints the gauges of all work-sets, jobs and problems, in the text format of Prometheus
     Metrics,
     /// Prints a leader, a group, a lock, entries or a work-set whenever it changes
     Watch(watch::Options),
@@ -130,6 +133,33 @@ impl Operator {
         done
     }
 
+    /// Waits for a call that takes many requests, for as long as the store answers. `silence` is the
+    /// cause of the failure if it does not.
+    async fn at_length<T>(
+        &self,
+        call: impl Future<Output = std::result::Result<T, ha::Error>>,
+        silence: Cause,
+    ) -> Result<T> {
+        let answer = async || loop {
+            tokio::time::sleep(Duration::from_millis(500)).await;
+            if self.node.inspect().commands().await.is_ok() {
+                return Ok(());
+            }
+        };
+        let fall_silent = async {
+            loop {
+                if let Err(failure) = self.settings.read(answer()).await {
+                    return Failure::new(silence, failure);
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            done = Box::pin(call) => Ok(done?),
+            failure = fall_silent => Err(failure),
+        }
+    }
+
     /// A node takes its name by a grant too. So meanwhile the store shows no node that is new.
     fn warn_if_held_back(&self) {
         if self.node.health().recovering {
@@ -144,7 +174,10 @@ impl Operator {
 
 async fn print_gauges(operator: &Operator) -> Result<()> {
     let gauges = operator.settings.read(operator.node.inspect().gauges()).await?.found;
-    operator.show(output::json(&gauges), gauges.to_string().trim_end())
+    let problems = problems::read(operator).await?.found;
+    let mut object = output::json(&gauges);
+    object["problems"] = output::json(&problems.problems);
+    operator.show(object, format!("{gauges}{problems}").trim_end())
 }
 
 /// Whether `node` is `machine` itself, or one of its processes.
@@ -155,8 +188,6 @@ fn is_of(node: &str, machine: &str) -> bool {
 /// Reads standard input, but not without end.
 fn read_input(most: usize) -> Result<Vec<u8>> {
     use std::io::Read;
-
-    use crate::failure::Failure;
 
     let mut bytes = Vec::new();
     std::io::stdin()

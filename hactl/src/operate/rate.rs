@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
-use ha::rate::Rate;
+use ha::rate::{Rate, RateLimit};
 use serde_json::json;
 
 use super::Operator;
 use crate::failure::{Cause, Failure, Result};
 use crate::settings::{duration, name};
+
+/// How long the store gets for its first answer, also with a shorter timeout.
+const FIRST_ANSWER: Duration = Duration::from_secs(5);
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -21,7 +24,7 @@ pub(crate) enum Command {
         /// As how many uses this call counts
         #[arg(long, value_name = "N", default_value_t = 1)]
         uses: u32,
-        /// Exits with 1 after so long
+        /// Exits with 1 if there is no room for so long; 0s takes a use only if one is free
         #[arg(long, value_name = "TIME", value_parser = duration)]
         timeout: Option<Duration>,
     },
@@ -38,7 +41,12 @@ impl Command {
             Self::Acquire { name, rate, uses, timeout } => {
                 let (limit, timeout) =
                     (operator.node.rate_limit(&name, rate)?, timeout.unwrap_or(Duration::MAX));
-                let Ok(acquired) = tokio::time::timeout(timeout, limit.acquire_many(uses)).await else {
+                let acquired = tokio::select! {
+                    biased;
+                    acquired = limit.acquire_many(uses) => Some(acquired),
+                    () = give_up(&limit, timeout) => None,
+                };
+                let Some(acquired) = acquired else {
                     let why = limit.shortage().map(|shortage| format!(": {shortage}")).unwrap_or_default();
                     return Err(Failure::new(
                         Cause::No,
@@ -57,6 +65,17 @@ impl Command {
             }
         }
     }
+}
+
+/// Returns after `timeout`, once the store has said that there is no room.
+async fn give_up(limit: &RateLimit, timeout: Duration) {
+    tokio::time::sleep(timeout).await;
+    let refusal = async {
+        while limit.shortage().is_none() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(FIRST_ANSWER.saturating_sub(timeout), refusal).await.ok();
 }
 
 pub(super) fn rate(text: &str) -> std::result::Result<Rate, String> {

@@ -5,18 +5,20 @@ use std::ffi::OsStr;
 
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, TypedValueParser};
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use ha::Timestamp;
 use ha::inspect::{
     AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, NodeInfo,
-    PartitionsInfo, Report, Role, Share, SlotsInfo, WorkSetInfo,
+    PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, WorkSetInfo,
 };
 use ha::job::LastRun;
 use ha::steer::{Action, Wish};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::Operator;
+use super::problems::{self, Threshold};
+use super::{Operator, is_of};
+use crate::capture::without_colours;
 use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, NONE, Table, or_none};
 use crate::settings;
@@ -32,6 +34,9 @@ pub(crate) struct Options {
     /// Default: all of that kind
     #[arg(value_parser = settings::name)]
     name: Option<String>,
+    /// Shows only the problems, and exits with 1 if one is at least this severe
+    #[arg(long, value_name = "SEVERITY", ignore_case = true, num_args = 0..=1, require_equals = true, default_missing_value = "warning")]
+    check: Option<Threshold>,
 }
 
 /// The first argument.
@@ -82,6 +87,21 @@ enum Topic {
     Nodes,
 }
 
+impl Topic {
+    fn kind(self) -> Kind {
+        match self {
+            Self::Elections => Kind::Election,
+            Self::Locks => Kind::Lock,
+            Self::Slots => Kind::Slots,
+            Self::Jobs => Kind::Job,
+            Self::Groups => Kind::Group,
+            Self::Partitions => Kind::Partitions,
+            Self::WorkSets => Kind::WorkSet,
+            Self::Nodes => Kind::Node,
+        }
+    }
+}
+
 /// All things of one kind, in the form that is wanted.
 #[derive(Debug)]
 struct Section {
@@ -89,6 +109,7 @@ struct Section {
     table: Table,
     objects: Vec<Value>,
     count: usize,
+    problems: Vec<Problem>,
 }
 
 /// What one or more reports have found of a thing.
@@ -96,11 +117,12 @@ struct Section {
 struct Found<T> {
     found: Option<T>,
     as_of: AsOf,
+    problems: Vec<Problem>,
 }
 
 impl<T> From<Report<Option<T>>> for Found<T> {
     fn from(report: Report<Option<T>>) -> Self {
-        Self { found: report.found, as_of: report.as_of }
+        Self { found: report.found, as_of: report.as_of, problems: report.problems }
     }
 }
 
@@ -131,8 +153,8 @@ impl Options {
     }
 }
 
-pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
-    let (topics, name) = options.scope()?;
+/// Reads `topics`. Fails if `name` is in none of them.
+async fn sections(operator: &Operator, topics: &[Topic], name: Option<&str>) -> Result<Vec<Section>> {
     let mut sections = Vec::new();
     for topic in topics {
         sections.push(section(operator, *topic, name).await?);
@@ -146,20 +168,46 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
         let advice = format!("`{command}` lists what namespace {:?} has", operator.node.namespace());
         return Err(Failure::new(Cause::No, format_args!("{name:?} is not there; {advice}")));
     }
+    Ok(sections)
+}
+
+async fn check(operator: &Operator, options: &Options, threshold: Threshold) -> Result<()> {
+    let ((topics, name), mut found) = (options.scope()?, problems::read(operator).await?.found);
+    found.problems.retain(|Problem { kind, name: own, .. }| {
+        let is_named = |name| own == name || *kind == Some(Kind::Node) && is_of(own, name);
+        kind.is_none_or(|kind| topics.iter().any(|it| it.kind() == kind) && name.is_none_or(is_named))
+    });
+    // A misspelt name has no problem either.
+    if name.is_some() && found.problems.is_empty() {
+        sections(operator, topics, name).await?;
+    }
+    let is_deserted = names(operator, Kind::Node).await?.is_empty();
+    problems::check(operator, &found, is_deserted, threshold)
+}
+
+pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
+    if let Some(threshold) = options.check {
+        return check(operator, options, threshold).await;
+    }
+    let (topics, name) = options.scope()?;
+    let mut sections = sections(operator, topics, name).await?;
     if options.kind.is_none() {
         leave_out_shown_nodes(&mut sections);
     }
     let wishes = operator.settings.read(operator.node.inspect().wishes()).await?;
+    let mut found: Vec<Problem> = sections.iter().flat_map(|section| section.problems.clone()).collect();
+    found.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
     let is_held_back = operator.node.health().recovering;
     let mut document = json!({
         "as_of": output::json(&wishes.as_of), "wishes": output::json(&wishes.found), "recovering": is_held_back,
+        "problems": output::json(&found),
     });
     let mut tables = Vec::new();
     for section in sections {
         document[section.key] = section.objects.into();
         tables.push(section.table);
     }
-    tables.push(wish_table(&wishes));
+    tables.extend([wish_table(&wishes), problems::table(&found, wishes.as_of.time)]);
     let texts: Vec<String> = tables.iter().filter(|table| !table.is_empty()).map(Table::to_string).collect();
     let nothing = if is_held_back { "nothing is granted yet" } else { "nothing is there" };
     let nothing = format!("{nothing} in namespace {:?}", operator.node.namespace());
@@ -191,13 +239,19 @@ async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Resul
         Topic::WorkSets => gather(operator, name, async |it| WorkSet::read(&inspect, it).await).await,
         Topic::Nodes if name.is_some() => gather(operator, name, async |it| inspect.node(it).await).await,
         // The details of one node take a look at every recipe, so a list of all has only the names.
-        Topic::Nodes => {
-            let (names, mut table) = (names(operator, Kind::Node).await?, Table::new(&["NODE"]));
-            names.iter().for_each(|name| table.row(&[name]));
-            let objects = names.iter().map(|name| json!({ "name": name })).collect();
-            Ok(Section { key: NodeInfo::KEY, table, objects, count: names.len() })
-        }
+        Topic::Nodes => all_nodes(operator).await,
     }
+}
+
+async fn all_nodes(operator: &Operator) -> Result<Section> {
+    let (names, mut table) = (names(operator, Kind::Node).await?, Table::new(&["NODE"]));
+    names.iter().for_each(|name| table.row(&[name]));
+    let objects = names.iter().map(|name| json!({ "name": name })).collect();
+    let inspect = operator.node.inspect();
+    let looks = names.iter().map(|name| operator.settings.read(inspect.process(name)));
+    let reports: Vec<_> = stream::iter(looks).buffered(AT_ONCE).try_collect().await?;
+    let problems = reports.into_iter().flat_map(|report| report.problems).collect();
+    Ok(Section { key: NodeInfo::KEY, table, objects, count: names.len(), problems })
 }
 
 async fn gather<T: Rows, R: Into<Found<T>>>(
@@ -210,7 +264,13 @@ async fn gather<T: Rows, R: Into<Found<T>>>(
         Some(name) => vec![name.to_owned()],
         None => names(operator, T::KIND).await?,
     };
-    let mut section = Section { key: T::KEY, table: Table::new(T::HEADINGS), objects: Vec::new(), count: 0 };
+    let mut section = Section {
+        key: T::KEY,
+        table: Table::new(T::HEADINGS),
+        objects: Vec::new(),
+        count: 0,
+        problems: Vec::new(),
+    };
     let look = &look;
     let looks = names.iter().map(|name| async move { (name, operator.settings.read(look(name)).await) });
     let mut reports = stream::iter(looks).buffered(AT_ONCE);
@@ -218,6 +278,7 @@ async fn gather<T: Rows, R: Into<Found<T>>>(
         let report: Found<T> = report?.into();
         let Some(found) = &report.found else { continue };
         section.count += 1;
+        section.problems.extend(report.problems);
         if operator.settings.flags.json {
             let mut object = output::json(found);
             (object["name"], object["as_of"]) = (name.as_str().into(), output::json(&report.as_of));
@@ -271,6 +332,22 @@ impl Rows for ElectionInfo {
                 &age(it.since, now),
                 &NONE,
                 &format_args!("priority {}", it.priority),
+            ]);
+        }
+    }
+
+    fn details(&self, name: &str, table: &mut Table) {
+        for term in self.terms.iter().skip(self.leader.iter().len()) {
+            let mut end = output::word(&term.end);
+            end.extend(term.ended.map(|time| format!(" at {}", second(time))));
+            end.extend(term.reason.as_ref().map(|reason| format!(": {}", without_colours(reason))));
+            table.row(&[
+                &name,
+                &"led",
+                &term.node,
+                &or_none(term.since.map(second)),
+                &or_none(term.token),
+                &end,
             ]);
         }
     }
@@ -355,7 +432,7 @@ fn occasion(run: &LastRun) -> String {
 /// How a run that is over has ended.
 fn outcome(run: &LastRun) -> String {
     match (&run.failure, run.finished) {
-        (Some(reason), _) => format!("failed ({reason})"),
+        (Some(reason), _) => format!("failed ({})", without_colours(reason)),
         (None, Some(_)) => "finished".to_owned(),
         (None, None) => "cut short".to_owned(),
     }
@@ -419,9 +496,9 @@ struct WorkSet {
 
 impl WorkSet {
     async fn read(inspect: &Inspector, name: &str) -> std::result::Result<Found<Self>, ha::Error> {
-        let (info, backlog) = (inspect.work_set(name).await?, inspect.backlog(name).await?);
+        let (info, backlog) = (inspect.work_set(name).await?, inspect.backlog_with_problems(name).await?);
         let found = info.found.zip(backlog.found).map(|(info, backlog)| Self { info, backlog });
-        Ok(Found { found, as_of: backlog.as_of })
+        Ok(Found { found, as_of: backlog.as_of, problems: backlog.problems })
     }
 }
 
@@ -464,6 +541,11 @@ impl Rows for NodeInfo {
                 &it.session,
                 &format_args!("connected for {}", age(it.since, now)),
             ]);
+            for task in &it.tasks {
+                let mut state = format!("{} for {}", output::word(&task.state), age(task.since, now));
+                state.extend(task.reason.as_ref().map(|reason| format!("; last failure: {reason}")));
+                table.row(&[&it.node, &"task", &task.name, &state]);
+            }
         }
         for holding in &self.holdings {
             let role = match &holding.role {

@@ -13,7 +13,8 @@ use tokio::sync::watch;
 
 use super::json_text::{self, JsonText};
 use super::work_set;
-use crate::capture::{self, REASON_BYTES, open_pipe, pass_on, tail};
+use crate::capture::{self, open_pipe, relay, tail};
+use crate::clock;
 use crate::command_line::CommandLine;
 use crate::daemon::{Control, Daemon, Exit, Startup, beside};
 use crate::failure::{Failure, Result};
@@ -113,7 +114,7 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
         let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
         let (work, timing) =
             (daemon.node.work_set(&options.set)?.retry(retry), Timing::of(&daemon.node, &options.stopping)?);
-        let entry = daemon.board.enter(&options.set, Kind::Changing, None);
+        let entry = daemon.board.enter(&options.set, Kind::Worker, None);
         entry.update(|task| task.is_healthy = true);
         let worker = Worker { daemon, options: &options, control, line, timing, work, entry };
         let drained = async {
@@ -134,8 +135,7 @@ impl Worker<'_> {
         while let Some(claims) = self.control.unless_stopped(self.work.next(1)).await {
             for claim in claims? {
                 let verdict = self.execute(&claim).await?;
-                let has_failed = matches!(verdict, Verdict::Failed(_) | Verdict::Buried(_));
-                self.entry.update(|task| task.failures += u64::from(has_failed));
+                self.report(&verdict);
                 if let Err(error) = settle(claim, verdict).await {
                     tracing::warn!("{error}");
                 }
@@ -147,6 +147,18 @@ impl Worker<'_> {
             }
         }
         Ok(())
+    }
+
+    fn report(&self, verdict: &Verdict) {
+        self.entry.update(|task| match verdict {
+            Verdict::Failed(reason) | Verdict::Buried(reason) => {
+                task.failures += 1;
+                task.troubles.failed_items = task.troubles.failed_items.saturating_add(1);
+                task.troubles.command = Some((clock::now(), reason.clone()));
+            }
+            Verdict::Done(_) | Verdict::Postponed(..) => task.troubles.failed_items = 0,
+            Verdict::Cancelled | Verdict::Interrupted => {}
+        });
     }
 
     async fn execute(&self, claim: &Claim<JsonText>) -> Result<Verdict> {
@@ -178,8 +190,8 @@ impl Worker<'_> {
         };
         let (ended, output, errors) = tokio::join!(
             command,
-            tail(output, json_text::MOST_BYTES + 1, async |_| {}),
-            tail(errors, REASON_BYTES, async |text| pass_on(text, &has_ended).await)
+            tail(output, json_text::MOST_BYTES + 1, &has_ended, async |_| {}),
+            relay(errors, &has_ended)
         );
         let ended = ended?;
         if tenure.is_cancelled() {

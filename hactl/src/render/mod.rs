@@ -168,9 +168,15 @@ pub(crate) async fn unit(
     };
     let render = async {
         let (command, refreshes) = (options.line().map(|_| control), control.refreshes());
-        Renderer { command, refreshes, orders, ..Renderer::new(service, &rendering).await }
-            .keep(&is_written)
-            .await;
+        Renderer {
+            command,
+            refreshes,
+            orders,
+            entry: Some(entry),
+            ..Renderer::new(service, &rendering).await
+        }
+        .keep(&is_written)
+        .await;
     };
     let hurry = async {
         control.killed().await;
@@ -202,6 +208,8 @@ struct Renderer<'a> {
     alarms: BTreeMap<Source, Alarm>,
     refreshes: watch::Receiver<()>,
     orders: Orders,
+    /// `None` in a process that only reads the store.
+    entry: Option<&'a Entry>,
 }
 
 impl<'a> Renderer<'a> {
@@ -217,6 +225,7 @@ impl<'a> Renderer<'a> {
             alarms: BTreeMap::new(),
             refreshes: control.refreshes(),
             orders: Orders::default(),
+            entry: None,
         }
     }
 
@@ -240,6 +249,7 @@ impl<'a> Renderer<'a> {
             let failures: BTreeSet<String> = plan.failures.iter().map(Failure::to_string).collect();
             failures.difference(&told).for_each(|failure| tracing::warn!("{failure}"));
             systemd::status(failures.first().map_or("all files are current", String::as_str));
+            self.entry.iter().for_each(|it| it.update(|task| task.troubles.file = failures.first().cloned()));
             let retry = if failures.is_empty() {
                 is_written.send_replace(true);
                 backoff.reset();
@@ -256,7 +266,8 @@ impl<'a> Renderer<'a> {
     }
 
     async fn pass(&mut self) -> Plan {
-        let Some(mut plan) = self.control.unless_stopped(self.service.plan(self.orders.value())).await else {
+        let plan = Box::pin(self.service.plan(self.orders.value()));
+        let Some(mut plan) = self.control.unless_stopped(plan).await else {
             return Plan::default();
         };
         self.service.adjust(&mut plan).await;

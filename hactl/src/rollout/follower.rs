@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use ha::Grant;
 use ha::group::{Membership, Profile};
+use ha::inspect::TaskState;
 use ha::spi::Txn;
 
 use super::record::{Turn, Version, shortened};
@@ -75,6 +76,7 @@ impl<'a> Follower<'a> {
             };
             if let Err(failure) = Box::pin(follow).await {
                 tracing::warn!("cannot follow roll-out {:?}: {failure}", target.name);
+                entry.update(|task| task.troubles.rollout = Some((TaskState::Failing, failure.to_string())));
                 control.unless_stopped(tokio::time::sleep(backoff.next())).await;
             }
         }
@@ -120,6 +122,8 @@ impl<'a> Follower<'a> {
                     if told.replace(failure.to_string()) != told {
                         tracing::warn!("roll-out {:?} waits: {failure}", self.target.name);
                     }
+                    let trouble = (TaskState::Failing, failure.to_string());
+                    self.entry.update(|task| task.troubles.rollout = Some(trouble));
                     self.recover_without_store().await;
                     Some(clock::now() + RETRY)
                 }
@@ -154,7 +158,11 @@ impl<'a> Follower<'a> {
         let look = async {
             self.report().await?;
             // Most changes concern other nodes, and a glance spares the read of all members.
-            match self.decide(&mut self.rollout.glance().await?) {
+            let mut situation = self.rollout.glance().await?;
+            let own = || self.trouble.as_ref().map(|it| (TaskState::Failing, it.reason.clone()));
+            let trouble = own().or_else(|| situation.trouble_of(self.membership.node()));
+            self.entry.update(|task| task.troubles.rollout = trouble);
+            match self.decide(&mut situation) {
                 Step::Wait => Ok(None),
                 _ => self.rollout.read().await.map(Some),
             }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ha::group::{Profile, Status, View};
+use ha::inspect::TaskState;
 
 use super::record::{MOST_AT_A_TIME, Phase, Record, Turn, Version};
 use super::state::Release;
@@ -104,6 +105,25 @@ impl Situation {
     /// A node that has died or was drained in its turn. It holds back the others.
     pub(crate) fn deserter(&self) -> Option<&str> {
         self.turns().find(|(node, turn)| !self.can_end(node, turn)).map(|(node, _)| node)
+    }
+
+    /// What `node` has to report to operators. The first live node speaks for the whole roll-out.
+    pub(super) fn trouble_of(&self, node: &str) -> Option<(TaskState, String)> {
+        let version = self.record.number();
+        if let Some(Turn { phase: Phase::Failed(reason), .. }) =
+            self.record.turns.get(node).filter(|it| self.is_latest(it))
+        {
+            return Some((
+                TaskState::Failing,
+                format!("version {version} has stopped the roll-out: {reason}"),
+            ));
+        }
+        if self.live_nodes().next() != Some(node) || self.is_everywhere() {
+            return None;
+        }
+        let deserted = || Some(format!("{} has left its turn; see `hactl rollout resume`", self.deserter()?));
+        let reason = self.stop().or_else(deserted)?;
+        Some((TaskState::Stalled, format!("the roll-out of version {version} does not go on: {reason}")))
     }
 
     /// Whether all active nodes have the latest version, and there is one.
@@ -347,6 +367,19 @@ mod tests {
         assert!(situation.stop().unwrap().contains("interrupted 3 times"));
         situation.resume();
         assert_eq!(next(&situation), "a");
+    }
+
+    #[test]
+    fn a_failed_node_reports_its_failure_and_the_first_node_any_halt() {
+        let states = |it: &Situation| ["a", "b", "c"].map(|node| it.trouble_of(node).map(|(state, _)| state));
+        let mut situation = three_nodes(None);
+        situation.begin("b");
+        assert_eq!(states(&situation), [None; 3]);
+        let report = situation.reports.remove("b").unwrap();
+        assert!(situation.trouble_of("a").unwrap().1.contains("b has left its turn"));
+        situation.reports.insert("b".into(), report);
+        fail(&mut situation, "b");
+        assert_eq!(states(&situation), [Some(TaskState::Stalled), Some(TaskState::Failing), None]);
     }
 
     #[test]

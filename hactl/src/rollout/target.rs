@@ -7,7 +7,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use super::Following;
 use super::state::Release;
-use crate::capture::{self, REASON_BYTES, open_pipe, pass_on, tail};
+use crate::capture::{self, open_pipe, relay};
 use crate::clock;
 use crate::command_line::CommandLine;
 use crate::daemon::{Control, Daemon};
@@ -116,8 +116,7 @@ impl Target<'_> {
             has_ended.send_replace(true);
             ended
         };
-        let (ended, output) =
-            tokio::join!(command, tail(output, REASON_BYTES, async |text| pass_on(text, &has_ended).await));
+        let (ended, output) = tokio::join!(command, relay(output, &has_ended));
         let ended = ended?;
         // A command that was told to stop may exit with 0 in the middle of its work.
         let reason = match ended.reason {

@@ -11,6 +11,7 @@ use tokio::net::unix::pipe;
 
 use super::Unit;
 use super::tenure::Tenure;
+use crate::capture;
 use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
 use crate::failure::Failure;
@@ -49,9 +50,12 @@ pub(super) async fn follow(unit: &Unit<'_>) {
     let links = vec![Cell::new(false); unit.addresses.len()];
     let note = |condition: &Cell<bool>, holds| {
         condition.set(holds);
-        let is_healthy = check_succeeds.get() && links.iter().all(Cell::get);
+        let has_links = links.iter().all(Cell::get);
+        let is_healthy = check_succeeds.get() && has_links;
         unit.is_healthy.send_replace(is_healthy);
-        unit.record.entry.update(|task| task.is_healthy = is_healthy);
+        unit.record
+            .entry
+            .update(|task| (task.is_healthy, task.troubles.lacks_link) = (is_healthy, !has_links));
     };
     let check = options.check.iter().map(|line| Check { unit, line, told: &[] });
     let check = check.map(|check| check.follow(|it| note(&check_succeeds, it)));
@@ -90,9 +94,13 @@ pub(super) async fn probe(
 impl Check<'_> {
     async fn follow(self, succeeds: impl Fn(bool)) {
         let entry = &self.unit.record.entry;
+        let fail = |summary: &str| {
+            let failure = Some(format!("the check fails ({summary})"));
+            entry.update(|task| (task.failure, task.troubles.check) = (failure.clone(), failure));
+        };
         let note = |Complaint { summary, output }| {
-            let failure = format!("the check fails ({summary})");
-            entry.update(|task| (task.failure, task.output) = (Some(failure), Some(output)));
+            fail(&summary);
+            entry.update(|task| task.output = Some(output));
         };
         let mut complaint = self.once().await.err();
         loop {
@@ -100,12 +108,13 @@ impl Check<'_> {
                 let (check, failure) = (Visible(self.line), self.show(complaint));
                 tracing::warn!("the check `{check}` fails ({failure}), so this node does not serve");
                 systemd::status(format_args!("the check fails: {failure}"));
-                entry.update(|task| task.failure = Some(format!("the check fails ({failure})")));
+                fail(&failure);
                 succeeds(false);
                 self.until_success(self.unit.options.check_every, note).await;
                 tracing::info!("the check succeeds");
                 entry.update(|task| (task.failure, task.output) = (None, None));
             }
+            entry.update(|task| task.troubles.check = None);
             succeeds(true);
             complaint = Some(self.until_failure().await);
         }
@@ -145,8 +154,7 @@ impl Check<'_> {
     }
 
     async fn once(&self) -> Result<(), Complaint> {
-        let open = || pipe::pipe().and_then(|(sender, receiver)| Ok((receiver, sender.into_blocking_fd()?)));
-        let (output, theirs) = open().map_err(Failure::own("open a pipe"))?;
+        let (output, theirs) = capture::open_pipe()?;
         // In a task of its own, a check that prints without end starves no deadline.
         let output = tokio::spawn(tail(output));
         let mut start = Start::captured(self.line, theirs)?.with(&self.unit.options.setup);
@@ -183,5 +191,5 @@ async fn tail(mut pipe: pipe::Receiver) -> String {
         kept.extend(&buffer[..length]);
         kept.drain(..kept.len().saturating_sub(OUTPUT_BYTES));
     }
-    String::from_utf8_lossy(&kept).into_owned()
+    capture::without_colours(&String::from_utf8_lossy(&kept))
 }

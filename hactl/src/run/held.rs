@@ -6,13 +6,13 @@ use ha::election::{Election, Leadership, Observation, Predecessor};
 use ha::job::Run;
 use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
 use ha::work_set::Slot;
-use ha::{Coordinator, Error, Grant};
+use ha::{Coordinator, Error, Grant, LossReason};
 
 use super::options::Options;
 use super::tenure::{Tenure, Timing};
-use super::term::End;
+use super::term::{End, Outcome};
 use crate::failure::{Cause, Failure, Result};
-use crate::guard::Ended;
+use crate::guard::Reason;
 use crate::output;
 
 /// The most that the store keeps of a note, less room for user and host.
@@ -97,15 +97,16 @@ impl Held {
     }
 
     /// The run of a job counts as cut short unless its command has finished or timed out.
-    pub(super) async fn release(self, end: &End, ended: Option<Ended>) {
+    pub(super) async fn release(self, outcome: &Outcome) {
+        let Outcome { end, ended, reason } = outcome;
         let mut released = Ok(());
         if let Some(thing) = self.thing {
-            released = thing.release().await;
+            released = thing.release(outcome).await;
         }
         if let Some(run) = self.run {
             released = released.and(match (end, ended.filter(|ended| ended.status.is_some())) {
                 (End::Finished, Some(ended)) if ended.is_success() => run.finish().await,
-                (End::Finished, Some(ended)) => run.fail(ended).await,
+                (End::Finished, Some(_)) => run.fail(reason).await,
                 (End::Overdue(limit), _) => run.time_out(*limit).await,
                 _ => Ok(()),
             });
@@ -190,9 +191,9 @@ impl Thing {
         }
     }
 
-    async fn release(self) -> std::result::Result<(), Error> {
+    async fn release(self, outcome: &Outcome) -> std::result::Result<(), Error> {
         match self {
-            Self::Leadership(held) => held.resign().await,
+            Self::Leadership(held) => resign(held, outcome).await,
             Self::Mutex(held) => held.release().await,
             Self::Mutexes(held) => held.release().await,
             Self::Read(held) => held.release().await,
@@ -200,6 +201,25 @@ impl Thing {
             Self::Permit(held) => held.release().await,
             Self::Slot(held) => held.release().await,
         }
+    }
+}
+
+/// Tells the history of the election how the term has ended.
+async fn resign(
+    held: Leadership,
+    Outcome { end, ended, reason }: &Outcome,
+) -> std::result::Result<(), Error> {
+    match end {
+        End::Finished if ended.is_none_or(|it| it.is_success() || it.reason == Reason::Interrupt) => {
+            held.resign_because("the command has finished").await
+        }
+        End::Finished => held.fail(&format!("the command has ended: {reason}")).await,
+        End::Unfit(_) | End::Failed(_) | End::Overdue(_) | End::Lost(LossReason::Expired) => {
+            held.fail(reason).await
+        }
+        End::Stopped | End::Revoked => held.resign_because(reason).await,
+        // The library knows why it has ended the grant.
+        End::Lost(_) => held.resign().await,
     }
 }
 
@@ -238,7 +258,8 @@ fn note(options: &Options) -> String {
         while what.len() > NOTE_BYTES {
             what.pop();
         }
-        format!("{what} ({:.32}@{})", user(), rustix::system::uname().nodename().to_string_lossy())
+        let user = options.setup.user_name().unwrap_or_else(user);
+        format!("{what} ({user:.32}@{})", rustix::system::uname().nodename().to_string_lossy())
     })
 }
 

@@ -30,7 +30,7 @@ use crate::systemd;
 use crate::vip::Address;
 use failures::Failures;
 use held::{Answer, Held};
-use term::End;
+use term::{End, Outcome};
 
 pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit> {
     options.check()?;
@@ -67,6 +67,10 @@ impl Record {
         let kind = if is_changing { Kind::Changing } else { Kind::Service };
         let entry = daemon.board.enter(options.name().unwrap_or_default(), kind, options.lead.as_deref());
         Self { failures: Failures::default(), entry }
+    }
+
+    pub(crate) fn entry(&self) -> &Entry {
+        &self.entry
     }
 }
 
@@ -144,9 +148,9 @@ impl Unit<'_> {
                 None => return Ok(self.stopped(None)),
             };
             let began = clock::now();
-            let (end, ended) =
-                term::serve(self, &held.tenure(self.timing), None, &self.record.failures).await;
-            held.release(&end, ended).await;
+            let outcome = term::serve(self, &held.tenure(self.timing), None, &self.record.failures).await;
+            held.release(&outcome).await;
+            let Outcome { end, ended, .. } = outcome;
             if let Some(exit) = self.exit(&end, ended)? {
                 return Ok(exit);
             }

@@ -279,6 +279,10 @@ impl Options {
         self.restart || self.partitions.is_some()
     }
 
+    pub(super) fn is_job(&self) -> bool {
+        self.once_per.is_some() || self.is_recurring()
+    }
+
     pub(super) fn schedule(&self) -> Result<Option<Schedule>> {
         let cron = self.cron.as_ref().map(|expression| Schedule::cron(expression, &self.time_zone));
         Ok(self.once_per.or(self.every).map(Schedule::every).or(cron).transpose()?)

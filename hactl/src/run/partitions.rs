@@ -137,7 +137,7 @@ impl Owner<'_> {
         tenure.tell("HA_PARTITION", owned.id());
         tenure.tell("HA_PARTITIONS", self.count);
         let (began, partition) = (clock::now(), owned.partition());
-        let (end, _) = Box::pin(term::serve(self.unit, &tenure, Some(&partition), &history.failures)).await;
+        let end = Box::pin(term::serve(self.unit, &tenure, Some(&partition), &history.failures)).await.end;
         self.term_has_ended.notify_one();
         if clock::now() > began + Backoff::LONGEST {
             history.backoff.borrow_mut().reset();
@@ -151,8 +151,12 @@ impl Owner<'_> {
             }
             _ => Duration::ZERO,
         };
+        let entry = &self.unit.record.entry;
+        entry.update(|task| _ = task.troubles.resting.insert(owned.id()));
+        let has_rested = self.while_owned(&owned, tokio::time::sleep(pause)).await.is_some();
+        entry.update(|task| _ = task.troubles.resting.remove(&owned.id()));
         // A partition that is only dropped would stay with this node, and not run.
-        if self.while_owned(&owned, tokio::time::sleep(pause)).await.is_some() {
+        if has_rested {
             owned.restart();
         }
         Ok(())

@@ -3,11 +3,12 @@
 //! The order is: take the addresses, run the `granted` hooks, run the command. It is undone from the
 //! end: the command dies, the addresses go, the last hook runs. Only then does the caller release.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
+use std::io::{self, IsTerminal};
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{OptionFuture, join_all};
 use ha::LossReason;
 use ha::partition::Partition;
 use tokio::sync::watch;
@@ -16,6 +17,7 @@ use super::failures::Failures;
 use super::hooks::{Event, Hooks};
 use super::tenure::Tenure;
 use super::{Unit, health};
+use crate::capture;
 use crate::clock::{self, Backoff, Instant};
 use crate::command_line::CommandLine;
 use crate::daemon::{beside, first, until};
@@ -53,6 +55,16 @@ impl fmt::Display for End {
     }
 }
 
+/// What has become of a term.
+#[derive(Debug)]
+pub(super) struct Outcome {
+    pub(super) end: End,
+    /// How its last command has ended.
+    pub(super) ended: Option<Ended>,
+    /// The reason for the store, with the last line of a job or a check that has failed.
+    pub(super) reason: String,
+}
+
 #[derive(Debug)]
 struct Term<'a> {
     unit: &'a Unit<'a>,
@@ -66,15 +78,16 @@ struct Term<'a> {
     passed_by: Cell<Option<Instant>>,
     /// Since when the command runs and has passed its probe.
     serves_since: Cell<Option<Instant>>,
+    /// The end of what the last command of a job has written to standard error.
+    errors: RefCell<Vec<u8>>,
 }
 
-/// Returns why the term has ended, and how its last command did.
 pub(super) async fn serve(
     unit: &Unit<'_>,
     tenure: &Tenure,
     partition: Option<&Partition>,
     failures: &Failures,
-) -> (End, Option<Ended>) {
+) -> Outcome {
     let number = partition.map(Partition::id);
     let term = Term {
         unit,
@@ -85,6 +98,7 @@ pub(super) async fn serve(
         end: watch::Sender::new(None),
         passed_by: Cell::new(None),
         serves_since: Cell::new(None),
+        errors: RefCell::default(),
     };
     term.set_serving(false);
     let is_over = watch::Sender::new(false);
@@ -101,7 +115,12 @@ pub(super) async fn serve(
     let is_orderly = !matches!(end, End::Lost(LossReason::Expired)) && tenure.reserved_until().is_some();
     term.hooks.fire(if is_orderly { Event::Released } else { Event::Lost }, &end).await;
     unit.record.entry.update(|task| _ = task.terms.remove(&number));
-    (end, ended)
+    let reason = match (&end, ended) {
+        (End::Finished, Some(ended)) => capture::reason(&term.errors.borrow(), ended),
+        (End::Unfit(reason), _) => unit.record.entry.unfit().unwrap_or_else(|| reason.clone()),
+        _ => end.to_string(),
+    };
+    Outcome { end, ended, reason }
 }
 
 impl Term<'_> {
@@ -114,8 +133,14 @@ impl Term<'_> {
     fn fail(&self, reason: String) {
         if self.end.borrow().is_none() {
             self.end(End::Unfit(reason.clone()));
+            self.report_failure(&reason);
             self.count_failure(reason);
         }
+    }
+
+    fn report_failure(&self, reason: &str) {
+        let part = self.partition.map(|it| format!("partition {it}: ")).unwrap_or_default();
+        self.unit.record.entry.update(|task| task.troubles.command = Some((clock::now(), part + reason)));
     }
 
     /// True if the command has failed so often that this node has to give way.
@@ -186,14 +211,16 @@ impl Term<'_> {
         let (mut backoff, mut last) = (Backoff::default(), None);
         while self.end.borrow().is_none() {
             let began = clock::now();
-            match self.run(&line).await {
+            match Box::pin(self.run(&line)).await {
                 Ok(ended) => last = Some(ended),
                 Err(failure) => self.end(End::Failed(failure)),
             }
             self.set_serving(false);
             let failed = last.filter(|ended| self.has_failed(*ended));
-            let gives_way =
-                failed.is_some_and(|it| self.count_failure(format!("the command has ended ({it})")));
+            let failure = failed.map(|it| format!("the command has ended ({it})"));
+            // The record of a job has the failures of its runs.
+            failure.iter().filter(|_| !self.unit.options.is_job()).for_each(|it| self.report_failure(it));
+            let gives_way = failure.is_some_and(|reason| self.count_failure(reason));
             let Some(ended) = last.filter(|_| self.end.borrow().is_none()) else { break };
             match ended.reason {
                 Reason::Deadline => self.end(End::Lost(LossReason::Expired)),
@@ -250,9 +277,22 @@ impl Term<'_> {
         };
         let (guard, control) = (&self.unit.daemon.guard, self.unit.control);
         let start = if self.partition.is_some() { Start::one_of_many(line) } else { Start::main(line) };
-        let start = start?.with(&self.unit.options.setup);
+        let mut start = start?.with(&self.unit.options.setup);
+        // A person at a terminal sees the errors, and the command may need that terminal.
+        let needs_reason = self.unit.options.is_job() && !io::stderr().is_terminal();
+        let errors = needs_reason.then(|| start.capture_errors()).transpose()?;
         self.unit.record.entry.update(|task| task.starts += 1);
-        beside(self.tenure.run_and_tell(guard, start, control, self.ended(), finished), probe).await
+        let has_ended = watch::Sender::new(false);
+        let command = async {
+            let run = self.tenure.run_and_tell(guard, start, control, self.ended(), finished);
+            let ended = beside(run, probe).await;
+            has_ended.send_replace(true);
+            ended
+        };
+        let errors = OptionFuture::from(errors.map(|pipe| capture::relay(pipe, &has_ended)));
+        let (ended, errors) = tokio::join!(command, errors);
+        self.errors.replace(errors.unwrap_or_default());
+        ended
     }
 
     fn start_serving(&self) {

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{Read, Write};
-use std::net::TcpStream;
+use std::net::{TcpListener, TcpStream};
 
 use ha_conformance::servers::Program;
 use rustix::process::Signal;
@@ -14,6 +14,7 @@ crate::scenarios! {
     readiness_follows_check_and_probe_and_shows_their_output on FILE,
     a_standby_is_ready_and_names_the_leader on FILE,
     an_outage_of_the_store_shows_in_health_alone on ETCD,
+    a_console_says_that_it_waits_for_the_store on ETCD,
     prometheus_accepts_the_metrics on FILE needs ["promtool"],
     idle_and_garbled_clients_keep_no_probe_out on FILE,
 }
@@ -68,10 +69,13 @@ fn readiness_follows_check_and_probe_and_shows_their_output(site: &Site) {
     site.write("fit", "");
     site.wait_for_start(0);
     port.wait_for("/ready", 503, r#""state":"starting""#);
+    port.wait_for("/leader", 503, "not-serving");
     site.write("up", "");
     port.wait_for("/ready", 200, r#""state":"running""#);
+    assert_eq!(port.get("/leader").0, 200);
     a.signal(Signal::TERM);
     port.wait_for("/ready", 503, r#""state":"stopping""#);
+    assert_eq!(port.get("/leader").0, 503);
     assert_eq!(port.get("/live").0, 200);
 }
 
@@ -101,6 +105,20 @@ fn an_outage_of_the_store_shows_in_health_alone(site: &Site) {
     site.wait("the leader", || statuses() == [200; 4]);
     proxy.cut();
     site.wait("the outage", || statuses() == [200, 200, 503, 503]);
+}
+
+fn a_console_says_that_it_waits_for_the_store(site: &Site) {
+    let (proxy, url) = site.proxy();
+    proxy.cut();
+    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let _console = site.start("a", &format!("hactl --url {url} console --listen {address}"));
+    site.wait("the port", || TcpStream::connect(&address).is_ok());
+    let port = Port { site, address };
+    let page = || port.send("GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+    assert!(matches!(page(), (503, text) if text.contains("waits for the store")));
+    proxy.heal();
+    site.wait_for_text("a.log", "http://");
+    site.wait("the page", || page().0 == 200);
 }
 
 fn prometheus_accepts_the_metrics(site: &Site) {

@@ -10,6 +10,7 @@ mod address;
 mod answers;
 mod broker;
 mod containers;
+mod dead_letters;
 mod deploy;
 mod failover;
 mod giving_way;
@@ -22,6 +23,7 @@ mod old_worker;
 mod operator;
 mod parent;
 mod partitions;
+mod problems;
 mod promises;
 mod released;
 mod released_routes;
@@ -95,6 +97,7 @@ fn main() -> ExitCode {
         ("address", address::SCENARIOS),
         ("answers", answers::SCENARIOS),
         ("containers", containers::SCENARIOS),
+        ("dead_letters", dead_letters::SCENARIOS),
         ("deploy", deploy::SCENARIOS),
         ("failover", failover::SCENARIOS),
         ("giving_way", giving_way::SCENARIOS),
@@ -106,6 +109,7 @@ fn main() -> ExitCode {
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("partitions", partitions::SCENARIOS),
+        ("problems", problems::SCENARIOS),
         ("promises", promises::SCENARIOS),
         ("released", released::SCENARIOS),
         ("released", released_routes::SCENARIOS),

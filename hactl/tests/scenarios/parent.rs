@@ -109,13 +109,15 @@ fn the_command_is_told_what_it_holds_and_no_secret(site: &Site) {
 
 fn an_editor_and_ctrl_c_work_under_a_lock(site: &Site) {
     site.write("editor", "stty raw -echo; echo editing; echo \"got $(head -c 1)\"; stty sane\n");
-    // It waits without a child: Ctrl-Z during a `vfork` stops only the child, and the shell hangs.
     let counter = "trap 'echo INT >>got; sleep 1; trap - INT; kill -INT $$' INT\necho counting\nread line\n";
     site.write("counter", counter);
+    // Ctrl-Z stops only the child of this shell.
+    site.write("trapper", "trap : TSTP\nsh -c 'echo trapping; read line; echo \"child $line\"'\ntrue\n");
     site.write(
         "script",
         "hactl run --lock l -- sh editor\necho asking; read answer; echo \"back $answer\"\n\
          hactl run --lock l -- sh -c 'echo piped; read line </dev/tty; echo \"late $line\"' | cat\n\
+         hactl run --lock l -- sh trapper\n\
          hactl run --lock l -- sh counter\necho went on >>got\n",
     );
     let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).unwrap();
@@ -140,11 +142,17 @@ fn an_editor_and_ctrl_c_work_under_a_lock(site: &Site) {
         ("back y", ""),
         ("piped", "z\n"),
         ("late z", ""),
+        ("trapping", "\x1a"),
+        ("it goes on", "w\n"),
+        ("child w", ""),
         ("counting", "\x1a"),
         ("it goes on", "\x03"),
     ];
     for (prompt, keys) in steps {
-        site.wait(prompt, || screen.lock().unwrap().contains(prompt));
+        site.wait(prompt, || {
+            let mut unread = screen.lock().unwrap();
+            unread.find(prompt).map(|start| unread.drain(..start + prompt.len())).is_some()
+        });
         keyboard.write_all(keys.as_bytes()).unwrap();
     }
     assert_eq!(shell.code(site), 130, "the script stops too");

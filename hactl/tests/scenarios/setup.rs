@@ -9,6 +9,9 @@ use crate::site::{Site, is_running, send, text};
 
 crate::scenarios! {
     each_command_of_a_task_has_its_user_group_variables_and_folder on FILE needs ["root"],
+    another_user_can_open_its_streams_by_name on FILE needs ["root"],
+    a_check_has_the_rights_of_the_user on FILE needs ["root"],
+    a_file_beyond_a_limit_is_refused_by_its_check on FILE,
     the_variables_of_another_user_reach_no_process_of_root on FILE needs ["root"],
     a_command_of_another_user_dies_with_its_keeper on FILE needs ["root"],
     a_user_that_could_not_be_killed_is_refused on FILE needs ["root", "setpriv"],
@@ -51,8 +54,50 @@ fn each_command_of_a_task_has_its_user_group_variables_and_folder(site: &Site) {
     for line in ["Uid:\t4711\t4711\t4711\t4711", "Groups:\t \n", "CapPrm:\t0000000000000000"] {
         assert!(status.contains(line), "{line} is not in {status}");
     }
+    assert_eq!(site.ok("hactl run --lock l --user nobody --group 4711 -- id -G"), "4711\n");
+    let mut holder = site.start("a", "hactl run --lock noted --user nobody --folder / -- sleep 3600");
+    site.wait("the user in the note", || site.ok("hactl status locks").contains("(nobody@"));
+    holder.signal(Signal::TERM);
     site.ok("mkdir -m 700 closed");
     site.fails("hactl run --lock l --user nobody --folder closed -- true", 126, "see --folder and --user");
+}
+
+fn another_user_can_open_its_streams_by_name(site: &Site) {
+    let setup = "--user nobody --folder /";
+    site.ok("hactl work-set add w item 7");
+    let command = "sh -ec 'echo x >/dev/stderr; cat /dev/stdin >/dev/stdout'";
+    site.ok(&format!("hactl work-set run w --until-drained {setup} -- {command}"));
+    assert_eq!(site.json("work-set show w item")["result"], 7);
+    let say = "sh -ec 'echo x >/dev/stderr; echo y >/dev/stdout'";
+    let job = format!("hactl run --job j --once-per 24h {setup} --check \"{say}\" -- {say}");
+    assert_eq!(site.ok(&job), "y\n");
+}
+
+fn a_check_has_the_rights_of_the_user(site: &Site) {
+    open_folder(site);
+    site.write("open/program", "#!/bin/sh\n");
+    site.write("hactl.toml", "[[run]]\nlead = 'e'\nuser = 'nobody'\ncommand = 'open/program'\n");
+    for (file, folder) in [("700", "755"), ("711", "755"), ("755", "700")] {
+        site.ok(&format!("sh -c 'chmod {file} open/program; chmod {folder} open'"));
+        site.fails("hactl serve --check", 2, "user nobody may not execute it");
+    }
+    site.ok("chmod 755 open");
+    site.ok("hactl serve --check");
+}
+
+fn a_file_beyond_a_limit_is_refused_by_its_check(site: &Site) {
+    let (task, long) = ("[[run]]\nlead = 'e'\ncommand = 'true'\n", "x".repeat(200_000));
+    let variables: String = (0..6_000).map(|number| format!("V{number} = 1\n")).collect();
+    let files = [
+        (format!("{task}env = {{ A = '{long}' }}"), "put it into a file"),
+        (format!("{task}user = '{}'", &long[..300]), "at most 256 bytes"),
+        (format!("{task}[run.env]\n{variables}"), "over 5000 values"),
+        (task.repeat(2_001), "the limit is 2000"),
+    ];
+    for (text, remedy) in files {
+        site.write("hactl.toml", &text);
+        assert!(site.fails("hactl serve --check", 2, remedy).len() < 1_000);
+    }
 }
 
 /// The loader of each program that gets `LD_PRELOAD` complains of the missing library.

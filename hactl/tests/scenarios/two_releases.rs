@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
+use crate::problems::wait_for_problem;
 use crate::site::{Running, Site};
 
 /// How long a worker gets to exceed a limit.
@@ -28,6 +29,33 @@ pub(crate) fn a_leader_stays_while_the_other_release_arrives(site: &Site) {
     site.wait_until_standing("a");
     b.signal(Signal::KILL);
     assert_eq!(site.wait_for_start(2).node, "a");
+}
+
+/// `a` runs the release. `b` and the operator run today's program.
+pub(crate) fn a_released_node_is_named_and_harms_no_history(site: &Site) {
+    site.ok("hactl run --lead e -- true");
+    let mut a = site.candidate("a", "");
+    site.wait_for_start(0);
+    let _b = site.candidate("b", "");
+    site.wait_until_standing("b");
+    wait_for_problem(site, "not-reporting", "a/e");
+    a.signal(Signal::TERM);
+    site.wait_for_start(1);
+    let terms = site.json("status elections e")["elections"][0]["terms"].clone();
+    let nodes = terms.as_array().unwrap().iter().map(|term| &term["node"].as_str().unwrap()[..1]);
+    assert_eq!(Vec::from_iter(nodes), ["b", "a", "o"]);
+
+    // The release takes over an item that has a history, and buries it.
+    site.ok("hactl work-set add w item");
+    let line = "hactl work-set run w --max-failures 2 --backoff 3s -- sh -c 'echo $0 >&2; exit 75'";
+    let mut worker = site.start("b", &format!("{line} first"));
+    site.wait("a failure", || site.json("work-set show w item")["history"][0]["number"] == 1);
+    worker.signal(Signal::TERM);
+    worker.code(site);
+    let _worker = site.start("a", &format!("{line} second"));
+    site.fails("hactl work-set wait w --timeout 80s", 1, "dead letters");
+    assert_eq!(site.json("work-set dead-letters w --newer-than 1h")["matching"], 1);
+    assert_eq!(site.json("work-set redrive w --reason '* (exit code 75)'")["redriven"], 1);
 }
 
 pub(crate) fn each_release_counts_the_uses_of_the_other(site: &Site) {

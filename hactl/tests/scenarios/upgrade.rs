@@ -20,7 +20,8 @@ use crate::released::{each_command_of_2ca5d23_answers_as_it_did, each_command_of
 use crate::released_routes::each_route_of_a4be32a_answers_as_it_did;
 use crate::site::{ALL_AND_POSTGRES, Half, Site, Store};
 use crate::two_releases::{
-    a_leader_stays_while_the_other_release_arrives, workers_of_both_keep_the_limits_and_the_headers,
+    a_leader_stays_while_the_other_release_arrives, a_released_node_is_named_and_harms_no_history,
+    workers_of_both_keep_the_limits_and_the_headers,
 };
 
 /// The variables that name the commit of the release, and its program.
@@ -89,6 +90,10 @@ pub(crate) fn trials() -> Vec<Trial> {
             ALL_AND_POSTGRES.iter().flat_map(|store| [(*store, Half::Odd), (*store, Half::Even)])
         {
             add(name, store, half, workers_of_both_keep_the_limits_and_the_headers);
+        }
+        for store in ALL_AND_POSTGRES {
+            let name = "a_released_node_is_named_and_harms_no_history";
+            add(name, *store, Half::Odd, a_released_node_is_named_and_harms_no_history);
         }
         add(pinned, Store::File, Half::Even, each_command_of_a4be32a_answers_as_it_did);
         add(&format!("{pinned}_over_http"), Store::File, Half::Even, each_route_of_a4be32a_answers_as_it_did);

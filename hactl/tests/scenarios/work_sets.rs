@@ -210,7 +210,8 @@ fn scripts_share_a_rate_until_it_is_reset(site: &Site) {
     site.fails("hactl rate acquire mails 3/1h --uses 4", 2, "ask for 1 to 3");
     site.fails("hactl rate acquire mails 0/s", 2, "use at least 1");
     site.ok("hactl rate reset mails");
-    site.ok("hactl rate acquire mails 3/1h --uses 3");
+    site.ok("hactl rate acquire mails 3/1h --uses 3 --timeout 0s");
+    site.fails("hactl rate acquire mails 3/1h --timeout 0s", 1, "has room again in");
     // The second call waits for the span.
     site.ok("hactl rate acquire quick 1/200ms");
     site.ok("hactl rate acquire quick 1/200ms");

@@ -1,6 +1,7 @@
 //! `hactl work-set`: a queue whose items are completed once, for scripts.
 
 mod changes;
+mod dead_letters;
 mod manage;
 
 use std::collections::BTreeMap;
@@ -12,10 +13,10 @@ use ha::work_set::{Headers, Item, Replaced, Status, WorkSet};
 use ha::{Coordinator, Timestamp};
 use serde::Deserialize;
 use serde_json::json;
-use wildmatch::WildMatch;
 
 use super::json_text::{self, JsonText};
 use super::{Operator, read_input, steer, worker};
+use crate::capture::without_colours;
 use crate::daemon::Exit;
 use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, Table, or_none};
@@ -43,7 +44,7 @@ pub(crate) enum Command {
         #[arg(long, ignore_case = true)]
         state: Option<State>,
     },
-    /// Shows one item with its payload and its result
+    /// Shows one item with its payload, its result and its last attempts
     Show {
         #[command(flatten)]
         set: Set,
@@ -59,10 +60,12 @@ pub(crate) enum Command {
         #[arg(long, value_name = "TIME", value_parser = duration)]
         after: Duration,
     },
+    /// Lists dead letters by reason and age, the newest first
+    DeadLetters(dead_letters::List),
     /// Gives dead letters another chance; it can be killed and repeated
-    Redrive(Choice),
-    /// Forgets items; --reason and --all choose among the dead letters
-    Remove(Choice),
+    Redrive(dead_letters::Choice),
+    /// Forgets items; its flags choose among the dead letters
+    Remove(dead_letters::Choice),
     /// Waits until every item has ended; exits with 1 if one is dead, or the work-set is not there
     Wait {
         #[command(flatten)]
@@ -114,20 +117,6 @@ pub(crate) struct Add {
     replace: bool,
 }
 
-#[derive(Debug, clap::Args)]
-pub(crate) struct Choice {
-    #[command(flatten)]
-    set: Set,
-    #[arg(required_unless_present_any = ["reason", "all"], conflicts_with_all = ["reason", "all"])]
-    ids: Vec<String>,
-    /// The dead letters whose reason matches, such as 'timeout*'
-    #[arg(long, value_name = "PATTERN")]
-    reason: Option<String>,
-    /// All dead letters
-    #[arg(long)]
-    all: bool,
-}
-
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub(crate) enum State {
     Ready,
@@ -176,6 +165,7 @@ impl Command {
             Self::Delete(delete) => Operator::write(settings, async |it| delete.run(it).await).await,
             Self::Redrive(choice) => Operator::write(settings, async |it| choice.run(it, true).await).await,
             Self::Remove(choice) => Operator::write(settings, async |it| choice.run(it, false).await).await,
+            Self::DeadLetters(list) => Operator::look(settings, async |it| list.run(it).await).await,
             Self::Stats(set) => Operator::look(settings, async |it| set.stats(it).await).await,
             Self::List { set, state } => Operator::look(settings, async |it| set.list(it, state).await).await,
             Self::Show { set, id } => Operator::look(settings, async |it| set.show(it, &id).await).await,
@@ -271,7 +261,7 @@ impl Set {
                     &item.attempts,
                     &or_none(worker),
                     &or_none(due),
-                    &or_none(item.reason),
+                    &or_none(item.reason.as_deref().map(without_colours)),
                 ]);
             }
             Ok(())
@@ -298,7 +288,9 @@ impl Set {
         let mut fields = fields_of(if as_json { output::versioned(object) } else { object });
         fields.insert("payload".into(), payload.as_deref().map_or_else(json_text::null, json_text::one_line));
         fields.insert("result".into(), result_of(&status)?.unwrap_or_else(json_text::null));
+        let history = seen.history();
         if as_json {
+            fields.insert("history".into(), json_text::of(&output::json(&history)));
             return print_json(&fields);
         }
         let (mut table, gone) =
@@ -307,7 +299,12 @@ impl Set {
             let is_forgotten = field == "payload" && payload.is_none();
             table.row(&[&field, &if is_forgotten { gone.as_str() } else { value.get() }]);
         }
-        output::line(table)
+        output::line(table)?;
+        if history.is_empty() {
+            Ok(())
+        } else {
+            output::line(format_args!("\n{}", dead_letters::attempts(&history)))
+        }
     }
 
     async fn wait(&self, operator: &Operator, timeout: Option<Duration>) -> Result<()> {
@@ -323,7 +320,7 @@ impl Set {
         let counts = counts?;
         operator.show(output::json(&counts), format_args!("{} done, {} dead", counts.done, counts.dead))?;
         if counts.dead > 0 {
-            return Err(Failure::new(Cause::No, "there are dead letters; see `work-set list --state dead`"));
+            return Err(Failure::new(Cause::No, "there are dead letters; see `work-set dead-letters`"));
         }
         Ok(())
     }
@@ -513,39 +510,4 @@ fn input_lines() -> impl Iterator<Item = Result<Line>> {
         }))
     };
     (1..).map_while(read).filter_map(Result::transpose)
-}
-
-impl Choice {
-    async fn run(&self, operator: &Operator, redrives: bool) -> Result<()> {
-        warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
-        let (work, mut count) = (self.set.open(operator)?, 0);
-        let mut apply = async |ids: &[String]| {
-            let ids = ids.iter().map(String::as_str);
-            let write = async { if redrives { work.redrive(ids).await } else { work.remove(ids).await } };
-            count += operator.settings.write(write).await?.into_iter().filter(|was_one| *was_one).count();
-            Ok(())
-        };
-        if self.ids.is_empty() {
-            let pattern = WildMatch::new(self.reason.as_deref().unwrap_or("*"));
-            let chosen = |item: ItemInfo| {
-                pattern.matches(item.reason.as_deref().unwrap_or_default()).then_some(item.id)
-            };
-            let visit = async |items: Vec<ItemInfo>| {
-                apply(&items.into_iter().filter_map(chosen).collect::<Vec<_>>()).await
-            };
-            self.set.pages(operator, Some(ItemState::Dead), visit).await?;
-        } else {
-            apply(&self.ids).await?;
-        }
-        let word = if redrives { "redriven" } else { "removed" };
-        operator.show(json!({ word: count }), format_args!("{count} {word}"))?;
-        if count < self.ids.len() {
-            let what = if redrives { "are no dead letters" } else { "are not there" };
-            return Err(Failure::new(
-                Cause::No,
-                format_args!("{} of these ids {what}", self.ids.len() - count),
-            ));
-        }
-        Ok(())
-    }
 }

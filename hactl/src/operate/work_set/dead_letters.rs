@@ -1,0 +1,128 @@
+//! `hactl work-set dead-letters`, `redrive` and `remove`.
+
+use std::time::Duration;
+
+use ha::work_set::{DeadLetterFilter, PastAttempt};
+use serde_json::json;
+
+use super::{PAGE, Set, warn_if_absent};
+use crate::capture::without_colours;
+use crate::failure::{Cause, Failure, Result};
+use crate::operate::Operator;
+use crate::output::{self, Table, or_none};
+use crate::settings::duration;
+
+const FILTERS: [&str; 4] = ["reason", "older_than", "newer_than", "all"];
+
+#[derive(Debug, clap::Args)]
+struct Filter {
+    /// The dead letters whose reason matches, such as 'timeout*'
+    #[arg(long, value_name = "PATTERN")]
+    reason: Option<String>,
+    /// The dead letters that died at least so long ago
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    older_than: Option<Duration>,
+    /// The dead letters that died less than so long ago
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    newer_than: Option<Duration>,
+}
+
+impl Filter {
+    fn build(&self) -> DeadLetterFilter {
+        let filter = self.reason.iter().fold(DeadLetterFilter::new(), |it, pattern| it.reason(pattern));
+        let filter = self.older_than.into_iter().fold(filter, DeadLetterFilter::older_than);
+        self.newer_than.into_iter().fold(filter, DeadLetterFilter::newer_than)
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct List {
+    #[command(flatten)]
+    set: Set,
+    #[command(flatten)]
+    filter: Filter,
+    /// Shows at most so many
+    #[arg(long, value_name = "COUNT", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
+    limit: u32,
+}
+
+impl List {
+    pub(super) async fn run(&self, operator: &Operator) -> Result<()> {
+        self.set.find(operator).await?;
+        let (inspect, filter) = (operator.node.inspect(), self.filter.build());
+        let (mut items, mut after) = (Vec::new(), None);
+        let matching = loop {
+            let limit = PAGE.min(self.limit as usize - items.len());
+            let read = inspect.dead_letters(&self.set.set, &filter, after.as_deref(), limit);
+            let page = operator.at_length(read, Cause::Unreachable).await?.found;
+            items.extend(page.items);
+            after = page.next;
+            if after.is_none() || items.len() >= self.limit as usize {
+                break page.matching;
+            }
+        };
+        let mut table = Table::new(&["ID", "DIED", "ATTEMPTS", "WORKER", "REASON"]);
+        for item in &items {
+            let died = item.ended.map(|time| output::time(time.as_millis()));
+            let (worker, reason) =
+                (item.history.first().map(worker), item.reason.as_deref().map(without_colours));
+            table.row(&[&item.id, &or_none(died), &item.attempts, &or_none(worker), &or_none(reason)]);
+        }
+        let more = if after.is_some() { "; raise --limit for more" } else { "" };
+        let text = format!("{table}\n\n{} of {matching} shown{more}", items.len());
+        operator.show(json!({ "matching": matching, "items": output::json(&items) }), text)
+    }
+}
+
+/// The last attempts at an item.
+pub(super) fn attempts(history: &[PastAttempt]) -> Table {
+    let mut table = Table::new(&["ATTEMPT", "ENDED", "WORKER", "END", "REASON"]);
+    for it in history {
+        let (time, end) = (output::time(it.time.as_millis()), output::word(&it.end));
+        table.row(&[&it.number, &time, &worker(it), &end, &without_colours(&it.reason)]);
+    }
+    table
+}
+
+fn worker(attempt: &PastAttempt) -> String {
+    attempt.node.clone().unwrap_or_else(|| format!("session {}", attempt.session))
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Choice {
+    #[command(flatten)]
+    set: Set,
+    #[arg(required_unless_present_any = FILTERS, conflicts_with_all = FILTERS)]
+    ids: Vec<String>,
+    #[command(flatten)]
+    filter: Filter,
+    /// All dead letters
+    #[arg(long)]
+    all: bool,
+}
+
+impl Choice {
+    pub(super) async fn run(&self, operator: &Operator, redrives: bool) -> Result<()> {
+        warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
+        let (work, filter) = (self.set.open(operator)?, self.filter.build());
+        let change = async {
+            let ids = self.ids.iter().map(String::as_str);
+            let count = |changed: Vec<bool>| changed.into_iter().map(u64::from).sum();
+            match (self.ids.is_empty(), redrives) {
+                (true, true) => work.redrive_dead_letters(&filter).await,
+                (true, false) => work.remove_dead_letters(&filter).await,
+                (false, true) => work.redrive(ids).await.map(count),
+                (false, false) => work.remove(ids).await.map(count),
+            }
+        };
+        let count = operator.at_length(change, Cause::Unknown).await?;
+        let word = if redrives { "redriven" } else { "removed" };
+        operator.show(json!({ word: count }), format_args!("{count} {word}"))?;
+        let missed = (self.ids.len() as u64).saturating_sub(count);
+        if missed > 0 {
+            let what = if redrives { "are no dead letters" } else { "are not there" };
+            return Err(Failure::new(Cause::No, format_args!("{missed} of these ids {what}")));
+        }
+        Ok(())
+    }
+}
