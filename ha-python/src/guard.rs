@@ -240,6 +240,15 @@ impl Guard {
         }))
     }
 
+    /// Ends a term as failed. It does nothing the second time, and in a fork.
+    fn fail_term(&self, reason: String) -> Operation {
+        let held = self.take().ok().flatten();
+        Operation::of(async move {
+            let Some(Held::Leadership(leadership)) = held else { return Ok(()) };
+            leadership.fail(&reason).await
+        })
+    }
+
     /// Records the end of the run of a job. After its deadline that is a timeout.
     fn finish(&self, failure: Option<String>) -> Result<Operation> {
         let Some(Held::Run(run)) = self.take()? else { return Err(self.already_ended().into()) };

@@ -11,6 +11,7 @@ use crate::home::Home;
 use crate::node::Node;
 use crate::operation::Operation;
 use crate::value::{Data, Result, variant};
+use crate::work_set::Filter;
 
 const ITEM_STATES: &[ItemState] =
     &[ItemState::Ready, ItemState::Delayed, ItemState::Claimed, ItemState::Done, ItemState::Dead];
@@ -60,6 +61,24 @@ impl Inspect {
         Ok(Operation::of(async move {
             Ok(Data::of(inspector.items(&name, state, after.as_deref(), 1_000).await?.found))
         }))
+    }
+
+    fn dead_letters(
+        &self,
+        name: String,
+        filter: Filter,
+        after: Option<String>,
+        limit: usize,
+    ) -> Result<Operation> {
+        let (inspector, filter) = (self.0.get()?.clone(), filter.build());
+        Ok(Operation::of(async move {
+            Ok(Data::of(inspector.dead_letters(&name, &filter, after.as_deref(), limit).await?.found))
+        }))
+    }
+
+    fn problems(&self) -> Result<Operation> {
+        let inspector = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(Data::of(inspector.problems().await?.found.problems)) }))
     }
 
     fn backlog(&self, name: String) -> Result<Operation> {

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use ha::work_set::{Claim, Headers, Item, Retention, Retry, Seen, Settled, Status};
+use ha::work_set::{Claim, DeadLetterFilter, Headers, Item, Retention, Retry, Seen, Settled, Status};
 use ha::{Error, ErrorKind};
 use pyo3::prelude::*;
 use serde_json::value::RawValue;
@@ -53,6 +53,25 @@ pub(crate) struct Failure {
     pub(crate) reason: String,
     pub(crate) is_permanent: bool,
     pub(crate) retry_after: Option<Duration>,
+}
+
+/// What is left out chooses all dead letters.
+#[derive(FromPyObject)]
+#[pyo3(from_item_all)]
+pub(crate) struct Filter {
+    reason: Option<String>,
+    older_than: Option<Duration>,
+    newer_than: Option<Duration>,
+    ids: Option<Vec<String>>,
+}
+
+impl Filter {
+    pub(crate) fn build(self) -> DeadLetterFilter {
+        let filter = self.reason.iter().fold(DeadLetterFilter::new(), |it, pattern| it.reason(pattern));
+        let filter = self.older_than.into_iter().fold(filter, DeadLetterFilter::older_than);
+        let filter = self.newer_than.into_iter().fold(filter, DeadLetterFilter::newer_than);
+        self.ids.into_iter().fold(filter, DeadLetterFilter::ids)
+    }
 }
 
 impl NewItem {
@@ -195,6 +214,16 @@ impl WorkSet {
         Ok(Operation::of(async move { Ok(set.redrive([id.as_str()]).await?.contains(&true)) }))
     }
 
+    fn redrive_dead_letters(&self, filter: Filter) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.redrive_dead_letters(&filter.build()).await }))
+    }
+
+    fn remove_dead_letters(&self, filter: Filter) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.remove_dead_letters(&filter.build()).await }))
+    }
+
     fn remove(&self, id: String) -> Result<Operation> {
         let set = self.0.get()?.clone();
         Ok(Operation::of(async move { Ok(set.remove([id.as_str()]).await?.contains(&true)) }))
@@ -235,6 +264,7 @@ fn seen(item: &Seen<Json>) -> Result<Data, Error> {
         "attempts": item.attempts(),
         "failures": item.failures(),
         "abandonments": item.abandonments(),
+        "history": item.history(),
     })))
 }
 

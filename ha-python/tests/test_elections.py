@@ -133,3 +133,23 @@ def test_a_leader_hands_over_from_within_its_own_term(local):
     assert term.loss == "transferred"
     term.release()
     assert campaigns[1].result(PATIENCE).token > term.token
+
+
+def test_an_exception_of_a_leader_is_the_reason_of_its_term_and_a_problem(local):
+    def work(_term):
+        raise ValueError("in run")
+
+    node = local.open()
+    election = node.election("timers")
+    with election:
+        pass
+    with pytest.raises(OSError, match="in a block"), election:
+        raise OSError("in a block")
+    with pytest.raises(ValueError, match="in run"):
+        election.run(work)
+    assert [(it["end"], it["reason"]) for it in node.inspect.election("timers")["terms"]] == [
+        ("failed", "ValueError: in run"),
+        ("failed", "OSError: in a block"),
+        ("resigned", None),
+    ]
+    assert [it["cause"] for it in node.inspect.problems()] == ["no-leader"]

@@ -36,6 +36,34 @@ def test_threads_complete_each_item_with_its_result(cluster):
         assert not work.add("n-1") and work.wait_for("unknown") is None
 
 
+def test_dead_letters_are_understood_filtered_and_mended(local):
+    def handler(attempt):
+        raise hatk.PermanentFailure(attempt.payload)
+
+    began = datetime.now(timezone.utc) - timedelta(seconds=1)
+    with running(local.open("worker"), handler) as work:
+        for id, reason in [("b", "timeout 1"), ("c", "no such user"), ("a", "timeout 2")]:
+            assert work.add(id, reason) and work.wait_for(id).state == "dead"
+    node = local.open()
+    work, inspect = node.work_set("mails"), node.inspect
+    [attempt] = work.get("a").history
+    assert (attempt.number, attempt.node, attempt.end) == (1, "worker", "failed")
+    assert "timeout 2" in attempt.reason and began <= attempt.time <= datetime.now(timezone.utc)
+    assert [(it["cause"], it["name"]) for it in inspect.problems()] == [("dead-letters", "mails")]
+
+    first = inspect.dead_letters(
+        "mails", reason="*timeout*", newer_than=timedelta(hours=1), limit=1
+    )
+    second = inspect.dead_letters("mails", reason="*timeout*", after=first["next"])
+    assert [it["id"] for it in first["items"] + second["items"]] == ["a", "b"]
+    assert first["matching"] == 2 and work.remove_dead_letters(older_than=3600) == 0
+    with pytest.raises(TypeError, match="a list of ids"):
+        work.remove_dead_letters(ids="abc")
+    assert work.redrive_dead_letters(reason="*timeout*") == 2
+    assert work.remove_dead_letters(ids=[]) == 0 and work.remove_dead_letters(ids=["a", "c"]) == 1
+    assert work.stats() == hatk.Stats(ready=2, claimed=0, done=0, dead=0)
+
+
 @on_asyncio
 async def test_coroutines_run_up_to_the_concurrency_and_finish_in_a_shutdown(cluster):
     begun, may_end = [], asyncio.Event()

@@ -24,7 +24,17 @@ from ._errors import (
 from ._grant import Grant
 from ._group import Change, Group, Member, Membership, Profile
 from ._handle import Stream
-from ._items import Attempt, Claim, Item, ItemId, PermanentFailure, RetryLater, Status, StoredItem
+from ._items import (
+    Attempt,
+    Claim,
+    Item,
+    ItemId,
+    PastAttempt,
+    PermanentFailure,
+    RetryLater,
+    Status,
+    StoredItem,
+)
 from ._job import Job, LastRun, Run
 from ._locks import Lock, MultiGrant, RwLock, Slot, WriteGrant
 from ._node import Connecting, Event, Health, Node, connect, notify_systemd
@@ -72,6 +82,7 @@ __all__ = [
     "Node",
     "Partition",
     "Partitions",
+    "PastAttempt",
     "PermanentFailure",
     "Predecessor",
     "Profile",

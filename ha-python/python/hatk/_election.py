@@ -6,10 +6,10 @@ from dataclasses import dataclass
 from typing import Any, Callable, Literal, Optional
 
 from . import _handlers, _native
-from ._errors import Closed, Forked
+from ._errors import Closed, Forked, Lost
 from ._grant import Acquirable, Grant
 from ._handle import Handle, M, Stream, waits
-from ._values import Duration
+from ._values import Duration, describe
 from ._waiting import Blocking
 
 
@@ -32,7 +32,10 @@ class Predecessor:
 
 
 class Term(Grant[M]):
-    """The leadership of this node. Releasing it resigns."""
+    """The leadership of this node. Releasing it resigns.
+
+    An exception in its block is stored as the reason why the term has failed.
+    """
 
     @property
     def predecessor(self) -> Predecessor | None:
@@ -42,6 +45,12 @@ class Term(Grant[M]):
             return None
         [(ending, leader)] = facts.items()
         return Predecessor(leader["node"], ending)
+
+    async def _conclude(self, error: BaseException | None) -> Lost | None:
+        loss = self._unwanted_loss()
+        if isinstance(error, Exception) and self.is_valid:
+            await self._call(self._guard.fail_term(describe(error)))
+        return loss
 
 
 class Election(Acquirable["Term[M]", M]):
@@ -62,8 +71,8 @@ class Election(Acquirable["Term[M]", M]):
         """Calls ``work(term)`` whenever this node leads, until it returns or the node stops.
 
         A loss cancels a coroutine. A plain function ends by the `Lost` that ``term.check()`` or
-        ``term.sleep()`` raises. The node then stands again. Any other exception resigns and goes on
-        to the caller.
+        ``term.sleep()`` raises. The node then stands again. Any other exception ends the term as
+        failed, and goes on to the caller.
         """
         _handlers.check(self, work)
         while term := await self._campaign_until_closed():
@@ -73,6 +82,7 @@ class Election(Acquirable["Term[M]", M]):
                     return
             except Exception as error:
                 if not _handlers.is_loss_of(term, error):
+                    await term._conclude(error)
                     raise
             finally:
                 await term._release()

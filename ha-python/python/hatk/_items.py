@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any, Literal, Optional, Union
@@ -68,6 +68,21 @@ class Status:
 
 
 @dataclass(frozen=True)
+class PastAttempt:
+    """An attempt that did not complete its item."""
+
+    number: int
+    time: datetime
+    """When it ended."""
+    node: Optional[str]
+    """The node of the worker, or ``None`` if that worker died."""
+    session: str
+    end: Literal["failed", "postponed", "abandoned", "unknown"]
+    reason: str
+    """The first 200 characters of the reason."""
+
+
+@dataclass(frozen=True)
 class StoredItem(Status):
     """An item as it was at the time of the call. A done one has no payload and no headers."""
 
@@ -80,6 +95,24 @@ class StoredItem(Status):
     attempts: int = 0
     failures: int = 0
     abandonments: int = 0
+    history: tuple[PastAttempt, ...] = ()
+    """The last five attempts that did not complete it, the newest first."""
+
+
+def dead_letter_filter(
+    reason: str | None,
+    older_than: Duration | None,
+    newer_than: Duration | None,
+    ids: Iterable[ItemId] | None = None,
+) -> dict[str, object]:
+    if isinstance(ids, str):
+        raise TypeError(f"ids is a list of ids, such as [{ids!r}]")
+    return {
+        "reason": reason,
+        "older_than": span(older_than),
+        "newer_than": span(newer_than),
+        "ids": None if ids is None else [id_text(id) for id in ids],
+    }
 
 
 class PermanentFailure(Exception):

@@ -7,7 +7,8 @@ from typing import Any, Literal, Optional
 from . import _native
 from ._errors import Conflict, Timeout
 from ._handle import Handle, M, waits
-from ._values import Duration, span
+from ._items import dead_letter_filter
+from ._values import Duration, span, whole
 
 Kind = Literal[
     "election", "lock", "group", "partitions", "work-set", "slots", "job", "collection", "node"
@@ -34,7 +35,7 @@ class Inspector(Handle[M]):
 
     @waits
     async def election(self, name: str) -> Report:
-        """The leader, the candidates, and how the last term has ended."""
+        """The leader, the candidates, and the latest terms with how each one ended."""
         return await self._report("election", name)
 
     @waits
@@ -93,6 +94,31 @@ class Inspector(Handle[M]):
             items += page["items"]
             if (after := page["next"]) is None:
                 return items
+
+    @waits
+    async def dead_letters(
+        self,
+        work_set: str,
+        *,
+        reason: str | None = None,
+        older_than: Duration | None = None,
+        newer_than: Duration | None = None,
+        after: str | None = None,
+        limit: int = 100,
+    ) -> dict[str, Any]:
+        """The dead letters that `WorkSet.redrive_dead_letters` would choose, the newest first.
+
+        The result has their number as ``matching``, and up to ``limit`` of them as ``items``. Pass
+        its ``next`` as ``after`` for the next page.
+        """
+        chosen = dead_letter_filter(reason, older_than, newer_than)
+        page = self._inspect.dead_letters(work_set, chosen, after, whole("a limit", limit, 1, 1000))
+        return dict(await self._call(page))
+
+    @waits
+    async def problems(self) -> list[dict[str, Any]]:
+        """What is wrong in the namespace, the worst first, as ``hactl status --check`` lists it."""
+        return list(await self._call(self._inspect.problems()))
 
     @waits
     async def commands(self) -> list[dict[str, Any]]:

@@ -11,7 +11,17 @@ from typing import Any, Callable, Optional, Union
 
 from . import _handlers, _native, _workers
 from ._handle import Handle, M, waits
-from ._items import Attempt, Claim, Item, ItemId, Status, StoredItem, id_text
+from ._items import (
+    Attempt,
+    Claim,
+    Item,
+    ItemId,
+    PastAttempt,
+    Status,
+    StoredItem,
+    dead_letter_filter,
+    id_text,
+)
 from ._values import Duration, moment, span, to_json, whole
 from ._waiting import Blocking
 
@@ -166,7 +176,10 @@ class WorkSet(Handle[M]):
     async def dead_letters(
         self, *, after: ItemId | None = None, limit: int = 100
     ) -> list[StoredItem]:
-        """Lists dead letters by id, beginning behind the id ``after``."""
+        """Lists dead letters by id, beginning behind the id ``after``.
+
+        `Inspector.dead_letters` filters them, and lists the newest first.
+        """
         after = None if after is None else id_text(after)
         letters = await self._call(self._set.dead_letters(after, whole("a limit", limit, 1, 1000)))
         return [_stored(facts) for facts in letters]
@@ -199,6 +212,39 @@ class WorkSet(Handle[M]):
     async def redrive(self, id: ItemId) -> bool:
         """Makes a dead letter ready again, and returns whether it was one."""
         return bool(await self._call(self._set.redrive(id_text(id))))
+
+    @waits
+    async def redrive_dead_letters(
+        self,
+        *,
+        reason: str | None = None,
+        older_than: Duration | None = None,
+        newer_than: Duration | None = None,
+        ids: Iterable[ItemId] | None = None,
+    ) -> int:
+        """Makes the dead letters ready again that meet all conditions, and returns their number.
+
+        ``reason`` is a pattern for the whole reason, such as ``"timeout*"``. The ages count from
+        the last failure. Without conditions it redrives all.
+        """
+        chosen = dead_letter_filter(reason, older_than, newer_than, ids)
+        return int(await self._call(self._set.redrive_dead_letters(chosen)))
+
+    @waits
+    async def remove_dead_letters(
+        self,
+        *,
+        reason: str | None = None,
+        older_than: Duration | None = None,
+        newer_than: Duration | None = None,
+        ids: Iterable[ItemId] | None = None,
+    ) -> int:
+        """Deletes the dead letters that `redrive_dead_letters` would choose, and counts them.
+
+        It spares an item that was redriven meanwhile.
+        """
+        chosen = dead_letter_filter(reason, older_than, newer_than, ids)
+        return int(await self._call(self._set.remove_dead_letters(chosen)))
 
     @waits
     async def remove(self, id: ItemId) -> bool:
@@ -250,4 +296,7 @@ def _stored(facts: dict[str, Any]) -> StoredItem:
     status = _status(facts.pop("status"))
     facts["payload"] = json.loads(facts["payload"] or "null")
     facts["due"] = facts["due"] and moment(facts["due"])
+    facts["history"] = tuple(
+        PastAttempt(**{**attempt, "time": moment(attempt["time"])}) for attempt in facts["history"]
+    )
     return StoredItem(status.state, status.result, **facts)
