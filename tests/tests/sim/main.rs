@@ -99,7 +99,7 @@ fn seeds_of_work_sets_that_found_something_pass() {
 
 #[test]
 fn seeds_of_workers_that_found_something_pass() {
-    seeds_pass(Subject::Workers, &[0, 2, 72]);
+    seeds_pass(Subject::Workers, &[0, 2, 19, 72]);
 }
 
 #[test]

@@ -54,6 +54,8 @@ const LATER_LISTS: usize = 16;
 pub(super) struct Dispatch {
     /// The workers whose entries say that they are dispatchers, in the order of their ranks.
     dispatchers: BTreeSet<Name>,
+    /// The entries of earlier names of this process, as they were when it resigned in them.
+    resigned: Vec<Stamp>,
     is_large_fleet: bool,
     volunteer: Timer,
     resign: Timer,
@@ -154,6 +156,7 @@ impl Dispatch {
         match event {
             WatchEvent::Snapshot { entries, .. } => {
                 self.dispatchers.clear();
+                self.resigned.clear();
                 entries.iter().for_each(|entry| self.note_worker(entry));
             }
             WatchEvent::Changed { changes, .. } => changes.iter().for_each(|change| match change {
@@ -344,11 +347,15 @@ impl Dispatch {
             .then(|| (Step::Announce(record), Txn::new().update(me.stamp.clone(), record.encode())))
     }
 
-    /// An earlier name of this process keeps its entry, which must not pass for a dispatcher.
+    /// An earlier name of this process keeps its entry, which must not pass for a dispatcher. Nor may
+    /// it pass for a worker once this process is none, or the work-set could not be deleted.
     fn resign_earlier_name(&self, core: &Core) -> Option<(Step, Txn)> {
         let is_earlier = |name: &&Name| core.is_own_name(name) && core.workers.own_name() != Some(*name);
-        let entry = core.workers.get(self.dispatchers.iter().find(is_earlier)?)?;
-        let record = Worker { is_dispatcher: false, ..Worker::decode(entry.value())? };
+        let claimers = (!core.workers.is_claimer()).then(|| core.workers.claimers()).into_iter().flatten();
+        let names = self.dispatchers.iter().chain(claimers).filter(is_earlier);
+        let entry =
+            names.filter_map(|name| core.workers.get(name)).find(|it| !self.resigned.contains(it.stamp()))?;
+        let record = Worker { claims: false, is_dispatcher: false, ..Worker::decode(entry.value())? };
         let txn = Txn::new().update(entry.stamp().clone(), record.encode());
         Some((Step::ResignEarlierName(entry.stamp().clone()), txn))
     }
@@ -425,6 +432,7 @@ impl Dispatch {
     fn on_resigned(&mut self, stamp: &Stamp, core: &Core) {
         if core.workers.view().get(stamp.key()).is_none_or(|entry| entry.stamp() == stamp) {
             self.dispatchers.remove(stamp.key().name());
+            self.resigned.push(stamp.clone());
         }
     }
 

@@ -196,6 +196,25 @@ fn an_earlier_name_of_a_worker_does_not_stay_a_dispatcher() {
 }
 
 #[test]
+fn an_earlier_name_does_not_stay_a_worker_after_the_runner_has_ended() {
+    let mut scene: Scene<State> = Scene::of(1);
+    for caller in [1, 2] {
+        scene.processes[0].machine.core.workers.me = None;
+        scene.call(0, caller, claim(caller));
+        pass(&mut scene, TURN);
+        scene.say(0, Request::Cancel { caller });
+    }
+    let claimers = |scene: &Scene<State>| {
+        let workers = scene.store.entries().filter(|entry| is_in(entry, "worker"));
+        workers.filter(|entry| Worker::decode(entry.value()).unwrap().claims).count()
+    };
+    assert_eq!(claimers(&scene), 2);
+    scene.say(0, Request::Retire);
+    pass(&mut scene, TURN);
+    assert_eq!(claimers(&scene), 0);
+}
+
+#[test]
 fn every_caller_of_a_large_fleet_is_served_through_losses_and_rollbacks() {
     for (seed, faults) in (0..300).zip([CALM, LOSSES, FORGETTING].into_iter().cycle()) {
         World::<State>::new(seed, 7, faults).run(900, 1 + (seed % 2) as usize);
