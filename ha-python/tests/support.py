@@ -68,9 +68,18 @@ def tooz_url(cluster):
     return f"ha+{cluster.url}{'&' if '?' in cluster.url else '?'}namespace={cluster.namespace}"
 
 
+_interrupts = []
+
+
 def ctrl_c_after(seconds, call):
     """Interrupts `call` as Ctrl-C does. `call` may return once `is_interrupted` is true."""
-    before = signal.signal(signal.SIGALRM, signal.default_int_handler)
+
+    def interrupt(*_):
+        _interrupts.append(True)
+        raise KeyboardInterrupt
+
+    _interrupts.clear()
+    before = signal.signal(signal.SIGALRM, interrupt)
     try:
         signal.setitimer(signal.ITIMER_REAL, seconds)
         call()
@@ -84,7 +93,8 @@ def ctrl_c_after(seconds, call):
 
 
 def is_interrupted():
-    return signal.getitimer(signal.ITIMER_REAL)[0] == 0
+    """The timer alone would not do: the handler can run long after it has expired."""
+    return bool(_interrupts)
 
 
 def queue_of(node, lock):
