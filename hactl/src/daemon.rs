@@ -317,7 +317,7 @@ impl Daemon {
             let daemon =
                 Self { settings: settings.clone(), node, guard: guard.clone(), board: board.clone() };
             let ttl = daemon.node.granted_ttl().unwrap_or(Duration::MAX);
-            let report = daemon.node.report_tasks(|| board.report());
+            let report = daemon.node.report_tasks(board.reports());
             let chores = async { tokio::join!(exit_when_hung(ttl), Box::pin(report)) };
             let exit = beside(Box::pin(work(&daemon, &control)), chores).await;
             settings::leave(&daemon.node).await;

@@ -19,6 +19,8 @@ use tokio::sync::oneshot;
 pub use builder::CoordinatorBuilder;
 
 use self::signal::Termination;
+use futures_core::Stream;
+
 use crate::election::Election;
 use crate::error::{Error, ErrorKind};
 use crate::group::Group;
@@ -234,7 +236,8 @@ impl Coordinator {
     /// Shows operators the state of this process's own tasks, as `hactl` does for its commands. A
     /// task in trouble is a [problem](crate::guide::problems). Returns when a shutdown begins.
     ///
-    /// It calls `tasks` once a second, within this future. Run it once for each coordinator.
+    /// Each item of `changes` lists all tasks. The latest one counts, also after the stream has ended. Run
+    /// this once for each coordinator.
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -243,13 +246,12 @@ impl Coordinator {
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> Result<(), ha_core::Error> {
     /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
-    /// # let last_error = || None::<String>;
+    /// use futures_util::stream;
     /// use ha_core::inspect::{TaskInfo, TaskState};
     ///
-    /// let report = node.report_tasks(|| match last_error() {
-    ///     Some(error) => vec![TaskInfo::new("poller", TaskState::Failing).because(&error)],
-    ///     None => vec![TaskInfo::new("poller", TaskState::Running)],
-    /// });
+    /// let poller = TaskInfo::new("poller", TaskState::Failing).because("the feed answers with 503");
+    /// // A service would pass the receiver of a channel.
+    /// let report = node.report_tasks(stream::iter([vec![poller]]));
     /// # let report = async { tokio::try_join!(report, node.shutdown(Duration::from_secs(5))) };
     /// report.await?;
     /// # Ok(())
@@ -265,8 +267,8 @@ impl Coordinator {
     ///
     /// # Cancel safety
     /// The last report stays until the session ends.
-    pub async fn report_tasks(&self, tasks: impl FnMut() -> Vec<TaskInfo>) -> Result<(), Error> {
-        crate::report::task::keep_current(self.shared(), tasks).await
+    pub async fn report_tasks(&self, changes: impl Stream<Item = Vec<TaskInfo>>) -> Result<(), Error> {
+        crate::report::task::keep_current(self.shared(), changes).await
     }
 
     /// Asks other nodes to hand over, let go, drain or pause.

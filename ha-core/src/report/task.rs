@@ -3,9 +3,12 @@
 //! The report is the session-owned entry `tasks` beside the registration of the node, so it ends
 //! with the session. Earlier releases read only the first entry there, which is the registration.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_core::Stream;
 use serde::{Deserialize, Serialize};
 
 use super::Reading;
@@ -93,36 +96,45 @@ pub(super) fn decode(entry: &Entry) -> Vec<TaskInfo> {
     })
 }
 
-/// Keeps the stored report equal to what `tasks` returns, until a shutdown.
+/// Keeps the stored report equal to the latest item of `changes`, until a shutdown.
 pub(crate) async fn keep_current(
     shared: &Arc<Shared>,
-    mut tasks: impl FnMut() -> Vec<TaskInfo>,
+    changes: impl Stream<Item = Vec<TaskInfo>>,
 ) -> Result<(), Error> {
     if shared.identity().observer {
         return Err(Error::new(ErrorKind::Unsupported, OPERATION)
             .because("this coordinator is an observer and can only read; connect without `observer()`"));
     }
     shared.refuse_fork(OPERATION, shared.identity().node.as_str())?;
-    let (mut report, mut stored_in) = (Vec::new(), None);
+    let (mut changes, mut events, runtime) = (pin!(changes), shared.subscribe(), shared.runtime());
+    // `stored` is the last report that was written, with the session and the history that have it.
+    let (mut report, mut stored, mut due, mut has_ended) = (Vec::new(), None, None, false);
     loop {
         tokio::select! {
             biased;
             () = shared.until_shutting_down() => return Ok(()),
-            () = shared.runtime().sleep_until(shared.runtime().now() + INTERVAL) => {}
-        }
-        let before = std::mem::take(&mut report);
-        report = dated(tasks(), &before, shared.timestamp());
-        // A new session has no report, and a rollback may have lost it.
-        let era = shared.life().map(|life| (life.epoch(), shared.lineage().generation()));
-        if report != before || era != stored_in {
-            stored_in = match write(shared, &report).await {
-                Ok(is_stored) => era.filter(|_| is_stored),
-                Err(error) => {
-                    log::debug!(%error, "cannot store the report on tasks; trying again");
-                    None
+            () = runtime.sleep_until(due.unwrap_or(runtime.now())), if due.is_some() => {
+                due = None;
+                let era = shared.life().map(|life| (life.epoch(), shared.lineage().generation()));
+                let wanted = Some((report.clone(), era));
+                if stored == wanted {
+                    continue;
                 }
-            };
+                let written = write(shared, &report).await;
+                let written = written.inspect_err(|error| log::debug!(%error, "cannot store the report on tasks"));
+                stored = wanted.filter(|_| matches!(written, Ok(true)));
+                if stored.is_some() {
+                    continue;
+                }
+            }
+            // A new session has no report, and a rollback may have lost it.
+            Some(_) = events.next() => {}
+            tasks = poll_fn(|cx| changes.as_mut().poll_next(cx)), if !has_ended => match tasks {
+                Some(tasks) => report = dated(tasks, &report, shared.timestamp()),
+                None => has_ended = true,
+            },
         }
+        due.get_or_insert(runtime.now() + INTERVAL);
     }
 }
 

@@ -4,17 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::{Stream, stream};
 use ha::election::LeaderObserver;
 use ha::inspect::{TaskInfo, TaskState};
 use ha::metrics::Kind::{Counter, Gauge};
 use ha::{Coordinator, probe};
 use serde_json::{Value, json};
+use tokio::sync::Notify;
 
 use super::recorder::{head, labels, lock};
 use crate::clock::{self, Backoff, Instant};
 
 /// For so long after a failure, a task counts as restarted. No pause before a restart is longer.
 const RECENT: Duration = Backoff::LONGEST;
+/// The least time between two reports for the store. A busy worker changes with each item.
+const REPORT_EVERY: Duration = Duration::from_millis(250);
 /// After so many failed items in a row, the worker is failing, and not only an item.
 const STREAK: u32 = 3;
 
@@ -29,6 +33,8 @@ struct Reports {
     node: Option<Coordinator>,
     is_stopping: bool,
     tasks: BTreeMap<String, Task>,
+    /// Learns of each change of a task.
+    changed: Arc<Notify>,
 }
 
 /// The place of one task on the board. Dropping it removes the task.
@@ -160,11 +166,26 @@ impl Board {
         let mut names = [name.to_owned()].into_iter().chain((2_u32..).map(|it| format!("{name}#{it}")));
         let name = names.find(|name| !reports.tasks.contains_key(name)).unwrap_or_default();
         reports.tasks.insert(name.clone(), Task { kind, election, ..Task::default() });
+        reports.changed.notify_one();
         Entry { board: self.clone(), name }
     }
 
-    /// What the store is told of the tasks.
-    pub(crate) fn report(&self) -> Vec<TaskInfo> {
+    /// What the store is told of the tasks. While all is well, only a change wakes it.
+    pub(crate) fn reports(&self) -> impl Stream<Item = Vec<TaskInfo>> {
+        stream::unfold(false, move |is_calm| async move {
+            tokio::time::sleep(REPORT_EVERY).await;
+            let changed = Arc::clone(&lock(&self.0).changed);
+            if is_calm {
+                changed.notified().await;
+            }
+            // A trouble can end by the mere passing of time.
+            let report = self.report();
+            let is_calm = report.iter().all(|it| matches!(it.state, TaskState::Standby | TaskState::Running));
+            Some((report, is_calm))
+        })
+    }
+
+    fn report(&self) -> Vec<TaskInfo> {
         let describe = |(name, task): (&String, &Task)| {
             let (state, reason) = task.verdict();
             reason.into_iter().fold(TaskInfo::new(name, state), TaskInfo::because)
@@ -244,9 +265,11 @@ fn connecting() -> (u16, Value) {
 
 impl Entry {
     pub(crate) fn update(&self, change: impl FnOnce(&mut Task)) {
-        if let Some(task) = lock(&self.board.0).tasks.get_mut(&self.name) {
+        let mut reports = lock(&self.board.0);
+        if let Some(task) = reports.tasks.get_mut(&self.name) {
             change(task);
         }
+        reports.changed.notify_one();
     }
 
     /// Why the node is not fit for the task.
@@ -257,7 +280,9 @@ impl Entry {
 
 impl Drop for Entry {
     fn drop(&mut self) {
-        lock(&self.board.0).tasks.remove(&self.name);
+        let mut reports = lock(&self.board.0);
+        reports.tasks.remove(&self.name);
+        reports.changed.notify_one();
     }
 }
 

@@ -253,7 +253,8 @@ impl Task {
                 job.try_run(|_| std::future::ready(failure.clone().map_or(Ok(()), Err))).await
             }
             Self::Fail { reason } => {
-                node.report_tasks(|| vec![TaskInfo::new(&name, TaskState::Failing).because(&reason)]).await
+                let task = TaskInfo::new(&name, TaskState::Failing).because(&reason);
+                node.report_tasks(futures_util::stream::iter([vec![task]])).await
             }
         }
     }

@@ -2,9 +2,9 @@
 //!
 //! The scenarios of `hactl` have the causes that need a frozen process or an earlier release.
 
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::stream;
 use ha_core::Coordinator;
 use ha_core::group::Profile;
 use ha_core::inspect::{Cause, TaskInfo, TaskState};
@@ -12,6 +12,7 @@ use ha_core::job::Schedule;
 use ha_core::spi::Collection;
 use ha_core::steer::Answer;
 use ha_core::work_set::{DeadLetterFilter, Retry};
+use tokio::sync::mpsc;
 
 use crate::cases::common::{COLLECTIONS, EXPIRE, counted_node};
 use crate::faults::Fault;
@@ -152,16 +153,19 @@ async fn a_corrupt_record_hides_no_other_problem(cx: Context) {
 async fn a_report_follows_the_tasks_and_is_written_only_after_a_change(cx: Context) {
     let ((node, requests), operator) = (counted_node(&cx, "a").await, cx.operator().await);
     let states = [TaskState::Failing, TaskState::Restarted, TaskState::Unfit, TaskState::HeldBack];
-    let tasks = Arc::new(Mutex::new(states.map(|it| TaskInfo::new("bot", it).because("exit 3")).to_vec()));
-    let (reporter, source) = (node.clone(), Arc::clone(&tasks));
-    let reporting =
-        tokio::spawn(async move { reporter.report_tasks(|| source.lock().unwrap().clone()).await });
+    let ((tasks, mut changes), reporter) = (mpsc::unbounded_channel(), node.clone());
+    let changes = stream::poll_fn(move |cx| changes.poll_recv(cx));
+    let reporting = tokio::spawn(async move { reporter.report_tasks(changes).await });
+    tasks.send(states.map(|it| TaskInfo::new("bot", it).because("exit 3")).to_vec()).unwrap();
     let causes = [Cause::Failing, Cause::Restarted, Cause::Unfit, Cause::HeldBack];
     shows(&cx, &operator, &causes.map(|cause| (cause, "bot: exit 3"))).await;
 
-    *tasks.lock().unwrap() = vec![TaskInfo::new("packs", TaskState::Stalled)];
+    let stalled = vec![TaskInfo::new("packs", TaskState::Stalled)];
+    tasks.send(stalled.clone()).unwrap();
     shows(&cx, &operator, &[(Cause::Stalled, r#"node "a" is stalled at packs"#)]).await;
     let before = requests.others();
+    tasks.send(stalled).unwrap();
+    drop(tasks);
     tokio::time::sleep(Duration::from_millis(1_200)).await;
     assert_eq!(requests.others(), before, "an unchanged report is written again");
 
