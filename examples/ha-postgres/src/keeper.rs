@@ -6,31 +6,46 @@
 //! The keeper needs no grant. A primary whose keeper is dead, frozen or cut off may run on, because
 //! its standbys and the proxies leave it.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use ha::Coordinator;
 use ha::group::{Membership, Profile};
 use ha::store::Documents;
 use tokio::time::{Instant, sleep};
 
 use crate::INTERVAL;
-use crate::plan::{self, Data, Hosts, KEEPERS, Memory, PLAN, Phase, Plan, REPORT, Report, State};
+use crate::plan::{self, Data, Hosts, KEEPERS, Memory, PLAN, Phase, Plan, Progress, REPORT, Report, State};
 use crate::server::{Options, Server};
+use crate::session::{Session, is_overload};
 
 /// The pause after a change. It doubles up to [`INTERVAL`] while nothing changes.
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
 /// The most characters of an error in a report, which has to fit into a label.
-const REASON: usize = 500;
+const REASON: usize = 400;
+/// How often a copy from one primary may fail.
+const COPY_ATTEMPTS: u32 = 3;
 
 /// Keeps the server until SIGTERM, and then shuts it down.
 pub async fn run(node: &Coordinator, options: Options) -> Result<()> {
     let server = Server::open(options).await?;
     let (address, memory) = (server.options.address, server.recall()?);
     let state = State::Busy("the keeper starts".into());
-    let reported = Report { address, memory, data: server.data().unwrap_or(None), state, is_drained: false };
+    let data = server.data().unwrap_or(None);
+    let reported = Report { address, memory, data, state, progress: None, is_drained: false };
     let membership = node.group(KEEPERS)?.join(profile(&reported)?).await?;
-    let mut keeper = Keeper { server, membership, memory, reported, mark: None, failing: None, stuck: None };
+    let mut keeper = Keeper {
+        server,
+        membership,
+        memory,
+        reported,
+        progress: None,
+        mark: None,
+        failing: None,
+        stuck: None,
+        copies: Copies::default(),
+    };
     tokio::select! {
         ended = Box::pin(keeper.keep(plan::plans(node)?)) => ended?,
         signal = node.terminated() => signal?,
@@ -43,19 +58,32 @@ struct Keeper {
     membership: Membership,
     memory: Memory,
     reported: Report,
+    /// What the present step has seen of the log.
+    progress: Option<Progress>,
     /// The end of the primary's log after it had applied the standbys of this generation.
     mark: Option<u64>,
     /// Since when each step has failed.
     failing: Option<Instant>,
-    /// Since when a replica has stood at this position, although the primary answers.
+    /// Since when the replay has stood at this position, although it should go on.
     stuck: Option<(Instant, u64)>,
+    copies: Copies,
+}
+
+/// The copies since the replica last streamed. Each one costs the time and the room of the database.
+#[derive(Default)]
+struct Copies {
+    /// The cluster and the term of their primary.
+    source: (u64, u64),
+    attempts: u32,
+    /// Why the last attempt has failed. `None` after a copy that is complete.
+    failure: Option<String>,
 }
 
 impl Keeper {
     async fn keep(&mut self, plans: Documents<Plan>) -> Result<()> {
         let (mut changes, mut pause) = (plans.follow(PLAN)?, FIRST_PAUSE);
         loop {
-            let before = self.reported.clone();
+            let before = (self.reported.memory, self.reported.state.clone());
             match plans.get(PLAN).await {
                 Ok(plan) => {
                     let state = self.step(plan.as_ref().map(|plan| plan.value())).await;
@@ -63,7 +91,8 @@ impl Keeper {
                 }
                 Err(error) => tracing::warn!("the server stays as it is: {error}"),
             }
-            pause = if self.reported == before { INTERVAL.min(pause * 2) } else { FIRST_PAUSE };
+            let is_calm = (self.reported.memory, &self.reported.state) == (before.0, &before.1);
+            pause = if is_calm { INTERVAL.min(pause * 2) } else { FIRST_PAUSE };
             tokio::select! {
                 Some(_) = changes.next() => {}
                 () = sleep(pause) => {}
@@ -74,11 +103,13 @@ impl Keeper {
     /// Obeys the plan. An error counts as a failure once it has lasted for the patience.
     async fn step(&mut self, plan: Option<&Plan>) -> State {
         let since = self.failing.take().unwrap_or_else(Instant::now);
+        self.progress = None;
         self.obey(plan).await.unwrap_or_else(|error| {
-            self.failing = Some(since);
+            // The clients that fill this server would fill its successor too.
+            self.failing = Some(since).filter(|_| !is_overload(&error));
             let printable = |it: char| if it == ' ' || it.is_ascii_graphic() { it } else { ' ' };
             let reason = format!("{error:#}").chars().take(REASON).map(printable).collect();
-            if since.elapsed() < self.server.options.patience {
+            if self.failing.is_none_or(|since| since.elapsed() < self.server.options.patience) {
                 State::Busy(reason)
             } else {
                 State::Failed(reason)
@@ -88,7 +119,12 @@ impl Keeper {
 
     async fn obey(&mut self, plan: Option<&Plan>) -> Result<State> {
         let data = self.server.data()?;
-        let Some(plan) = plan else { return Ok(State::Busy("the store has no plan".into())) };
+        let Some(plan) = plan else {
+            // `init` has to know where the log of each replica ends.
+            let is_ours = self.memory.cluster != 0 && !self.memory.is_torn;
+            let halts = is_ours && data.is_some_and(|data| data.is_replica);
+            return if halts { self.halt().await } else { Ok(State::Busy("the store has no plan".into())) };
+        };
         let is_primary = plan.primary == self.server.options.host;
         if !is_primary && plan.system.is_none() {
             return Ok(State::Busy(format!("{} creates the cluster", plan.primary)));
@@ -146,6 +182,8 @@ impl Keeper {
         if self.mark.is_none() && session.counts_only_on(&plan.standbys).await? {
             self.mark = Some(session.flushed().await?);
         }
+        let flushed = session.flushed().await?;
+        self.progress = Some(Progress { flushed, replayed: flushed });
         let confirmed = session.confirmed_by(&plan.standbys).await?;
         let is_settled = self.mark.is_some_and(|mark| confirmed >= mark);
         Ok(State::Primary { timeline: session.timeline().await?, is_settled })
@@ -156,37 +194,75 @@ impl Keeper {
         if !is_in_term && let Some(waiting) = self.rejoin(plan, data).await? {
             return Ok(State::Busy(waiting));
         }
-        let upstream = (plan.phase != Phase::Halting).then_some(plan.address);
-        let session = self.server.run(&Hosts::new(), upstream).await?;
-        // A replica accepts connections only when it is consistent.
-        self.remember(Memory { is_torn: false, ..self.memory })?;
-        let stuck = self.stuck.take();
-        if upstream.is_none() {
-            return Ok(session.halted_at().await?.map_or(State::Detached, State::Halted));
+        if plan.phase == Phase::Halting {
+            return self.halt().await;
         }
-        if plan.timeline.is_some() && session.streamed_timeline().await? == plan.timeline {
+        let (session, stuck) = (self.replicate(Some(plan.address)).await, self.stuck.take());
+        if let Ok(session) = &session
+            && plan.timeline.is_some()
+            && session.streamed_timeline().await? == plan.timeline
+        {
+            self.copies = Copies::default();
             return Ok(State::Streaming);
         }
-        // The primary may have recycled the log that this replica needs. A candidate does not ask,
-        // because a dead primary would keep it from halting in time.
+        // The primary may have recycled the log that this replica needs, after a rewind even to become
+        // consistent. A candidate does not ask, because a dead primary would keep it from halting in time.
         let is_spare = plan.phase == Phase::Open && !plan.candidates.contains(&self.server.options.host);
-        if is_spare && self.server.primary(plan.address).await.is_ok() {
-            let position = session.replayed().await?;
-            let since = stuck.filter(|(_, at)| *at == position).map_or_else(Instant::now, |(since, _)| since);
-            if since.elapsed() < self.server.options.patience * 3 {
-                self.stuck = Some((since, position));
-            } else {
-                self.copy(plan).await?;
-            }
+        if is_spare
+            && (session.is_ok()
+                || self.memory.is_torn && self.server.last_error().contains("already been removed"))
+            && let Ok(primary) = self.server.primary(plan.address).await
+            && primary.confirmed_by(&Hosts::from([self.server.options.host.clone()])).await? == 0
+            && self.standstill(stuck) >= self.server.options.patience * 3
+        {
+            self.copy(plan).await?;
+            return Ok(State::Detached);
+        }
+        session.map(|_| State::Detached)
+    }
+
+    /// Has the replica stop following, and replay the rest of its log.
+    async fn halt(&mut self) -> Result<State> {
+        let (session, stuck) = (self.replicate(None).await?, self.stuck.take());
+        if let Some(position) = session.halted_at().await? {
+            return Ok(State::Halted(position));
+        }
+        // A query on the replica can hold up its replay without end. The next step starts it again.
+        if self.standstill(stuck) >= self.server.options.patience {
+            self.stuck = None;
+            self.server.stop().await?;
         }
         Ok(State::Detached)
+    }
+
+    /// Has the replica run and replay.
+    async fn replicate(&mut self, upstream: Option<SocketAddr>) -> Result<Session> {
+        let mut session = self.server.run(&Hosts::new(), upstream).await?;
+        // A replica accepts connections only when it is consistent.
+        self.remember(Memory { is_torn: false, ..self.memory })?;
+        if session.is_paused().await? {
+            tracing::warn!("the replay is paused, so the server starts again");
+            self.server.stop().await?;
+            session = self.server.run(&Hosts::new(), upstream).await?;
+        }
+        self.progress =
+            Some(Progress { replayed: session.replayed().await?, flushed: session.received().await? });
+        Ok(session)
+    }
+
+    /// Notes that the replay should go on, and returns for how long it has not.
+    fn standstill(&mut self, before: Option<(Instant, u64)>) -> Duration {
+        let position = self.progress.map_or(0, |progress| progress.replayed);
+        let since = before.filter(|(_, at)| *at == position).map_or_else(Instant::now, |(since, _)| since);
+        self.stuck = Some((since, position));
+        since.elapsed()
     }
 
     /// Makes the local log a prefix of the primary's, or says what that waits for.
     async fn rejoin(&mut self, plan: &Plan, data: Option<Data>) -> Result<Option<String>> {
         let is_known = data.is_some() && self.memory.term > 0 && !self.memory.is_torn;
         if is_known && data.is_some_and(|data| data.is_replica) {
-            let Some(position) = self.server.run(&Hosts::new(), None).await?.halted_at().await? else {
+            let State::Halted(position) = self.halt().await? else {
                 return Ok(Some("the replica replays its log".into()));
             };
             if self.memory.term + 1 == plan.term && position <= plan.fork {
@@ -221,11 +297,23 @@ impl Keeper {
 
     /// Replaces the data folder by a copy of the primary's, and keeps the old one beside it.
     async fn copy(&mut self, plan: &Plan) -> Result<()> {
+        if self.copies.source != (plan.cluster, plan.term) {
+            self.copies = Copies { source: (plan.cluster, plan.term), ..Copies::default() };
+        }
+        let again = "restart the keeper for another one";
+        match (self.copies.attempts, &self.copies.failure) {
+            (1.., None) => bail!("a new copy has not helped; {again}: {}", self.server.last_error()),
+            (COPY_ATTEMPTS.., Some(failure)) => bail!("the copies keep failing; {again}: {failure}"),
+            _ => self.server.check_replaceable()?,
+        }
         self.server.primary(plan.address).await?;
         self.report(State::Busy(format!("pg_basebackup copies from {}", plan.primary))).await?;
         // The copy must be younger than the last commit that this replica has confirmed.
         self.server.stop().await?;
-        self.server.copy(plan.address).await?;
+        self.copies.attempts += 1;
+        let copied = self.server.copy(plan.address).await;
+        (self.copies.failure, self.stuck) = (copied.as_ref().err().map(|error| format!("{error:#}")), None);
+        copied?;
         self.remember(Memory { term: plan.term, is_torn: false, ..self.memory })
     }
 
@@ -239,7 +327,7 @@ impl Keeper {
 
     async fn report(&mut self, state: State) -> Result<()> {
         let data = self.server.data().unwrap_or(None);
-        let report = Report { memory: self.memory, data, state, ..self.reported };
+        let report = Report { memory: self.memory, data, state, progress: self.progress, ..self.reported };
         if report.state != self.reported.state {
             tracing::info!("the server {}", report.state);
         }

@@ -6,8 +6,8 @@
 //! | [`keeper`] | runs the local server as the plan says, and reports | a group |
 //! | [`proxy`] | leads clients to the primary, or cuts them | a read lock and its grant |
 //!
-//! Read [`plan`] first: it has the protocol, and says why it is safe. [`server`] has all that is
-//! about PostgreSQL, and [`operator`] has the commands for people.
+//! Read [`plan`] first: it has the protocol, and says why it is safe. [`server`] runs the programs
+//! of PostgreSQL, `session` asks it questions, and [`operator`] has the commands for people.
 #![expect(clippy::exhaustive_enums, clippy::exhaustive_structs, reason = "a program, not a library")]
 #![expect(clippy::missing_errors_doc, reason = "each error is a sentence for the operator")]
 
@@ -17,6 +17,7 @@ pub mod plan;
 pub mod proxy;
 pub mod sentinel;
 pub mod server;
+mod session;
 
 use std::time::Duration;
 

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use ha::config::Secret;
-use ha::{Config, Coordinator, setting};
+use ha::{Config, Coordinator, Event, setting};
 use ha_postgres::server::Options;
 use ha_postgres::{INTERVAL, keeper, operator, proxy, sentinel};
 use tokio::net::TcpListener;
@@ -28,7 +28,8 @@ Usage: ha-postgres COMMAND [FLAGS]
     --listen IP:PORT                default: 127.0.0.1:6432
   init HOST     creates the cluster, from the data on HOST if there is any
   switch HOST   makes HOST the primary
-  status        shows the plan and the keepers
+  status        shows the plan, and each keeper with its position and lag
+  check         the same, but fails unless the primary serves and could be replaced
 
 All take --url (HA_URL), --namespace, --node, --ttl, --password-file and --connect-timeout for the
 store. --node names the host; default: the host name. Exit codes: 0 done, 1 failed, 2 bad settings.";
@@ -39,7 +40,7 @@ enum Command {
     Proxy(SocketAddr),
     Init(String),
     Switch(String),
-    Status,
+    Status { must_be_healthy: bool },
 }
 
 #[tokio::main]
@@ -75,21 +76,48 @@ async fn run(store: Config, command: Command) -> Result<()> {
         }
     };
     let print = |text| println!("{text}");
-    let ended = match command {
-        Command::Keeper(options) => keeper::run(&node, options).await,
-        Command::Sentinel => until_terminated(&node, sentinel::run(&node, sentinel::decide)).await,
-        Command::Proxy(address) => match TcpListener::bind(address).await {
-            Ok(listener) => until_terminated(&node, proxy::run(&node, listener)).await,
-            Err(error) => Err(error).context(format!("cannot listen on {address}")),
-        },
-        Command::Init(host) => operator::init(&node, &host).await.map(print),
-        Command::Switch(host) => operator::switch(&node, &host).await.map(print),
-        Command::Status => operator::status(&node).await.map(print),
+    let work = async {
+        match command {
+            Command::Keeper(options) => keeper::run(&node, options).await,
+            Command::Sentinel => until_terminated(&node, sentinel::run(&node, sentinel::decide)).await,
+            Command::Proxy(address) => match TcpListener::bind(address).await {
+                Ok(listener) => until_terminated(&node, proxy::run(&node, listener)).await,
+                Err(error) => Err(error).context(format!("cannot listen on {address}")),
+            },
+            Command::Init(host) => operator::init(&node, &host).await.map(print),
+            Command::Switch(host) => operator::switch(&node, &host).await.map(print),
+            Command::Status { must_be_healthy } => operator::status(&node).await.and_then(|status| {
+                print(status.text);
+                ensure!(status.is_healthy || !must_be_healthy, "the cluster is not healthy");
+                Ok(())
+            }),
+        }
+    };
+    let ended = tokio::select! {
+        ended = Box::pin(work) => ended,
+        () = until_held_back_for_good(&node), if is_daemon => {
+            Err(anyhow!("the store was emptied or restored; start this daemon again, and see `status`"))
+        }
     };
     if let Err(error) = node.shutdown(INTERVAL * 3).await {
         tracing::warn!("the other hosts have to wait for the ttl: {error}");
     }
     ended
+}
+
+/// After etcd was emptied, a running process gets no grant until the revisions have caught up, so that
+/// its tokens keep growing. These daemons compare no tokens, so a restart is safe and ends that.
+async fn until_held_back_for_good(node: &Coordinator) {
+    let (mut events, ttl) = (node.events(), node.granted_ttl().unwrap_or_default());
+    while let Some(event) = events.next().await {
+        if let Event::Discontinuity { hold, .. } = event {
+            tokio::time::sleep(hold + ttl).await;
+            if node.health().session.is_none() {
+                return;
+            }
+        }
+    }
+    std::future::pending().await
 }
 
 async fn until_terminated(node: &Coordinator, work: impl Future<Output = Result<()>>) -> Result<()> {
@@ -121,8 +149,8 @@ fn parse(arguments: Vec<String>) -> Result<(Config, Command)> {
         }
         ["init", host] => Command::Init(host_name(host)?),
         ["switch", host] => Command::Switch(host_name(host)?),
-        ["status"] => Command::Status,
-        _ => bail!("give one of keeper, sentinel, proxy, init HOST, switch HOST, status; see --help"),
+        [word @ ("status" | "check")] => Command::Status { must_be_healthy: word == "check" },
+        _ => bail!("give one of keeper, sentinel, proxy, init HOST, switch HOST, status, check; see --help"),
     };
     if let Some(flag) = flags.keys().next() {
         bail!("`{}` has no flag {flag}; see --help", words[0]);

@@ -112,6 +112,9 @@ pub struct Report {
     pub data: Option<Data>,
     /// What the server does.
     pub state: State,
+    /// How far its log has come. Only `status` uses this, because it is a sample.
+    #[serde(default)]
+    pub progress: Option<Progress>,
     /// Whether an operator has drained the host. The group knows that, not the keeper.
     #[serde(skip)]
     pub is_drained: bool,
@@ -137,6 +140,18 @@ pub struct Data {
     pub system: u64,
     /// Whether the server starts as a replica.
     pub is_replica: bool,
+    /// The latest timeline of which it has log.
+    #[serde(default)]
+    pub timeline: Option<u32>,
+}
+
+/// Positions in the log of a server. On a primary they are the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress {
+    /// The end of the log on its disk.
+    pub flushed: u64,
+    /// The end of what its queries see.
+    pub replayed: u64,
 }
 
 /// What a server does.
@@ -195,11 +210,17 @@ impl fmt::Display for State {
             Self::Stopped => f.write_str("has stopped"),
             Self::Streaming => f.write_str("streams from the primary"),
             Self::Detached => f.write_str("is a replica, and receives nothing"),
-            Self::Halted(position) => write!(f, "has halted at {:X}/{:X}", position >> 32, *position as u32),
+            Self::Halted(position) => write!(f, "has halted at {}", lsn(*position)),
             Self::Busy(what) => write!(f, "is not ready: {what}"),
             Self::Failed(why) => write!(f, "has failed: {why}"),
         }
     }
+}
+
+/// Writes a position as PostgreSQL does.
+#[must_use]
+pub fn lsn(position: u64) -> String {
+    format!("{:X}/{:X}", position >> 32, position as u32)
 }
 
 /// The collection that holds the [`PLAN`].

@@ -26,6 +26,8 @@ const FIRST_MESSAGE_BYTES: usize = 10_000;
 const GREETING: Duration = Duration::from_secs(10);
 /// The fields of the error that a starting server sends too, so that clients know to retry.
 const NO_PRIMARY: &[u8] = b"SFATAL\0VFATAL\0C57P03\0Mha-postgres knows of no primary; try again\0\0";
+/// Marks the warning of a commit that has given up its wait for a standby, in any language.
+const UNCONFIRMED: &[u8] = b"\0RSyncRepWaitForLSN\0";
 
 /// The address of the primary, and the grant under which it stays the primary.
 type Route = (SocketAddr, Grant);
@@ -103,9 +105,10 @@ async fn serve(mut client: TcpStream, route: Option<Route>) -> Result<()> {
     server.set_nodelay(true)?;
     server.write_all(&greeting).await?;
     let ((from_client, to_client), (from_server, to_server)) = (client.split(), server.split());
+    let mut answers = Answers::default();
     tokio::select! {
-        ended = forward(from_client, to_server, &grant) => ended,
-        ended = forward(from_server, to_client, &grant) => ended,
+        ended = forward(from_client, to_server, &grant, |_| true) => ended,
+        ended = forward(from_server, to_client, &grant, |bytes| answers.are_confirmed(bytes)) => ended,
     }
 }
 
@@ -128,20 +131,90 @@ async fn greeting(client: &mut TcpStream) -> Result<Vec<u8>> {
     }
 }
 
-/// Passes on only bytes that were read while the grant was valid.
+/// Passes on only bytes that were read while the grant was valid, and that `may_pass`.
 ///
 /// After a freeze this task can run before the one that waits for the loss. So it asks the clock.
 async fn forward(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
     grant: &Grant,
+    mut may_pass: impl FnMut(&[u8]) -> bool,
 ) -> Result<()> {
     let mut buffer = vec![0; 16 * 1024];
     loop {
         let count = from.read(&mut buffer).await?;
-        if count == 0 || !grant.is_valid() {
+        if count == 0 || !grant.is_valid() || !may_pass(&buffer[..count]) {
             return Ok(());
         }
         to.write_all(&buffer[..count]).await?;
+    }
+}
+
+/// Follows the messages of a server to one client.
+///
+/// `statement_timeout` and `pg_cancel_backend` can end the wait of a commit for its standby. The
+/// server then warns, and reports success. The proxy cuts the client instead, which leaves the
+/// outcome unknown.
+#[derive(Default)]
+struct Answers {
+    /// The kind and the length of the present message, as far as they have come.
+    head: Vec<u8>,
+    /// How many bytes of that message are still to come.
+    rest: usize,
+    /// The last bytes of a warning, which may be the start of the mark.
+    seen: Vec<u8>,
+}
+
+impl Answers {
+    /// Returns false if `bytes` complete the mark of such a commit.
+    fn are_confirmed(&mut self, mut bytes: &[u8]) -> bool {
+        while let [next, later @ ..] = bytes {
+            if let [kind, _, _, _, _] = self.head[..] {
+                let (body, later) = bytes.split_at(self.rest.min(bytes.len()));
+                if kind == b'N' && self.completes_mark(body) {
+                    tracing::warn!("cuts a client, because its commit no longer waits for a standby");
+                    return false;
+                }
+                (self.rest, bytes) = (self.rest - body.len(), later);
+                if self.rest == 0 {
+                    self.head.clear();
+                    self.seen.clear();
+                }
+            } else {
+                self.head.push(*next);
+                bytes = later;
+                if let [_, a, b, c, d] = self.head[..] {
+                    // The length counts itself.
+                    self.rest = (u32::from_be_bytes([a, b, c, d]) as usize).saturating_sub(4);
+                }
+            }
+        }
+        true
+    }
+
+    fn completes_mark(&mut self, body: &[u8]) -> bool {
+        self.seen.drain(..self.seen.len().saturating_sub(UNCONFIRMED.len()));
+        self.seen.extend(body);
+        self.seen.windows(UNCONFIRMED.len()).any(|it| it == UNCONFIRMED)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_warning_is_found_in_pieces_of_any_size_and_not_in_a_row() {
+        let message =
+            |kind: u8, body: &[u8]| [&[kind][..], &(body.len() as u32 + 4).to_be_bytes(), body].concat();
+        let warning = message(b'N', &[b"SWARNING\0W", &[b'x'; 9_000][..], UNCONFIRMED, b"\0"].concat());
+        let harmless = [message(b'1', b""), message(b'D', &warning), message(b'N', b"SNOTICE\0\0")].concat();
+        for size in 1..200 {
+            let passes = |bytes: &[u8]| {
+                let mut answers = Answers::default();
+                bytes.chunks(size).all(|piece| answers.are_confirmed(piece))
+            };
+            assert!(passes(&harmless) && !passes(&[&harmless[..], &warning].concat()), "{size}");
+        }
     }
 }

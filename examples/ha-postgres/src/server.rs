@@ -1,18 +1,19 @@
-//! The local PostgreSQL: its folder, its programs, and the questions that the keeper asks it.
+//! The local PostgreSQL: its folder, its settings and its programs.
 //!
 //! | in the keeper's folder | |
 //! |---|---|
 //! | `data` | the data folder |
-//! | `data.new` | an unfinished `initdb` or copy; the only thing that the keeper ever deletes |
+//! | `data.new` | an unfinished `initdb` or copy; the only data that the keeper ever deletes |
 //! | `data.old.1`, … | data folders that a copy has replaced |
 //! | `local.conf` | the operator's settings for this host |
 //! | `keeper.conf`, `keeper.json` | the settings of the role; the keeper's [`Memory`] |
+//! | `pgpass` | the password, which would show in the log if it stood in a setting |
 //! | `lock`, `server.log`, the socket | |
 
 use std::fs::{self, File, TryLockError};
-use std::io::{ErrorKind, Write as _};
+use std::io::{ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::net::SocketAddr;
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -20,17 +21,26 @@ use anyhow::{Context as _, Result, bail, ensure};
 use ha::config::Secret;
 use tokio::net::UnixStream;
 use tokio::process::Command;
-use tokio::time::{sleep, timeout};
-use tokio_postgres::types::FromSqlOwned;
-use tokio_postgres::{Client, Config, NoTls};
+use tokio::time::sleep;
+use tokio_postgres::Config;
 
 use crate::INTERVAL;
 use crate::plan::{Data, Hosts, Memory};
+use crate::session::{Session, is_overload};
 
 const SUPERUSER: &str = "postgres";
 const CLIENTS: &str = "local all all trust\n\
                        host all all all scram-sha-256\n\
                        host replication postgres all scram-sha-256\n";
+/// A replica needs these as high as its primary has them: the names in `pg_controldata`, and as
+/// settings.
+const LIMITS: [(&str, &str); 5] = [
+    ("max_connections", "max_connections"),
+    ("max_worker_processes", "max_worker_processes"),
+    ("max_wal_senders", "max_wal_senders"),
+    ("max_prepared_xacts", "max_prepared_transactions"),
+    ("max_locks_per_xact", "max_locks_per_transaction"),
+];
 
 /// The settings of a keeper.
 #[derive(Debug)]
@@ -55,6 +65,8 @@ pub(crate) struct Server {
     lock: File,
     /// The settings that the server was last told to load.
     loaded: String,
+    /// The latest session. It serves while clients have taken all other connections.
+    spare: Option<Session>,
 }
 
 impl Server {
@@ -73,7 +85,9 @@ impl Server {
             }
             sleep(INTERVAL).await;
         }
-        Ok(Self { options, lock, loaded: String::new() })
+        let password = options.password.expose().replace('\\', "\\\\").replace(':', "\\:");
+        write(&options.folder.join("pgpass"), &format!("*:*:*:{SUPERUSER}:{password}\n"))?;
+        Ok(Self { options, lock, loaded: String::new(), spare: None })
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -90,7 +104,38 @@ impl Server {
         let control = fs::read(data.join("global/pg_control")).with_context(unusable)?;
         // The control file of every release begins with the system identifier.
         let system = u64::from_ne_bytes(*control.first_chunk().with_context(unusable)?);
-        Ok(Some(Data { system, is_replica: data.join("standby.signal").try_exists()? }))
+        // The name of a segment begins with its timeline. The control file can lag behind that.
+        let names =
+            fs::read_dir(data.join("pg_wal")).into_iter().flatten().flatten().map(|it| it.file_name());
+        let segments = names.filter(|name| name.len() == 24);
+        let timeline = segments.filter_map(|it| u32::from_str_radix(it.to_str()?.get(..8)?, 16).ok()).max();
+        Ok(Some(Data { system, is_replica: data.join("standby.signal").try_exists()?, timeline }))
+    }
+
+    /// Fails unless a rename can replace `data`.
+    pub(crate) fn check_replaceable(&self) -> Result<()> {
+        let (data, disk) = (self.path("data"), fs::metadata(&self.options.folder)?.dev());
+        let is_elsewhere = fs::symlink_metadata(&data).is_ok_and(|it| it.is_symlink() || it.dev() != disk);
+        ensure!(
+            !is_elsewhere,
+            "{} is a link or a mount point; put all of --folder on that disk",
+            data.display()
+        );
+        Ok(())
+    }
+
+    /// The latest error in the log of the server.
+    pub(crate) fn last_error(&self) -> String {
+        let (path, mut end) = (self.path("server.log"), Vec::new());
+        let read = File::open(&path).and_then(|mut log| {
+            log.seek(SeekFrom::Start(log.metadata()?.len().saturating_sub(8_192)))?;
+            log.read_to_end(&mut end)
+        });
+        let text = read.map(|_| String::from_utf8_lossy(&end)).unwrap_or_default();
+        // A server that starts logs each client that it turns away, the keeper too.
+        let mut errors = text.lines().filter_map(|line| Some(line.split_once("FATAL:")?.1.trim()));
+        let error = errors.rfind(|error| !error.starts_with("the database system is"));
+        error.iter().fold(format!("see {}", path.display()), |hint, error| format!("{hint} ({error:.200})"))
     }
 
     pub(crate) fn recall(&self) -> Result<Memory> {
@@ -107,6 +152,7 @@ impl Server {
     }
 
     pub(crate) async fn initialize(&self) -> Result<()> {
+        self.check_replaceable()?;
         self.clear_unfinished()?;
         write(&self.path("password"), self.options.password.expose())?;
         let options =
@@ -119,7 +165,7 @@ impl Server {
 
     pub(crate) async fn copy(&self, primary: SocketAddr) -> Result<()> {
         self.clear_unfinished()?;
-        let source = self.connection_string(primary);
+        let source = self.connection_string(primary, "copy/");
         self.call("pg_basebackup", &["-D", "data.new", "-d", &source, "--checkpoint=fast", "-w"]).await?;
         write(&self.path("data.new/standby.signal"), "")?;
         self.install()
@@ -129,41 +175,77 @@ impl Server {
         // pg_rewind first recovers a crashed server. Without our `wal_keep_size`, that would
         // recycle the log that the rewind needs.
         let settings = format!("--config-file={}", self.path("keeper.conf").display());
-        let source = format!("--source-server={} dbname=postgres", self.connection_string(primary));
+        let source =
+            format!("--source-server={} dbname=postgres", self.connection_string(primary, "rewind/"));
         self.call("pg_rewind", &["-D", "data", &source, &settings]).await?;
+        // No client advances the slots of a former primary, so they would keep its log for good.
+        // pg_rewind removes them only if the log has diverged.
+        for slot in fs::read_dir(self.path("data/pg_replslot"))? {
+            let slot = slot?.path();
+            tracing::warn!("drops {}; create that slot again on the primary", slot.display());
+            fs::remove_dir_all(slot)?;
+        }
         write(&self.path("data/standby.signal"), "")
     }
 
     /// Has the server run with these standbys and this upstream, and returns a session with it.
     ///
-    /// The session is a new process of the server. So it shows that the server accepts clients, and
-    /// that all older processes have been told of the settings.
+    /// The server starts a process for each new connection, also for one that it then refuses. That
+    /// shows that it lives, and that it has told all older processes of the settings.
     pub(crate) async fn run(&mut self, standbys: &Hosts, upstream: Option<SocketAddr>) -> Result<Session> {
         let names: Vec<String> = standbys.iter().map(|host| format!("\"{host}\"")).collect();
         // An empty list would turn the wait off. No host has a name with a blank.
         let names = if names.is_empty() { "\"no standby\"".into() } else { names.join(", ") };
-        let password = quoted(self.options.password.expose());
-        let upstream = upstream.map(|it| format!("{} password={password}", self.connection_string(it)));
         let role = [
             ("synchronous_standby_names", format!("ANY 1 ({names})")),
-            ("synchronous_commit", "on".into()),
-            ("primary_conninfo", upstream.unwrap_or_default()),
+            ("primary_conninfo", upstream.map(|it| self.connection_string(it, "")).unwrap_or_default()),
         ];
-        let (settings, is_running) = (self.settings(&role), self.is_running().await);
-        if !is_running || settings != self.loaded {
-            write(&self.path("keeper.conf"), &settings)?;
-            let start = ["start", "-l", "server.log", "-o", "-c config_file=keeper.conf"];
-            let started = self.pg_ctl(if is_running { &["reload"] } else { &start }).await;
-            started.with_context(|| format!("see {}", self.path("server.log").display()))?;
-            self.loaded = settings;
+        if !self.is_running().await {
+            self.start(&role).await.with_context(|| self.last_error())?;
+        } else if self.settings(&role) != self.loaded {
+            self.load(&role, &["reload"]).await?;
         }
-        let session =
-            self.connect(Config::new().host_path(&self.options.folder), self.options.address).await?;
+        let session = match self
+            .connect(Config::new().host_path(&self.options.folder), self.options.address)
+            .await
+        {
+            Err(error) if is_overload(&error) => self.spare.clone().filter(Session::is_open).ok_or(error)?,
+            connected => self.spare.insert(connected?).clone(),
+        };
+        let untaken = |name| format!("the server has not taken `{name}`; undo it if ALTER SYSTEM has set it");
         for (name, wanted) in role {
-            let value: String = session.ask(&format!("SHOW {name}")).await?;
-            ensure!(value == wanted, "the server has not taken `{name}`; undo it if ALTER SYSTEM has set it");
+            ensure!(session.setting(name).await? == wanted, untaken(name));
         }
+        ensure!(session.waits_by_default().await?, untaken("synchronous_commit"));
         Ok(session)
+    }
+
+    /// A replica refuses to start with lower limits than its primary has. It then gets those.
+    async fn start(&mut self, role: &[(&str, String)]) -> Result<()> {
+        // Unlike a line in a file, an option wins over ALTER SYSTEM.
+        let mut options = "-c config_file=keeper.conf".to_owned();
+        let Err(error) = self.load(role, &["start", "-l", "server.log", "-o", &options]).await else {
+            return Ok(());
+        };
+        if self.is_running().await || !self.data()?.is_some_and(|data| data.is_replica) {
+            return Err(error);
+        }
+        let control = self.call("pg_controldata", &["-D", "data"]).await?;
+        for (label, name) in LIMITS {
+            let value = control.lines().find_map(|line| line.strip_prefix(&format!("{label} setting:")));
+            options += &format!(" -c {name}={}", value.context("pg_controldata names no limits")?.trim());
+        }
+        self.load(role, &["start", "-l", "server.log", "-o", &options]).await?;
+        tracing::warn!("the server runs with the limits of its primary; raise them in local.conf too");
+        Ok(())
+    }
+
+    async fn load(&mut self, role: &[(&str, String)], action: &[&str]) -> Result<()> {
+        let settings = self.settings(role);
+        write(&self.path("keeper.conf"), &settings)?;
+        self.pg_ctl(action).await?;
+        self.loaded = settings;
+        Ok(())
     }
 
     /// Shuts the server down. A commit that still waits for a standby is not acknowledged.
@@ -195,28 +277,27 @@ impl Server {
              cluster_name = '{host}'\nlisten_addresses = '{ip}'\nport = {port}\n\
              unix_socket_directories = {folder}\nunix_socket_permissions = 0700\n\
              hot_standby = on\nwal_log_hints = on\nrecovery_target_timeline = latest\n\
-             restore_command = ''\nrecovery_min_apply_delay = 0\n{role}"
+             restore_command = ''\nrecovery_min_apply_delay = 0\nsynchronous_commit = on\n{role}"
         )
     }
 
     /// With the keepalives, a program notices that the other host has died.
-    fn connection_string(&self, address: SocketAddr) -> String {
+    ///
+    /// Only the replica itself may connect without a `prefix`. Under the name of the host, the
+    /// primary would take a copy that may never finish for a standby.
+    fn connection_string(&self, address: SocketAddr, prefix: &str) -> String {
+        let passfile = quoted(&self.path("pgpass").to_string_lossy());
         let (ip, port, host, seconds) = (address.ip(), address.port(), &self.options.host, self.seconds());
         format!(
-            "host={ip} port={port} user={SUPERUSER} application_name={host} connect_timeout={seconds} \
-             keepalives_idle={seconds} keepalives_interval=1 keepalives_count=3"
+            "host={ip} port={port} user={SUPERUSER} passfile={passfile} application_name={prefix}{host} \
+             connect_timeout={seconds} keepalives_idle={seconds} keepalives_interval=1 keepalives_count=3"
         )
     }
 
     async fn connect(&self, config: &mut Config, address: SocketAddr) -> Result<Session> {
         let Options { password, patience, .. } = &self.options;
         config.port(address.port()).user(SUPERUSER).password(password.expose()).dbname("postgres");
-        config.keepalives_idle(*patience).keepalives_interval(INTERVAL).keepalives_retries(3);
-        let connecting = async { anyhow::Ok(timeout(*patience, config.connect(NoTls)).await??) };
-        let (client, connection) =
-            connecting.await.with_context(|| format!("cannot connect to {address}"))?;
-        tokio::spawn(connection);
-        Ok(Session { client, patience: *patience })
+        Session::open(config, *patience).await.with_context(|| format!("cannot connect to {address}"))
     }
 
     /// Asks the socket. After a reboot, `postmaster.pid` can name an unrelated process.
@@ -249,96 +330,22 @@ impl Server {
     }
 
     async fn pg_ctl(&self, action: &[&str]) -> Result<()> {
-        self.call("pg_ctl", &[action, &["-D", "data", "-t", &self.seconds().to_string()]].concat()).await
+        self.call("pg_ctl", &[action, &["-D", "data", "-t", &self.seconds().to_string()]].concat())
+            .await
+            .map(drop)
     }
 
-    async fn call(&self, program: &str, arguments: &[&str]) -> Result<()> {
+    /// Runs a program of PostgreSQL, and returns its output.
+    async fn call(&self, program: &str, arguments: &[&str]) -> Result<String> {
         let path = self.options.programs.join(program);
         let mut command = Command::new(&path);
         command.args(arguments).current_dir(&self.options.folder).stdin(self.lock.try_clone()?);
-        // The server needs neither password, and its extensions could read them.
-        command.env_remove("HA_PASSWORD").env_remove("HA_URL").kill_on_drop(true);
-        command.envs((program != "pg_ctl").then_some(("PGPASSWORD", self.options.password.expose())));
+        // The server needs none of these passwords, and its extensions could read them.
+        command.env_remove("HA_PASSWORD").env_remove("HA_URL").env_remove("PGPASSWORD").kill_on_drop(true);
+        command.envs((program == "pg_controldata").then_some(("LC_ALL", "C")));
         let output = command.output().await.with_context(|| format!("cannot run {}", path.display()))?;
         ensure!(output.status.success(), "{program}: {}", String::from_utf8_lossy(&output.stderr).trim());
-        Ok(())
-    }
-}
-
-/// A connection to a server. Positions in the log are numbers of bytes.
-pub(crate) struct Session {
-    client: Client,
-    patience: Duration,
-}
-
-impl Session {
-    pub(crate) async fn is_replica(&self) -> Result<bool> {
-        self.ask("SELECT pg_is_in_recovery()").await
-    }
-
-    /// The server replays the rest of its log first.
-    pub(crate) async fn promote(&self) -> Result<()> {
-        ensure!(self.ask::<bool>("SELECT pg_promote()").await?, "the promotion has not finished");
-        Ok(())
-    }
-
-    pub(crate) async fn checkpoint(&self) -> Result<()> {
-        Ok(self.client.batch_execute("CHECKPOINT").await?)
-    }
-
-    pub(crate) async fn timeline(&self) -> Result<u32> {
-        let digits: String = self.ask("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)").await?;
-        Ok(u32::from_str_radix(&digits, 16)?)
-    }
-
-    pub(crate) async fn flushed(&self) -> Result<u64> {
-        Ok(self.position("pg_current_wal_flush_lsn()", "").await?.unwrap_or(0))
-    }
-
-    /// Whether no other replica can release a commit. Each sender loads the settings by itself.
-    pub(crate) async fn counts_only_on(&self, standbys: &Hosts) -> Result<bool> {
-        let query = "SELECT ARRAY(SELECT application_name FROM pg_stat_replication WHERE sync_priority > 0)";
-        Ok(self.ask::<Vec<String>>(query).await?.iter().all(|host| standbys.contains(host)))
-    }
-
-    /// The furthest position that one of `standbys` has flushed.
-    pub(crate) async fn confirmed_by(&self, standbys: &Hosts) -> Result<u64> {
-        let names: Vec<&str> = standbys.iter().map(String::as_str).collect();
-        let names = quoted(&format!("{{{}}}", names.join(",")));
-        let from = format!("FROM pg_stat_replication WHERE application_name = ANY ({names}::text[])");
-        Ok(self.position("max(flush_lsn)", &from).await?.unwrap_or(0))
-    }
-
-    pub(crate) async fn streamed_timeline(&self) -> Result<Option<u32>> {
-        let query = "SELECT max(received_tli) FROM pg_stat_wal_receiver WHERE status = 'streaming'";
-        Ok(self.ask::<Option<i32>>(query).await?.map(i32::cast_unsigned))
-    }
-
-    pub(crate) async fn replayed(&self) -> Result<u64> {
-        Ok(self.position("pg_last_wal_replay_lsn()", "").await?.unwrap_or(0))
-    }
-
-    /// The end of the log of a replica without an upstream, once that end can no longer move.
-    ///
-    /// Recovery waits for a retry only after it has ended the receiver, and has read all of the log
-    /// that was on the disk at the start. The position is read after that.
-    pub(crate) async fn halted_at(&self) -> Result<Option<u64>> {
-        let has_halted = "SELECT NOT EXISTS (SELECT FROM pg_stat_wal_receiver) AND EXISTS \
-             (SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryRetrieveRetryInterval')";
-        if !self.ask::<bool>(has_halted).await? {
-            return Ok(None);
-        }
-        self.position("greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())", "").await
-    }
-
-    async fn position(&self, position: &str, from: &str) -> Result<Option<u64>> {
-        let bytes: Option<i64> = self.ask(&format!("SELECT ({position} - '0/0')::bigint {from}")).await?;
-        Ok(bytes.map(i64::cast_unsigned))
-    }
-
-    async fn ask<T: FromSqlOwned>(&self, query: &str) -> Result<T> {
-        let row = timeout(self.patience, self.client.query_one(query, &[])).await;
-        Ok(row.context("the server does not answer")??.try_get(0)?)
+        Ok(String::from_utf8_lossy(&output.stdout).into())
     }
 }
 

@@ -189,6 +189,24 @@ pub fn switch(plan: &Plan, reports: &Reports, host: &str) -> Result<Plan, String
     obstacle(plan, reports).map_or(Ok(next), Err)
 }
 
+/// Says why the cluster does not serve, or why a failover would not end by itself.
+#[must_use]
+pub fn weakness(plan: &Plan, reports: &Reports) -> Option<String> {
+    if plan.phase != Phase::Open {
+        return Some("clients are not served while the primary changes".into());
+    }
+    if !matches!(answer(plan, reports, &plan.primary), Some(State::Primary { is_settled: true, .. })) {
+        return Some("the primary is not ready".into());
+    }
+    if let Some(obstacle) = obstacle(plan, reports) {
+        return Some(format!("a failover would wait, because {obstacle}"));
+    }
+    let streaming =
+        plan.candidates.iter().filter(|host| replica(plan, reports, host) == Some(&State::Streaming));
+    (streaming.count() < STANDBYS)
+        .then(|| "fewer than two standbys stream, so a new primary could find none".into())
+}
+
 /// Says why a failover could lose a commit. Each candidate may be the only one that has it.
 fn obstacle(plan: &Plan, reports: &Reports) -> Option<String> {
     if plan.candidates.is_empty() {

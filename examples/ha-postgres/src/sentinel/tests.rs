@@ -1,4 +1,4 @@
-use super::{Decision, decide, switch};
+use super::{Decision, decide, switch, weakness};
 use crate::operator::first_plan;
 use crate::plan::{Data, Hosts, Memory, Phase, Plan, Report, Reports, State};
 
@@ -32,8 +32,9 @@ fn reports<const N: usize>(states: [(&str, State); N]) -> Reports {
     let report = |host: &str, state| Report {
         address: ([192, 0, 2, host.as_bytes()[0]], 5432).into(),
         memory: Memory { cluster: 7, generation: 20, term: 3, is_torn: false },
-        data: Some(Data { system: 99, is_replica: host != "a" }),
+        data: Some(Data { system: 99, is_replica: host != "a", timeline: Some(3) }),
         state,
+        progress: None,
         is_drained: false,
     };
     states.into_iter().map(|(host, state)| (host.into(), report(host, state))).collect()
@@ -185,10 +186,42 @@ fn a_plan_that_is_older_than_a_keeper_remembers_is_not_acted_on() {
 
 #[test]
 fn a_cluster_is_created_only_from_the_latest_data() {
+    let refusal =
+        |seen: &Reports, host| first_plan(seen, host).err().map(|it| it.to_string()).unwrap_or_default();
     assert_eq!(first_plan(&whole(), "a").unwrap().system, Some(99));
-    let (emptied, replaced) =
-        (with(whole(), "a", |it| it.data = None), with(whole(), "a", |it| it.memory.term = 2));
-    for (seen, host) in [(whole(), "b"), (emptied, "a"), (replaced, "a")] {
-        assert!(first_plan(&seen, host).unwrap_err().to_string().contains("has later data"));
+    let emptied = with(whole(), "a", |it| it.data = None);
+    let replaced = with(whole(), "a", |it| it.data.as_mut().unwrap().timeline = Some(2));
+    let replicas = reports([("b", State::Halted(9)), ("c", State::Halted(5))]);
+    for (seen, host) in [(&whole(), "b"), (&emptied, "a"), (&replaced, "a"), (&replicas, "c")] {
+        assert!(refusal(seen, host).contains("has later data"), "{seen:?}");
+    }
+    assert_eq!(refusal(&replicas, "b"), "");
+    assert!(
+        refusal(&with(replicas, "c", |it| it.state = State::Detached), "b").contains("may have later data")
+    );
+}
+
+#[test]
+fn data_that_has_missed_an_init_never_counts_as_later() {
+    let seen = with(whole(), "c", |it| {
+        (it.memory.cluster, it.memory.term) = (1, 9);
+        it.data = Some(Data { system: 99, is_replica: false, timeline: Some(9) });
+    });
+    for host in ["a", "c"] {
+        assert!(first_plan(&seen, host).unwrap_err().to_string().contains("cannot be compared"));
+    }
+}
+
+#[test]
+fn a_cluster_is_healthy_only_if_a_failover_would_end() {
+    let open = plan(Phase::Open, "bc", "bc");
+    assert_eq!(weakness(&open, &whole()), None);
+    for (plan, seen, why) in [
+        (&plan(Phase::Halting, "bc", "bc"), whole(), "not served"),
+        (&open, with(whole(), "a", |it| it.state = UNSETTLED), "not ready"),
+        (&open, with(whole(), "c", |it| it.state = State::Failed("full".into())), "would wait"),
+        (&plan(Phase::Open, "b", "b"), whole(), "fewer than two"),
+    ] {
+        assert!(weakness(plan, &seen).unwrap().contains(why), "{why}");
     }
 }

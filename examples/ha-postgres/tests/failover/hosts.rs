@@ -14,6 +14,9 @@ use ha_conformance::servers::{Process, Program};
 use ha_postgres::plan::{self, PLAN, Phase, Plan};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::sleep;
+use tokio_postgres::Client;
+
+use crate::clients::connect;
 
 pub(crate) const NAMES: [&str; 3] = ["db-1", "db-2", "db-3"];
 pub(crate) const PARTS: [&str; 3] = ["keeper", "sentinel", "proxy"];
@@ -46,6 +49,10 @@ pub(crate) fn shell(line: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
+pub(crate) async fn connect_console() -> ha::Coordinator {
+    ha::builder().connect_timeout(LONG).connect(STORE).await.unwrap()
+}
+
 pub(crate) fn index_of(name: &str) -> usize {
     NAMES.iter().position(|it| *it == name).unwrap()
 }
@@ -66,7 +73,7 @@ impl Site {
         shell(&format!("{ip} address add 192.0.2.10/24 dev br0"));
         let mut hosts = [0, 1, 2].map(|index| Host::new(index, &root, logs, broken));
         hosts.iter_mut().for_each(Host::boot);
-        let console = ha::builder().connect_timeout(LONG).connect(STORE).await.unwrap();
+        let console = connect_console().await;
         let site = Self { hosts, console, programs: root.join("usr/lib/postgresql/15/bin") };
         let count = async || plan::reports(&site.console).await.map_or(0, |reports| reports.len());
         until("all keepers report", async || (count().await == 3).then_some(())).await;
@@ -89,6 +96,12 @@ impl Site {
             (is_open && plan.standbys.iter().filter(|host| streams(*host)).count() == 2).then_some(plan)
         })
         .await
+    }
+
+    /// Runs one statement on the primary of a cluster that is whole.
+    pub(crate) async fn on_primary(&self, statement: &str) {
+        let host = &self.hosts[index_of(&self.whole().await.primary)];
+        host.client().await.batch_execute(statement).await.unwrap();
     }
 
     /// Runs a command of the operator. Returns its output, or its message if it fails.
@@ -164,6 +177,16 @@ impl Host {
         host
     }
 
+    /// Connects to its server, past the proxies.
+    pub(crate) async fn client(&self) -> Client {
+        until("a connection", async || connect((&self.ip, 5432)).await).await
+    }
+
+    /// Adds a line to `local.conf`.
+    pub(crate) fn set(&self, line: &str) {
+        shell(&format!("echo \"{line}\" >> {:?}/local.conf", self.folder));
+    }
+
     /// The path of its network namespace.
     pub(crate) fn network(&self) -> String {
         format!("/proc/{}/ns/net", self.namespace.id())
@@ -185,6 +208,11 @@ impl Host {
 
     pub(crate) fn boot(&mut self) {
         self.cable("up");
+        self.start_etcd();
+        PARTS.into_iter().for_each(|part| self.start(part));
+    }
+
+    pub(crate) fn start_etcd(&mut self) {
         let (name, ip, etcd) = (self.name, &self.ip, Program::find("etcd").unwrap());
         let line = format!(
             "{etcd} --name {name} --data-dir {}.etcd --heartbeat-interval 50 --election-timeout 500 \
@@ -195,7 +223,6 @@ impl Host {
             self.folder.display()
         );
         self.launch("etcd", &line);
-        PARTS.into_iter().for_each(|part| self.start(part));
     }
 
     pub(crate) fn start(&mut self, part: &'static str) {

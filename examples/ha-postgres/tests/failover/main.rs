@@ -8,6 +8,8 @@ mod clients;
 mod faults;
 mod hosts;
 mod mishaps;
+mod repairs;
+mod settings;
 
 use std::path::Path;
 use std::pin::Pin;
@@ -43,6 +45,10 @@ const SCENARIOS: &[Scenario] = scenarios![
     mishaps::a_foreign_or_torn_data_folder_is_never_used_or_deleted,
     mishaps::a_store_that_was_restored_or_emptied_costs_no_row,
     mishaps::a_replica_whose_log_was_recycled_takes_a_new_copy,
+    repairs::init_refuses_a_replica_that_lags_also_in_a_new_store,
+    repairs::a_former_primary_whose_log_was_recycled_takes_a_new_copy,
+    repairs::a_copy_confirms_no_commit_and_is_not_repeated_without_end,
+    settings::what_users_set_or_fill_neither_stops_nor_causes_a_failover,
 ];
 
 const WITHOUT_SERVERS: &[Test] = ha_conformance::tests!("plain":

@@ -29,6 +29,10 @@ pub(crate) async fn without_a_fit_replica_nothing_is_acknowledged_or_promoted(lo
     let clients = Clients::start(&site).await;
     clients.are_served(&site).await;
 
+    let procedure =
+        "CREATE PROCEDURE put() LANGUAGE plpgsql AS $$ BEGIN INSERT INTO rows VALUES (-2); COMMIT; END $$";
+    site.on_primary(procedure).await;
+
     // The last standby leaves after the other one, which therefore lacks rows.
     let plan = site.whole().await;
     let primary = index_of(&plan.primary);
@@ -38,6 +42,7 @@ pub(crate) async fn without_a_fit_replica_nothing_is_acknowledged_or_promoted(lo
     clients.are_served(&site).await;
     site.hosts[late].stop_keeper();
     site.says("status", "so commits wait").await;
+    assert!(site.command("check").await.unwrap_err().contains("NOT HEALTHY"));
     on(&site.hosts[primary], a_cancelled_commit_is_not_acknowledged).join().unwrap();
 
     site.hosts[primary].stop_keeper();
@@ -63,6 +68,10 @@ async fn a_cancelled_commit_is_not_acknowledged() {
     let commit = timeout(Duration::from_secs(2), client.batch_execute("INSERT INTO rows VALUES (-1)"));
     let (commit, ()) = tokio::join!(commit, cancelling);
     assert!(!matches!(commit, Ok(Ok(()))), "a commit without a standby was acknowledged");
+
+    let client = until("a connection", async || connect(PROXY).await).await;
+    client.batch_execute("SET statement_timeout = '500ms'").await.unwrap();
+    assert!(client.batch_execute("CALL put()").await.is_err(), "a timeout has acknowledged a commit");
 }
 
 pub(crate) async fn a_foreign_or_torn_data_folder_is_never_used_or_deleted(logs: &Path) {
@@ -152,7 +161,7 @@ pub(crate) async fn a_store_that_was_restored_or_emptied_costs_no_row(logs: &Pat
 pub(crate) async fn a_replica_whose_log_was_recycled_takes_a_new_copy(logs: &Path) {
     let mut site = Site::start(logs, None).await;
     for host in &site.hosts {
-        shell(&format!("echo 'wal_keep_size = 0' >> {:?}/local.conf", host.folder));
+        host.set("wal_keep_size = 0");
     }
     site.says("init db-1", "db-1 becomes the primary").await;
     let clients = Clients::start(&site).await;
