@@ -202,7 +202,14 @@ impl Keeper {
             && plan.timeline.is_some()
             && session.streamed_timeline().await? == plan.timeline
         {
-            self.copies = Copies::default();
+            // A receiver calls itself streaming also for the moment before the primary refuses it.
+            if self
+                .progress
+                .zip(self.reported.progress)
+                .is_some_and(|(now, before)| now.flushed > before.flushed)
+            {
+                self.copies = Copies::default();
+            }
             return Ok(State::Streaming);
         }
         // The primary may have recycled the log that this replica needs, after a rewind even to become
