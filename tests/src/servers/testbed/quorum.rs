@@ -115,6 +115,9 @@ impl<S: Quorum> Testbed<S> {
                 servers.host(member).stop();
                 sleep(pause);
                 servers.host(member).resume();
+                // At first it still reports its old role, although the others have dropped it. The next
+                // freeze would then leave no majority.
+                sleep(self.ttl / 5);
                 servers.wait_until_ready();
                 scene.healed(fault);
             }
