@@ -254,7 +254,12 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     }
     let (trace, polls) = (cluster.world.trace(), cluster.world.polls());
     let counters = Arc::clone(&cluster.counters);
+    // The end drops all callers. With a planted defect that can break an invariant, which must not panic.
+    ha_core::defects::begin_run();
     cluster.world.end();
+    let late = ha_core::defects::end_run();
+    violations
+        .extend(late.map(|statement| format!("{ASSERTION}: the end has broken an invariant: {statement}")));
     Report { seed, trace, counters, history, violations, polls }
 }
 
