@@ -335,10 +335,9 @@ impl Coordinator {
     #[must_use]
     pub fn health(&self) -> Health {
         let shared = self.shared();
-        let now = shared.runtime().now();
         Health {
             session: shared.life().map(|life| life.standing()),
-            recovering: shared.lineage().hold_until().is_some_and(|until| now < until),
+            recovering: shared.is_on_hold(),
             closing: shared.is_shutting_down(),
             drained: shared.commands().is_drained,
         }

@@ -238,3 +238,12 @@ fn a_session_that_ends_while_a_work_set_reconciles_does_not_cost_the_later_ones(
     assert_eq!(next.len(), 1);
     assert_eq!(faults.sessions("default", "a"), next, "renewals must keep the next session");
 }
+
+#[test]
+fn a_hold_that_the_store_prolongs_still_shows() {
+    let Client { runtime, node, .. } = Client::new();
+    let lineage = node.shared().lineage();
+    assert!(!node.health().recovering);
+    node.shared().observe(lineage.held_until(runtime.now() + Duration::from_secs(1)));
+    assert!(node.health().recovering, "a hold counts without a new generation");
+}

@@ -51,7 +51,7 @@ impl Problems {
             problems.extend(found.into_iter().flatten());
         }
         let namespace = shared.identity().namespace.to_string();
-        if shared.lineage().hold_until().is_some_and(|until| shared.runtime().now() < until) {
+        if shared.is_on_hold() {
             let message = "gets no new grants yet, because the store is new or may have lost data";
             problems.push(Problem::new(None, &namespace, Cause::Recovering, message.to_owned()));
         }

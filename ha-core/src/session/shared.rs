@@ -99,6 +99,8 @@ type Recipes = BTreeMap<(Cow<'static, str>, Name), Weak<dyn Any + Send + Sync>>;
 struct State {
     life: Option<Arc<Lifetime>>,
     lineage: Lineage,
+    /// The latest end of a hold that an answer has named.
+    hold_until: Option<Instant>,
     listeners: BTreeMap<u64, Weak<dyn Listener>>,
     reconciling: BTreeSet<u64>,
     commands: Commands,
@@ -373,6 +375,7 @@ impl Shared {
 
     /// Acts on the generation of an answer. A newer one makes every engine reconcile (P6).
     pub(crate) fn observe(&self, lineage: Lineage) {
+        self.note_hold(lineage);
         if lineage.generation() <= self.generation.load(Ordering::Acquire) {
             return;
         }
@@ -396,9 +399,24 @@ impl Shared {
     /// Adopts the generation of the first session. The process held nothing before, so it is no
     /// rollback.
     pub(crate) fn adopt(&self, lineage: Lineage) {
+        self.note_hold(lineage);
         let mut state = lock(&self.state);
         state.lineage = lineage;
         self.generation.store(lineage.generation(), Ordering::Release);
+    }
+
+    /// A store can prolong a hold, so every answer counts and not only the first of a generation.
+    fn note_hold(&self, lineage: Lineage) {
+        if let Some(until) = lineage.hold_until().filter(|until| self.runtime.now() < *until) {
+            let mut state = lock(&self.state);
+            state.hold_until = state.hold_until.max(Some(until));
+        }
+    }
+
+    /// Whether the store holds back grants, as far as its answers have said.
+    pub(crate) fn is_on_hold(&self) -> bool {
+        let until = lock(&self.state).hold_until;
+        until.is_some_and(|until| self.runtime.now() < until)
     }
 
     /// Records that engine `id` has reconciled with `generation`. It does not count after a newer

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use ha_core::inspect::Cause;
 use ha_core::{ErrorKind, Event, LossReason};
 
 use crate::cases::common::RECONCILIATION;
@@ -196,5 +197,12 @@ async fn an_event_tells_of_the_hold(cx: Context) {
     };
     assert!(reported > Duration::ZERO && reported <= hold(&cx), "{reported:?} of {:?}", hold(&cx));
     assert!(node.health().recovering);
+    let is_listed = async || {
+        let report = cx.within("the problems are read", 10, node.inspect().problems()).await;
+        report.unwrap().found.problems.iter().any(|problem| problem.cause == Cause::Recovering)
+    };
+    let can_list = node.capabilities().lists_collections;
+    assert!(!can_list || is_listed().await || !node.health().recovering, "the hold is no problem");
     cx.until("the hold is over", 6, async || !node.health().recovering).await;
+    assert!(!can_list || !is_listed().await || node.health().recovering, "the hold is still a problem");
 }
