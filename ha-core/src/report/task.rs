@@ -120,7 +120,11 @@ pub(crate) async fn keep_current(
                 if stored == wanted {
                     continue;
                 }
-                let written = write(shared, &report).await;
+                let written = tokio::select! {
+                    biased;
+                    () = shared.until_shutting_down() => return Ok(()),
+                    written = write(shared, &report) => written,
+                };
                 let written = written.inspect_err(|error| log::debug!(%error, "cannot store the report on tasks"));
                 stored = wanted.filter(|_| matches!(written, Ok(true)));
                 if stored.is_some() {

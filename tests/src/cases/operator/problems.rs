@@ -14,8 +14,8 @@ use ha_core::steer::Answer;
 use ha_core::work_set::{DeadLetterFilter, Retry};
 use tokio::sync::mpsc;
 
-use crate::cases::common::{COLLECTIONS, EXPIRE, counted_node};
-use crate::faults::Fault;
+use crate::cases::common::{COLLECTIONS, COMMITS, EXPIRE, counted_node, script_commits};
+use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, HOUR, Ledger, WallClock, Worker, name, queued};
 use crate::verbs::Verbs;
 
@@ -29,6 +29,7 @@ crate::case::cases! {
     a_report_follows_the_tasks_and_is_written_only_after_a_change {
         guarantee: "G340", needs: [COLLECTIONS, EXPIRE]
     }
+    a_report_that_is_lost_or_late_ends_as_the_newest { guarantee: "G340", needs: [COMMITS] }
 }
 
 /// Waits until the problems are `expected`: the cause of each one, and words of its message.
@@ -177,4 +178,29 @@ async fn a_report_follows_the_tasks_and_is_written_only_after_a_change(cx: Conte
     node.shutdown(cx.ttl() * 10).await.unwrap();
     reporting.await.unwrap().unwrap();
     shows(&cx, &operator, &[]).await;
+}
+
+async fn a_report_that_is_lost_or_late_ends_as_the_newest(cx: Context) {
+    let ((tasks, mut changes), node) = (mpsc::unbounded_channel(), cx.node("a").await);
+    let changes = stream::poll_fn(move |cx| changes.poll_recv(cx));
+    let reporting = tokio::spawn(async move { node.report_tasks(changes).await });
+    let (observer, entries) = (cx.observer().await, Collection::parse(&["_ha", "nodes", "a"]).unwrap());
+    let stores = async |reason: &str| {
+        let report = observer.all(&entries).await.into_iter().nth(1);
+        report.is_some_and(|report| String::from_utf8_lossy(report.value()).contains(reason))
+    };
+    let late = CommitFault::Delay(cx.ttl() / 2);
+    for (round, fault) in [CommitFault::LoseRequest, CommitFault::LoseReply, late].into_iter().enumerate() {
+        script_commits(&cx, "a", &[fault]).await;
+        let newest = format!("newest {round}");
+        for reason in ["older", &newest] {
+            tasks.send(vec![TaskInfo::new("bot", TaskState::Failing).because(reason)]).unwrap();
+            // Just over the interval of writes, so that the newest report meets the faulty write.
+            tokio::time::sleep(Duration::from_millis(1_010)).await;
+        }
+        cx.until("the newest report is stored", 100, async || stores(&newest).await).await;
+    }
+    tokio::time::sleep(cx.ttl() / 2).await;
+    assert!(stores("newest 2").await, "a late write has replaced the newest report");
+    reporting.abort();
 }
