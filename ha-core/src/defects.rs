@@ -160,6 +160,8 @@ defects! {
     PrefetchCounted,
     /// A call that deletes dead letters also deletes an item that was redriven since it was chosen.
     RedrivenItemRemoved,
+    /// If one of the items that a completion adds exists, the completion adds none of them.
+    SuccessorsDroppedAtConflict,
     /// The deletion of a work-set deletes the lists of items that were added meanwhile.
     DeletedBesideItems,
 

@@ -19,7 +19,7 @@ use crate::lender::{Lender, Loan};
 use crate::log::warn_of_drop;
 use crate::operation::Operation;
 use crate::value::{Data, Result, word};
-use crate::work_set::{Failure, Json, json};
+use crate::work_set::{Failure, Json, NewItem, json};
 
 /// A grant, with what releases it. Dropping the guard releases it in the background.
 #[pyclass(frozen, module = "hatk._native")]
@@ -263,9 +263,9 @@ impl Guard {
     }
 
     /// Completes a claim, and answers whether that was applied. After an error it is still held.
-    fn complete(&self, result: String) -> Result<Operation> {
-        let (claim, result) = (self.claim()?, json(result)?);
-        Ok(Operation::of(async move { Ok(claim.complete(&result).await?.is_applied()) }))
+    fn complete(&self, result: String, next: Vec<NewItem>) -> Result<Operation> {
+        let (claim, result, next) = (self.claim()?, json(result)?, NewItem::parse_all(next)?);
+        Ok(Operation::of(async move { Ok(claim.complete_and_add(&result, next).await?.is_applied()) }))
     }
 
     fn extend(&self, span: Duration) -> Result<Operation> {

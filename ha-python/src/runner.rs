@@ -19,7 +19,7 @@ use crate::guard::{Guard, Held};
 use crate::home::{Home, lock};
 use crate::operation::Operation;
 use crate::value::Result;
-use crate::work_set::{Facts, Failure, Json, json};
+use crate::work_set::{Facts, Failure, Json, NewItem, json};
 
 type Ending = Result<Json, ha::work_set::Failure>;
 type Queued = Result<(Attempt<Json>, oneshot::Sender<Ending>), ha::Error>;
@@ -190,6 +190,10 @@ impl Outcome {
             None if failure.is_permanent => ha::work_set::Failure::permanent(failure.reason),
             None => failure.reason.into(),
         }))
+    }
+
+    fn add_on_completion(&self, next: Vec<NewItem>) -> Result<()> {
+        Ok(self.attempt.get()?.add_on_completion(NewItem::parse_all(next)?)?)
     }
 
     fn extend(&self, span: Duration) -> Result<Operation> {

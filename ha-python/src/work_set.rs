@@ -36,7 +36,7 @@ struct Options {
 
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
-struct NewItem {
+pub(crate) struct NewItem {
     id: String,
     payload: String,
     priority: i8,
@@ -75,6 +75,10 @@ impl Filter {
 }
 
 impl NewItem {
+    pub(crate) fn parse_all(items: Vec<Self>) -> Result<Vec<Item<Json>>> {
+        items.into_iter().map(Self::parse).collect()
+    }
+
     fn parse(self) -> Result<Item<Json>> {
         let item = Item::new(self.id, json(self.payload)?).priority(self.priority).headers(self.headers);
         let item = self.delay.into_iter().fold(item, Item::after);
@@ -98,8 +102,7 @@ impl WorkSet {
 
     /// Answers for each item whether it is new.
     fn add(&self, items: Vec<NewItem>) -> Result<Operation> {
-        let set = self.0.get()?.clone();
-        let items = items.into_iter().map(NewItem::parse).collect::<Result<Vec<_>>>()?;
+        let (set, items) = (self.0.get()?.clone(), NewItem::parse_all(items)?);
         Ok(Operation::of(async move {
             Ok(Vec::from_iter(set.add_all(items).await?.iter().map(|added| added.is_new())))
         }))

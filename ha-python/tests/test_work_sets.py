@@ -430,3 +430,21 @@ def test_an_attempt_knows_how_often_its_item_was_abandoned(local):
     first = work.next(PATIENCE)
     with local.open().work_set("mails").next(PATIENCE) as second:
         assert (first.abandonments, second.abandonments, work.get("one").abandonments) == (0, 1, 1)
+
+
+def test_a_claim_adds_the_next_items_however_it_is_completed(local):
+    work = local.open().work_set("steps")
+    work.add_all(map(hatk.Item, ["call", "block", "batch", "plain", "failure"]))
+    claims = {claim.id: claim for claim in work.claim(5)}
+    for id in ["call", "block", "batch", "failure"]:
+        claims[id].add_on_completion([hatk.Item(f"after-{id}", start=3600), hatk.Item("join")])
+    assert work.get("join") is None
+    claims["call"].complete()
+    with claims["block"]:
+        pass
+    assert work.complete_all({claims["batch"]: 1, claims["plain"]: 2}) == [True, True]
+    claims["failure"].fail(hatk.PermanentFailure("never"))
+    assert work.stats() == hatk.Stats(ready=4, claimed=0, done=4, dead=1)
+    assert work.get("after-failure") is None and work.get("after-batch").due
+    with pytest.raises(RuntimeError, match="before you complete it"):
+        claims["call"].add_on_completion([hatk.Item("late")])

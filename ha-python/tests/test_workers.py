@@ -180,3 +180,18 @@ async def test_a_hook_of_the_wrong_kind_or_one_that_hides_an_exit_ends_the_call(
         assert (await work.get("one")).failures == 0
         with pytest.raises(RuntimeError, match="suppressed"):
             await work.run(leave, around_worker=lambda: contextlib.suppress(SystemExit))
+
+
+def test_only_the_attempt_that_succeeds_adds_the_next_items(local):
+    def handler(attempt):
+        if attempt.payload:
+            attempt.add_on_completion(hatk.Item(f"{attempt.id}/{side}", attempt.payload - 1) for side in "lr")
+        if attempt.id == "root/r":
+            attempt.add_on_completion(map(hatk.Item, range(50)))
+
+    with running(local.open(), handler, 3) as work:
+        work.add("root", 2)
+        assert work.wait_drained(PATIENCE) == hatk.Stats(ready=0, claimed=0, done=4, dead=1)
+        assert work.get("root/l/r").state == "done"
+        assert "at most 50 items" in work.get("root/r").reason
+        assert work.get("root/r/l") is None

@@ -2,14 +2,19 @@
 
 use std::fmt;
 use std::ops::Deref;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use serde::Serialize;
 use tracing::Span;
 
 use super::claim::{Claimed, Settled};
 use super::headers::{self, Headers};
+use super::item::Item;
+use super::state::Successors;
 use crate::error::Error;
 use crate::session::Grant;
+use crate::sync::lock;
 use crate::visible::Visible;
 
 /// One attempt at an item, for a handler of [`WorkSet::run`](super::WorkSet::run).
@@ -21,6 +26,8 @@ pub struct Attempt<T> {
     claimed: Claimed,
     item: T,
     span: Span,
+    /// The runner takes these when the handler has succeeded.
+    pub(super) successors: Arc<Mutex<Successors>>,
 }
 
 impl<T> Attempt<T> {
@@ -33,7 +40,7 @@ impl<T> Attempt<T> {
             token = %claimed.grant.token(),
             outcome = tracing::field::Empty,
         );
-        Self { claimed, item, span }
+        Self { claimed, item, span, successors: Arc::default() }
     }
 
     /// The id of the item.
@@ -89,6 +96,24 @@ impl<T> Attempt<T> {
     #[must_use]
     pub fn grant(&self) -> Grant {
         self.claimed.grant.clone()
+    }
+
+    /// Adds `next` to the work-set in the transaction that completes this item. If this attempt
+    /// ends in any other way, nothing is added.
+    ///
+    /// Several calls add up. See [`Claim::complete_and_add`](super::Claim::complete_and_add) for
+    /// the guarantee, and the guide for [an example](crate::guide::work_sets#adding-the-next-items).
+    ///
+    /// # Errors
+    /// `TooLarge` or `InvalidInput`, as in `complete_and_add`. No item of this call is added then.
+    pub fn add_on_completion(&self, next: impl IntoIterator<Item = Item<T>>) -> Result<(), Error>
+    where
+        T: Serialize,
+    {
+        let shared = self.claimed.engine.shared();
+        // The iterator and `Serialize` are code of the service, which must not run under the lock.
+        let records: Vec<_> = next.into_iter().map(|item| item.to_record(shared)).collect();
+        lock(&self.successors).extend(&self.claimed.id, records, shared.capabilities())
     }
 
     /// Moves the deadline, as [`Claim::extend`](super::Claim::extend) does.

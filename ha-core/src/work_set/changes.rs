@@ -29,7 +29,7 @@ impl<T: Serialize> WorkSet<T> {
     /// # Cancel safety
     /// The change goes on in the background.
     pub async fn replace(&self, item: Item<T>) -> Result<Replaced, Error> {
-        let (id, record) = self.record_of(&item)?;
+        let (id, record) = item.to_record(self.engine.shared())?;
         Ok(match self.edit_one("replace item", id, Edit::Replace(record)).await? {
             None => Replaced::Added,
             Some(Status::Ready) => Replaced::Waiting,

@@ -12,8 +12,9 @@ use serde::de::DeserializeOwned;
 
 use super::failure::Failure;
 use super::headers::{self, Headers};
+use super::item::Item;
 use super::options::Policy;
-use super::state::{Attempts, Ending, Request, State, Verdict};
+use super::state::{Attempts, Ending, Request, State, Successors, Verdict};
 use super::{driver, encode};
 use crate::contain::contain;
 use crate::defects::{Bug, planted};
@@ -115,10 +116,41 @@ impl<T> Claim<T> {
     /// # Cancel safety
     /// The completion goes on in the background.
     pub async fn complete<R: Serialize + ?Sized>(&self, result: &R) -> Result<Settled, Error> {
-        let result = encode(&mut BytesMut::new(), "complete item", self.id(), result)?;
-        let settled = self.settle("complete item", Verdict::Complete(result)).await?;
-        self.ticket.end_grant();
-        Ok(settled)
+        self.finish(result, Successors::default()).await
+    }
+
+    /// Completes the item and adds `next` to its work-set, in one transaction.
+    ///
+    /// A handler of [`run`](super::WorkSet::run) has
+    /// [`add_on_completion`](super::Attempt::add_on_completion) for this. The guide shows
+    /// [chains, forks and joins](crate::guide::work_sets#adding-the-next-items).
+    ///
+    /// # Guarantees
+    /// The items are added if and only if this completion is applied, whatever crashes. As in
+    /// [`add_all`](super::WorkSet::add_all), an item whose id exists is skipped.
+    ///
+    /// # Errors
+    /// Those of [`complete`](Self::complete). After one of the following, nothing was done and the
+    /// claim is still held:
+    /// * `TooLarge` above [`NEXT_ITEMS`](super::WorkSet::NEXT_ITEMS) or
+    ///   [`NEXT_BYTES`](super::WorkSet::NEXT_BYTES).
+    /// * `InvalidInput` for an item with the id of this one.
+    /// * Either kind for an item that `add_all` would refuse.
+    ///
+    /// # Cancel safety
+    /// The completion goes on in the background, with the additions.
+    pub async fn complete_and_add<R: Serialize + ?Sized>(
+        &self,
+        result: &R,
+        next: impl IntoIterator<Item = Item<T>>,
+    ) -> Result<Settled, Error>
+    where
+        T: Serialize,
+    {
+        let (shared, mut successors) = (self.ticket.engine.shared(), Successors::default());
+        let records = next.into_iter().map(|item| item.to_record(shared));
+        successors.extend(&self.ticket.id, records, shared.capabilities())?;
+        self.finish(result, successors).await
     }
 
     /// Records a failed attempt. The item comes again after its [back-off](super::Retry), or
@@ -185,6 +217,13 @@ impl<T> Claim<T> {
     /// The deadline may or may not be moved.
     pub async fn extend(&self, span: Duration) -> Result<Settled, Error> {
         self.ticket.extend(span).await
+    }
+
+    async fn finish<R: Serialize + ?Sized>(&self, result: &R, next: Successors) -> Result<Settled, Error> {
+        let result = encode(&mut BytesMut::new(), "complete item", self.id(), result)?;
+        let settled = self.settle("complete item", Verdict::Complete(result, next)).await?;
+        self.ticket.end_grant();
+        Ok(settled)
     }
 
     async fn give_up(self, operation: &'static str, verdict: Verdict) -> Result<Settled, Error> {

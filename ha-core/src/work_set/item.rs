@@ -4,13 +4,18 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::time::{Duration, SystemTime};
 
+use bytes::BytesMut;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::claim::Recorded;
+use super::encode;
 use super::headers::{self, Headers};
 use super::history::PastAttempt;
 use super::record::{Record, Stage, Tally};
 use crate::error::{Error, ErrorKind};
+use crate::names::Name;
+use crate::session::Shared;
 use crate::spi::Entry;
 use crate::time::Timestamp;
 
@@ -80,6 +85,19 @@ impl<T> Item<T> {
     /// Sets several [headers](Self::header).
     pub fn headers(self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
         headers.into_iter().fold(self, |item, (name, value)| item.header(name, value))
+    }
+}
+
+impl<T: Serialize> Item<T> {
+    /// The id, and the item as it is stored. A delay begins now.
+    pub(super) fn to_record(&self, shared: &Shared) -> Result<(Name, Record), Error> {
+        let payload = encode(&mut BytesMut::new(), "add item", &self.id, &self.payload)?;
+        let payload = headers::append(payload, &self.headers, &self.id)?;
+        let due = match self.start {
+            Start::Now => 0,
+            start => start.due(shared.runtime().wall_clock()),
+        };
+        Ok((Name::parse(&self.id)?, Record::ready(self.priority, due, payload)))
     }
 }
 
@@ -237,7 +255,7 @@ impl<T> fmt::Debug for Seen<T> {
 }
 
 /// How many items are in each state.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Stats {
     /// The items that can be claimed, now or once they are due. With delayed items this is no

@@ -81,11 +81,10 @@ use crate::store::Watch;
 use crate::view::View;
 use claim::Ticket;
 use driver::WorkSetCallers;
-use item::Start;
 use lists::List;
 use options::Policy;
 use record::{Keys, Record, Stage};
-use state::{Ending, Request, State, Verdict, Want};
+use state::{Ending, Request, State, Successors, Verdict, Want};
 
 /// Completes each job once, by the worker that claims it first, with retries and dead letters.
 ///
@@ -148,6 +147,12 @@ impl<T> WorkSet<T> {
 
     /// The largest size of the headers of an item, in bytes of JSON.
     pub const HEADER_BYTES: usize = headers::HEADER_BYTES;
+
+    /// The most items that [one completion adds](Claim::complete_and_add).
+    pub const NEXT_ITEMS: usize = Successors::ITEMS_MAX;
+
+    /// The largest size of the payloads and headers of those items together, in bytes of JSON.
+    pub const NEXT_BYTES: usize = Successors::BYTES_MAX;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
         let state = || State::new(name.clone(), shared.identity().node.clone(), shared.capabilities());
@@ -226,7 +231,7 @@ impl<T: Serialize> WorkSet<T> {
     /// # Cancel safety
     /// As [`add_all`](Self::add_all).
     pub async fn add(&self, id: &str, payload: &T) -> Result<Added, Error> {
-        let added = self.add_records(vec![self.record_of(&Item::new(id, payload))?]).await?;
+        let added = self.add_records(vec![Item::new(id, payload).to_record(self.engine.shared())?]).await?;
         added.into_iter().next().ok_or_else(|| closed("add items", self.name()))
     }
 
@@ -251,18 +256,9 @@ impl<T: Serialize> WorkSet<T> {
     /// # Cancel safety
     /// The addition goes on in the background.
     pub async fn add_all(&self, items: impl IntoIterator<Item = Item<T>>) -> Result<Vec<Added>, Error> {
-        let records = items.into_iter().map(|item| self.record_of(&item)).collect::<Result<Vec<_>, _>>()?;
+        let records = items.into_iter().map(|item| item.to_record(self.engine.shared()));
+        let records = records.collect::<Result<Vec<_>, _>>()?;
         self.add_records(records).await
-    }
-
-    fn record_of(&self, item: &Item<impl Serialize>) -> Result<(Name, Record), Error> {
-        let payload = encode(&mut BytesMut::new(), "add item", &item.id, &item.payload)?;
-        let payload = headers::append(payload, &item.headers, &item.id)?;
-        let due = match item.start {
-            Start::Now => 0,
-            start => start.due(self.engine.shared().runtime().wall_clock()),
-        };
-        Ok((Name::parse(&item.id)?, Record::ready(item.priority, due, payload)))
     }
 
     async fn add_records(&self, items: Vec<(Name, Record)>) -> Result<Vec<Added>, Error> {
@@ -401,7 +397,7 @@ impl<T> WorkSet<T> {
             match one {
                 Ok((ticket, result)) => {
                     tickets.push(ticket);
-                    endings.push(ticket.ending(Verdict::Complete(result)));
+                    endings.push(ticket.ending(Verdict::Complete(result, Successors::default())));
                     refusals.push(None);
                 }
                 Err(error) => refusals.push(Some(error)),

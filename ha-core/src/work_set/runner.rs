@@ -9,6 +9,7 @@
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -20,7 +21,7 @@ use serde::de::DeserializeOwned;
 use tracing::{Instrument, Span};
 
 use super::claim::Ticket;
-use super::state::{Request, Verdict};
+use super::state::{Request, Successors, Verdict};
 use super::{Attempt, Failure, WorkSet, encode};
 use crate::contain::{Contained, Panic, contain};
 use crate::defects::{Bug, planted};
@@ -29,6 +30,7 @@ use crate::log;
 use crate::runtime::BoxFuture;
 use crate::session::commands::Restraint;
 use crate::session::{AttemptMeters, LossReason, guarded};
+use crate::sync::lock;
 
 /// The operation in errors.
 const RUN: &str = "run work-set";
@@ -101,9 +103,9 @@ impl<T: DeserializeOwned> WorkSet<T> {
                 while running.len() < concurrency
                     && let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx)
                 {
-                    let span = attempt.span().clone();
+                    let (span, successors) = (attempt.span().clone(), Arc::clone(&attempt.successors));
                     let begun = contain(|| handler.call(attempt)).map(Contained::new);
-                    running.push(finish(begun, ticket, span.clone(), meters).instrument(span));
+                    running.push(finish(begun, ticket, successors, span.clone(), meters).instrument(span));
                 }
                 let before = ended.len();
                 while let Poll::Ready(Some(one)) = running.poll_next_unpin(cx) {
@@ -302,6 +304,7 @@ impl<T> Drop for Runner<T> {
 async fn finish<R: Serialize>(
     begun: Result<Contained<impl Future<Output = Result<R, Failure>> + Send>, Panic>,
     ticket: Ticket,
+    successors: Arc<Mutex<Successors>>,
     span: Span,
     meters: &AttemptMeters,
 ) -> (Ticket, Verdict) {
@@ -320,7 +323,7 @@ async fn finish<R: Serialize>(
         guarded(&ticket.grant, work).await
     };
     let (verdict, outcome) = match ended {
-        Some(Ok(result)) => (Verdict::Complete(result), "completed"),
+        Some(Ok(result)) => (Verdict::Complete(result, std::mem::take(&mut lock(&successors))), "completed"),
         Some(Err(failure)) => {
             let outcome = failure.report();
             (failure.into_verdict(ticket.engine.shared().runtime().wall_clock()), outcome)

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
-from typing import Any, Literal, Optional, Union
+from typing import Any, Literal, Optional, Union, cast
 from uuid import UUID
 
 from . import _native
@@ -184,6 +184,18 @@ class Attempt(Grant[M]):
             raise PermanentFailure(f"its payload cannot be read: {error}") from error
         return self._decoded[0]
 
+    def add_on_completion(self, items: Iterable[Item]) -> None:
+        """Adds items to the work-set in the transaction that completes this one.
+
+        So a crash neither loses nor doubles them, and an attempt that fails adds nothing. An id
+        that exists is skipped. Several calls add up, to at most 50 items with 256 KiB together.
+        Above that a handler gets an error here, and a `Claim` when it is completed.
+        """
+        self._add_next([item._to_native() for item in items])
+
+    def _add_next(self, items: list[dict[str, object]]) -> None:
+        cast(_native.Outcome, self._extender).add_on_completion(items)
+
     @waits
     async def extend(self, deadline: Duration) -> None:
         """Sets the deadline to this long from now. Raises `Lost` if the claim has ended."""
@@ -207,6 +219,7 @@ class Claim(Attempt[M]):
     def __init__(self, parent: Handle[M], guard: _native.Guard, facts: tuple[Any, ...]) -> None:
         super().__init__(parent, guard, facts, guard)
         self._is_settled = False
+        self._next: list[dict[str, object]] = []
 
     @waits
     async def complete(self, result: object = None) -> None:
@@ -224,8 +237,13 @@ class Claim(Attempt[M]):
         else:
             await self._fail(failure_of(reason))
 
+    def _add_next(self, items: list[dict[str, object]]) -> None:
+        if self._is_settled:
+            raise RuntimeError(f"{self._subject} is settled; add the items before you complete it")
+        self._next += items
+
     async def _complete(self, result: object) -> None:
-        await self._apply(self._guard.complete(to_json(result)))
+        await self._apply(self._guard.complete(to_json(result), self._next))
         self._is_settled = True
 
     async def _fail(self, failure: dict[str, object]) -> None:

@@ -136,13 +136,18 @@ class WorkSet(Handle[M]):
         """Completes claims with their results, in as few requests as possible.
 
         Returns for each whether it was still held. After `Unavailable`, call it again with those
-        that are still valid.
+        that are still valid. A claim that adds items takes a request of its own.
         """
-        done = [(claim._guard, to_json(result)) for claim, result in results.items()]
-        applied: list[bool] = await self._call(self._set.complete_all(done))
-        for claim, is_applied in zip(results, applied):
-            claim._is_settled |= is_applied
-        return applied
+        texts = {claim: to_json(result) for claim, result in results.items()}
+        plain = [claim for claim in texts if not claim._next]
+        done = [(claim._guard, texts[claim]) for claim in plain]
+        applied = dict(zip(plain, await self._call(self._set.complete_all(done))))
+        for claim in plain:
+            claim._is_settled |= applied[claim]
+        for claim in filter(lambda claim: claim._next, texts):
+            applied[claim] = await self._call(claim._guard.complete(texts[claim], claim._next))
+            claim._is_settled |= applied[claim]
+        return [applied[claim] for claim in texts]
 
     @waits
     async def extend_all(self, claims: Iterable[Claim[M]], deadline: Duration) -> list[bool]:

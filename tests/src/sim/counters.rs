@@ -119,6 +119,8 @@ counters! {
     PartitionsDeleted = "deletions of all partitions",
     /// An item was completed.
     Completed = "items completed",
+    /// A completion added the next items, or found them there.
+    Succeeded = "completions with successors",
     /// An item became a dead letter.
     DeadLetter = "dead letters",
     /// The dispatcher woke an idle worker by deleting its entry.

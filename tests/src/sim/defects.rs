@@ -213,6 +213,7 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::StaleIsApplied
         | Bug::ForgottenClaimsKept
         | Bug::PutOffUnlisted
+        | Bug::SuccessorsDroppedAtConflict
         | Bug::DueItemsLast
         | Bug::ForgottenSlotsKept
         | Bug::DroppedSlotKept => Some(Subject::Work),

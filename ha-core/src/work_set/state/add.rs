@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::retention::{Cleaner, longest_retention, read_recent_lists};
+use super::retention::{Cleaner, has_expired, longest_retention, read_recent_lists};
 use super::txn::{Position, found_items, millis, read_items};
 use super::workers::OwnWrites;
 use super::{Core, Delivery, Outputs, Purpose, Reply, pop_if, session_lost};
@@ -169,9 +169,7 @@ impl Adder {
             let Some((stamp, record)) = found.get(id).filter(|_| !progress.is_final()) else { continue };
             *progress = match record.stage {
                 Stage::Done { .. } if planted(Bug::DoneBegunAnew) => Progress::Expired(stamp.clone()),
-                Stage::Done { at, until, .. } if until.unwrap_or(retention.end(at)) < now => {
-                    Progress::Expired(stamp.clone())
-                }
+                _ if has_expired(record, retention, now) => Progress::Expired(stamp.clone()),
                 _ => Progress::Exists(record.clone()),
             };
         }

@@ -34,6 +34,7 @@
 //!
 //! | part | its job, besides the five above |
 //! |---|---|
+//! | [`successors`] | adds the items that follow a completion, on behalf of `settle` |
 //! | [`extend`] | moves the deadlines of claims |
 //! | [`edit`] | replaces, postpones, cancels, redrives and removes items |
 //! | [`cancel`] | ends the claims of items that were cancelled or removed |
@@ -66,6 +67,7 @@ mod retention;
 mod settle;
 mod shares;
 mod sort;
+mod successors;
 mod take;
 #[cfg(test)]
 mod tests;
@@ -94,6 +96,7 @@ use rescue::Rescuer;
 use retention::Cleaner;
 use settle::Settler;
 pub(super) use settle::{Ending, Verdict};
+pub(super) use successors::Successors;
 use txn::{Draft, Limits};
 use workers::{Joining, Workers};
 
@@ -492,7 +495,7 @@ impl State {
             }
             Purpose::Settle(step) => {
                 claimer.throttle.on_settled();
-                settler.on_reply(step, reply, core, cleaner, context.now, out);
+                settler.on_reply(step, reply, core, cleaner, context, out);
             }
             Purpose::SettleAndTake(step) => {
                 let (of_settler, of_claimer) = reply.split();

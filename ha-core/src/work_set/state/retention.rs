@@ -24,7 +24,7 @@ use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
 use crate::work_set::lists::{List, behind_time, retention_of, time_of};
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Keys, Stage, Tally};
+use crate::work_set::record::{Keys, Record, Stage, Tally};
 
 /// The number of lists in a page.
 const LISTS: usize = 8;
@@ -261,4 +261,9 @@ pub(super) fn read_recent_lists(txn: Txn, keys: &Keys, context: &Context<'_>) ->
 /// The longest retention in the names of these lists.
 pub(super) fn longest_retention(lists: &Listing) -> Option<Retention> {
     lists.entries().iter().filter_map(|entry| retention_of(entry.key().name())).reduce(Retention::or_longer)
+}
+
+/// Whether the id of `record` may be added again. `retention` applies to an item that stores none.
+pub(super) fn has_expired(record: &Record, retention: Retention, now: u64) -> bool {
+    matches!(record.stage, Stage::Done { at, until, .. } if until.unwrap_or(retention.end(at)) < now)
 }

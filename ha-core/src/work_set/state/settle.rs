@@ -12,7 +12,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use bytes::Bytes;
 
 use super::held::{Held, Holdings};
-use super::retention::Cleaner;
+use super::retention::{Cleaner, longest_retention, read_recent_lists};
+use super::successors::Successors;
 use super::take::Settling;
 use super::txn::{Draft, Items, Position, found_items, millis, read_items};
 use super::workers::OwnWrites;
@@ -22,7 +23,7 @@ use crate::engine::{Context, Output, SAMPLE, invariant};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::session::LossReason;
-use crate::spi::{Conflict, Txn};
+use crate::spi::{Committed, Conflict, Txn};
 use crate::time::Instant;
 use crate::work_set::claim::{Recorded, Settled};
 use crate::work_set::history::{AttemptEnd, Occasion};
@@ -42,8 +43,8 @@ pub(in crate::work_set) struct Ending {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::work_set) enum Verdict {
-    /// The item is done, with this result.
-    Complete(Bytes),
+    /// The item is done, with this result. Its successors are added.
+    Complete(Bytes, Successors),
     /// The attempt has failed for this reason. The item is retried, unless it has failed too often.
     Fail(String),
     /// The item is a dead letter for this reason.
@@ -80,7 +81,7 @@ impl Verdict {
             before = before.noting(occasion, end, reason);
         }
         match self {
-            Self::Complete(result) => {
+            Self::Complete(result, _) => {
                 let stage = Stage::Done { at: now, token: held.token, until: Some(retention.end(now)) };
                 Record { stage, payload: result, ..before }
             }
@@ -108,7 +109,7 @@ impl Verdict {
             Self::Fail(reason) | Self::Bury(reason) => Some((AttemptEnd::Failed, reason)),
             Self::Postpone { reason, .. } => Some((AttemptEnd::Postponed, reason)),
             Self::Overdue => Some((AttemptEnd::Abandoned, "the claim was not settled before its deadline")),
-            Self::Complete(_) | Self::Release => None,
+            Self::Complete(..) | Self::Release => None,
         }
     }
 
@@ -151,7 +152,25 @@ impl Settlement {
     }
 
     fn is_completion(&self) -> bool {
-        matches!(self.verdict, Verdict::Complete(_))
+        matches!(self.verdict, Verdict::Complete(..))
+    }
+
+    /// The items that it adds, if there are any.
+    fn successors(&self) -> Option<&Successors> {
+        let Verdict::Complete(_, successors) = &self.verdict else { return None };
+        (successors.len() > 0).then_some(successors)
+    }
+
+    fn successors_mut(&mut self) -> Option<&mut Successors> {
+        let Verdict::Complete(_, successors) = &mut self.verdict else { return None };
+        (successors.len() > 0).then_some(successors)
+    }
+
+    /// Whether both name the same item, which a transaction can write only once.
+    fn overlaps(&self, other: &Self) -> bool {
+        let adds = |one: &Self, id| one.successors().is_some_and(|successors| successors.contains(id));
+        let mut successors = self.successors().into_iter().flat_map(Successors::ids);
+        adds(other, &self.id) || successors.any(|id| *id == other.id || adds(other, id))
     }
 }
 
@@ -167,6 +186,8 @@ pub(super) enum Step {
     Write { settlements: Vec<Settlement>, own: OwnWrites },
     /// Reads the items of claims that have ended.
     Read(Vec<Settlement>),
+    /// Reads which successors of these completions exist.
+    ReadSuccessors(Vec<Settlement>),
 }
 
 impl Settler {
@@ -294,7 +315,8 @@ impl Settler {
         if self.queue.is_empty() {
             return false;
         }
-        let Some((step, txn)) = self.write(core, context).or_else(|| self.read(core)) else { return false };
+        let request = self.read_successors(core, context).or_else(|| self.write(core, context));
+        let Some((step, txn)) = request.or_else(|| self.read(core)) else { return false };
         core.send(Purpose::Settle(step), txn, out);
         true
     }
@@ -309,13 +331,15 @@ impl Settler {
     /// Like [`write`](Self::write), for a transaction that also has a take.
     ///
     /// Returns `None` while a caller waits for a result. Its call must not fail for a reason that
-    /// concerns only the take, such as a hold.
+    /// concerns only the take, such as a hold. A completion with successors goes alone too, so that
+    /// the take finds them.
     pub(super) fn write_beside_take(
         &mut self,
         core: &Core,
         context: &Context<'_>,
     ) -> Option<(Step, Settling)> {
-        if self.queue.is_empty() || !self.calls.is_empty() || self.has_failed {
+        let has_successors = self.queue.iter().any(|settlement| settlement.successors().is_some());
+        if self.queue.is_empty() || !self.calls.is_empty() || self.has_failed || has_successors {
             return None;
         }
         let (settlements, mut draft) = self.draft(core, context)?;
@@ -336,7 +360,7 @@ impl Settler {
         draft.reserve(count);
         let (mut settlements, mut claims) = (Vec::with_capacity(count), BTreeSet::new());
         let mut ending_by_list: BTreeMap<&Name, usize> = BTreeMap::new();
-        let mut postponed = VecDeque::new();
+        let (mut postponed, mut has_successors) = (VecDeque::new(), false);
         for mut settlement in std::mem::take(&mut self.queue) {
             let Some(held) = core.held.get(settlement.claim) else {
                 self.queue.push_back(settlement);
@@ -346,14 +370,21 @@ impl Settler {
             settlement.policy = held.policy;
             let (record, position) =
                 (settlement.verdict.apply(held, occasion), settlement.verdict.position(held));
-            let is_full = settlements.len() >= core.limits.batch
-                || !draft.fits(&record, position, ending_by_list.len() + 1);
             // A second verdict on a claim waits for the result of the first.
-            if is_full || !claims.insert(settlement.claim) {
+            let may_join = claims.insert(settlement.claim) && settlements.len() < core.limits.batch;
+            let (successors, lists) = (settlement.successors(), ending_by_list.len() + 1);
+            let fits = match successors {
+                Some(successors) => draft.fits_with(&record, successors, lists),
+                None => draft.fits(&record, position, lists),
+            };
+            has_successors |= successors.is_some();
+            if !(may_join && fits) || (has_successors && settlements.iter().any(|it| settlement.overlaps(it)))
+            {
                 postponed.push_back(settlement);
                 continue;
             }
             write_item(&mut draft, held, &record, position);
+            successors.inspect(|successors| successors.write(&mut draft));
             *ending_by_list.entry(&held.list).or_default() += 1;
             settlement.token = Some(held.token);
             settlements.push(settlement);
@@ -367,10 +398,30 @@ impl Settler {
             if list.open.is_some_and(|open| open <= ending) {
                 draft.delete(&list.stamp);
             } else {
-                draft.require_list(&list.stamp);
+                draft.require_held(&list.stamp);
             }
         }
         Some((settlements, draft))
+    }
+
+    /// Builds the request that reads the successors whose write had a conflict.
+    fn read_successors(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+        let (mut settlements, mut ids) = (Vec::new(), BTreeSet::new());
+        while let Some(at) =
+            self.queue.iter().position(|it| it.successors().is_some_and(Successors::must_read))
+        {
+            let successors = self.queue[at].successors()?;
+            if !ids.is_empty() && ids.len() + successors.len() > core.limits.items {
+                break;
+            }
+            ids.extend(successors.ids().cloned());
+            settlements.extend(self.queue.remove(at));
+        }
+        if settlements.is_empty() {
+            return None;
+        }
+        let txn = read_recent_lists(read_items(Txn::new(), &core.keys, &ids), &core.keys, context);
+        Some((Step::ReadSuccessors(settlements), txn))
     }
 
     /// Builds the request that reads the items of claims that have ended.
@@ -399,9 +450,10 @@ impl Settler {
         reply: Reply,
         core: &mut Core,
         cleaner: &mut Cleaner,
-        now: Instant,
+        context: &Context<'_>,
         out: &mut Outputs,
     ) {
+        let now = context.now;
         self.has_failed = matches!(reply, Reply::Failed(_));
         match (step, reply) {
             (Step::Write { settlements, own }, Reply::Committed(committed)) => {
@@ -416,7 +468,7 @@ impl Settler {
             (Step::Write { settlements, .. }, Reply::Conflict(conflict)) => {
                 self.on_conflict(settlements, &conflict, core, out);
             }
-            (Step::Write { settlements, .. }, Reply::Failed(error)) => {
+            (Step::Write { settlements, .. } | Step::ReadSuccessors(settlements), Reply::Failed(error)) => {
                 self.on_write_failed(settlements, &error, out);
             }
             (Step::Write { mut settlements, .. }, Reply::Stale) => {
@@ -434,17 +486,27 @@ impl Settler {
             (Step::Read(settlements), Reply::Committed(committed)) => {
                 self.on_read(settlements, &found_items(committed), core, out);
             }
-            (Step::Read(_), Reply::Conflict(_)) => core.back_off(now),
+            (Step::ReadSuccessors(settlements), Reply::Committed(committed)) => {
+                self.on_successors_read(settlements, committed, millis(context.wall));
+            }
+            (Step::Read(settlements) | Step::ReadSuccessors(settlements), Reply::Conflict(_)) => {
+                core.back_off(now);
+                self.requeue(settlements);
+            }
             (Step::Read(settlements), Reply::Failed(error)) => self.on_read_failed(settlements, &error, out),
-            (Step::Read(settlements), Reply::Stale) => self.requeue(settlements),
-            (Step::Read(settlements), Reply::SessionLost) => self.queue.extend(settlements),
+            (
+                Step::Read(settlements) | Step::ReadSuccessors(settlements),
+                Reply::Stale | Reply::SessionLost,
+            ) => {
+                self.requeue(settlements);
+            }
         }
     }
 
     /// Drops the claims whose item or list has changed, and tries the others again.
     fn on_conflict(
         &mut self,
-        settlements: Vec<Settlement>,
+        mut settlements: Vec<Settlement>,
         conflict: &Conflict,
         core: &mut Core,
         out: &mut Outputs,
@@ -453,6 +515,24 @@ impl Settler {
         for key in conflict.keys.iter().filter(|key| *key.collection() == core.keys.items) {
             if let Some(settlement) = settlements.iter().find(|settlement| settlement.id == *key.name()) {
                 core.held.on_item_changed(settlement.claim);
+            } else {
+                // The key is that of a successor, and a conflict need not name all of them.
+                settlements
+                    .iter_mut()
+                    .filter_map(Settlement::successors_mut)
+                    .for_each(Successors::on_conflict);
+            }
+        }
+        self.requeue(settlements);
+    }
+
+    fn on_successors_read(&mut self, mut settlements: Vec<Settlement>, mut committed: Committed, now: u64) {
+        let of_workers = committed.reads.pop().as_ref().and_then(longest_retention);
+        let found = found_items(committed);
+        for settlement in &mut settlements {
+            let own = settlement.policy.retention;
+            if let Some(successors) = settlement.successors_mut() {
+                successors.on_read(&found, of_workers.map_or(own, |it| it.or_longer(own)), now);
             }
         }
         self.requeue(settlements);

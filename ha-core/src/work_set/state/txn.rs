@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::successors::Successors;
 use super::workers::{Me, OwnWrites};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
@@ -49,6 +50,11 @@ impl Limits {
         let batch = if steps >= Self::LARGE_BATCH + 2 * Self::LISTS { Self::LARGE_BATCH } else { items };
         // Half a megabyte is well below the limits of the servers.
         Self { steps, items, batch, bytes: 512 * 1024 }
+    }
+
+    /// How many new items fit beside one completed item, if each needs a list of its own.
+    pub(super) fn successors(self) -> usize {
+        self.steps.saturating_sub(1 + Self::LISTS) / 2
     }
 }
 
@@ -169,6 +175,15 @@ impl<'a> Draft<'a> {
         self.is_empty() || (has_room && steps <= self.limits.steps && bytes <= self.limits.bytes)
     }
 
+    /// Whether a completion with `result` and its successors leave room for `more` steps. The first
+    /// write always fits.
+    pub(super) fn fits_with(&self, result: &Record<&[u8]>, successors: &Successors, more: usize) -> bool {
+        let longest = self.lists.values().map(|(_, list)| list.ids.len()).max().unwrap_or(0);
+        let has_room = longest + successors.len() <= self.limits.items
+            && self.bytes + result.size() + successors.bytes() <= self.limits.bytes;
+        self.is_empty() || (has_room && self.fits(result, Position::Last, more + 2 * successors.len()))
+    }
+
     // Items ---------------------------------------------------------------------------------------
 
     pub(super) fn create_item(&mut self, id: &Name, record: &Record) {
@@ -244,9 +259,9 @@ impl<'a> Draft<'a> {
         (name, self.txn.operations().len() - 1)
     }
 
-    /// Requires a claim list to exist. It may have changed.
-    pub(super) fn require_list(&mut self, list: &Stamp) {
-        self.edit(|txn| txn.held(list.clone()));
+    /// Requires an entry to exist. It may have changed.
+    pub(super) fn require_held(&mut self, stamp: &Stamp) {
+        self.edit(|txn| txn.held(stamp.clone()));
         self.steps += 1;
     }
 

@@ -20,6 +20,7 @@
 //! | [`runner`] | `work_set_runner::` | how handlers begin and end |
 //! | [`batching`] | `work_set_batching::` | the requests of a busy runner, and prefetching |
 //! | [`changes`] | `work_set_changes::` | replacing, postponing, cancelling and awaiting an item |
+//! | [`successors`] | `work_set_successors::` | completions that add the next items |
 //! | [`headers`] | `work_set_headers::` | the headers of an item |
 //! | [`limits`] | `work_set_limits::` | limits on running items and on their rate |
 //! | [`ending`] | `work_set_ending::` | the retention of dead letters, and deleting a work-set |
@@ -42,6 +43,7 @@ pub(super) mod rollback;
 pub(super) mod runner;
 pub(super) mod settling;
 pub(super) mod slots;
+pub(super) mod successors;
 pub(super) mod takes;
 pub(super) mod waiting;
 

@@ -38,6 +38,8 @@ pub(crate) struct Items {
     /// The latest state of each item that exists.
     known: Mutex<BTreeMap<String, Known>>,
     overtaking: Mutex<Overtaking>,
+    /// The ids that completions add, by the id of the item and the token of its claim.
+    successors: Mutex<BTreeMap<(String, u64), Vec<u64>>>,
 }
 
 /// The state of an item since the revision `since`.
@@ -59,11 +61,23 @@ impl Default for Items {
             idle: of(IDLE),
             known: Mutex::default(),
             overtaking: Mutex::default(),
+            successors: Mutex::default(),
         }
     }
 }
 
 impl Items {
+    /// Notes that the claim of `id` with this token adds `next` when it completes the item.
+    pub(crate) fn expect_successors(&self, id: &str, token: u64, next: &[u64]) {
+        if !next.is_empty() {
+            self.successors().insert((id.to_owned(), token), next.to_vec());
+        }
+    }
+
+    fn successors(&self) -> MutexGuard<'_, BTreeMap<(String, u64), Vec<u64>>> {
+        self.successors.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn known(&self) -> MutexGuard<'_, BTreeMap<String, Known>> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -105,6 +119,11 @@ impl CommitObserver for ItemObserver {
                     .violation(format!("item {id:?} has a value that the recorder cannot decode")),
             }
         }
+        for operation in operations.iter().filter(of_items) {
+            if let Operation::Update { stamp, value } = operation {
+                cluster.check_successors(stamp.key().name().as_str(), value);
+            }
+        }
     }
 }
 
@@ -122,6 +141,18 @@ impl Cluster {
         };
         self.count(before.map(|known| known.stage), stage);
         self.recorder.filed(name, session.map(ToString::to_string), stage, since.as_u64());
+    }
+
+    /// Checks that all successors of an item exist at the commit that completes it with `value`.
+    fn check_successors(&self, id: &str, value: &[u8]) {
+        let is_done = item_in(value).is_some_and(|(stage, _)| stage == Stage::Done);
+        let Some(token) = Numbers(value).nth(7).filter(|_| is_done) else { return };
+        let Some(next) = self.items.successors().get(&(id.to_owned(), token)).cloned() else { return };
+        self.counters.add(Counter::Succeeded);
+        for next in next.iter().filter(|next| !self.items.known().contains_key(&format!("{SET}/{next}"))) {
+            self.recorder
+                .violation(format!("successors: item {id} was completed without adding item {next}"));
+        }
     }
 
     /// `session` claimed these items, each from a list. An item that was added again since has

@@ -33,6 +33,8 @@ pub(crate) struct Options {
     /// Whether the queue never empties. The nodes then have few callers, which give most items
     /// back.
     pub(crate) has_backlog: bool,
+    /// Whether completions add further items.
+    has_chains: bool,
 }
 
 impl Options {
@@ -46,6 +48,7 @@ impl Options {
             deadline: draw.is_multiple_of(4).then(|| plan.ttl / 2),
             batch: if has_backlog { 1 } else { 1 + draw % 4 },
             has_backlog,
+            has_chains: draw % 11 < 4,
         }
     }
 
@@ -406,14 +409,24 @@ impl Handler {
     /// which identifies the claim.
     async fn complete(&self, claim: &Claim<u64>, number: u64, cancel: Cancel) {
         self.let_go(number);
+        let (token, next) = (claim.token().as_u64(), self.successors(claim));
+        self.cluster.items.expect_successors(claim.id(), token, &next);
         for _ in 0..TRIES {
-            let completed = async { [claim.complete(&claim.token().as_u64()).await] };
+            let next = next.iter().map(|id| Item::new(id.to_string(), *id));
+            let completed = async { [claim.complete_and_add(&token, next).await] };
             let answer = self.settle([number], Verdict::Complete, cancel, completed).await;
             if answer != Some(Settlement::Failed) {
                 return;
             }
             self.cluster.world.sleep(self.cluster.pause()).await;
         }
+    }
+
+    /// The ids that a completion adds. Chains end with the faults, so that the work-set drains.
+    fn successors(&self, claim: &Claim<u64>) -> Vec<u64> {
+        let has_any = self.options.has_chains && !self.cluster.is_healed();
+        let count = if has_any { claim.token().as_u64() % 4 } else { 0 };
+        (1..=count).map(|step| (claim.item() + step) % NAMES.len() as u64).collect()
     }
 
     async fn complete_together(&self, work: &WorkSet<u64>, begun: &[(u64, Claim<u64>)]) {

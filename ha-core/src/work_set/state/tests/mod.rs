@@ -17,6 +17,7 @@ use crate::time::Instant;
 use crate::work_set::Settled;
 use crate::work_set::options::Policy;
 use crate::work_set::record::Record;
+use crate::work_set::state::Successors;
 
 /// A number that no caller has.
 const NO_CALLER: u64 = u64::MAX;
@@ -77,7 +78,14 @@ impl Play for State {
     fn meddle(caller: u64, random: &mut Random) -> Option<(Request, bool)> {
         Some(match random.below(8) {
             0 => (Request::Edit { caller, ids: vec![item()], edit: Edit::Redrive }, true),
-            1 => (settle(NO_CALLER - caller, Some(caller), Verdict::Complete(Bytes::new())), true),
+            1 => (
+                settle(
+                    NO_CALLER - caller,
+                    Some(caller),
+                    Verdict::Complete(Bytes::new(), Successors::default()),
+                ),
+                true,
+            ),
             2 => (Request::Claim(Want { caller, limit: 1, waits: false, policy: policy() }), false),
             _ => (add(caller), true),
         })
@@ -168,7 +176,7 @@ fn what_was_asked_before_the_store_went_back_does_not_end_the_search_for_own_cla
     // requested.
     let grant = scene.grant(0);
     scene.processes[0].held.clear();
-    scene.call(0, 2, settle(grant, Some(2), Verdict::Complete(Bytes::new())));
+    scene.call(0, 2, settle(grant, Some(2), Verdict::Complete(Bytes::new(), Successors::default())));
     for _ in 0..2 {
         scene.execute(0, 0);
         scene.answer(0, 0);
@@ -201,7 +209,7 @@ fn claim_both(scene: &mut Scene<State>) -> (u64, u64) {
 }
 
 fn complete(caller: u64, claim: u64, id: Name) -> Request {
-    let verdict = Verdict::Complete(Bytes::new());
+    let verdict = Verdict::Complete(Bytes::new(), Successors::default());
     Request::Settle { caller: Some(caller), policy: policy(), endings: vec![Ending { claim, id, verdict }] }
 }
 

@@ -1,0 +1,129 @@
+//! The items that a completion adds.
+//!
+//! They are written in the transaction of the completion, so the store applies both or neither. As
+//! in [`add`](super::add), the first request creates them without reading. If an id is taken, the
+//! settler reads them all. Its next request skips those that exist, on condition that they still do.
+
+use super::retention::has_expired;
+use super::txn::{Draft, Items, Limits, Position};
+use crate::defects::{Bug, planted};
+use crate::error::{Error, ErrorKind};
+use crate::names::Name;
+use crate::spi::{Capabilities, Stamp};
+use crate::work_set::options::Retention;
+use crate::work_set::record::{Counted, Record};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(in crate::work_set) struct Successors {
+    items: Vec<Successor>,
+    /// Whether the items have to be read before the next write.
+    must_read: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Successor {
+    id: Name,
+    record: Record,
+    found: Found,
+}
+
+/// What the store had under the id of a successor, as far as this process knows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Found {
+    Nothing,
+    /// A done item whose retention is over. The successor replaces it.
+    Expired(Stamp),
+    /// An item that counts instead of the successor.
+    Item(Stamp),
+}
+
+impl Successors {
+    /// With a list for each, this many fit into a transaction on every store of the toolkit.
+    pub(in crate::work_set) const ITEMS_MAX: usize = 50;
+    /// The most bytes of their payloads and headers.
+    pub(in crate::work_set) const BYTES_MAX: usize = 256 * 1024;
+
+    /// Adds successors of the item `id`: all, or none if that fails. Of several items with one id,
+    /// the first counts.
+    pub(in crate::work_set) fn extend(
+        &mut self,
+        id: &Name,
+        items: impl IntoIterator<Item = Result<(Name, Record), Error>>,
+        capabilities: &Capabilities,
+    ) -> Result<(), Error> {
+        let error = |kind| Error::new(kind, "add items after").on(format_args!("{:?}", id.as_str()));
+        let most = Self::ITEMS_MAX.min(Limits::of(capabilities).successors());
+        let mut all = self.clone();
+        for item in items {
+            let (next, record) = item?;
+            if next == *id {
+                return Err(error(ErrorKind::InvalidInput)
+                    .because("an item cannot follow itself; use another id, or `retry_after`"));
+            }
+            if !all.contains(&next) {
+                all.items.push(Successor { id: next, record, found: Found::Nothing });
+            }
+            if all.len() > most || all.bytes() > Self::BYTES_MAX {
+                return Err(error(ErrorKind::TooLarge).because(format_args!(
+                    "a completion adds at most {most} items, with {} bytes together; add the others \
+                     before it, or let these items add them",
+                    Self::BYTES_MAX
+                )));
+            }
+        }
+        *self = all;
+        Ok(())
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.items.len()
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.items.iter().map(|item| item.record.size()).sum()
+    }
+
+    pub(super) fn ids(&self) -> impl Iterator<Item = &Name> {
+        self.items.iter().map(|item| &item.id)
+    }
+
+    pub(super) fn contains(&self, id: &Name) -> bool {
+        self.ids().any(|own| own == id)
+    }
+
+    pub(super) fn must_read(&self) -> bool {
+        self.must_read
+    }
+
+    pub(super) fn write(&self, draft: &mut Draft<'_>) {
+        for Successor { id, record, found } in &self.items {
+            match found {
+                Found::Nothing => draft.create_item(id, record),
+                Found::Expired(stamp) => {
+                    draft.update_item(stamp.clone(), Counted::Done, record, Position::Last)
+                }
+                Found::Item(stamp) => draft.require_held(stamp),
+            }
+        }
+    }
+
+    /// Some id was not as the last write expected.
+    pub(super) fn on_conflict(&mut self) {
+        if planted(Bug::SuccessorsDroppedAtConflict) {
+            self.items.clear();
+        }
+        self.must_read = true;
+    }
+
+    /// `retention` applies to a done item that stores none.
+    pub(super) fn on_read(&mut self, items: &Items, retention: Retention, now: u64) {
+        self.must_read = false;
+        for item in &mut self.items {
+            item.found = match items.get(&item.id) {
+                None => Found::Nothing,
+                Some((stamp, record)) if has_expired(record, retention, now) => Found::Expired(stamp.clone()),
+                Some((stamp, _)) => Found::Item(stamp.clone()),
+            };
+        }
+    }
+}
