@@ -6,13 +6,16 @@ use std::fs;
 use ha_conformance::servers::{Address, Program};
 use rustix::process::Signal;
 
-use crate::site::{Site, is_running};
+use crate::site::{Running, Site, is_running, text};
 
 crate::scenarios! {
     two_boxes_of_stackstorm_cover_each_hash_once on FILE,
+    published_packs_outlive_their_box_and_a_late_box_waits_for_them on FILE needs ["python3", "rsync"],
     congress_has_one_datasource_node_and_haproxy_accepts_its_engines on FILE needs ["haproxy"],
     the_example_of_the_package_and_that_of_the_pod_are_understood on FILE,
 }
+
+const STACKSTORM: &str = include_str!("../../../examples/deploy/stackstorm/st2.toml");
 
 /// Notes its id, its name, and what tells it its work.
 const STAND_IN: &str = "#!/bin/sh\necho \"$$ ${0##*/} $ST2_SENSORCONTAINER__PARTITION_PROVIDER $*\" >>$SITE/runs\nexec sleep 3600\n";
@@ -41,8 +44,9 @@ fn running(site: &Site) -> Vec<String> {
 fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
     let programs = ["timersengine", "garbagecollector", "sensorcontainer"];
     let [timers, garbage, sensors] = programs.map(|name| format!("opt/stackstorm/st2/bin/st2{name}"));
-    let file = include_str!("../../../examples/deploy/stackstorm/st2.toml");
-    install(site, file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot"]);
+    let file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/");
+    install(site, &file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot", "bin/st2-packs"]);
+    site.write("bin/st2-packs", "#!/bin/sh\nshift\nexec \"$@\"\n");
     let is_whole = || {
         let runs = running(site);
         let range = |run: &String| {
@@ -65,6 +69,66 @@ fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
     a.signal(Signal::TERM);
     assert_eq!(a.code(site), 0);
     site.wait("the take-over", is_whole);
+}
+
+/// Starts the roll-out of the recipe on a box, whose paths all lie in the folder `name`. Its
+/// stand-in for `st2ctl` waits while that folder has a file `slow`.
+fn start_packs(site: &Site, name: &str) -> Running {
+    let place = |text: &str| {
+        let text = text.replace("{box}:/var/lib/st2-packs", "$SITE/{box}/archives");
+        let folders = [
+            ("/var/lib/st2-packs", "archives"),
+            ("/opt/stackstorm/", ""),
+            ("/usr/local/bin/", ""),
+            ("/etc/hactl/", ""),
+        ];
+        folders.iter().fold(text, |text, (real, own)| text.replace(real, &format!("$SITE/{name}/{own}")))
+    };
+    let script = place(include_str!("../../../examples/deploy/stackstorm/st2-packs.py"))
+        .replace("socket.gethostname()", &format!("{name:?}"))
+        .replace(r#"["rsync""#, &format!(r#"["{}""#, Program::find("rsync").unwrap()))
+        .replace(
+            r#"["st2ctl""#,
+            &format!(r#"["sh", "-c", "while [ -e $SITE/{name}/slow ]; do sleep 0.1; done""#),
+        );
+    let table = STACKSTORM.split("\n\n").find(|table| table.starts_with("[[install]]")).unwrap();
+    fs::create_dir_all(site.path(&format!("{name}/archives"))).unwrap();
+    site.write(&format!("{name}/st2-packs"), &script);
+    site.write(&format!("{name}/st2.toml"), &place(table));
+    site.ok(&format!("chmod +x {name}/st2-packs"));
+    let running = site.start(name, &format!("hactl serve --config {name}/st2.toml"));
+    let follows =
+        || text(&site.run("hactl rollout status packs").stdout).contains(&format!("{name}/rollout"));
+    site.wait("the box follows the roll-out", follows);
+    running
+}
+
+fn published_packs_outlive_their_box_and_a_late_box_waits_for_them(site: &Site) {
+    fs::create_dir_all(site.path("source/old")).unwrap();
+    site.write("source/old/pack.yaml", "1");
+    let mut a = start_packs(site, "a");
+    let alone = site.run("a/st2-packs publish source");
+    assert!(text(&alone.stderr).contains("nothing is published"), "{alone:?}");
+
+    let _b = start_packs(site, "b");
+    site.ok("a/st2-packs publish source");
+    fs::rename(site.path("source/old"), site.path("source/new")).unwrap();
+    site.ok("a/st2-packs publish source");
+    a.signal(Signal::KILL);
+    a.status(site);
+    fs::remove_dir_all(site.path("a")).unwrap();
+    assert_eq!(
+        (site.read("b/packs/new/pack.yaml").as_str(), site.path("b/packs/old").exists()),
+        ("1", false)
+    );
+
+    fs::create_dir(site.path("c")).unwrap();
+    site.write("c/slow", "");
+    let _c = start_packs(site, "c");
+    let mut sensor = site.start("sensor", "c/st2-packs exec cp c/packs/new/pack.yaml seen");
+    site.wait_for_text("sensor.log", "waiting until this box has the current packs");
+    fs::remove_file(site.path("c/slow")).unwrap();
+    assert_eq!((sensor.code(site), site.read("seen").as_str()), (0, "1"));
 }
 
 fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site) {
