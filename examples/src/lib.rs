@@ -1,6 +1,6 @@
 //! Services that use the toolkit.
 //!
-//! * **To copy** (`src/to_copy`): [`service`] is the skeleton of a daemon, and [`daemons`] has nine
+//! * **To copy** (`src/to_copy`): [`service`] is the skeleton of a daemon, and [`daemons`] has eleven
 //!   daemons built on it.
 //! * **A first look** (`src/first_look`): short programs that show one recipe each. They use
 //!   [`fencing`], [`garbage`], [`policy`], [`rules`] and [`stand_in`].

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 
 use axum::http::Request;
 use ha_conformance::servers::{Address, Process};
-use ha_examples::daemons::ROLES;
+use ha_examples::daemons::all_roles;
 use ha_examples::daemons::stream::{Received, follow};
 use ha_examples::service::database::Change;
 use ha_examples::service::now;
@@ -79,9 +79,11 @@ async fn the_shipped_settings_start_every_daemon() {
     let flags =
         ["--config", concat!(env!("CARGO_MANIFEST_DIR"), "/deploy/one-box.toml"), "--listen", "127.0.0.1:0"];
     let variables = [format!("HA_URL={}", site.url), format!("HA_DATABASE={}", site.location)];
-    let mut daemons = ROLES.map(|role| site.launch("box-1", role, &[&variables[0], &variables[1]], &flags));
+    let folder = site.folder.path().to_str().unwrap();
+    let launch = |role| site.launch("box-1", role, &["-C", folder, &variables[0], &variables[1]], &flags);
+    let mut daemons = Vec::from_iter(all_roles().map(launch));
     let mut digests = BTreeSet::new();
-    for role in ROLES {
+    for role in all_roles() {
         let address = site.address("box-1", role).await;
         assert_eq!(site.client.get(&format!("{address}/health")).await.unwrap().0, 200);
         digests.insert(site.member("box-1", role).await.unwrap().labels["settings"].clone());

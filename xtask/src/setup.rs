@@ -166,6 +166,14 @@ const SERVERS: &[Tool] = &[
         version: &["-v"],
     },
     Tool {
+        name: "rsync",
+        package: "rsync",
+        libraries: &["libacl", "liblz4", "libpopt", "libssl", "libxxhash", "libzstd"],
+        releases: &[],
+        program: Program::Binary("usr/bin/rsync"),
+        version: &["--version"],
+    },
+    Tool {
         name: "haproxy",
         package: "haproxy",
         libraries: &["libjemalloc", "liblua", "libopentracing", "libpcre2", "libssl"],

@@ -51,6 +51,7 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
     let (program, variables, arguments): (_, &[_], &[_]) = match name {
         "burst" => ("burst", &[("HA_SOAK_LOCKS", "50000")], &[]),
         "crowd" => ("crowd", &[], &[]),
+        "deployment" => ("etcd_deployment", &[("HA_SOAK_ROUNDS", "30")], &[]),
         "failover" => ("postgres_failover", &[("HA_SOAK_ROUNDS", "50")], &[]),
         "hactl" => ("hactl_scenarios", &[("HA_SOAK", "1")], &[]),
         "local" => ("local_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),

@@ -108,6 +108,7 @@ pub(crate) const SUITES: &[Suite] = &[
             alone("policy"),
             alone("short"),
             alone("work_sets"),
+            short("take_overs"),
         ]],
     ),
     suite("console-server", &[&[all("ha_console")]]),
@@ -309,11 +310,20 @@ pub(crate) fn build(workspace: &Workspace, suites: &[Suite], tier: Tier) -> Resu
     for build in [Transport::Default, EtcdClient] {
         let runs =
             suites.iter().flat_map(|suite| suite.runs(tier)).filter(|run| run.transport.build() == build);
-        let programs: Vec<&Program> =
-            runs.map(|run| workspace.program(run.program)).collect::<Result<_, _>>()?;
+        let names = runs.flat_map(|run| with_its_binaries(run.program));
+        let programs: Vec<&Program> = names.map(|name| workspace.program(name)).collect::<Result<_, _>>()?;
         executables::build_on(build, workspace, &programs)?;
     }
     Ok(())
+}
+
+/// The program, and tests of the other packages whose binaries it starts. Cargo builds a package's
+/// binaries with its tests.
+fn with_its_binaries(program: &str) -> Vec<&str> {
+    match program {
+        "etcd_deployment" => vec![program, "hactl_scenarios", "postgres_failover"],
+        _ => vec![program],
+    }
 }
 
 /// Runs all of one program with these variables and arguments. What it misses is a failure.
@@ -323,6 +333,8 @@ pub(crate) fn soak(
     variables: &[(&str, &str)],
     arguments: &[&str],
 ) -> Result<(), Failure> {
+    let programs = with_its_binaries(program).into_iter().map(|name| workspace.program(name));
+    executables::build(workspace, &programs.collect::<Result<Vec<_>, _>>()?)?;
     let mut soak = executables::command(workspace, workspace.program(program)?)?;
     command::run(soak.args(arguments).envs([ALL, ("HA_TEST_REQUIRE", "1")]).envs(variables.iter().copied()))
 }

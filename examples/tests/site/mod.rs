@@ -1,10 +1,11 @@
 //! The fixture of the daemons' tests. A `Site` starts daemons as processes, and has their store and
 //! their database. `Outside` plays the hook and the outside jobs, `postgres` starts a database
-//! server, and `rules` is a client of the engines.
+//! server, `rules` is a client of the engines, and `users` keeps a platform busy and judges it.
 #![expect(dead_code, reason = "each test program uses a part of this")]
 
 pub(crate) mod postgres;
 pub(crate) mod rules;
+pub(crate) mod users;
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};

@@ -125,7 +125,7 @@ async fn compare_users(service: &Service) -> Result<()> {
     Ok(())
 }
 
-type Answer = Result<(StatusCode, Json<Value>), Refusal>;
+pub(super) type Answer = Result<(StatusCode, Json<Value>), Refusal>;
 
 /// An error for the client. `?` makes one with the status 503.
 pub(super) struct Refusal(pub(super) StatusCode, pub(super) anyhow::Error);
@@ -264,7 +264,7 @@ fn random_id(service: &Service) -> String {
     format!("{:011x}{:016x}", now(), service.node.runtime().random())
 }
 
-fn check(what: &str, name: &str) -> Result<(), Refusal> {
+pub(super) fn check(what: &str, name: &str) -> Result<(), Refusal> {
     check_name(what, name).map_err(|error| Refusal(StatusCode::BAD_REQUEST, error))
 }
 
@@ -289,10 +289,10 @@ pub(super) fn present(what: &str, name: &str) -> Refusal {
     Refusal(StatusCode::PRECONDITION_FAILED, anyhow!("there is a {what} {name:?} already"))
 }
 
-fn ok(body: Value) -> (StatusCode, Json<Value>) {
+pub(super) fn ok(body: Value) -> (StatusCode, Json<Value>) {
     (StatusCode::OK, Json(body))
 }
 
-fn accepted(added: u64, id: &str) -> (StatusCode, Json<Value>) {
+pub(super) fn accepted(added: u64, id: &str) -> (StatusCode, Json<Value>) {
     (if added == 0 { StatusCode::OK } else { StatusCode::ACCEPTED }, Json(json!({ "id": id })))
 }

@@ -21,7 +21,7 @@ use crate::sql;
 const COLLECTOR: &str = "collector";
 
 /// Each statement deletes up to 1,000 rows older than `$1`, so that other writers never wait long.
-const DELETIONS: [&str; 5] = [
+const DELETIONS: [&str; 6] = [
     "DELETE FROM executions WHERE seq IN \
      (SELECT seq FROM executions WHERE ended BETWEEN 1 AND $1 LIMIT 1000)",
     "DELETE FROM triggers WHERE seq IN \
@@ -29,6 +29,8 @@ const DELETIONS: [&str; 5] = [
     "DELETE FROM notifications WHERE id IN \
      (SELECT id FROM notifications WHERE at < $1 AND state <> 'pending' LIMIT 1000)",
     "DELETE FROM refusals WHERE at IN (SELECT at FROM refusals WHERE at < $1 LIMIT 1000)",
+    // Each box deletes its copy an hour after `replaced`, so the row stays for at least a day.
+    "DELETE FROM files WHERE blob IN (SELECT blob FROM files WHERE replaced BETWEEN 1 AND $1 - 86400000 LIMIT 1000)",
     // The last run of each job stays, so that the job never runs twice for the same due time.
     "DELETE FROM runs WHERE at IN (SELECT at FROM runs WHERE at < $1 LIMIT 1000)
      AND due < (SELECT max(due) FROM runs AS others WHERE others.job = runs.job)",

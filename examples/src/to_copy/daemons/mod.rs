@@ -1,4 +1,4 @@
-//! The nine daemons of an automation platform. Each is a function that takes a
+//! The daemons of an automation platform. Each is a function that takes a
 //! [`Service`](crate::service::Service), in a file that begins with its settings. Start from the
 //! daemon that shares its work the way your service should.
 //!
@@ -7,6 +7,8 @@
 //! sensors ─┼─▶ trigger ─▶ rules ─▶ execution ─▶ runner ─────────┴─▶ notification ─▶ notifier
 //! api ─────┘                          ▲
 //!  └──────────────────────────────────┘        stream shows events; collector deletes old records
+//!
+//! workflows requests executions, one stage after the other; files keeps uploads on every box
 //! ```
 //!
 //! The database holds everything that must not be lost. The store decides which node does which
@@ -15,6 +17,7 @@
 
 pub mod api;
 pub mod collector;
+pub mod files;
 pub mod http;
 pub mod notifier;
 mod queue;
@@ -25,12 +28,18 @@ pub mod sensors;
 pub mod stream;
 pub mod timers;
 pub mod tracker;
+pub mod workflows;
 
 use std::time::Duration;
 
-/// The names of the daemons.
+/// The names of the nine daemons that turn triggers into executions and notifications.
 pub const ROLES: [&str; 9] =
     ["timers", "sensors", "api", "stream", "rules", "runner", "tracker", "notifier", "collector"];
+
+/// The names of all daemons.
+pub fn all_roles() -> impl Iterator<Item = &'static str> {
+    ROLES.into_iter().chain(["workflows", "files"])
+}
 
 /// How long a daemon waits before it retries a failed call to the database or the store.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
@@ -38,11 +47,12 @@ const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// Runs the daemon of this name.
 ///
 /// # Errors
-/// When the daemon fails, or `role` is not one of the [`ROLES`].
+/// When the daemon fails, or `role` is not one of [`all_roles`].
 pub async fn run(role: &str, service: crate::service::Service) -> anyhow::Result<()> {
     match role {
         "api" => api::run(service).await,
         "collector" => collector::run(service).await,
+        "files" => files::run(service).await,
         "notifier" => notifier::run(service).await,
         "rules" => rules::run(service).await,
         "runner" => runner::run(service).await,
@@ -50,7 +60,10 @@ pub async fn run(role: &str, service: crate::service::Service) -> anyhow::Result
         "stream" => stream::run(service).await,
         "timers" => timers::run(service).await,
         "tracker" => tracker::run(service).await,
-        _ => anyhow::bail!("there is no daemon {role:?}; there are {}", ROLES.join(", ")),
+        "workflows" => workflows::run(service).await,
+        _ => {
+            anyhow::bail!("there is no daemon {role:?}; there are {}", Vec::from_iter(all_roles()).join(", "))
+        }
     }
 }
 

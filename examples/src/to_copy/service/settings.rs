@@ -28,8 +28,19 @@ process still lives, both work for up to a ttl. Exit codes: 0 stopped, 1 failed,
 const FLAGS: [&str; 6] = ["config", "database", "listen", "advertise", "stop-timeout", "log"];
 
 /// The tables of the daemons. Any other name is refused as a typo.
-const TABLES: [&str; 9] =
-    ["actions", "api", "collector", "notifier", "rules", "runner", "sensors", "timers", "tracker"];
+const TABLES: [&str; 11] = [
+    "actions",
+    "api",
+    "collector",
+    "files",
+    "notifier",
+    "rules",
+    "runner",
+    "sensors",
+    "timers",
+    "tracker",
+    "workflows",
+];
 
 /// The settings of one daemon.
 pub struct Settings {

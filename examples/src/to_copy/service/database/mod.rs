@@ -21,7 +21,7 @@ use tokio::sync::oneshot;
 
 const SCHEMA: &str = include_str!("schema.sql");
 /// A database without this table is new, or from an older release. The schema completes it.
-const NEWEST_TABLE: &str = "rules_version";
+const NEWEST_TABLE: &str = "files";
 /// How long a caller waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The most changes in one transaction. Other processes cannot write while it runs.

@@ -68,3 +68,10 @@ CREATE TABLE IF NOT EXISTS runs (
     job TEXT NOT NULL, due BIGINT NOT NULL, node TEXT NOT NULL, token BIGINT NOT NULL, at BIGINT NOT NULL,
     PRIMARY KEY (job, due)
 );
+
+-- The uploads. `replaced` is the time at which one was replaced or deleted, and 0 while it is current.
+CREATE TABLE IF NOT EXISTS files (
+    blob TEXT PRIMARY KEY, name TEXT NOT NULL, replaced BIGINT NOT NULL DEFAULT 0,
+    node TEXT NOT NULL, token BIGINT NOT NULL, at BIGINT NOT NULL
+);
+CREATE UNIQUE INDEX IF NOT EXISTS files_by_name ON files (name) WHERE replaced = 0;

@@ -1,0 +1,260 @@
+//! Runs workflows: stages of actions, with forks and joins. Any engine continues any run.
+//!
+//! ```toml
+//! [workflows]
+//! release = [["build"], ["test", "docs"], ["publish"]]
+//! ```
+//!
+//! The actions of a stage run in parallel, as executions of the runners. The next stage begins when
+//! all have succeeded. Each action reads `{"run", "input", "results"}`, with the results of the
+//! stage before. A run keeps the stages with which it began.
+//!
+//! | request | effect |
+//! |---|---|
+//! | `POST /workflows/NAME` | starts the run `{"id", "input"}`; a known id changes nothing |
+//! | `GET /workflows/NAME/ID` | `running`, or `succeeded` or `failed` with the last results |
+//!
+//! The end of a run is also a trigger `workflow.NAME`, for rules.
+//!
+//! An engine keeps no state. Each step is an item of a work-set, and its completion adds the next
+//! steps in the same transaction. So a crash cannot lose a step. A step that is tried again finds
+//! its execution by its id, so no execution is requested twice.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow, ensure};
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use ha::work_set::{Added, Failure, Item, Retention, Retry, Status, WorkSet};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::RETRY_DELAY;
+use super::api::{Answer, Refusal, absent, accepted, check_part, ok, only_for_users};
+use super::records::{Execution, Trigger, Writer, commit};
+use crate::service::Service;
+use crate::service::database::Change;
+use crate::sql;
+
+/// How many steps one engine looks at, at once.
+const PARALLEL: usize = 64;
+/// The longest pause between two looks at an execution.
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+/// How long finished steps are remembered. A stage must end within this time.
+const RETENTION: Duration = Duration::from_secs(7 * 24 * 3_600);
+/// Each step carries its run. The widest fork of such steps fits into one completion.
+const RUN_BYTES: usize = 4 * 1024;
+/// With its numbers, the id of a step then fits into the 200 bytes of an item's id.
+const NAME_AND_ID_BYTES: usize = 180;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Run {
+    workflow: String,
+    id: String,
+    input: Value,
+    stages: Vec<Vec<String>>,
+}
+
+/// The payload of an item: one action of a run, or the join that follows that action.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Step {
+    run: Run,
+    stage: usize,
+    branch: usize,
+    is_join: bool,
+}
+
+/// The result of a step.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Progress {
+    /// Whether the action, or the whole stage, has succeeded.
+    pub has_succeeded: bool,
+    /// The steps that follow.
+    pub next: Vec<Item<Step>>,
+}
+
+/// The handles of one engine. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Engine {
+    service: Service,
+    steps: WorkSet<Step>,
+    workflows: BTreeMap<String, Vec<Vec<String>>>,
+}
+
+/// Runs the daemon.
+///
+/// # Errors
+/// When its table cannot be read, or the store refuses this node.
+pub async fn run(service: Service) -> Result<()> {
+    let engine = &Engine::new(&service)?;
+    let worker = engine.steps.run(PARALLEL, |attempt| async move {
+        let Some(Progress { has_succeeded, next }) = engine.advance(attempt.item()).await? else {
+            let pause = RETRY_DELAY.saturating_mul(attempt.number()).min(LONGEST_PAUSE);
+            return Err(Failure::retry_after(pause, "its execution has not ended"));
+        };
+        attempt.add_on_completion(next)?;
+        Ok(has_succeeded)
+    });
+    service.serve(engine.routes()?, None, service.until_finished(worker)).await
+}
+
+impl Engine {
+    /// Reads the table `[workflows]`.
+    ///
+    /// # Errors
+    /// When a workflow has no stage, or a stage is empty or too wide.
+    pub fn new(service: &Service) -> Result<Self> {
+        let workflows: BTreeMap<String, Vec<Vec<String>>> = service.settings.table("workflows")?;
+        let widths = 1..=WorkSet::<Step>::NEXT_ITEMS;
+        for (name, stages) in &workflows {
+            let is_valid = !stages.is_empty() && stages.iter().all(|stage| widths.contains(&stage.len()));
+            ensure!(is_valid, "the workflow {name:?} needs stages of 1 to {} actions", widths.end());
+        }
+        // A step fails only while the database or the store is away, so it is retried for ever.
+        let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
+        let steps =
+            service.node.work_set("workflows")?.retry(retry.backoff(RETRY_DELAY).backoff_max(LONGEST_PAUSE));
+        let steps = steps.retention(Retention::default().time(RETENTION).count(u64::MAX));
+        Ok(Self { service: service.clone(), steps, workflows })
+    }
+
+    /// The routes that start runs and show them.
+    ///
+    /// # Errors
+    /// When the table `[api]` cannot be read.
+    pub fn routes(&self) -> Result<Router> {
+        let routes =
+            Router::new().route("/workflows/{name}", post(start)).route("/workflows/{name}/{id}", get(show));
+        Ok(only_for_users(&self.service, routes)?.with_state(self.clone()))
+    }
+
+    /// Works on a step. Returns `None` while its execution runs. It is safe to call this again.
+    ///
+    /// # Errors
+    /// When the database or the store is away, or an earlier step is gone.
+    pub async fn advance(&self, step: &Step) -> Result<Option<Progress>, Failure> {
+        if step.is_join { self.join(step).await.map(Some) } else { Ok(self.execute(step).await?) }
+    }
+
+    async fn execute(&self, step: &Step) -> Result<Option<Progress>> {
+        let (Step { run, stage, branch, .. }, service) = (step, &self.service);
+        let query = sql!("SELECT state, ended FROM executions WHERE id = $1", &step.id());
+        if let Some(row) = service.database.first(query).await? {
+            let next = vec![Step { is_join: true, ..step.clone() }.into_item()];
+            return Ok(
+                (row.number(1) > 0).then(|| Progress { has_succeeded: row.text(0) == "succeeded", next })
+            );
+        }
+        let results = if *stage == 0 { Vec::new() } else { self.results(run, stage - 1).await? };
+        let input = json!({ "run": run.id, "input": run.input, "results": results });
+        let action = run.stages[*stage][*branch].clone();
+        let execution = Execution { id: step.id(), action, input, notify: String::new() };
+        commit(service, Writer::member(service).request(Change::default(), &execution)).await?;
+        Ok(None)
+    }
+
+    /// Each action is followed by a join of its own. That of the last action finds all of them done.
+    /// If two joins do, they add the same ids, so the next stage still begins once.
+    async fn join(&self, Step { run, stage, .. }: &Step) -> Result<Progress, Failure> {
+        let mut has_succeeded = true;
+        for action in run.steps(*stage) {
+            match self.steps.get(&action.id()).await?.map(|item| item.status()) {
+                Some(Status::Done(result)) => has_succeeded &= result.decode::<bool>()?,
+                Some(Status::Cancelled) => has_succeeded = false,
+                Some(_) => return Ok(Progress { has_succeeded: false, next: Vec::new() }),
+                None => return Err(Failure::permanent(format_args!("the step {} is gone", action.id()))),
+            }
+        }
+        if has_succeeded && stage + 1 < run.stages.len() {
+            return Ok(Progress { has_succeeded, next: run.steps(stage + 1).map(Step::into_item).collect() });
+        }
+        let state = if has_succeeded { "succeeded" } else { "failed" };
+        let payload = json!({ "id": run.id, "state": state, "results": self.results(run, *stage).await? });
+        let kind = format!("workflow.{}", run.workflow);
+        let end = Trigger { id: format!("{kind}:{}", run.id), kind, payload };
+        commit(&self.service, Writer::member(&self.service).trigger(Change::default(), &end)).await?;
+        Ok(Progress { has_succeeded, next: Vec::new() })
+    }
+
+    async fn results(&self, run: &Run, stage: usize) -> Result<Vec<Value>> {
+        let mut results = Vec::new();
+        for step in run.steps(stage) {
+            let row =
+                self.service.database.first(sql!("SELECT result FROM executions WHERE id = $1", &step.id()));
+            results.push(row.await?.map_or(Value::Null, |row| row.json(0)));
+        }
+        Ok(results)
+    }
+}
+
+impl Run {
+    fn steps(&self, stage: usize) -> impl Iterator<Item = Step> {
+        (0..self.stages[stage].len()).map(move |branch| Step {
+            run: self.clone(),
+            stage,
+            branch,
+            is_join: false,
+        })
+    }
+}
+
+impl Step {
+    /// The id of its item, and of its execution. No other execution has an id that begins with `@`.
+    fn id(&self) -> String {
+        let Self { run, stage, branch, is_join } = self;
+        format!("@{}@{}@{stage}.{branch}{}", run.workflow, run.id, if *is_join { ".join" } else { "" })
+    }
+
+    fn into_item(self) -> Item<Self> {
+        Item::new(self.id(), self)
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Requested {
+    id: String,
+    #[serde(default)]
+    input: Value,
+}
+
+async fn start(
+    State(engine): State<Engine>,
+    Path(name): Path<String>,
+    Json(requested): Json<Requested>,
+) -> Answer {
+    let Requested { id, input } = requested;
+    check_names(&name, &id)?;
+    let stages = engine.workflows.get(&name).ok_or_else(|| absent("workflow", &name))?.clone();
+    let run = Run { workflow: name, id, input, stages };
+    if json!(run).to_string().len() > RUN_BYTES {
+        let error = anyhow!("the input and the stages have over {RUN_BYTES} bytes; pass a reference instead");
+        return Err(Refusal(StatusCode::PAYLOAD_TOO_LARGE, error));
+    }
+    let added = engine.steps.add_all(run.steps(0).map(Step::into_item)).await?;
+    Ok(accepted(added.iter().any(Added::is_new).into(), &run.id))
+}
+
+async fn show(State(engine): State<Engine>, Path((name, id)): Path<(String, String)>) -> Answer {
+    check_names(&name, &id)?;
+    let query = sql!("SELECT payload FROM triggers WHERE id = $1", &format!("workflow.{name}:{id}"));
+    if let Some(end) = engine.service.database.first(query).await? {
+        return Ok(ok(end.json(0)));
+    }
+    engine.steps.get(&format!("@{name}@{id}@0.0")).await?.ok_or_else(|| absent("run", &id))?;
+    Ok(ok(json!({ "id": id, "state": "running" })))
+}
+
+fn check_names(name: &str, id: &str) -> Result<(), Refusal> {
+    if name.len() + id.len() > NAME_AND_ID_BYTES {
+        let error = anyhow!("the name and the id have over {NAME_AND_ID_BYTES} characters together");
+        return Err(Refusal(StatusCode::BAD_REQUEST, error));
+    }
+    check_part("the name", name, '@')
+        .and(check_part("the name", name, ':'))
+        .and(check_part("the id", id, '@'))
+}
