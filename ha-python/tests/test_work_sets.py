@@ -448,3 +448,11 @@ def test_a_claim_adds_the_next_items_however_it_is_completed(local):
     assert work.get("after-failure") is None and work.get("after-batch").due
     with pytest.raises(RuntimeError, match="before you complete it"):
         claims["call"].add_on_completion([hatk.Item("late")])
+
+
+def test_a_block_whose_next_items_are_refused_fails_its_item(local):
+    work = local.open().work_set("steps", max_failures=1)
+    work.add("wide")
+    with pytest.raises(hatk.InvalidInput, match="at most 50"), work.next(PATIENCE) as claim:
+        claim.add_on_completion(map(hatk.Item, range(51)))
+    assert work.stats() == hatk.Stats(ready=0, claimed=0, done=0, dead=1)

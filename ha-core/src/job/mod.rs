@@ -22,10 +22,10 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::FutureExt;
+use futures_util::{FutureExt, TryFutureExt};
 
 pub use record::{JobCommand, LastRun};
-pub use run::Run;
+pub use run::{Occurrence, Run};
 pub use schedule::Schedule;
 
 use crate::defects::{Bug, planted};
@@ -41,6 +41,7 @@ use crate::store::Watch;
 use crate::time::Timestamp;
 use crate::view::View;
 use crate::visible::Visible;
+use crate::work_set;
 use record::{History, InForce, Keys, Record, Stored, Upcoming};
 use run::{Begun, Failure};
 
@@ -155,10 +156,54 @@ impl Job {
         Ok(Self { deadline: Some(limit), ..self })
     }
 
+    /// Like [`deadline`](Self::deadline), but cannot fail, as
+    /// [that of a work-set](crate::work_set::WorkSet::deadline). With zero, every run that has to
+    /// wait times out.
+    pub fn with_deadline(self, limit: Duration) -> Self {
+        Self { deadline: Some(limit), ..self }
+    }
+
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {
         self.election.name()
+    }
+
+    /// Calls `handler` with a clone of `state` for each run that this node gets. Otherwise it is
+    /// like [`try_run`](Self::try_run).
+    ///
+    /// The handler can be a plain `async fn`, of the same kind that
+    /// [`WorkSet::run_with`](crate::work_set::WorkSet::run_with) takes. A failure is recorded with
+    /// its reason, and the job continues at its next time.
+    ///
+    /// ```no_run
+    /// use ha_core::Failure;
+    /// use ha_core::job::Occurrence;
+    /// use ha_core::work_set::WorkSet;
+    ///
+    /// async fn request_report(reports: WorkSet<()>, run: Occurrence) -> Result<(), Failure> {
+    ///     let _ = reports.add(&format!("report-{}", run.due()), &()).await?;
+    ///     Ok(())
+    /// }
+    ///
+    /// # async fn example(nightly: ha_core::job::Job, reports: WorkSet<()>) -> Result<(), ha_core::Error> {
+    /// nightly.run_with(reports, request_report).await
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    ///
+    /// # Cancel safety
+    /// As [`run`](Self::run).
+    pub async fn run_with<S, F, Fut>(&self, state: S, mut handler: F) -> Result<(), Error>
+    where
+        S: Clone + Send,
+        F: FnMut(S, Occurrence) -> Fut + Send,
+        Fut: Future<Output = Result<(), work_set::Failure>> + Send,
+    {
+        let reason = |failure: work_set::Failure| failure.reason().to_owned();
+        self.try_run(move |run| handler(state.clone(), run.occurrence()).map_err(reason)).await
     }
 
     /// Calls `work` for each run that this node gets, and drops it if the grant is lost. Returns

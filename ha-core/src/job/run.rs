@@ -34,6 +34,11 @@ impl Run {
         Self { shared: Arc::clone(shared), leadership, begun }
     }
 
+    pub(super) fn occurrence(&self) -> Occurrence {
+        let Begun { run, previous, grant, .. } = &*self.begun;
+        Occurrence { run: run.clone(), previous: previous.clone(), grant: grant.clone() }
+    }
+
     /// The time of the schedule that this run is for. For a run that was only
     /// [requested](Self::requested_by), when it began.
     #[must_use]
@@ -120,6 +125,50 @@ impl Deref for Run {
 
     fn deref(&self) -> &Grant {
         &self.begun.grant
+    }
+}
+
+/// A run, as a handler of [`Job::run_with`](super::Job::run_with) gets it. Derefs to [`Grant`].
+///
+/// The job records the end of the run, so dropping this changes nothing.
+#[derive(Clone, Debug)]
+pub struct Occurrence {
+    run: LastRun,
+    previous: Option<LastRun>,
+    grant: Grant,
+}
+
+impl Occurrence {
+    /// The scheduled time of this run: see [`Run::due`].
+    #[must_use]
+    pub fn due(&self) -> Timestamp {
+        self.run.due
+    }
+
+    /// The node that [requested this run](crate::steer::Steering::run_job), if one did.
+    #[must_use]
+    pub fn requested_by(&self) -> Option<&str> {
+        self.run.requested_by.as_deref()
+    }
+
+    /// The previous run, on any node.
+    #[must_use]
+    pub fn previous(&self) -> Option<&LastRun> {
+        self.previous.as_ref()
+    }
+
+    /// A clone of the grant, for spawned tasks.
+    #[must_use]
+    pub fn grant(&self) -> Grant {
+        self.grant.clone()
+    }
+}
+
+impl Deref for Occurrence {
+    type Target = Grant;
+
+    fn deref(&self) -> &Grant {
+        &self.grant
     }
 }
 

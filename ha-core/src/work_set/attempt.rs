@@ -12,7 +12,7 @@ use super::claim::{Claimed, Settled};
 use super::headers::{self, Headers};
 use super::item::Item;
 use super::state::Successors;
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::session::Grant;
 use crate::sync::lock;
 use crate::visible::Visible;
@@ -26,8 +26,8 @@ pub struct Attempt<T> {
     claimed: Claimed,
     item: T,
     span: Span,
-    /// The runner takes these when the handler has succeeded.
-    pub(super) successors: Arc<Mutex<Successors>>,
+    /// The runner takes these when the handler has ended.
+    pub(super) successors: Arc<Mutex<Option<Successors>>>,
 }
 
 impl<T> Attempt<T> {
@@ -40,7 +40,7 @@ impl<T> Attempt<T> {
             token = %claimed.grant.token(),
             outcome = tracing::field::Empty,
         );
-        Self { claimed, item, span, successors: Arc::default() }
+        Self { claimed, item, span, successors: Arc::new(Mutex::new(Some(Successors::default()))) }
     }
 
     /// The id of the item.
@@ -101,11 +101,13 @@ impl<T> Attempt<T> {
     /// Adds `next` to the work-set in the transaction that completes this item. If this attempt
     /// ends in any other way, nothing is added.
     ///
-    /// Several calls add up. See [`Claim::complete_and_add`](super::Claim::complete_and_add) for
+    /// Several calls add up, and a [delay](Item::after) counts from its call.
+    /// See [`Claim::complete_and_add`](super::Claim::complete_and_add) for
     /// the guarantee, and the guide for [an example](crate::guide::work_sets#adding-the-next-items).
     ///
     /// # Errors
-    /// `TooLarge` or `InvalidInput`, as in `complete_and_add`. No item of this call is added then.
+    /// `TooLarge` or `InvalidInput`, as in `complete_and_add`. `Closed` once the handler has ended.
+    /// No item of this call is added then.
     pub fn add_on_completion(&self, next: impl IntoIterator<Item = Item<T>>) -> Result<(), Error>
     where
         T: Serialize,
@@ -113,7 +115,13 @@ impl<T> Attempt<T> {
         let shared = self.claimed.engine.shared();
         // The iterator and `Serialize` are code of the service, which must not run under the lock.
         let records: Vec<_> = next.into_iter().map(|item| item.to_record(shared)).collect();
-        lock(&self.successors).extend(&self.claimed.id, records, shared.capabilities())
+        let mut successors = lock(&self.successors);
+        let Some(successors) = successors.as_mut() else {
+            return Err(Error::new(ErrorKind::Closed, "add items after")
+                .on(format_args!("{:?}", self.id()))
+                .because("its handler has already ended; add the items before the handler returns"));
+        };
+        successors.extend(&self.claimed.id, records, shared.capabilities())
     }
 
     /// Moves the deadline, as [`Claim::extend`](super::Claim::extend) does.

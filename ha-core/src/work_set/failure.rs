@@ -9,7 +9,8 @@ use super::state::Verdict;
 use crate::log;
 use crate::visible::Visible;
 
-/// The error of a handler of [`WorkSet::run`](super::WorkSet::run).
+/// The error of a handler of a [work-set](super::WorkSet::run_with) or a
+/// [job](crate::job::Job::run_with). A job records only the reason, and never retries a run.
 ///
 /// `?` turns any error into a failure that is retried after the [back-off](super::Retry). The
 /// constructors say "never again" and "again at this time". The reason is stored as `{:#}` shows

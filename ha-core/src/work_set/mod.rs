@@ -151,7 +151,8 @@ impl<T> WorkSet<T> {
     /// The most items that [one completion adds](Claim::complete_and_add).
     pub const NEXT_ITEMS: usize = Successors::ITEMS_MAX;
 
-    /// The largest size of the payloads and headers of those items together, in bytes of JSON.
+    /// The largest size of the payloads and headers of those items together, in bytes of JSON. Headers
+    /// count four times, because they are stored in a longer form.
     pub const NEXT_BYTES: usize = Successors::BYTES_MAX;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {

@@ -87,6 +87,56 @@ impl<T: DeserializeOwned> WorkSet<T> {
         self.serve(concurrency, Function(handler)).await
     }
 
+    /// Like [`run`](Self::run), and passes a clone of `state` to each call of `handler`.
+    ///
+    /// The handler can be a plain `async fn`. [`Job::run_with`](crate::job::Job::run_with) takes the
+    /// same kind.
+    ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use std::time::Duration;
+    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// use ha_core::Failure;
+    /// use ha_core::work_set::{Attempt, WorkSet};
+    ///
+    /// async fn confirm(mails: WorkSet<String>, order: Attempt<u32>) -> Result<(), Failure> {
+    ///     let _ = mails.add(order.id(), &format!("order {} is confirmed", order.item())).await?;
+    ///     Ok(())
+    /// }
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+    /// let (orders, mails) = (node.work_set("orders")?, node.work_set("mails")?);
+    /// # let _ = orders.add("o-1", &1).await?;
+    /// let worker = orders.run_with(10, mails.clone(), confirm);
+    /// # let stop = async { orders.wait_drained().await?; assert_eq!(mails.stats().await?.ready, 1); node.shutdown(Duration::from_secs(5)).await };
+    /// # let worker = async { tokio::try_join!(worker, stop) };
+    /// worker.await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    ///
+    /// # Cancel safety
+    /// As [`run`](Self::run).
+    pub async fn run_with<S, F, Fut, R>(
+        &self,
+        concurrency: usize,
+        state: S,
+        mut handler: F,
+    ) -> Result<(), Error>
+    where
+        S: Clone,
+        F: FnMut(S, Attempt<T>) -> Fut,
+        Fut: Future<Output = Result<R, Failure>> + Send,
+        R: Serialize,
+    {
+        self.run(concurrency, move |attempt| handler(state.clone(), attempt)).await
+    }
+
     pub(super) async fn serve(&self, concurrency: usize, mut handler: impl Handler<T>) -> Result<(), Error> {
         self.refuse_observer(RUN)?;
         if concurrency == 0 {
@@ -304,7 +354,7 @@ impl<T> Drop for Runner<T> {
 async fn finish<R: Serialize>(
     begun: Result<Contained<impl Future<Output = Result<R, Failure>> + Send>, Panic>,
     ticket: Ticket,
-    successors: Arc<Mutex<Successors>>,
+    successors: Arc<Mutex<Option<Successors>>>,
     span: Span,
     meters: &AttemptMeters,
 ) -> (Ticket, Verdict) {
@@ -322,8 +372,9 @@ async fn finish<R: Serialize>(
     } else {
         guarded(&ticket.grant, work).await
     };
+    let successors = lock(&successors).take().unwrap_or_default();
     let (verdict, outcome) = match ended {
-        Some(Ok(result)) => (Verdict::Complete(result, std::mem::take(&mut lock(&successors))), "completed"),
+        Some(Ok(result)) => (Verdict::Complete(result, successors), "completed"),
         Some(Err(failure)) => {
             let outcome = failure.report();
             (failure.into_verdict(ticket.engine.shared().runtime().wall_clock()), outcome)

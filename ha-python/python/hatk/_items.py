@@ -10,7 +10,7 @@ from typing import Any, Literal, Optional, Union, cast
 from uuid import UUID
 
 from . import _native
-from ._errors import Lost, Unavailable, is_interruption, lost
+from ._errors import InvalidInput, Lost, Unavailable, is_interruption, lost
 from ._grant import Grant
 from ._handle import Handle, M, waits
 from ._values import Duration, describe, since_1970, span, to_json, whole
@@ -189,7 +189,9 @@ class Attempt(Grant[M]):
 
         So a crash neither loses nor doubles them, and an attempt that fails adds nothing. An id
         that exists is skipped. Several calls add up, to at most 50 items with 256 KiB together.
-        Above that a handler gets an error here, and a `Claim` when it is completed.
+        Above that a handler gets an error here, and a `Claim` when it is completed; its block
+        then fails the item. The delay of an item counts from this call in a handler, and from the
+        completion for a `Claim`.
         """
         self._add_next([item._to_native() for item in items])
 
@@ -274,5 +276,9 @@ class Claim(Attempt[M]):
             except Unavailable as error:
                 if error.maybe_applied:
                     raise
+            except InvalidInput as error:
+                # The items that it adds are refused. A release would repeat the work without end.
+                await self._fail(failure_of(error))
+                raise
             await self._wait_lost(_RETRY)
             self.check()

@@ -65,7 +65,8 @@ impl Successors {
             }
             if all.len() > most || all.bytes() > Self::BYTES_MAX {
                 return Err(error(ErrorKind::TooLarge).because(format_args!(
-                    "a completion adds at most {most} items, with {} bytes together; add the others \
+                    "a completion adds at most {most} items, with {} bytes together, in which headers count \
+                     four times; add the others \
                      before it, or let these items add them",
                     Self::BYTES_MAX
                 )));

@@ -7,7 +7,8 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::maybe_done;
 use ha_core::ErrorKind;
-use ha_core::job::{LastRun, Run};
+use ha_core::Failure;
+use ha_core::job::{LastRun, Occurrence, Run};
 use ha_core::spi::Txn;
 use tokio::sync::mpsc;
 
@@ -18,6 +19,7 @@ use crate::verbs::{Verbs, refused};
 crate::case::cases! {
     "job";
     a_failure_is_recorded_and_the_job_goes_on { guarantee: "G245" }
+    a_handler_gets_its_state_and_its_run_and_can_fail { guarantee: "G245" }
     a_panic_is_recorded_as_a_failure_and_the_job_goes_on { guarantee: "G275" }
     work_is_dropped_at_its_deadline_and_the_job_goes_on { guarantee: "G275" }
     a_report_has_the_next_time_ten_runs_and_a_success_before_them { guarantee: "G279" }
@@ -138,4 +140,24 @@ async fn a_run_that_finishes_during_a_report_does_not_look_cut_short(cx: Context
         let report = report.take_output().unwrap();
         assert!(report.running || report.last_run.unwrap().finished.is_some(), "after {polls} polls");
     }
+}
+
+async fn a_handler_gets_its_state_and_its_run_and_can_fail(cx: Context) {
+    async fn handler(runs: mpsc::UnboundedSender<Occurrence>, run: Occurrence) -> Result<(), Failure> {
+        assert!(run.is_valid() && run.requested_by().is_none());
+        runs.send(run)?;
+        "no number".parse::<u32>()?;
+        Ok(())
+    }
+    let (node, (sender, mut runs)) = (cx.node("node").await, mpsc::unbounded_channel());
+    let job = job(&node, OFTEN).with_deadline(AGES);
+    let running = tokio::spawn(async move { job.run_with(sender, handler).await });
+    let (first, second) = (runs.recv().await.unwrap(), runs.recv().await.unwrap());
+    let previous = second.previous().unwrap();
+    assert_eq!(
+        (previous.due, previous.failure.as_deref()),
+        (first.due(), Some("invalid digit found in string"))
+    );
+    assert!(second.due() > first.due() && second.token() > first.token());
+    running.abort();
 }

@@ -122,12 +122,14 @@ async fn only_the_attempt_that_succeeds_adds_its_items(cx: Context) {
     refused(second.attempt.add_on_completion(items(["of-the-refusal", ""])), ErrorKind::InvalidInput);
     second.attempt.clone().add_on_completion(items(["right", "left"])).unwrap();
     handlers.assert_none_begins("an item begins before the completion").await;
+    let late = second.attempt.clone();
     second.finish();
     for handler in handlers.take(2).await {
         assert!(["left", "right"].contains(&handler.attempt.id()), "{handler:?}");
         assert_eq!(result_of(&ended(&cx, &work, "i-00000").await), 0);
         handler.finish();
     }
+    refused(late.add_on_completion(items(["late"])), ErrorKind::Closed);
     assert_eq!(drained(&cx, &work).await, [0, 0, 3, 0]);
     stop(runner).await;
 }
