@@ -38,8 +38,10 @@ def box_of(node: Any) -> str:
 
 
 def remotes() -> list[str]:
-    boxes = {box_of(node) for node in status()["nodes"]} - {BOX}
-    return [REMOTE.format(box=box) for box in sorted(boxes)]
+    boxes = {box_of(node) for node in status()["nodes"]}
+    if BOX not in boxes:
+        sys.exit(f"st2-packs: no hactl follows the roll-out under the host name {BOX}")
+    return [REMOTE.format(box=box) for box in sorted(boxes - {BOX})]
 
 
 def copy(source: object, target: object) -> bool:
@@ -74,15 +76,17 @@ def install(name: str) -> None:
         sys.exit(f"st2-packs: no live box has an undamaged {name}")
     with tempfile.TemporaryDirectory() as scratch:
         subprocess.check_call(["tar", "-xpf", archive, "-C", scratch])
-        subprocess.check_call([*RSYNC, "--archive", "--checksum", "--delete", f"{scratch}/", PACKS])
+        flags = ["--recursive", "--links", "--perms", "--chmod=a+rX", "--checksum", "--delete"]
+        subprocess.check_call([*RSYNC, *flags, f"{scratch}/", PACKS])
     subprocess.check_call(REGISTER)
 
 
 def has_caught_up() -> bool:
-    """While a roll-out is stopped, the last complete version is enough."""
+    """While a roll-out is stopped, or waits for a dead box, the last complete version is enough."""
     rollout = status()
     complete = [version["version"] for version in rollout["versions"] if version["complete"]]
-    needed = max(complete, default=0) if rollout["state"] == "stopped" else rollout["version"]
+    is_halted = rollout["state"] in ("stopped", "held")
+    needed = max(complete, default=0) if is_halted else rollout["version"]
     own = [node["version"] or 0 for node in rollout["nodes"] if box_of(node) == BOX]
     return bool(max(own, default=0) >= needed)
 

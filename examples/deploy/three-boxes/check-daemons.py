@@ -1,6 +1,6 @@
-"""Fails unless each daemon of this box that serves clients is healthy."""
+"""Fails unless each daemon of this box is healthy. The ports are those of platform.toml."""
 
 from urllib.request import urlopen
 
-for port in (9101, 9102, 9103, 9104):
+for port in range(9101, 9112):
     urlopen(f"http://127.0.0.1:{port}/health", timeout=3).close()

@@ -30,6 +30,7 @@ use serde_json::{Value, json};
 use site::postgres::run;
 use site::users::{Front, Kind, Users};
 use site::{BOXES, LONG, Outside, assert_complete, index_of, program, until};
+use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
@@ -176,7 +177,7 @@ async fn roll_out(all: &Deployment, users: &Users, file: &Path) {
     assert_served(users, since, DURING_AN_UPGRADE, "a roll-out").await;
 
     let since = now();
-    fs::write(file, good.clone() + "[typo]\n").unwrap();
+    fs::write(file, good.clone() + "typo = 1\n").unwrap();
     assert_eq!(operate("hactl", &publish).await.0, Some(1), "the first box stops a bad version");
     let is_back = || all.hosts.iter().all(|host| host.text("platform.toml") == good);
     until("all boxes have the good version", async || is_back().then_some(())).await;
@@ -220,6 +221,7 @@ impl Deployment {
 
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(authority.certificate()).unwrap()).unwrap();
+        aws_lc_rs::default_provider().install_default().unwrap();
         let tls = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
         let console = ha::builder().namespace("platform").observer().connect_timeout(LONG).connect(STORE);
         let database = Database::open("postgres://platform:change-me@127.0.0.1:6432/platform").unwrap();

@@ -51,7 +51,7 @@ async fn starts_anew_after_a_crash(service: Service) -> Result<()> {
         if claim.abandonments() > 0 {
             let mut again = json!(claim.item());
             again["run"]["id"] = json!("again");
-            drop(steps.add_all([Item::new("@relay@again@0.0", serde_json::from_value(again)?)]).await?);
+            drop(steps.add_all([Item::new("@relay@again", serde_json::from_value(again)?)]).await?);
         }
         std::process::abort()
     };

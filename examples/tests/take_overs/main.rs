@@ -198,7 +198,7 @@ async fn an_upload_needs_a_second_box_and_can_be_replaced_and_deleted() {
     assert_eq!(boxes.ask("GET /files/..%2Fplan", "").await.0, 404);
 
     let entries = |index| fs::read_dir(boxes.folder(index)).unwrap().count();
-    assert_eq!([entries(0), entries(1)], [4, 4], "three blobs stay for now, beside the folder `partial`");
+    assert_eq!([entries(0), entries(1)], [5, 4], "the blobs stay for now, beside the folder `partial`");
     let age = ha_examples::service::database::Change::default()
         .then(ha_examples::sql!("UPDATE files SET replaced = 1"));
     boxes.site.database.write(age).await.unwrap();
@@ -279,7 +279,7 @@ async fn after_broken_engines(name: &str, crashes: usize) -> Vec<String> {
 }
 
 async fn the_judge_catches_an_engine_that_completes_and_adds_in_two_steps() {
-    assert_finds(&after_broken_engines("two-steps", 1).await, "is lost after 1 steps");
+    assert_finds(&after_broken_engines("two-steps", 1).await, "is lost");
 }
 
 async fn the_judge_catches_an_engine_that_starts_anew_after_a_crash() {

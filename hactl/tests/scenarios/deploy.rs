@@ -47,6 +47,7 @@ fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
     let file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/");
     install(site, &file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot", "bin/st2-packs"]);
     site.write("bin/st2-packs", "#!/bin/sh\nshift\nexec \"$@\"\n");
+    site.ok("chmod +x bin/st2-packs");
     let is_whole = || {
         let runs = running(site);
         let range = |run: &String| {
@@ -98,7 +99,7 @@ fn start_packs(site: &Site, name: &str) -> Running {
     site.ok(&format!("chmod +x {name}/st2-packs"));
     let running = site.start(name, &format!("hactl serve --config {name}/st2.toml"));
     let follows =
-        || text(&site.run("hactl rollout status packs").stdout).contains(&format!("{name}/rollout"));
+        || text(&site.run("hactl --json rollout status packs").stdout).contains(&format!("{name}/rollout"));
     site.wait("the box follows the roll-out", follows);
     running
 }

@@ -49,6 +49,11 @@ impl Default for Options {
     }
 }
 
+/// How long finished records stay.
+pub(super) fn keep(service: &Service) -> Result<Span> {
+    Ok(service.settings.table::<Options>(COLLECTOR)?.keep)
+}
+
 /// Runs the daemon.
 ///
 /// # Errors

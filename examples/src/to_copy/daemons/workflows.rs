@@ -19,6 +19,10 @@
 //! An engine keeps no state. Each step is an item of a work-set, and its completion adds the next
 //! steps in the same transaction. So a crash cannot lose a step. A step that is tried again finds
 //! its execution by its id, so no execution is requested twice.
+//!
+//! A run lives in the store, and has to end within the `keep` of the collector. If the store loses
+//! it, send its request again: it passes over the actions that have ended. A run whose step an
+//! operator cancels stays `running`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,9 +36,9 @@ use ha::work_set::{Added, Failure, Item, Retention, Retry, Status, WorkSet};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::RETRY_DELAY;
 use super::api::{Answer, Refusal, absent, accepted, check_part, ok, only_for_users};
 use super::records::{Execution, Trigger, Writer, commit};
+use super::{RETRY_DELAY, collector};
 use crate::service::Service;
 use crate::service::database::Change;
 use crate::sql;
@@ -43,8 +47,6 @@ use crate::sql;
 const PARALLEL: usize = 64;
 /// The longest pause between two looks at an execution.
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
-/// How long finished steps are remembered. A stage must end within this time.
-const RETENTION: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// Each step carries its run. The widest fork of such steps fits into one completion.
 const RUN_BYTES: usize = 4 * 1024;
 /// With its numbers, the id of a step then fits into the 200 bytes of an item's id.
@@ -58,13 +60,26 @@ struct Run {
     stages: Vec<Vec<String>>,
 }
 
-/// The payload of an item: one action of a run, or the join that follows that action.
+/// The payload of an item.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Step {
     run: Run,
-    stage: usize,
-    branch: usize,
-    is_join: bool,
+    task: Task,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Task {
+    Start,
+    Action {
+        stage: usize,
+        branch: usize,
+    },
+    /// Follows that action, and starts the next stage if the others have ended too.
+    Join {
+        stage: usize,
+        branch: usize,
+    },
 }
 
 /// The result of a step.
@@ -118,7 +133,7 @@ impl Engine {
         let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
         let steps =
             service.node.work_set("workflows")?.retry(retry.backoff(RETRY_DELAY).backoff_max(LONGEST_PAUSE));
-        let steps = steps.retention(Retention::default().time(RETENTION).count(u64::MAX));
+        let steps = steps.retention(Retention::default().time(collector::keep(service)?.0).count(u64::MAX));
         Ok(Self { service: service.clone(), steps, workflows })
     }
 
@@ -137,43 +152,47 @@ impl Engine {
     /// # Errors
     /// When the database or the store is away, or an earlier step is gone.
     pub async fn advance(&self, step: &Step) -> Result<Option<Progress>, Failure> {
-        if step.is_join { self.join(step).await.map(Some) } else { Ok(self.execute(step).await?) }
+        let run = &step.run;
+        Ok(match step.task {
+            Task::Start => Some(Progress { has_succeeded: true, next: run.stage(0) }),
+            Task::Action { stage, branch } => self.execute(run, stage, branch).await?,
+            Task::Join { stage, .. } => Some(self.join(run, stage).await?),
+        })
     }
 
-    async fn execute(&self, step: &Step) -> Result<Option<Progress>> {
-        let (Step { run, stage, branch, .. }, service) = (step, &self.service);
-        let query = sql!("SELECT state, ended FROM executions WHERE id = $1", &step.id());
+    async fn execute(&self, run: &Run, stage: usize, branch: usize) -> Result<Option<Progress>> {
+        let (id, service) = (run.id_of(Task::Action { stage, branch }), &self.service);
+        let query = sql!("SELECT state, ended FROM executions WHERE id = $1", &id);
         if let Some(row) = service.database.first(query).await? {
-            let next = vec![Step { is_join: true, ..step.clone() }.into_item()];
+            let next = vec![run.item(Task::Join { stage, branch })];
             return Ok(
                 (row.number(1) > 0).then(|| Progress { has_succeeded: row.text(0) == "succeeded", next })
             );
         }
-        let results = if *stage == 0 { Vec::new() } else { self.results(run, stage - 1).await? };
+        let results = if stage == 0 { Vec::new() } else { self.results(run, stage - 1).await? };
         let input = json!({ "run": run.id, "input": run.input, "results": results });
-        let action = run.stages[*stage][*branch].clone();
-        let execution = Execution { id: step.id(), action, input, notify: String::new() };
+        let action = run.stages[stage][branch].clone();
+        let execution = Execution { id, action, input, notify: String::new() };
         commit(service, Writer::member(service).request(Change::default(), &execution)).await?;
         Ok(None)
     }
 
     /// Each action is followed by a join of its own. That of the last action finds all of them done.
     /// If two joins do, they add the same ids, so the next stage still begins once.
-    async fn join(&self, Step { run, stage, .. }: &Step) -> Result<Progress, Failure> {
+    async fn join(&self, run: &Run, stage: usize) -> Result<Progress, Failure> {
         let mut has_succeeded = true;
-        for action in run.steps(*stage) {
-            match self.steps.get(&action.id()).await?.map(|item| item.status()) {
+        for id in run.actions(stage).map(|task| run.id_of(task)) {
+            match self.steps.get(&id).await?.map(|item| item.status()) {
                 Some(Status::Done(result)) => has_succeeded &= result.decode::<bool>()?,
-                Some(Status::Cancelled) => has_succeeded = false,
                 Some(_) => return Ok(Progress { has_succeeded: false, next: Vec::new() }),
-                None => return Err(Failure::permanent(format_args!("the step {} is gone", action.id()))),
+                None => return Err(Failure::permanent(format_args!("the step {id} is gone"))),
             }
         }
         if has_succeeded && stage + 1 < run.stages.len() {
-            return Ok(Progress { has_succeeded, next: run.steps(stage + 1).map(Step::into_item).collect() });
+            return Ok(Progress { has_succeeded, next: run.stage(stage + 1) });
         }
         let state = if has_succeeded { "succeeded" } else { "failed" };
-        let payload = json!({ "id": run.id, "state": state, "results": self.results(run, *stage).await? });
+        let payload = json!({ "id": run.id, "state": state, "results": self.results(run, stage).await? });
         let kind = format!("workflow.{}", run.workflow);
         let end = Trigger { id: format!("{kind}:{}", run.id), kind, payload };
         commit(&self.service, Writer::member(&self.service).trigger(Change::default(), &end)).await?;
@@ -182,9 +201,8 @@ impl Engine {
 
     async fn results(&self, run: &Run, stage: usize) -> Result<Vec<Value>> {
         let mut results = Vec::new();
-        for step in run.steps(stage) {
-            let row =
-                self.service.database.first(sql!("SELECT result FROM executions WHERE id = $1", &step.id()));
+        for id in run.actions(stage).map(|task| run.id_of(task)) {
+            let row = self.service.database.first(sql!("SELECT result FROM executions WHERE id = $1", &id));
             results.push(row.await?.map_or(Value::Null, |row| row.json(0)));
         }
         Ok(results)
@@ -192,25 +210,26 @@ impl Engine {
 }
 
 impl Run {
-    fn steps(&self, stage: usize) -> impl Iterator<Item = Step> {
-        (0..self.stages[stage].len()).map(move |branch| Step {
-            run: self.clone(),
-            stage,
-            branch,
-            is_join: false,
-        })
-    }
-}
-
-impl Step {
-    /// The id of its item, and of its execution. No other execution has an id that begins with `@`.
-    fn id(&self) -> String {
-        let Self { run, stage, branch, is_join } = self;
-        format!("@{}@{}@{stage}.{branch}{}", run.workflow, run.id, if *is_join { ".join" } else { "" })
+    fn actions(&self, stage: usize) -> impl Iterator<Item = Task> {
+        (0..self.stages[stage].len()).map(move |branch| Task::Action { stage, branch })
     }
 
-    fn into_item(self) -> Item<Self> {
-        Item::new(self.id(), self)
+    fn stage(&self, stage: usize) -> Vec<Item<Step>> {
+        self.actions(stage).map(|task| self.item(task)).collect()
+    }
+
+    fn item(&self, task: Task) -> Item<Step> {
+        Item::new(self.id_of(task), Step { run: self.clone(), task })
+    }
+
+    /// The id of an item, and of its execution. No other execution has an id that begins with `@`.
+    fn id_of(&self, task: Task) -> String {
+        let start = format!("@{}@{}", self.workflow, self.id);
+        match task {
+            Task::Start => start,
+            Task::Action { stage, branch } => format!("{start}@{stage}.{branch}"),
+            Task::Join { stage, branch } => format!("{start}@{stage}.{branch}.join"),
+        }
     }
 }
 
@@ -235,7 +254,7 @@ async fn start(
         let error = anyhow!("the input and the stages have over {RUN_BYTES} bytes; pass a reference instead");
         return Err(Refusal(StatusCode::PAYLOAD_TOO_LARGE, error));
     }
-    let added = engine.steps.add_all(run.steps(0).map(Step::into_item)).await?;
+    let added = engine.steps.add_all([run.item(Task::Start)]).await?;
     Ok(accepted(added.iter().any(Added::is_new).into(), &run.id))
 }
 
@@ -245,7 +264,7 @@ async fn show(State(engine): State<Engine>, Path((name, id)): Path<(String, Stri
     if let Some(end) = engine.service.database.first(query).await? {
         return Ok(ok(end.json(0)));
     }
-    engine.steps.get(&format!("@{name}@{id}@0.0")).await?.ok_or_else(|| absent("run", &id))?;
+    engine.steps.get(&format!("@{name}@{id}")).await?.ok_or_else(|| absent("run", &id))?;
     Ok(ok(json!({ "id": id, "state": "running" })))
 }
 

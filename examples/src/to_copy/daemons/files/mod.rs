@@ -18,8 +18,8 @@
 //! again. Without `remote` there is only one box, and nothing is copied.
 //!
 //! Each upload becomes a [blob](blobs) with a new name, so a late copy can overwrite nothing. The
-//! table `files` says which blob is current. The leader writes a row only after another box has the
-//! blob, so each row survives the loss of one box. A new leader first fences off its predecessor,
+//! table `files` says which blob is current. The leader makes a blob current only after another
+//! box has it, so each current blob survives the loss of one box. A new leader first fences off its predecessor,
 //! then fetches all blobs that it lacks, and only then serves.
 
 mod blobs;
@@ -37,7 +37,7 @@ use ha::Grant;
 use ha::election::Election;
 use serde_json::json;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::api::{Answer, Refusal, absent, check, ok, only_for_users};
 use super::records::{Writer, commit};
@@ -138,14 +138,15 @@ async fn upload(State(files): State<Arc<Files>>, Path(name): Path<String>, body:
     check("the name", &name)?;
     let (grant, service) = (files.grant()?, &files.service);
     let blob = files.blobs.receive(body).await?;
-    if let Err(error) = files.blobs.copy_to_another_box(&blob).await {
-        files.blobs.remove(&blob).await;
-        return Err(error.into());
-    }
-    let (writer, at) = (Writer::of(service, &grant), now());
-    let insert = "INSERT INTO files (blob, name, node, token, at) VALUES ($1, $2, $3, $4, $5)";
-    let change = writer.fenced(FILES, &[]).then(sql!(RETIRE, &name, at));
-    commit(service, change.then(sql!(insert, &blob, &name, writer.node, writer.token, at))).await?;
+    // Until it is current the row counts as replaced, so the boxes delete the blob of a failed upload.
+    let (writer, began) = (Writer::of(service, &grant), now());
+    let insert = "INSERT INTO files (blob, name, replaced, node, token, at) VALUES ($1, $2, $5, $3, $4, $5)";
+    commit(service, Change::default().then(sql!(insert, &blob, &name, writer.node, writer.token, began)))
+        .await?;
+    let copy = timeout(GRACE.0 / 2, files.blobs.copy_to_another_box(&blob));
+    copy.await.context("the copy to another box takes too long")??;
+    let change = writer.fenced(FILES, &[]).then(sql!(RETIRE, &name, now()));
+    commit(service, change.then(sql!("UPDATE files SET replaced = 0 WHERE blob = $1", &blob))).await?;
     Ok(ok(json!({ "name": name, "sha256": blobs::digest_of(&blob) })))
 }
 

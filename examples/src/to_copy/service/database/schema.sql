@@ -70,6 +70,7 @@ CREATE TABLE IF NOT EXISTS runs (
 );
 
 -- The uploads. `replaced` is the time at which one was replaced or deleted, and 0 while it is current.
+-- An upload that has not been acknowledged counts as replaced from its start.
 CREATE TABLE IF NOT EXISTS files (
     blob TEXT PRIMARY KEY, name TEXT NOT NULL, replaced BIGINT NOT NULL DEFAULT 0,
     node TEXT NOT NULL, token BIGINT NOT NULL, at BIGINT NOT NULL
