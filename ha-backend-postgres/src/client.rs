@@ -120,7 +120,10 @@ impl Dialer {
     pub(crate) fn new(servers: Arc<Servers>, runtime: Arc<dyn Runtime>) -> Result<Self, Error> {
         let tls = &servers.config.tls;
         let load = || tls.files.load_with("configure TLS for postgres", tls.verification());
-        let tls = (tls.mode != SslMode::Disable).then(load).transpose()?;
+        // Like libpq, a build without TLS connects in plain text unless the URL demands TLS.
+        let is_optional = matches!(tls.mode, SslMode::Allow | SslMode::Prefer);
+        let is_plain = tls.mode == SslMode::Disable || (is_optional && !ha_core::tls::IS_AVAILABLE);
+        let tls = (!is_plain).then(load).transpose()?;
         servers.warn_of_url();
         Ok(Self { servers, runtime, tls })
     }

@@ -1,9 +1,9 @@
-//! The core of the high-availability toolkit: leader election, locks, membership and shared work,
-//! with a notice in time when something is lost.
+//! The core of HA Toolkit: leader election, locks, membership and shared work, with early notice
+//! when a lock is lost.
 //!
-//! Several nodes share a store. A [`Coordinator`] is one node's connection to it: it keeps one
-//! session, renews it on a thread of its own, opens a new one after a loss, and hands out recipes.
-//! Everything that a recipe grants derefs to a [`Grant`]: a fencing token, and the news of its
+//! Several nodes share a store. A [`Coordinator`] is one node's connection to it. It keeps one
+//! session, renews it on a thread of its own, opens a new one after a loss, and provides the recipes.
+//! Everything that a recipe grants derefs to a [`Grant`], which has a fencing token and reports its
 //! loss.
 //!
 //! ```
@@ -14,28 +14,28 @@
 //! # #[tokio::main(flavor = "current_thread")]
 //! # async fn main() -> Result<(), ha_core::Error> {
 //! let store = Arc::new(MemoryBackend::new());
-//! let box_1 = Coordinator::builder(store.clone()).namespace("platform").node("box-1").connect().await?;
-//! let box_2 = Coordinator::builder(store).namespace("platform").node("box-2").connect().await?;
+//! let node_1 = Coordinator::builder(store.clone()).namespace("platform").node("node-1").connect().await?;
+//! let node_2 = Coordinator::builder(store).namespace("platform").node("node-2").connect().await?;
 //!
-//! let held = box_1.mutex("deploy")?.acquire().await?;
-//! assert!(box_2.mutex("deploy")?.try_acquire().await?.is_none());
+//! let held = node_1.mutex("deploy")?.acquire().await?;
+//! assert!(node_2.mutex("deploy")?.try_acquire().await?.is_none());
 //!
-//! box_1.shutdown(Duration::ZERO).await.ok();      // does not wait for the guard
+//! node_1.shutdown(Duration::ZERO).await.ok();      // does not wait for the guard
 //! assert!(!held.is_valid());
-//! let next = box_2.mutex("deploy")?.acquire_timeout(Duration::from_secs(5)).await?;
+//! let next = node_2.mutex("deploy")?.acquire_timeout(Duration::from_secs(5)).await?;
 //! assert!(next.token() > held.token());
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! Services use the facade `ha-toolkit`, which chooses the backend by URL:
+//! Services use the crate `ha-toolkit`, which chooses the backend by URL:
 //! `ha::builder().connect("memory:")`.
 //!
 //! # What is where
 //!
 //! | | |
 //! |---|---|
-//! | [`guide`] | what is guaranteed, what a ttl costs, what happens when something fails, how to write a backend |
+//! | [`guide`] | links to the manual |
 //! | [`Coordinator`], [`CoordinatorBuilder`] | connecting, health, [events](Event), shutdown |
 //! | [`Grant`], [`LossReason`], [`Standing`], [`Token`] | what a holder has |
 //! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`rate`], [`work_set`] | the recipes |
@@ -53,10 +53,11 @@
 //! * `cron`: cron expressions for [`job`]s.
 //! * `metrics`: metrics for a recorder of the `metrics` crate, listed in `ha_core::metrics`.
 //! * `test-util`: fault injection and statistics of the in-memory backend, for tests.
-//! * `tls`: the TLS client that backends share.
+//! * `tls`, `tls-ring`, `tls-own-provider`: the [TLS client](tls) of the backends, with `aws-lc-rs`,
+//!   with `ring`, or with the default provider that the service installs in `rustls`.
 //! * `tower`: a service of `tower` as the handler of a work-set.
 
-// `docs/architecture.md` draws the floors of these modules. An import goes down, never up.
+// `docs/architecture.md` draws the layers of these modules. A module imports only lower layers.
 pub mod backend;
 mod codec;
 mod contain;
@@ -96,7 +97,6 @@ mod sync;
 #[cfg(any(test, feature = "test-util"))]
 mod testing;
 mod time;
-#[cfg(feature = "tls")]
 pub mod tls;
 mod token;
 mod url;
@@ -117,6 +117,7 @@ pub use testing::fuzz;
 pub use time::Timestamp;
 pub use token::{Token, Ttl};
 pub use url::{Host, Scheme, Secret, StoreUrl};
+pub use work_set::Failure;
 
 #[cfg(test)]
 mod fuzz_test;

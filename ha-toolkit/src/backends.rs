@@ -27,7 +27,7 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let name = if url.path().is_empty() { DEFAULT_MEMORY } else { url.path() };
             Ok(Arc::new(MemoryBackend::named(name)?))
         }
-        #[cfg(feature = "etcd")]
+        #[cfg(feature = "etcd-lite")]
         Scheme::Etcd | Scheme::Etcds => {
             let config = ha_backend_etcd::EtcdConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_etcd::EtcdBackend::new(config)))
@@ -37,12 +37,12 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_local::LocalConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_local::LocalBackend::new(config)))
         }
-        #[cfg(feature = "postgres")]
+        #[cfg(feature = "postgres-lite")]
         Scheme::Postgres => {
             let config = ha_backend_postgres::PostgresConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_postgres::PostgresBackend::new(config)))
         }
-        #[cfg(feature = "redis")]
+        #[cfg(feature = "redis-lite")]
         Scheme::Redis
         | Scheme::Rediss
         | Scheme::RedisSentinel
@@ -53,7 +53,7 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_redis::RedisConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_redis::RedisBackend::new(config)))
         }
-        #[cfg(feature = "zk")]
+        #[cfg(feature = "zk-lite")]
         Scheme::Zk | Scheme::Zks => {
             let config = ha_backend_zk::ZkConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_zk::ZkBackend::new(config)))
@@ -98,7 +98,7 @@ mod tests {
     use super::open;
     use ha_core::{ErrorKind, StoreUrl};
 
-    #[cfg(not(feature = "etcd"))]
+    #[cfg(not(feature = "etcd-lite"))]
     #[test]
     fn a_scheme_whose_feature_is_off_says_which_one_it_is() {
         for text in ["etcd://h", "etcds://user:trustno1@h"] {
@@ -121,7 +121,7 @@ mod tests {
         }
     }
 
-    #[cfg(not(feature = "redis"))]
+    #[cfg(not(feature = "redis-lite"))]
     #[test]
     fn a_redis_server_without_the_feature_says_which_one_it_is() {
         for text in [
@@ -203,7 +203,7 @@ mod tests {
         );
     }
 
-    #[cfg(not(feature = "zk"))]
+    #[cfg(not(feature = "zk-lite"))]
     #[test]
     fn zookeeper_without_its_feature_says_which_one_it_is() {
         for text in ["zk://h", "zks://user:trustno1@h"] {

@@ -1,15 +1,15 @@
-//! High availability for services: elect a leader, lock, share work, and learn in time what was
-//! lost.
+//! HA Toolkit: leader election, locks, membership, partitions and work queues on a store that you
+//! already run.
 //!
-//! A service says where its store is and which node it is. It gets a [`Coordinator`], which keeps
-//! one session with the store and hands out all recipes:
+//! A service connects with the URL of the store and the name of its node. It gets a [`Coordinator`],
+//! which keeps one session with the store and provides all recipes:
 //!
 //! ```
 //! use std::time::Duration;
 //!
 //! # #[tokio::main]
 //! # async fn main() -> Result<(), ha::Error> {
-//! let node = ha::builder().namespace("platform").node("box-1").connect("memory:").await?;
+//! let node = ha::builder().namespace("platform").node("node-1").connect("memory:").await?;
 //! let emitted = node.election("timers")?.run(|grant| async move { format!("tick, term {}", grant.token()) }).await?;
 //! assert!(emitted.starts_with("tick"));
 //! node.shutdown(Duration::from_secs(5)).await?;
@@ -17,12 +17,12 @@
 //! # }
 //! ```
 //!
-//! The [`guide`] has whole programs to copy, and pages to look things up.
+//! These pages describe the API. The [manual](guide) has a tutorial and a guide for each task.
 //!
 //! | you want | look at |
 //! |---|---|
 //! | to connect, with settings from code, a file or the environment | [`builder()`], [`Config`], [`config`] |
-//! | one node to do a job | [`election::Election`] |
+//! | one active node | [`election::Election`] |
 //! | locks | [`lock::Mutex`], [`lock::RwLock`], [`lock::Semaphore`] |
 //! | to know which nodes are here | [`group::Group`] |
 //! | to share work | [`partition::Partitions`], [`work_set::WorkSet`], [`work_set::Slots`] |
@@ -49,6 +49,9 @@
 //! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`,
 //!   `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or later, or Valkey.
 //! * `postgres`: `postgres://user@h1,h2/database`, PostgreSQL 15 or later.
+//! * `etcd-lite`, `zk-lite`, `redis-lite`, `postgres-lite`: the same stores without `aws-lc-rs`, and so
+//!   without TLS. `tls-ring` adds TLS with `ring`, and `tls-own-provider` with the default provider
+//!   that the service installs in `rustls`.
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //! * `tower`: a service of `tower` as the handler of a work-set.
@@ -72,8 +75,8 @@ pub use builder::{Builder, builder};
 pub use config::Config;
 
 pub use ha_core::{
-    Coordinator, Effect, Error, ErrorKind, Event, Fence, FencingGate, Grant, Health, Heartbeat, LossReason,
-    Token,
+    Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
+    LossReason, Token,
 };
 pub use ha_core::{
     backend, election, group, inspect, job, lock, memory, partition, probe, rate, runtime, setting, spi,

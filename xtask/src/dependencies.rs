@@ -29,12 +29,12 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
 
     licences::check(&tree(workspace, &["--workspace", "--format", licences::FORMAT])?)?;
 
-    // A test brings a second provider on purpose, as a service may.
-    let everything = tree(workspace, &["--workspace", "--edges", "no-dev"])?;
+    // `hactl` has every backend and transport. Only the feature `tls-ring` brings a second provider.
+    let everything = tree(workspace, &["--package", "hactl", "--edges", "no-dev"])?;
     let everything = packages(&everything);
     one_tls_provider(&everything)?;
     one_build(workspace)?;
-    println!("ha-core: {} packages, no client library; workspace: {} packages", core.len(), everything.len());
+    println!("ha-core: {} packages, no client library; hactl: {} packages", core.len(), everything.len());
     Ok(Verdict::Passed)
 }
 

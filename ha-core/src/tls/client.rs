@@ -1,19 +1,17 @@
-//! TLS for backends: PEM files in, an encrypted stream out.
-//!
-//! All backends share this module, so the toolkit adds only one TLS provider to a service. It names
-//! that provider explicitly. The process-wide default of `rustls` belongs to the service, and may
-//! be a different one.
+//! The TLS client on `rustls`.
 
 use std::fmt;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
-use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{
+    CryptoProvider, WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature,
+};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
@@ -22,81 +20,16 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
+use super::{TlsFiles, Verification};
 use crate::error::{Error, ErrorKind};
 
-/// The PEM files that a TLS client reads.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct TlsFiles {
-    /// The certificate authorities that sign the servers' certificates. The default is those that
-    /// the system trusts.
-    pub ca: Option<PathBuf>,
-    /// The client's own certificate, for servers that ask for one. It needs `key`.
-    pub certificate: Option<PathBuf>,
-    /// The private key of `certificate`.
-    pub key: Option<PathBuf>,
-}
-
-/// What a client checks of a server's certificate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Verification {
-    /// A trusted authority has signed it, and it names the host.
-    Full,
-    /// A trusted authority has signed it, for any name.
-    Authority,
-    /// Nothing. The connection is encrypted, but any server can pose as the right one.
-    Nothing,
-}
-
-impl TlsFiles {
-    /// Names the files.
-    #[must_use]
-    pub fn new(ca: Option<PathBuf>, certificate: Option<PathBuf>, key: Option<PathBuf>) -> Self {
-        Self { ca, certificate, key }
-    }
-
-    /// Reads the files. `operation` begins the text of an error, such as "configure TLS for redis".
-    ///
-    /// # Errors
-    /// `InvalidInput`, with the name of the file that is missing, unreadable or not in PEM format.
-    pub fn load(&self, operation: &'static str) -> Result<TlsClient, Error> {
-        self.load_with(operation, Verification::Full)
-    }
-
-    /// Like [`load`](Self::load), for a store whose URLs can ask for a weaker `verification`.
-    ///
-    /// # Errors
-    /// Those of `load`.
-    pub fn load_with(&self, operation: &'static str, verification: Verification) -> Result<TlsClient, Error> {
-        if self.certificate.is_some() != self.key.is_some() {
-            return Err(Error::new(ErrorKind::InvalidInput, operation)
-                .because("a certificate needs its key, and a key its certificate"));
-        }
-        let files = Reader { operation };
-        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-        let algorithms = provider.signature_verification_algorithms;
-        let builder = ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(|error| files.refuse("no version of TLS can be used", error))?;
-        let roots = || files.roots(self.ca.as_deref());
-        let builder = if verification == Verification::Full {
-            builder.with_root_certificates(roots()?)
-        } else {
-            let roots = (verification == Verification::Authority).then(roots).transpose()?;
-            builder.dangerous().with_custom_certificate_verifier(Arc::new(AnyName { roots, algorithms }))
-        };
-        let config = match (&self.certificate, &self.key) {
-            (Some(certificate), Some(key)) => {
-                let read = PrivateKeyDer::from_pem_file(key).map_err(|error| files.unusable(key, error))?;
-                builder.with_client_auth_cert(files.certificates(certificate)?, read).map_err(|error| {
-                    files.refuse("the certificate and the key do not belong together", error)
-                })?
-            }
-            _ => builder.with_no_client_auth(),
-        };
-        Ok(TlsClient { config: Arc::new(config), domain: None })
-    }
+fn provider() -> Option<Arc<CryptoProvider>> {
+    #[cfg(feature = "tls")]
+    return Some(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+    #[cfg(all(feature = "tls-ring", not(feature = "tls")))]
+    return Some(Arc::new(rustls::crypto::ring::default_provider()));
+    #[cfg(not(any(feature = "tls", feature = "tls-ring")))]
+    return CryptoProvider::get_default().cloned();
 }
 
 /// Encrypts connections to servers whose certificates it trusts.
@@ -107,6 +40,41 @@ pub struct TlsClient {
 }
 
 impl TlsClient {
+    pub(super) fn new(
+        files: &TlsFiles,
+        operation: &'static str,
+        verification: Verification,
+    ) -> Result<Self, Error> {
+        let reader = Reader { operation };
+        let provider = provider().ok_or_else(|| {
+            Error::new(ErrorKind::Unsupported, operation).because(
+                "rustls has no default provider; call `install_default` on yours first in `main`, \
+                 or turn on the feature `tls-ring` of ha-toolkit",
+            )
+        })?;
+        let algorithms = provider.signature_verification_algorithms;
+        let builder = ClientConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
+            .map_err(|error| reader.refuse("no version of TLS can be used", error))?;
+        let roots = || reader.roots(files.ca.as_deref());
+        let builder = if verification == Verification::Full {
+            builder.with_root_certificates(roots()?)
+        } else {
+            let roots = (verification == Verification::Authority).then(roots).transpose()?;
+            builder.dangerous().with_custom_certificate_verifier(Arc::new(AnyName { roots, algorithms }))
+        };
+        let config = match (&files.certificate, &files.key) {
+            (Some(certificate), Some(key)) => {
+                let read = PrivateKeyDer::from_pem_file(key).map_err(|error| reader.unusable(key, error))?;
+                builder.with_client_auth_cert(reader.certificates(certificate)?, read).map_err(|error| {
+                    reader.refuse("the certificate and the key do not belong together", error)
+                })?
+            }
+            _ => builder.with_no_client_auth(),
+        };
+        Ok(Self { config: Arc::new(config), domain: None })
+    }
+
     /// Expects this name in the servers' certificates instead of the host name.
     #[must_use]
     pub fn domain(mut self, domain: Option<String>) -> Self {
@@ -284,28 +252,5 @@ impl Reader {
         Error::new(ErrorKind::InvalidInput, self.operation)
             .because(format_args!("{reason}: {error}"))
             .with_source(error)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const OPERATION: &str = "configure TLS";
-
-    #[test]
-    fn a_file_without_a_certificate_is_refused_by_its_name() {
-        let ca = Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml");
-        let error = TlsFiles::new(Some(ca), None, None).load(OPERATION).unwrap_err();
-        assert_eq!(error.kind(), ErrorKind::InvalidInput);
-        let text = error.to_string();
-        assert!(text.contains("Cargo.toml") && text.contains("there is no certificate in it"), "{text}");
-    }
-
-    #[test]
-    fn a_certificate_without_its_key_is_refused() {
-        let files = TlsFiles::new(None, Some("cert.pem".into()), None);
-        let error = files.load(OPERATION).unwrap_err().to_string();
-        assert!(error.contains("a certificate needs its key"), "{error}");
     }
 }

@@ -1,0 +1,77 @@
+//! The types of a build without TLS. They have no values, so backends compile unchanged.
+
+use std::convert::Infallible;
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+
+use super::{TlsFiles, Verification};
+use crate::error::{Error, ErrorKind};
+
+/// Encrypts connections. This build has no TLS, so it cannot make one.
+#[derive(Clone, Debug)]
+pub struct TlsClient(Infallible);
+
+impl TlsClient {
+    pub(super) fn new(_: &TlsFiles, operation: &'static str, _: Verification) -> Result<Self, Error> {
+        Err(Error::new(ErrorKind::Unsupported, operation).because(
+            "this build has no TLS; turn on the feature `tls-ring` or `tls-own-provider` of ha-toolkit, \
+             or the default features of the backend",
+        ))
+    }
+
+    /// Expects this name in the servers' certificates instead of the host name.
+    #[must_use]
+    pub fn domain(self, _domain: Option<String>) -> Self {
+        self
+    }
+
+    /// Offers this protocol in the handshake.
+    #[must_use]
+    pub fn protocol(self, _name: &[u8]) -> Self {
+        self
+    }
+
+    /// Does the handshake on a connection.
+    ///
+    /// # Errors
+    /// None in this build.
+    pub async fn connect(&self, _host: &str, _stream: TcpStream) -> io::Result<TlsStream> {
+        match self.0 {}
+    }
+}
+
+/// An encrypted connection. This build has no TLS, so it cannot make one.
+#[derive(Debug)]
+pub struct TlsStream(Infallible);
+
+impl TlsStream {
+    /// The server's certificate in DER.
+    #[must_use]
+    pub fn server_certificate(&self) -> Option<&[u8]> {
+        match self.0 {}
+    }
+}
+
+impl AsyncRead for TlsStream {
+    fn poll_read(self: Pin<&mut Self>, _: &mut Context<'_>, _: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        match self.0 {}
+    }
+}
+
+impl AsyncWrite for TlsStream {
+    fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, _: &[u8]) -> Poll<io::Result<usize>> {
+        match self.0 {}
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        match self.0 {}
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        match self.0 {}
+    }
+}
