@@ -34,22 +34,23 @@ struct Cli {
 enum Command {
     /// Runs a command only while this node leads, or holds a lock, a permit or a slot
     Run(Box<run::Options>),
-    /// Writes files from members, leaders and the store, and reloads a service
+    /// Renders files from templates with members, leaders and stored values, and reloads a service
     Render(Box<render::Options>),
-    /// Installs each version of a roll-out by a command, in the turn of this node
+    /// Runs a command to install each version of a roll-out when it is this node's turn
     Install(Box<rollout::install::Options>),
-    /// Does all `[[run]]`, `[[render]]` and `[[install]]` tables of the file of settings, in one session
+    /// Runs all `[[run]]`, `[[render]]` and `[[install]]` tasks of the configuration file in one
+    /// session
     Serve(serve::Options),
-    /// Serves a live web page of the platform
+    /// Serves a live web console
     Console(console::Options),
     #[command(flatten)]
     Operate(operate::Command),
-    /// Prints the completions for a shell
+    /// Prints the completion script for a shell
     Completions {
         #[arg(ignore_case = true)]
         shell: clap_complete::Shell,
     },
-    /// Writes the manual pages into a folder
+    /// Writes the manual pages into a directory
     Man { folder: PathBuf },
 }
 

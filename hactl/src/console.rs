@@ -20,16 +20,16 @@ const TOKEN_BYTES: usize = 1024;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// A port on loopback, or an address with a port; looking needs no login
+    /// A port on loopback, or an address with a port; viewing needs no login
     #[arg(long, value_name = "ADDRESS", value_parser = address, default_value = "127.0.0.1:7070")]
     listen: SocketAddr,
-    /// A further name under which browsers reach the console; repeatable
+    /// An additional host name that browsers use to reach the console; may be repeated
     #[arg(long = "host", value_name = "NAME")]
     hosts: Vec<String>,
     /// Lets users with the token transfer, drain, pause, redrive, cancel, delete dead letters and run jobs
     #[arg(long)]
     allow_changes: bool,
-    /// A file with that token; default: a new one, printed as a link
+    /// A file that contains the login token; default: a new token, printed as a link
     #[arg(long, value_name = "FILE", requires = "allow_changes")]
     token_file: Option<PathBuf>,
     /// Shows the payloads, headers and results of items

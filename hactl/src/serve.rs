@@ -28,10 +28,10 @@ const VALUES_MAX: usize = 5_000;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Only checks the file, with its commands, templates and addresses
+    /// Only validates the configuration file, including its commands, templates and addresses
     #[arg(long)]
     check: bool,
-    /// Tells several `serve` on one machine apart
+    /// Distinguishes several `serve` processes on one host
     #[arg(long, default_value = "serve", value_parser = settings::name)]
     name: String,
     /// Leaves HA_PASSWORD in the environment of commands

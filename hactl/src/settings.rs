@@ -25,33 +25,35 @@ const FILE_BYTES: usize = 16 * 1024 * 1024;
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Store and output")]
 pub(crate) struct Flags {
-    /// Where the store is, such as etcd://10.0.0.1,10.0.0.2 [variable: HA_URL]
+    /// The URL of the store, such as etcd://10.0.0.1,10.0.0.2 [variable: HA_URL]
     #[arg(long, global = true)]
     url: Option<String>,
-    /// Keeps platforms in one store apart [variable: HA_NAMESPACE]
+    /// Separates deployments that share one store [variable: HA_NAMESPACE]
     #[arg(long, global = true, value_name = "NAME")]
     namespace: Option<String>,
-    /// The name of this machine; default: its host name [variable: HA_NODE]
+    /// The name of this node; default: the host name [variable: HA_NODE]
     #[arg(long, global = true, value_name = "NAME")]
     node: Option<String>,
-    /// How long others wait after this process has died; default: 10s [variable: HA_TTL]
+    /// The session timeout: how long other nodes wait after this process dies; default: 10s
+    /// [variable: HA_TTL]
     #[arg(long, global = true, value_name = "TIME")]
     ttl: Option<String>,
     /// How long to wait for the store; default: 10s [variable: HA_CONNECT_TIMEOUT]
     #[arg(long, global = true, value_name = "TIME")]
     connect_timeout: Option<String>,
-    /// Refuses a store that does not hold between `processes` or `hosts` [variable: HA_REQUIRE]
+    /// Rejects a store that cannot coordinate across `processes` or `hosts` [variable: HA_REQUIRE]
     #[arg(long, global = true, value_name = "SCOPE")]
     require: Option<String>,
     /// A file with the password of the user in the URL [variable: HA_PASSWORD_FILE]
     #[arg(long, global = true, value_name = "FILE")]
     password_file: Option<String>,
-    /// For a restarted container: ends the session of the last process with this node name at once.
-    /// If that process still lives, both run their commands for up to a ttl. Use it only where no
-    /// two containers can have one name, as in a StatefulSet [variable: HA_EXCLUSIVE_IDENTITY]
+    /// For a restarted container: immediately ends the session of the previous process with this
+    /// node name. If that process is still alive, both run their commands for up to one ttl. Use it
+    /// only where two containers cannot have the same name, as in a StatefulSet
+    /// [variable: HA_EXCLUSIVE_IDENTITY]
     #[arg(long, global = true)]
     exclusive_identity: bool,
-    /// The file of settings; default: /etc/hactl.toml [variable: HA_CONFIG]
+    /// The configuration file; default: /etc/hactl.toml [variable: HA_CONFIG]
     #[arg(long, short, global = true, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Prints JSON instead of tables
@@ -63,7 +65,7 @@ pub(crate) struct Flags {
     /// Logs every step
     #[arg(long, short, global = true)]
     pub(crate) verbose: bool,
-    /// The form of the log on standard error
+    /// The format of the log on standard error
     #[arg(long, global = true, value_name = "FORM", ignore_case = true, default_value = "text")]
     pub(crate) log: LogForm,
 }

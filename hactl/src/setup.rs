@@ -21,17 +21,17 @@ const NAME_BYTES: usize = 256;
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct Setup {
-    /// Runs the commands of this task as this user, with its groups; hactl has to be root
+    /// Runs the commands of this task as this user, with its groups; hactl must run as root
     #[arg(long, value_parser = account, help_heading = "The command")]
     user: Option<Account>,
-    /// Runs them with this group; default: that of the user
+    /// Runs the commands with this group; default: the user's group
     #[arg(long, value_parser = group, help_heading = "The command")]
     group: Option<u32>,
-    /// Gives them a variable; may be repeated
+    /// Sets an environment variable for the commands; may be repeated
     // It is checked later, because the errors of clap would show a secret value.
     #[arg(long, value_name = "NAME=VALUE", help_heading = "The command")]
     env: Vec<String>,
-    /// Starts them in this folder
+    /// The working directory of the commands
     #[arg(long, visible_alias = "chdir", value_parser = folder, help_heading = "The command")]
     folder: Option<PathBuf>,
 }

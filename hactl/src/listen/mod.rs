@@ -41,7 +41,8 @@ const PATHS: [&str; 6] = ["/live", "/ready", "/health", "/leader", "/leader/ELEC
 
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(crate) struct Listen {
-    /// Answers /live, /ready, /health, /leader and /metrics over HTTP; a port alone is on 127.0.0.1
+    /// Serves /live, /ready, /health, /leader and /metrics over HTTP; a port alone binds to
+    /// 127.0.0.1
     #[arg(long, value_name = "[ADDRESS:]PORT", value_parser = address, help_heading = "Health")]
     pub(crate) listen: Option<SocketAddr>,
 }

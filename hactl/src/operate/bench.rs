@@ -19,10 +19,10 @@ pub(super) const COLLECTION: &str = "hactl-bench";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// How many commits and hand-overs are timed
+    /// The number of commits and handovers to time
     #[arg(long, value_name = "COUNT", default_value_t = 200, value_parser = clap::value_parser!(u16).range(1..))]
     rounds: u16,
-    /// How many holders are killed; each takes up to a ttl
+    /// The number of holders to kill; each takes up to one ttl
     #[arg(long, value_name = "COUNT", default_value_t = 3)]
     fail_overs: u16,
 }

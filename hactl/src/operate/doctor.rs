@@ -24,7 +24,7 @@ const ZOOKEEPER_TTL: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Checks that no other process of this machine has the node name that `run` would take
+    /// Checks that no other process on this host has the node name that `run` would use
     #[arg(long, visible_aliases = ["slot", "join", "job"], value_name = "NAME", value_parser = name)]
     lead: Option<String>,
     /// Checks that this process could hold the address; may be repeated

@@ -11,26 +11,26 @@ use crate::settings::{duration, name};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Asks for one run now, besides the schedule, and waits until a node has begun it
+    /// Requests one run now, outside the schedule, and waits until a node has started it
     Run {
         #[arg(value_parser = name)]
         job: String,
-        /// How long to wait; the request stays in any case
+        /// How long to wait; the request remains after a timeout
         #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s")]
         wait: Duration,
     },
-    /// Lets no more runs begin, and waits for the end of one that has begun
+    /// Prevents new runs, and waits for a run in progress to finish
     Pause {
         #[arg(value_parser = name)]
         job: String,
-        /// How long to wait; the pause stays in any case
+        /// How long to wait; the job stays paused after a timeout
         #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s")]
         wait: Duration,
-        /// Also pauses a job that no node has asked for yet
+        /// Pauses the job even if no node has used it yet
         #[arg(long)]
         absent: bool,
     },
-    /// Undoes a pause; the latest time that was missed runs at once
+    /// Resumes a paused job; the most recent missed run starts immediately
     Resume {
         #[arg(value_parser = name)]
         job: String,
@@ -40,7 +40,7 @@ pub(crate) enum Command {
         #[arg(value_parser = name)]
         job: String,
     },
-    /// Forgets the last runs, such as one that a wrong clock has put into the future
+    /// Clears the run history, for example after a wrong clock recorded a run in the future
     Forget {
         #[arg(value_parser = name)]
         job: String,

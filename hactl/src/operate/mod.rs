@@ -30,15 +30,15 @@ use crate::settings::{self, Role, Settings};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Shows who holds what, who waits, and what is wrong
+    /// Shows holders, waiters and problems
     Status(status::Options),
-    /// Prints the gauges of all work-sets, jobs and problems, in the text format of Prometheus
+    /// Prints the gauges of all work-sets, jobs and problems in the Prometheus text format
     Metrics,
     /// Prints a leader, a group, a lock, entries or a work-set whenever it changes
     Watch(watch::Options),
     #[command(flatten)]
     Steer(steer::Command),
-    /// Adds, shows and works on the items of a work-set
+    /// Adds, inspects and processes the items of a work-set
     #[command(subcommand)]
     WorkSet(work_set::Command),
     /// Runs a job now; pauses, resumes or deletes it
@@ -47,25 +47,26 @@ pub(crate) enum Command {
     /// Deletes partitions that are no longer used
     #[command(subcommand)]
     Partitions(partitions::Command),
-    /// Waits for room under a rate limit of the whole platform
+    /// Waits until a rate limit shared by all nodes allows another use
     #[command(subcommand)]
     Rate(rate::Command),
-    /// Publishes a value to all nodes, waits for them, and goes back
+    /// Publishes a value to all nodes, waits for them, or reverts to an earlier version
     #[command(subcommand)]
     Rollout(rollout::Command),
-    /// Reads and writes small values
+    /// Reads and writes small values in the key-value store
     #[command(subcommand)]
     Store(store::Command),
-    /// Checks the store, the settings and the rights, and says what to change
+    /// Checks the store, the settings and the permissions, and suggests fixes
     Doctor(doctor::Options),
-    /// Measures a commit, the hand-over of a lock and a fail-over on this store
+    /// Measures commit, lock handover and failover times on this store
     Bench(bench::Options),
-    /// Prints the SQL that installs a store in PostgreSQL, for a role that may not do so itself
+    /// Prints the SQL that installs a store in PostgreSQL, for roles that cannot install it
+    /// themselves
     #[cfg(feature = "postgres")]
     PostgresSchema(postgres_schema::Options),
-    /// Keeps tokens growing after a backup was restored; restart all nodes afterwards
+    /// Keeps fencing tokens increasing after a restore from backup; restart all nodes afterwards
     RaiseTokens {
-        /// What is added to every token: more than the store has ever handed out
+        /// The offset added to every token; must exceed every token that the store has issued
         base: u64,
     },
 }

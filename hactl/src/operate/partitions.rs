@@ -12,7 +12,7 @@ pub(crate) enum Command {
     Delete {
         #[arg(value_parser = name)]
         name: String,
-        /// How long to wait for members that are just leaving
+        /// How long to wait for members that are still leaving
         #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s")]
         wait: Duration,
     },

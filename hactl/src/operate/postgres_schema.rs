@@ -8,10 +8,10 @@ use crate::settings::Settings;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Prints instead the grants that let this role use the installed store
+    /// Prints the GRANT statements that let this role use the installed store instead
     #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new())]
     role: Option<String>,
-    /// Prints instead the SQL that upgrades the store of an earlier release
+    /// Prints the SQL that upgrades the store of an earlier release instead
     #[arg(long, conflicts_with = "role")]
     upgrade: bool,
 }

@@ -18,17 +18,17 @@ pub(crate) enum Command {
     Acquire {
         #[arg(value_parser = name)]
         name: String,
-        /// At most so many uses in every such span of time, such as 10/s or 500/1m30s
+        /// The maximum number of uses in any window of this length, such as 10/s or 500/1m30s
         #[arg(value_parser = rate)]
         rate: Rate,
-        /// As how many uses this call counts
+        /// The number of uses that this call counts as
         #[arg(long, value_name = "N", default_value_t = 1)]
         uses: u32,
-        /// Exits with 1 if there is no room for so long; 0s takes a use only if one is free
+        /// Exits with 1 if the limit allows no use within this time; 0s does not wait
         #[arg(long, value_name = "TIME", value_parser = duration)]
         timeout: Option<Duration>,
     },
-    /// Forgets all uses, and leaves nothing of the rate limit in the store
+    /// Clears all recorded uses, and removes the rate limit from the store
     Reset {
         #[arg(value_parser = name)]
         name: String,

@@ -28,7 +28,7 @@ const AT_ONCE: usize = 16;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// A kind, or a name to look for in every kind; default: everything
+    /// A kind, or a name to look up in every kind; default: everything
     #[arg(ignore_case = true, value_parser = SubjectParser)]
     kind: Option<Subject>,
     /// Default: all of that kind

@@ -18,18 +18,18 @@ const FOR_GOOD: &str = "to move it for good, use `hactl drain MACHINE`, or run a
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Hands a leadership over, and waits until the successor leads
+    /// Transfers a leadership, and waits until the successor leads
     Transfer {
         #[arg(value_parser = name)]
         election: String,
-        /// The machine or node that is to lead; default: the next candidate
+        /// The host or node that should lead; default: the next candidate
         #[arg(long, value_name = "NODE", value_parser = name)]
         to: Option<String>,
         /// How long to wait
         #[arg(long, visible_alias = "wait", value_name = "TIME", value_parser = duration, default_value = "30s")]
         within: Duration,
     },
-    /// Asks one holder to let go, and waits until it has
+    /// Asks one holder to release its grant, and waits until it has
     LetGo {
         #[arg(ignore_case = true)]
         kind: Holdable,
@@ -41,27 +41,28 @@ pub(crate) enum Command {
         #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s")]
         wait: Duration,
     },
-    /// Takes a machine out for maintenance, also across restarts, and waits until it has no work
+    /// Drains a host for maintenance, and waits until it has no work; the drain survives restarts
     Drain {
         #[arg(value_name = "NODE", value_parser = name)]
         machine: String,
-        /// How long to wait; the drain stays in any case
+        /// How long to wait; the host stays drained after a timeout
         #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s", num_args = 0..=1, default_missing_value = "5m")]
         wait: Duration,
-        /// Also drains a machine that is not connected
+        /// Drains the host even if it is not connected
         #[arg(long)]
         absent: bool,
     },
-    /// Lets a drained machine take work again
+    /// Lets a drained host take work again
     Undrain {
         #[arg(value_name = "NODE", value_parser = name)]
         machine: String,
     },
-    /// Ends the sessions of a dead machine, so that others need not wait for its ttl
+    /// Ends the sessions of a dead host, so that other nodes need not wait for its ttl
     End {
         #[arg(value_name = "NODE", value_parser = name)]
         machine: String,
-        /// Asserts that it is dead. If it is only frozen or cut off, its commands run beside their successors
+        /// Confirms that the host is dead. If it is only frozen or disconnected, its commands run
+        /// at the same time as their successors
         #[arg(long, required = true)]
         dead: bool,
     },

@@ -32,7 +32,7 @@ pub(crate) enum Command {
         /// Default: standard input
         #[arg(allow_negative_numbers = true)]
         value: Option<OsString>,
-        /// Only creates it
+        /// Writes the value only if the entry does not exist
         #[arg(long, conflicts_with = "if_revision")]
         if_absent: bool,
         #[command(flatten)]
@@ -56,10 +56,10 @@ pub(crate) struct Place {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Conditions {
-    /// Only while the grant of this "$HA_FENCE" is held
+    /// Applies only while the grant behind this "$HA_FENCE" is held
     #[arg(long)]
     fence: Option<Fence>,
-    /// Only if it was last written at this revision, which `get --json` shows
+    /// Applies only if the entry was last written at this revision, which `get --json` shows
     #[arg(long, value_name = "REVISION")]
     if_revision: Option<u64>,
 }

@@ -20,16 +20,16 @@ use crate::{guard, output};
 pub(crate) struct Options {
     #[arg(ignore_case = true)]
     kind: Kind,
-    /// Its name; for the store COLLECTION or COLLECTION/NAME
+    /// The name to watch; for the key-value store, COLLECTION or COLLECTION/NAME
     #[arg(value_parser = name)]
     name: String,
-    /// How often it is read without a sign of change; default: 1s for locks and work-sets, else 10s
+    /// How often to poll when no change is reported; default: 1s for locks and work-sets, else 10s
     #[arg(long, value_name = "TIME", value_parser = duration)]
     every: Option<Duration>,
-    /// Runs the command for each known state, which it gets as JSON on standard input
+    /// Runs the command for each known state, passed as JSON on standard input
     #[arg(long, requires = "command")]
     exec: bool,
-    /// Slow runs skip states; the latest one always comes
+    /// A slow command skips intermediate states, but always gets the latest one
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }

@@ -32,25 +32,26 @@ pub(crate) struct Options {
     /// How many commands run at once, 100 at most
     #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=100))]
     parallel: u16,
-    /// A command that takes longer is stopped, and has failed with the reason "timeout"
+    /// Stops a command that takes longer, and fails it with the reason "timeout"
     #[arg(long, value_name = "TIME", value_parser = duration)]
     timeout: Option<Duration>,
-    /// When hactl is stopped, a running command has this long to finish before it is stopped too
+    /// When hactl is stopped, how long a running command has to finish before it is stopped too
     #[arg(long, value_name = "TIME", value_parser = duration)]
     finish: Option<Duration>,
-    /// With this exit code the item is a dead letter at once; may be repeated
+    /// An exit code that makes the item a dead letter immediately; may be repeated
     #[arg(long, value_name = "CODE")]
     bury_code: Vec<u8>,
-    /// With this exit code the item comes again later, and has not failed; may be repeated
+    /// An exit code that postpones the item without counting a failure; may be repeated
     #[arg(long, value_name = "CODE", value_parser = clap::value_parser!(u8).range(1..))]
     postpone_code: Vec<u8>,
-    /// How much later, unless the last line of output is a time, such as 90s or 2030-01-01T08:00Z
+    /// How long to postpone, unless the last line of output is a time, such as 90s or
+    /// 2030-01-01T08:00Z
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1m", requires = "postpone_code")]
     postpone_for: Duration,
-    /// After so many failures an item is a dead letter
+    /// The number of failures after which an item becomes a dead letter
     #[arg(long, value_name = "COUNT", default_value = "18")]
     max_failures: NonZeroU16,
-    /// The pause after the first failure; it doubles up to ten minutes
+    /// The delay after the first failure; it doubles up to ten minutes
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1s")]
     backoff: Duration,
     /// Exits once every item is done or dead

@@ -23,57 +23,59 @@ use crate::setup::Setup;
 #[derive(Clone, Debug, clap::Args)]
 #[command(group(ArgGroup::new("how").args(["reload", "unit", "signal"])))]
 pub(crate) struct Options {
-    /// A template and its file, such as upstream.j2:/etc/nginx/conf.d/upstream.conf; default: those of the file of settings
+    /// A template and its output file, such as upstream.j2:/etc/nginx/conf.d/upstream.conf;
+    /// default: those in the configuration file
     #[arg(value_name = "TEMPLATE:FILE", value_parser = pair)]
     pub(super) files: Vec<Pair>,
     /// Renders once and exits
     #[arg(long, conflicts_with_all = ["command", "rollout"])]
     pub(super) once: bool,
-    /// Prints the difference to each file, and changes nothing
+    /// Prints a diff for each file, and changes nothing
     #[arg(long, conflicts_with = "command")]
     pub(super) dry_run: bool,
-    /// Renders when nothing has changed for the first time, and after the second at the latest
+    /// Renders once nothing has changed for the first duration, and after the second at the latest
     #[arg(long, value_name = "QUIET[..LATEST]", value_parser = settle, default_value = "2s..10s")]
     pub(super) settle: Settle,
-    /// Keeps the file while the group has fewer members; default: 1 for each group
+    /// Leaves the file unchanged while the group has fewer members; default: 1 for each group
     #[arg(long, value_name = "GROUP=COUNT", value_parser = minimum)]
     pub(super) min: Vec<(String, u32)>,
-    /// Lets a template that gives no text empty its file
+    /// Allows a template with empty output to empty its file
     #[arg(long)]
     pub(super) allow_empty: bool,
 
-    /// Checks each new {file} before it is used, or {file.ext}, which has its extension; without them, checks all files in their places
+    /// Checks each new {file} before it is used; {file.ext} keeps the file's extension. Without
+    /// either placeholder, checks all files at their destinations
     #[arg(long, value_name = "COMMAND", help_heading = "Reloading")]
     pub(super) verify: Option<CommandLine>,
     /// Runs once after files have changed
     #[arg(long, value_name = "COMMAND", help_heading = "Reloading")]
     reload: Option<CommandLine>,
-    /// Reloads this unit of systemd, if it runs
+    /// Reloads this systemd unit if it is running
     #[arg(long, value_parser = name, help_heading = "Reloading")]
     pub(super) unit: Option<String>,
     /// Sends this signal to the command; default with a command: HUP
     #[arg(long, requires = "command", value_parser = crate::run::signal, help_heading = "Reloading")]
     pub(super) signal: Option<Signal>,
-    /// The shortest time between two reloads
+    /// The minimum time between two reloads
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10s", help_heading = "Reloading")]
     pub(super) reload_every: Duration,
-    /// A verification or a reload that takes longer has failed
+    /// Fails a verification or a reload that takes longer
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1m", help_heading = "Reloading")]
     pub(super) timeout: Duration,
-    /// Only one node with this name reloads at a time, or so many
+    /// Lets only one node at a time reload under this name, or the given number of nodes
     #[arg(long, value_name = "NAME[=COUNT]", value_parser = turns, help_heading = "Reloading")]
     pub(super) one_at_a_time: Option<(String, u32)>,
-    /// Keeps the new files when the reload fails, or the check of a roll-out
+    /// Keeps the new files when the reload or the check of a roll-out fails
     #[arg(long, help_heading = "Reloading")]
     pub(super) keep: bool,
 
-    /// The owner of the files; default: as they are
+    /// The owner of the files; default: unchanged
     #[arg(long, value_name = "USER[:GROUP]", value_parser = owner, help_heading = "Files")]
     pub(super) owner: Option<Rights>,
-    /// The mode of the files, such as 0640; default: as they are
+    /// The mode of the files, such as 0640; default: unchanged
     #[arg(long, value_parser = mode, help_heading = "Files")]
     pub(super) mode: Option<u32>,
-    /// Writes into the file instead of replacing it, for a file that is mounted alone
+    /// Writes into the file instead of replacing it, for a file that is itself a mount point
     #[arg(long, help_heading = "Files")]
     pub(super) in_place: bool,
     /// Keeps the previous content as FILE.bak
@@ -89,7 +91,7 @@ pub(crate) struct Options {
     /// Leaves HA_PASSWORD in the environment of commands
     #[arg(long, help_heading = "The command")]
     pub(super) pass_password: bool,
-    /// A program that starts once the files are written
+    /// A program to start once the files are written
     #[arg(last = true, value_name = "COMMAND")]
     pub(super) command: Vec<OsString>,
 }

@@ -18,10 +18,10 @@ use crate::setup::Setup;
 pub(crate) struct Options {
     #[command(flatten)]
     pub(crate) following: Following,
-    /// A command or a check that takes longer is stopped, and has failed
+    /// Stops and fails a command or a check that takes longer
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10m", help_heading = "Roll-out")]
     timeout: Duration,
-    /// After a failure, does not install the previous version again
+    /// Does not reinstall the previous version after a failure
     #[arg(long, help_heading = "Roll-out")]
     keep: bool,
     #[command(flatten)]
@@ -33,7 +33,7 @@ pub(crate) struct Options {
     /// Leaves HA_PASSWORD in the environment of commands
     #[arg(long, help_heading = "The command")]
     pass_password: bool,
-    /// Installs the value, which it gets on standard input and as HA_ROLLOUT_VALUE
+    /// The command that installs the value, which it gets on standard input and as HA_ROLLOUT_VALUE
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }

@@ -59,16 +59,17 @@ const NAME_BYTES: usize = 64;
 /// The flags by which `render` and `install` follow a roll-out.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Following {
-    /// Applies each version of this roll-out in the turn of this node, and reports it
+    /// Applies each version of this roll-out when it is this node's turn, and reports the result
     #[arg(long, value_name = "NAME", value_parser = name, help_heading = "Roll-out")]
     pub(crate) rollout: Option<String>,
-    /// Has to succeed after a version is applied; otherwise the roll-out stops
+    /// A command that must succeed after a version is applied; otherwise the roll-out stops
     #[arg(long, value_name = "COMMAND", requires = "rollout", help_heading = "Roll-out")]
     pub(crate) check: Option<CommandLine>,
-    /// A check that fails is repeated for so long
+    /// How long to retry a failing check
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s", requires = "check", help_heading = "Roll-out")]
     check_within: Duration,
-    /// Where this node notes its version; default for render: a hidden file beside the first one
+    /// The file in which this node records its version; default for render: a hidden file next to
+    /// the first output file
     #[arg(long, value_name = "FILE", value_parser = path, requires = "rollout", help_heading = "Roll-out")]
     pub(crate) state: Option<PathBuf>,
 }

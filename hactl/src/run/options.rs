@@ -37,23 +37,23 @@ pub(crate) struct Options {
     /// Takes a mutex; repeat it to take several at once
     #[arg(long, value_name = "NAME", value_parser = name, help_heading = "What to hold")]
     pub(super) lock: Vec<String>,
-    /// Takes a read-write lock to read
+    /// Takes a read-write lock for reading
     #[arg(long, value_name = "NAME", value_parser = name, help_heading = "What to hold")]
     pub(super) read: Option<String>,
-    /// Takes a read-write lock to write
+    /// Takes a read-write lock for writing
     #[arg(long, value_name = "NAME", value_parser = name, help_heading = "What to hold")]
     pub(super) write: Option<String>,
     /// Takes permits of a semaphore: builds=4 takes one of four, builds=2/4 takes two
     #[arg(long, value_name = "NAME=[TAKE/]PERMITS", help_heading = "What to hold")]
     pub(super) permit: Option<Permit>,
-    /// Takes one of so many numbered slots
+    /// Takes one of a fixed number of numbered slots
     #[arg(long, value_name = "NAME/COUNT", value_parser = slot, help_heading = "What to hold")]
     pub(super) slot: Option<(String, u32)>,
-    /// Shares so many partitions with other nodes, and runs the command for each one that it owns
+    /// Divides partitions among the nodes, and runs the command for each one that this node owns
     #[arg(long, value_name = "NAME/COUNT", value_parser = partitions, help_heading = "What to hold")]
     #[arg(requires = "command", conflicts_with_all = ["vip", "at_once", "wait", "exit_on_loss", "note"])]
     pub(super) partitions: Option<(String, u32)>,
-    /// Holds a virtual address too, such as 10.0.0.100@eth0; may be repeated
+    /// Also holds a virtual IP address, such as 10.0.0.100@eth0; may be repeated
     #[arg(long, value_name = "ADDRESS[/LENGTH]@INTERFACE", help_heading = "What to hold")]
     #[arg(requires = "grant", conflicts_with_all = ["read", "permit", "slot"])]
     pub(super) vip: Vec<Vip>,
@@ -66,30 +66,30 @@ pub(crate) struct Options {
         help_heading = "What to hold"
     )]
     pub(super) priority: i32,
-    /// Keeps the lead when a candidate of higher priority comes
+    /// Keeps the leadership when a candidate with a higher priority joins
     #[arg(long, requires = "lead", help_heading = "What to hold")]
     pub(super) no_preempt: bool,
-    /// Stands only if HA_CAPABILITIES has this one
+    /// Campaigns only if HA_CAPABILITIES includes this capability
     #[arg(long, requires = "lead", value_name = "CAPABILITY", value_parser = name, help_heading = "What to hold")]
     pub(super) requires: Vec<String>,
-    /// What `hactl status` shows; default: the command, the user and the host
+    /// A note that `hactl status` shows; default: the command, the user and the host
     #[arg(long, value_name = "TEXT", help_heading = "What to hold")]
     pub(super) note: Option<String>,
 
     /// Does not wait for another holder
     #[arg(long = "try", conflicts_with_all = ["wait", "every", "cron"], help_heading = "Waiting")]
     at_once: bool,
-    /// Waits at most so long; default: without end, or one interval with --once-per
+    /// The maximum time to wait; default: no limit, or one interval with --once-per
     #[arg(long, conflicts_with_all = ["every", "cron"], value_name = "TIME", value_parser = duration, help_heading = "Waiting")]
     pub(super) wait: Option<Duration>,
     /// The exit code when nothing was granted, instead of 121
     #[arg(long, value_name = "CODE", help_heading = "Waiting")]
     pub(super) busy_code: Option<u8>,
 
-    /// The name of a job; default: that of its lock
+    /// The name of the job; default: the name of its lock
     #[arg(long, requires = "schedule", value_name = "NAME", value_parser = name, help_heading = "Jobs")]
     pub(super) job: Option<String>,
-    /// For a crontab: runs the command unless a node has begun it in this interval, then exits
+    /// For a crontab: runs the command unless a node has started it in this interval, then exits
     #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
     pub(super) once_per: Option<Duration>,
     /// Keeps running, and runs the command on one node in each interval
@@ -101,51 +101,51 @@ pub(crate) struct Options {
     /// The time zone of --cron
     #[arg(long, requires = "cron", value_name = "ZONE", default_value = "UTC", help_heading = "Jobs")]
     pub(super) time_zone: String,
-    /// A run that takes longer is stopped, and has failed with the reason "timeout"
+    /// Stops a run that takes longer, and fails it with the reason "timeout"
     #[arg(long, requires = "schedule", value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
     pub(super) timeout: Option<Duration>,
-    /// When hactl is stopped, a run has this long to finish before it is stopped too
+    /// When hactl is stopped, how long a run has to finish before it is stopped too
     #[arg(long, requires = "schedule", conflicts_with = "restart", value_name = "TIME", value_parser = duration, help_heading = "Jobs")]
     pub(super) finish: Option<Duration>,
 
-    /// Is a member of the group, and ready while the command runs; may be repeated
+    /// Joins the group, and is ready while the command runs; may be repeated
     #[arg(long, value_name = "GROUP", value_parser = name, help_heading = "Membership")]
     pub(super) join: Vec<String>,
-    /// Where this member or leader is reached, such as 10.0.0.1:8080
+    /// The address of this member or leader, such as 10.0.0.1:8080
     #[arg(long, value_parser = address, help_heading = "Membership")]
     pub(super) address: Option<String>,
     /// A label of this member; may be repeated
     #[arg(long, requires = "member", value_name = "NAME=VALUE", value_parser = label, help_heading = "Membership")]
     pub(super) label: Vec<(String, String)>,
-    /// What this member fails together with, such as a rack
+    /// The failure domain of this member, such as a rack
     #[arg(long, requires = "member", value_parser = trimmed, help_heading = "Membership")]
     pub(super) zone: Option<String>,
-    /// The share of the work or of the partitions that this member should get; default: 1
+    /// This member's relative share of the work or of the partitions; default: 1
     #[arg(long, requires = "member", help_heading = "Membership")]
     pub(super) weight: Option<u32>,
 
-    /// Stands, holds and is ready only while this succeeds
+    /// A health check; this node campaigns, holds grants and is ready only while it succeeds
     #[arg(long, value_name = "COMMAND", help_heading = "Health")]
     pub(super) check: Option<CommandLine>,
-    /// Checks the running command, and gives way to another node when it fails
+    /// Checks the running command, and hands over to another node when the probe fails
     #[arg(long, requires = "command", value_name = "COMMAND", help_heading = "Health")]
     pub(super) probe: Option<CommandLine>,
     /// How long the command may take to pass its first probe
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s", help_heading = "Health")]
     pub(super) probe_start: Duration,
-    /// The pause between checks, and between probes
+    /// The interval between checks, and between probes
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "2s", help_heading = "Health")]
     pub(super) check_every: Duration,
-    /// A check or probe that takes longer has failed
+    /// Fails a check or probe that takes longer
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "5s", help_heading = "Health")]
     pub(super) check_timeout: Duration,
-    /// So many failures in a row count
+    /// The number of consecutive failures after which a check or probe counts as failed
     #[arg(long, value_name = "COUNT", default_value = "2", help_heading = "Health")]
     pub(super) check_failures: std::num::NonZeroU32,
-    /// Gives way to other nodes when the command has failed so often in a row; 0: never
+    /// Hands over to other nodes after this many consecutive failures of the command; 0: never
     #[arg(long, value_name = "COUNT", default_value_t = 3, help_heading = "Health")]
     pub(super) give_way_after: u32,
-    /// How long this node then lets all others go first
+    /// How long this node then gives all other nodes precedence
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10m", help_heading = "Health")]
     pub(super) hold_back: Duration,
     #[command(flatten)]
@@ -155,23 +155,23 @@ pub(crate) struct Options {
     pub(crate) stopping: Stopping,
     #[command(flatten)]
     pub(super) setup: Setup,
-    /// Starts the command again when it ends, with back-off, and waits again for what was lost
+    /// Restarts the command when it exits, with backoff, and waits to reacquire a lost grant
     #[arg(long, help_heading = "The command")]
     pub(super) restart: bool,
-    /// Exits with 120 when a leadership or a slot is lost, instead of standing again
+    /// Exits with 120 when a leadership or a slot is lost, instead of waiting to reacquire it
     #[arg(long, conflicts_with = "restart", help_heading = "The command")]
     pub(super) exit_on_loss: bool,
     /// A hook for granted, suspect, recovered, lost or released; may be repeated
     #[arg(long, value_name = "EVENT=COMMAND", help_heading = "The command")]
     pub(super) on: Vec<Hook>,
-    /// A hook that takes longer is stopped, and has failed
+    /// Stops and fails a hook that takes longer
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s", help_heading = "The command")]
     pub(super) hook_timeout: Duration,
     /// Leaves HA_PASSWORD in the environment of commands
     #[arg(long, help_heading = "The command")]
     pub(crate) pass_password: bool,
 
-    /// The program and its arguments; without one, hactl holds and prints what happens
+    /// The program and its arguments; without one, hactl holds the grant and prints its events
     #[arg(last = true, value_name = "COMMAND")]
     pub(super) command: Vec<OsString>,
 }
@@ -182,13 +182,15 @@ pub(crate) struct Stopping {
     /// How long the command has between the stop signal and SIGKILL, on a planned stop
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10s", help_heading = "The command")]
     pub(crate) stop: Duration,
-    /// How long before the end of validity the stop signal is sent; default: 2s, or a fifth of a shorter ttl
+    /// How long before the grant expires the stop signal is sent; default: 2s, or a fifth of a
+    /// shorter ttl
     #[arg(long, value_name = "TIME", value_parser = duration, help_heading = "The command")]
     pub(crate) stop_lost: Option<Duration>,
     /// The signal that asks the command to stop
     #[arg(long, value_name = "SIGNAL", value_parser = signal, default_value = "TERM", help_heading = "The command")]
     pub(crate) stop_signal: Signal,
-    /// Sends it to the process `group`, or to the `command` alone, which then ends its children
+    /// Sends the stop signal to the process `group`, or only to the `command`, which then stops its
+    /// children
     #[arg(long, value_name = "group|command", value_parser = addressee, default_value = "group", help_heading = "The command")]
     pub(crate) stop_signal_to: Addressee,
 }

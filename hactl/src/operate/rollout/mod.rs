@@ -56,7 +56,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         goal: Goal,
     },
-    /// Shows the versions of a roll-out and why each node lags, or lists all roll-outs
+    /// Shows the versions of a roll-out and why each node is behind, or lists all roll-outs
     Status {
         #[arg(value_parser = name)]
         name: Option<String>,
@@ -69,12 +69,12 @@ pub(crate) enum Command {
         #[arg(id = "number", value_name = "VERSION")]
         version: Option<u64>,
     },
-    /// Lets no further node begin
+    /// Prevents any more nodes from starting to apply the version
     Stop {
         #[arg(value_parser = name)]
         name: String,
     },
-    /// Goes on after a stop: failed nodes try again, and dead or drained ones lose their turns
+    /// Resumes a stopped roll-out: failed nodes retry, and dead or drained nodes lose their turns
     Resume {
         #[arg(value_parser = name)]
         name: String,
@@ -90,22 +90,22 @@ pub(crate) enum Command {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Publishing {
-    /// So many nodes apply it at a time; default: as for the version before, and at first all
+    /// How many nodes apply it at a time; default: same as the previous version, initially all
     #[arg(long, value_name = "COUNT|all", value_parser = pace)]
     at_a_time: Option<Pace>,
     /// The same as --at-a-time 1
     #[arg(long, conflicts_with = "at_a_time")]
     one_at_a_time: bool,
-    /// Makes a new version although the latest one has the same value
+    /// Creates a new version even if the latest one has the same value
     #[arg(long)]
     force: bool,
-    /// What `status` shows beside the version
+    /// A note that `status` shows next to the version
     #[arg(long, value_name = "TEXT", value_parser = note)]
     note: Option<String>,
-    /// Only if this is the latest version; 0 if there must be none
+    /// Publishes only if this is the latest version; 0 means that no version may exist
     #[arg(long, value_name = "VERSION")]
     if_version: Option<u64>,
-    /// Only while the grant of this "$HA_FENCE" is held
+    /// Publishes only while the grant behind this "$HA_FENCE" is held
     #[arg(long)]
     fence: Option<Fence>,
     #[command(flatten)]

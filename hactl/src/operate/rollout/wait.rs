@@ -22,19 +22,19 @@ const RETRY: Duration = Duration::from_secs(1);
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Waiting")]
 pub(crate) struct Goal {
-    /// Exits with 6 after so long; the roll-out goes on
+    /// Exits with 6 after this time; the roll-out continues
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "10m")]
     timeout: Duration,
-    /// So many nodes are enough; default: all that live and are not drained
+    /// Succeeds once this many nodes have the version; default: all live nodes that are not drained
     #[arg(long, value_name = "COUNT", value_parser = count)]
     quorum: Option<usize>,
-    /// Also needs so many nodes
+    /// Also requires at least this many nodes
     #[arg(long, value_name = "COUNT", value_parser = count, default_value = "1", conflicts_with = "quorum")]
     min: usize,
-    /// Also needs these machines, whether they live or not; may be repeated
+    /// Also requires these hosts, whether they are alive or not; may be repeated
     #[arg(long, value_name = "NODE,…", value_parser = name, value_delimiter = ',')]
     expect: Vec<String>,
-    /// A node with a later version counts too
+    /// Also counts nodes that have a later version
     #[arg(long)]
     or_later: bool,
     /// Does not wait

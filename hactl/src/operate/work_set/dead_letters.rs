@@ -16,13 +16,13 @@ const FILTERS: [&str; 4] = ["reason", "older_than", "newer_than", "all"];
 
 #[derive(Debug, clap::Args)]
 struct Filter {
-    /// The dead letters whose reason matches, such as 'timeout*'
+    /// Selects dead letters whose reason matches this pattern, such as 'timeout*'
     #[arg(long, value_name = "PATTERN")]
     reason: Option<String>,
-    /// The dead letters that died at least so long ago
+    /// Selects dead letters of at least this age
     #[arg(long, value_name = "TIME", value_parser = duration)]
     older_than: Option<Duration>,
-    /// The dead letters that died less than so long ago
+    /// Selects dead letters younger than this
     #[arg(long, value_name = "TIME", value_parser = duration)]
     newer_than: Option<Duration>,
 }
@@ -41,7 +41,7 @@ pub(crate) struct List {
     set: Set,
     #[command(flatten)]
     filter: Filter,
-    /// Shows at most so many
+    /// The maximum number to show
     #[arg(long, value_name = "COUNT", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
     limit: u32,
 }
@@ -96,7 +96,7 @@ pub(crate) struct Choice {
     ids: Vec<String>,
     #[command(flatten)]
     filter: Filter,
-    /// All dead letters
+    /// Selects all dead letters
     #[arg(long)]
     all: bool,
 }

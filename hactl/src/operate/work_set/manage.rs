@@ -20,13 +20,13 @@ const OFF: &str = "off";
 pub(crate) struct Configure {
     #[command(flatten)]
     set: Set,
-    /// All workers together run at most so many items at once; or off
+    /// The maximum number of items running at once across all workers, or off
     #[arg(long, value_name = "COUNT", value_parser = max_running, allow_negative_numbers = true)]
     max_running: Option<Setting<u32>>,
-    /// All workers together begin at most so many attempts in any such span, as in 100/1m; or off
+    /// The maximum rate at which attempts start across all workers, such as 100/1m, or off
     #[arg(long, alias = "rate", value_name = "RATE", value_parser = rate_limit)]
     rate_limit: Option<Setting<Rate>>,
-    /// The workers delete each dead letter of this age, also those that exist; or off
+    /// The age at which workers delete dead letters, including existing ones, or off
     #[arg(long, value_name = "TIME", value_parser = dead_retention)]
     dead_retention: Option<Setting<Duration>>,
 }
@@ -112,7 +112,7 @@ fn setting<T>(
 pub(crate) struct Delete {
     #[command(flatten)]
     set: Set,
-    /// Also discards the items that wait, and the dead letters
+    /// Also discards waiting items and dead letters
     #[arg(long)]
     with_items: bool,
 }

@@ -32,7 +32,7 @@ const LINE_BYTES: usize = 256 * 1024;
 pub(crate) enum Command {
     /// Runs a command for each item, with the payload on its standard input
     Run(Box<worker::Options>),
-    /// Adds an item unless its id is known; without ID, reads lines such as {"id":"a","payload":1}
+    /// Adds an item unless its id exists; without ID, reads lines such as {"id":"a","payload":1}
     Add(Add),
     /// Shows how many items are in each state
     Stats(Set),
@@ -40,7 +40,7 @@ pub(crate) enum Command {
     List {
         #[command(flatten)]
         set: Set,
-        /// Only those in this state
+        /// Lists only items in this state
         #[arg(long, ignore_case = true)]
         state: Option<State>,
     },
@@ -50,37 +50,37 @@ pub(crate) enum Command {
         set: Set,
         id: String,
     },
-    /// Ends items that wait or run; their commands are stopped
+    /// Cancels waiting or running items, and stops their commands
     Cancel(changes::Items),
-    /// Gives waiting items a new time
+    /// Changes when waiting items are due
     Postpone {
         #[command(flatten)]
         items: changes::Items,
-        /// They are due after so long; 0s ends a wait
+        /// The delay until they are due; 0s makes them due now
         #[arg(long, value_name = "TIME", value_parser = duration)]
         after: Duration,
     },
-    /// Lists dead letters by reason and age, the newest first
+    /// Lists dead letters by reason and age, newest first
     DeadLetters(dead_letters::List),
-    /// Gives dead letters another chance; it can be killed and repeated
+    /// Retries dead letters; safe to interrupt and run again
     Redrive(dead_letters::Choice),
-    /// Forgets items; its flags choose among the dead letters
+    /// Removes items; the flags select dead letters
     Remove(dead_letters::Choice),
-    /// Waits until every item has ended; exits with 1 if one is dead, or the work-set is not there
+    /// Waits until every item has ended; exits with 1 if one is dead or the work-set does not exist
     Wait {
         #[command(flatten)]
         set: Set,
         /// Waits only for this item, and prints its result; exits with 1 unless it is done
         id: Option<String>,
-        /// Exits with 1 after so long
+        /// Exits with 1 after this time
         #[arg(long, value_name = "TIME", value_parser = duration)]
         timeout: Option<Duration>,
     },
-    /// Stops all claiming until `resume`
+    /// Stops workers from claiming items until `resume`
     Pause(Set),
-    /// Undoes a pause
+    /// Resumes a paused work-set
     Resume(Set),
-    /// Shows or sets the limits for all workers, and how long dead letters stay
+    /// Shows or sets the limits for all workers, and how long dead letters are kept
     Configure(manage::Configure),
     /// Deletes a work-set that has no workers and no work left
     Delete(manage::Delete),
@@ -100,19 +100,19 @@ pub(crate) struct Add {
     /// JSON, or - for standard input; default: null
     #[arg(allow_negative_numbers = true)]
     payload: Option<String>,
-    /// Takes the payload as a text instead of JSON
+    /// Treats the payload as text instead of JSON
     #[arg(long, requires = "payload")]
     text: bool,
-    /// The higher one is claimed first
+    /// Items with a higher priority are claimed first
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     priority: i8,
-    /// It cannot be claimed for so long
+    /// The delay before the item can be claimed
     #[arg(long, value_name = "TIME", value_parser = duration)]
     after: Option<Duration>,
-    /// A text that travels beside the payload; may be repeated
+    /// A text header that is delivered with the payload; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = header)]
     header: Vec<(String, String)>,
-    /// Takes the place of an item that waits or has ended; exits with 1 if it runs
+    /// Replaces an item that is waiting or has ended; exits with 1 if it is running
     #[arg(long)]
     replace: bool,
 }
