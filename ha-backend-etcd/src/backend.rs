@@ -295,7 +295,7 @@ async fn check_version(client: &Client) -> Result<(), Error> {
         Ok(text) => Version::parse(&text).map_or(Ok(()), |version| version.check(member.address())),
         Err(failure) => {
             // With authentication on, some releases tell their version only to root.
-            log::info!(member = member.address(), %failure, "the server does not tell its version, which is not checked");
+            log::info!(member = member.address(), %failure, "the server does not report its version, so the version is not checked");
             Ok(())
         }
     }
@@ -310,7 +310,7 @@ fn abandon(session: Arc<SessionInner>) {
     let revoking = async move {
         let Some(grant) = session.grant else { return };
         if let Err(failure) = session.revoke(grant.lease).await {
-            log::debug!(session = %session.id(), %failure, "the unused lease is left to its ttl");
+            log::debug!(session = %session.id(), %failure, "the unused lease will expire after its ttl");
         }
     };
     runtime.spawn("etcd-abandon", Box::pin(revoking));

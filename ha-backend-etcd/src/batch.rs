@@ -34,7 +34,7 @@ impl SessionInner {
         let session = Arc::clone(self);
         let send = move |requests| Arc::clone(&session).send_batch(requests);
         let answer = self.batcher.send(&self.context, request, touched(), send).await;
-        answer.unwrap_or_else(|| Err(Failure::new(FailureKind::Unknown, "the runtime ends")))
+        answer.unwrap_or_else(|| Err(Failure::new(FailureKind::Unknown, "the runtime is shutting down")))
     }
 
     /// Sends one batch, and returns an answer for each of its `requests`.

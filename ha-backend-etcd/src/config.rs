@@ -50,7 +50,7 @@ impl EtcdConfig {
         if endpoints.iter().any(|endpoint| endpoint.contains('@')) {
             // The endpoint may contain a password, which must not be shown.
             return Err(invalid(
-                "a user and a password are no part of an endpoint; give them to credentials",
+                "a user and a password are not part of an endpoint; pass them to credentials",
             ));
         }
         let is_plain = |endpoint: &String| endpoint.contains(':') && !endpoint.contains('/');

@@ -102,9 +102,9 @@ impl Failure {
         let (kind, advice) = match self.kind {
             FailureKind::NotSent => (ErrorKind::Unavailable, "no connection; are the members reachable?"),
             FailureKind::Refused => {
-                (ErrorKind::Unavailable, "the member refused it; has the cluster a leader?")
+                (ErrorKind::Unavailable, "the member refused it; does the cluster have a leader?")
             }
-            FailureKind::Busy => (ErrorKind::Unavailable, "the members have too much to do; try again"),
+            FailureKind::Busy => (ErrorKind::Unavailable, "the members are overloaded; try again"),
             FailureKind::Unknown | FailureKind::Compacted => (ErrorKind::Unavailable, "try again"),
             FailureKind::NoSpace => (
                 ErrorKind::Unavailable,
@@ -126,7 +126,7 @@ impl Failure {
                 "split it; a server with the default limits takes what the capabilities say",
             ),
             FailureKind::Incompatible => {
-                (ErrorKind::Incompatible, "the server does not take such a request; is it etcd 3.4 or later?")
+                (ErrorKind::Incompatible, "the server does not support this request; is it etcd 3.4 or later?")
             }
         };
         let error = Error::new(kind, operation)

@@ -235,7 +235,7 @@ fn open_database(shared: &Shared) -> Result<Connection, Error> {
     let _inside = shared.gate.enter().map_err(|error| {
         Error::new(ErrorKind::Unavailable, OPEN)
             .on(path.display())
-            .because(format_args!("its folder takes no locks: {error}; choose a local disk"))
+            .because(format_args!("its folder does not support locks: {error}; choose a local disk"))
     })?;
     refuse_read_only(path)?;
     let before = Inodes::at(path).map_err(|error| unreadable(shared, &error))?;
@@ -348,7 +348,7 @@ fn refuse_torn(path: &Path, mark: Mark, found: Inodes) -> Result<(), Error> {
     if !mark.is_torn_by(found) {
         return Ok(());
     }
-    let reason = "the file was moved, deleted or replaced, and the -wal or -shm beside it belongs to the one before; \
+    let reason = "the file was moved, deleted or replaced, and the -wal or -shm beside it belongs to the previous file; \
         do the same with these two";
     Err(Error::new(ErrorKind::Unavailable, OPEN).on(path.display()).because(reason))
 }

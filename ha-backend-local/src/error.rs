@@ -75,7 +75,7 @@ fn classify(code: Option<ErrorCode>) -> (ErrorKind, &'static str) {
         Some(ErrorCode::TooBig) => (ErrorKind::TooLarge, "store something shorter"),
         Some(ErrorCode::OutOfMemory) => (ErrorKind::Unavailable, "there is no memory left"),
         Some(ErrorCode::SchemaChanged | ErrorCode::TypeMismatch | ErrorCode::ConstraintViolation) => {
-            (ErrorKind::Corrupt, "another program has changed what is in it; restore it from a backup")
+            (ErrorKind::Corrupt, "another program has changed its contents; restore it from a backup")
         }
         _ => (ErrorKind::Corrupt, "this release cannot read the store"),
     }

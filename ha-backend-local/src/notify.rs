@@ -124,7 +124,7 @@ impl Notifier {
             return;
         }
         if let Err(error) = self.common.write_all_at(b"!", 0) {
-            log::debug!(%error, "cannot ring the bell of the local store; other processes see the commit later");
+            log::debug!(%error, "cannot notify other processes of the local store; they see the commit later");
         }
     }
 
@@ -220,7 +220,7 @@ impl Listener {
                 Err(_) if self.has_warned => return true,
                 Err(error) => {
                     self.has_warned = true;
-                    log::warn!(%error, "cannot listen to a bell of the local store, so this process polls it every \
+                    log::warn!(%error, "cannot watch a notification file of the local store, so this process polls it every \
                         {POLL_INTERVAL_FAST:?}; look at fs.inotify.max_user_watches, and at the disk");
                     return true;
                 }

@@ -198,7 +198,7 @@ impl Shared {
         if self.over.set(refusal.clone()).is_err() {
             return;
         }
-        log::warn!(store = %self.config.path.display(), reason = refusal.reason, "the local store is given up");
+        log::warn!(store = %self.config.path.display(), reason = refusal.reason, "the local store is no longer used");
         self.writes.refuse(refusal);
         let sessions: Vec<SessionKey> = lock(&self.sessions).keys().copied().collect();
         sessions.into_iter().for_each(|session_key| self.unregister(session_key, EndReason::Lost));

@@ -180,7 +180,7 @@ impl<'a> WriteTxn<'a> {
         if txn.is_granting() && self.is_holding() {
             return Err(Error::new(ErrorKind::Recovering, "commit")
                 .because(
-                    "the file has replaced another one, whose holders may still believe in their grants; \
+                    "the file has replaced another one, whose holders may still consider their grants valid; \
                      try again later",
                 )
                 .with_until(self.clock.instant(self.state.hold_until))

@@ -218,7 +218,7 @@ impl Dialer {
         has_begun: Arc<AtomicBool>,
     ) -> Result<Connection, Error> {
         let unreachable = |error: std::io::Error| {
-            let reason = format!("{error}; does the server run, and listen there?");
+            let reason = format!("{error}; is the server running and listening at that address?");
             at(endpoint, ErrorKind::Unavailable, operation).because(reason).with_source(error)
         };
         let mut startup = self.startup(endpoint);

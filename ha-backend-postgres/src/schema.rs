@@ -101,7 +101,7 @@ pub(crate) async fn ensure(
     let outdated = |cause: &str| {
         format!(
             "has the store of an earlier release, and {cause}; as its owner, run what \
-             `hactl postgres-schema --upgrade` prints. Running processes can go on meanwhile"
+             `hactl postgres-schema --upgrade` prints. Running processes can continue meanwhile"
         )
     };
     let reason = match found {

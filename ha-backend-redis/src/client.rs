@@ -197,7 +197,7 @@ impl Client {
             }
             let mut info = String::new();
             for told in told {
-                let Value::BulkString(text) = told.await? else { return Err(malformed("it is no text")) };
+                let Value::BulkString(text) = told.await? else { return Err(malformed("it is not text")) };
                 info.push_str(&String::from_utf8_lossy(&text));
                 info.push('\n');
             }
@@ -227,12 +227,12 @@ impl Client {
                 self.topology.leave(primary);
                 Err(Failure::new(
                     FailureKind::Elsewhere,
-                    format_args!("{} leads to another server by now", primary.address),
+                    format_args!("{} now leads to another server", primary.address),
                 ))
             }
             Err(failure) if failure.is_answer() => Ok(()),
             Err(failure) => Err(failure.advising(
-                "the server may have been replaced behind this name; with acks=0 that is not asked",
+                "the server may have been replaced behind this name; acks=0 skips this check",
             )),
         }
     }
@@ -312,7 +312,7 @@ impl Client {
         let answer = within(&*self.dialer.runtime, limit, channel.transport.send(command)).await;
         let answer = answer.unwrap_or_else(|| {
             let address = &channel.primary.address;
-            Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))
+            Err(Failure::new(FailureKind::Unknown, format_args!("no answer from {address} within {limit:?}")))
         });
         answer.inspect_err(|failure| {
             if failure.breaks_connection() && !failure.lacks_script() {

@@ -72,7 +72,7 @@ impl CommitProtocol for RedisSession {
         let slot = self.slots.try_take().ok_or_else(|| {
             Error::new(ErrorKind::Unavailable, COMMIT)
                 .because(
-                    "too many commits of this session are under way; try again when some of them are done",
+                    "too many commits of this session are in progress; try again when some of them are done",
                 )
                 .with_effect(Effect::NotApplied)
         })?;
@@ -313,7 +313,7 @@ impl Batcher {
     ) -> Result<Decided, Failure> {
         if let Some(_alone) = self.alone() {
             let decided = send_batch(session, epoch, &[(&**plan, slot)]).await.pop();
-            return decided.unwrap_or_else(|| Err(malformed("it does not say what became of a transaction")));
+            return decided.unwrap_or_else(|| Err(malformed("it does not report the outcome of a transaction")));
         }
         let (answer, answered) = oneshot::channel();
         if self.put(Queued { plan: Arc::clone(plan), slot, epoch, answer }) {
@@ -451,7 +451,7 @@ fn one(rest: &mut Cursor, chosen: &[Value], plan: &Plan) -> Result<Decided, Fail
             rest.kind();
             Decided::Refused(plan.keys(failed.into_iter()))
         }
-        _ => return Err(malformed("it does not say what became of a transaction")),
+        _ => return Err(malformed("it does not report the outcome of a transaction")),
     })
 }
 

@@ -363,7 +363,7 @@ impl RedisConfig {
         if options.choice("eviction", &[("accept", true), ("refuse", false)])? == Some(true) {
             config = config.accept_eviction();
         }
-        options.require_tls_for(&["ca", "cert", "key", "domain"], "rediss in the place of redis")?;
+        options.require_tls_for(&["ca", "cert", "key", "domain"], "rediss instead of redis")?;
         if url.is_tls() {
             config = config.tls(RedisTls {
                 ca: options.path("ca"),
@@ -401,7 +401,7 @@ fn database(url: &StoreUrl) -> Result<Option<&str>, Error> {
     let behind_host = matches!(url.scheme(), Scheme::Redis | Scheme::Rediss);
     match url.option("db") {
         Some(_) if behind_host => {
-            Err(invalid("the number of the database stands behind the host, as in redis://h/2").on(url))
+            Err(invalid("the database number follows the host, as in redis://h/2").on(url))
         }
         None if behind_host => Ok(Some(url.path()).filter(|path| !path.is_empty())),
         option => Ok(option),

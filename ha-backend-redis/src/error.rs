@@ -74,7 +74,7 @@ const CODES: &[KnownError] = &[
     ("ASK", FailureKind::Elsewhere, PRIMARY),
     ("CLUSTERDOWN", FailureKind::Elsewhere, PRIMARY),
     ("TRYAGAIN", FailureKind::Elsewhere, PRIMARY),
-    ("BUSY", FailureKind::Refused, "another program runs a script that does not end; SCRIPT KILL ends it"),
+    ("BUSY", FailureKind::Refused, "another program runs a script that does not finish; SCRIPT KILL ends it"),
     (
         "OOM",
         FailureKind::Refused,
@@ -83,12 +83,12 @@ const CODES: &[KnownError] = &[
     (
         "MISCONF",
         FailureKind::Refused,
-        "the server could not save its data and refuses all that is new, also renewals; mend its disk, or set stop-writes-on-bgsave-error no",
+        "the server could not save its data and rejects all writes, including renewals; fix its disk, or set stop-writes-on-bgsave-error no",
     ),
     (
         "NOREPLICAS",
         FailureKind::Refused,
-        "the server misses replicas; start them, or lower its min-replicas-to-write",
+        "the server has too few replicas; start them, or lower its min-replicas-to-write",
     ),
     ("NOAUTH", FailureKind::Denied, RIGHTS),
     ("WRONGPASS", FailureKind::Denied, RIGHTS),

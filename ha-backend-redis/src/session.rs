@@ -271,7 +271,7 @@ impl SessionInner {
             return Ok(answer);
         }
         if self.config().acks == Acks::All && self.client.vouch(channel.primary()).await {
-            log::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is well");
+            log::debug!(session = %self.id(), acknowledged, wanted, "a replica is missing, and the primary is healthy");
             return Ok(answer);
         }
         // The primary may have been replaced. The next connection looks for the present one.

@@ -125,7 +125,7 @@ impl Failure {
             Kind::Ended => (ErrorKind::SessionLost, "open another session"),
             Kind::Incompatible => (
                 ErrorKind::Incompatible,
-                "the server does not take such a request; is it ZooKeeper 3.6 or later?",
+                "the server does not support this request; is it ZooKeeper 3.6 or later?",
             ),
         };
         let advice = self.advice.unwrap_or(advice);
@@ -156,13 +156,13 @@ fn meaning(code: i32) -> (FailureKind, &'static str) {
         -110 => (Kind::Exists, "the node exists already"),
         -111 => (Kind::Misplaced, "the node has children"),
         -112 => (Kind::Ended, "the servers have ended the session"),
-        -114 => (Kind::Denied, "the server does not take the permissions for a new node"),
+        -114 => (Kind::Denied, "the server does not accept the permissions for a new node"),
         -115 => (Kind::Denied, "the server did not accept the login"),
         -118 => (Kind::Unknown, "another server has the session"),
         -119 => (Kind::Refused, "the server can only read for now"),
         -120 => (Kind::Incompatible, "the session is local to its server, and cannot own nodes"),
         -123 => (Kind::Incompatible, "the server does not allow it"),
-        -124 => (Kind::Denied, "the server insists on a login by SASL"),
+        -124 => (Kind::Denied, "the server requires a login by SASL"),
         -125 => (Kind::Denied, "a quota of ZooKeeper would be exceeded"),
         -127 => (Kind::Refused, "the server is overloaded"),
         _ => (Kind::Unknown, ""),

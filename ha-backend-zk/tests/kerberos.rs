@@ -95,7 +95,7 @@ fn each_refusal_says_what_to_do() {
     is_denied("?auth=kerberos&principal=zookeeper/absent.test", &["zookeeper/absent.test", "principal="]);
     // The KDC knows this principal, but the server does not have its key.
     is_denied("?auth=kerberos&principal=zookeeper/other.test", &["did not accept the login", "principal"]);
-    is_denied("", &["insists on a login by SASL", "auth=kerberos"]);
+    is_denied("", &["requires a login by SASL", "auth=kerberos"]);
     let node = runtime.block_on(connect(&realm.url("?auth=kerberos"), "node")).unwrap();
     runtime.block_on(node.shutdown(LONG)).unwrap();
     realm.kinit("stranger");

@@ -125,7 +125,7 @@ function askForToken(action, problem) {
   ];
   open("Log in", content, [closeButton("Back"), h("button.primary", null, "Log in")], async () => {
     const token = dialog.querySelector("input")?.value.trim() ?? "";
-    if (!/^[!-~]+$/.test(token)) return askForToken(action, "a token has only visible characters of ASCII");
+    if (!/^[!-~]+$/.test(token)) return askForToken(action, "a token contains only visible ASCII characters");
     const { status, body } = await post("login", {}, { token });
     if (status !== 204) return askForToken(action, body.error);
     sessionStorage.setItem(TOKEN, token);
@@ -183,7 +183,7 @@ function show(attempt) {
 /** @param {Attempt} attempt */
 function explain({ action, answer, detail }) {
   return {
-    pending: "The console waits up to 30 s for the nodes. The action goes on if you close this.",
+    pending: "The console waits up to 30 s for the nodes. The action continues if you close this.",
     done: `${action.done}${detail ? ` (${detail})` : ""}.`,
     refused: `Nothing has changed: ${detail}.`,
     unknown: `It may still take effect: ${detail}.`,

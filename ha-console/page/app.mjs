@@ -59,7 +59,7 @@ function draw() {
 function drawPage() {
   if (!platform) {
     const text = connection.failure
-      ? `The console gives no answer (${connection.failure}). This page keeps trying.`
+      ? `The console does not respond (${connection.failure}). This page keeps trying.`
       : "Connecting…";
     return render(root, h("main", null, empty(text)));
   }
@@ -151,7 +151,7 @@ const banner = (title, text) => h("p.notice", { role: "alert" }, h("strong", nul
 function notice() {
   const { frame, is_recovering: isRecovering } = platform.last;
   if (!connection.isOpen) {
-    const title = connection.failure ? "The console gives no answer." : "Connecting again.";
+    const title = connection.failure ? "The console does not respond." : "Reconnecting.";
     return banner(title, [
       `This page shows the state of ${clock(now())}, and keeps trying.`,
       h("small", null, connection.failure),
@@ -163,7 +163,7 @@ function notice() {
     const what =
       away.length === ALL_KINDS.length ? "the store" : away.map((kind) => KINDS[kind].path).join(", ");
     return banner(`The console cannot read ${what}.`, [
-      `What is grey was true at ${clock(readAt)}.`,
+      `Greyed-out data is from ${clock(readAt)}.`,
       h("small", null, problem),
     ]);
   }

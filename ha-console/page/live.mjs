@@ -225,7 +225,7 @@ export async function post(path, body, { token, signal = AbortSignal.timeout(2 *
       : `the answer has status ${response.status}`;
     return { status: response.status, body: await response.json().catch(() => ({ error })) };
   } catch {
-    return { status: 0, body: { error: "the console gives no answer" } };
+    return { status: 0, body: { error: "the console does not respond" } };
   }
 }
 

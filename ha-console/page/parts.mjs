@@ -261,7 +261,7 @@ export function detailView(kind, name, describe) {
   const above = h("a", { href: href(kind) }, KINDS[kind].title);
   if (!report) {
     const absent =
-      kind === "lock" ? "No node holds this lock or waits for it." : "The store has nothing of this name.";
+      kind === "lock" ? "No node holds this lock or waits for it." : "The store has nothing with this name.";
     const text = platform.unreadable.get(`${kind} ${name}`)?.unreadable ?? unless(kind, absent);
     return [heading(name, { above }), h("section.card", null, empty(text))];
   }

@@ -62,7 +62,7 @@ impl FromRequestParts<Arc<Shared>> for LoggedIn {
 
     async fn from_request_parts(request: &mut Parts, shared: &Arc<Shared>) -> Result<Self, Refusal> {
         let Some(login) = &shared.access.login else {
-            let reason = "this console only looks; start it with --allow-changes";
+            let reason = "this console is read-only; start it with --allow-changes";
             return Err(Refusal(StatusCode::FORBIDDEN, reason.to_owned()));
         };
         let text = |name: &str| request.headers.get(name)?.to_str().ok();
@@ -88,9 +88,9 @@ pub(crate) async fn perform(
 ) -> Json<Outcome> {
     // In a task of its own, the action goes on and is logged although its page is closed.
     let task = tokio::spawn(async move {
-        tracing::info!(?action, "the console begins an action");
+        tracing::info!(?action, "the console starts an action");
         let outcome = Box::pin(action.run(&shared.coordinator)).await.unwrap_or_else(Outcome::from);
-        tracing::info!(?action, ?outcome, "the console has ended an action");
+        tracing::info!(?action, ?outcome, "the console has finished an action");
         outcome
     });
     Json(task.await.unwrap_or_else(|error| Outcome::Unknown(error.to_string())))
@@ -194,7 +194,7 @@ impl Edit<'_> {
 
 async fn redrive(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {
     let was_dead = work_set.redrive([id]).await?.contains(&true);
-    Ok(if was_dead { Outcome::Done(None) } else { Outcome::Refused(format!("{id:?} is no dead letter now")) })
+    Ok(if was_dead { Outcome::Done(None) } else { Outcome::Refused(format!("{id:?} is not currently a dead letter")) })
 }
 
 async fn cancel(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {

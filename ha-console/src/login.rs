@@ -22,7 +22,7 @@ impl Login {
         if token.len() < LENGTH_MIN || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err(Error::new(ErrorKind::InvalidInput, "use the token of the console").because(
                 format_args!(
-                    "it needs at least {LENGTH_MIN} characters of ASCII, without blanks; make one with \
+                    "it needs at least {LENGTH_MIN} characters of ASCII, without spaces; make one with \
                      `openssl rand -hex 16`"
                 ),
             ));

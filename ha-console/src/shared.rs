@@ -68,7 +68,7 @@ pub(crate) async fn within<T>(
 ) -> Result<T, Error> {
     tokio::time::timeout(patience, read).await.unwrap_or_else(|_elapsed| {
         Err(Error::new(ErrorKind::Unavailable, "read the store")
-            .because(format_args!("it gave no answer in {patience:?}")))
+            .because(format_args!("it did not respond within {patience:?}")))
     })
 }
 

@@ -49,9 +49,9 @@ impl CommandLine {
         let (cause, advice) = if !self.program.is_empty() && places.iter().any(|file| file.exists()) {
             (Cause::CannotRun, "this user may not execute it; see `chmod +x`")
         } else if self.program.as_bytes().contains(&b' ') {
-            (Cause::NotFound, "there is no such program; give each word as an argument, or use `sh -c`")
+            (Cause::NotFound, "there is no such program; pass each word as a separate argument, or use `sh -c`")
         } else {
-            (Cause::NotFound, "there is no such program; give its whole path, or set PATH")
+            (Cause::NotFound, "there is no such program; give its full path, or set PATH")
         };
         Err(Failure::new(cause, format_args!("cannot run {program:?}: {advice}")))
     }
@@ -70,7 +70,7 @@ impl CommandLine {
         if let Some(character) = self.shell_syntax {
             tracing::warn!(
                 "{:?} gets `{character}` as plain text, because no shell reads its line; \
-                 write sh -c '…' for a shell, or put the word in single quotes if it is meant so",
+                 write sh -c '…' for a shell, or put the word in single quotes if that is intended",
                 self.program
             );
         }

@@ -42,7 +42,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let listener = std::net::TcpListener::bind(options.listen).map_err(|error| {
         Failure::own(format!("listen on {}", options.listen))(format!("{error}; choose another --listen"))
     })?;
-    let address = listener.local_addr().map_err(Failure::own("read the own address"))?;
+    let address = listener.local_addr().map_err(Failure::own("read the local address"))?;
     let control = Control::of_process(true)?;
     // The wait for the store has no end, and a boot must not depend on it.
     systemd::ready();
@@ -94,7 +94,7 @@ impl Options {
     /// Prints the link. A token from a file stays out of it, and so out of logs.
     fn announce(&self, settings: &Settings, mut address: SocketAddr, login: Option<&Login>) -> Result<()> {
         if !address.ip().is_loopback() {
-            tracing::warn!("every client that reaches {address} can look, and the console speaks no TLS");
+            tracing::warn!("every client that reaches {address} can view the console, which does not use TLS");
         }
         if address.ip().is_unspecified() {
             address.set_ip(Ipv4Addr::LOCALHOST.into());

@@ -209,7 +209,7 @@ impl Control {
                 self.refresh();
                 self.forward(signal);
             }
-            Signal::TSTP => tracing::warn!("a suspended hactl would lose what it holds, so it goes on"),
+            Signal::TSTP => tracing::warn!("a suspended hactl would lose its grants, so it keeps running"),
             _ => self.forward(signal),
         }
     }

@@ -62,7 +62,7 @@ impl<'a> Disk<'a> {
             () = self.overdue() => {}
             () = killed => {}
         }
-        tracing::error!("work on a file does not end, so hactl exits; check the disk");
+        tracing::error!("a file operation hangs, so hactl exits; check the disk");
         log::finish();
         std::process::exit(Cause::Own.code_beside_child().into())
     }

@@ -72,7 +72,7 @@ fn wait(stream: BorrowedFd<'_>, events: PollFlags) -> io::Result<()> {
 }
 
 fn broken_pipe() -> Failure {
-    Failure::new(Cause::BrokenPipe, "the reader of standard output has gone")
+    Failure::new(Cause::BrokenPipe, "standard output was closed by its reader")
 }
 
 pub(crate) fn line(text: impl Display) -> Result<()> {

@@ -60,7 +60,7 @@ enum Work {
 
 pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit> {
     let file =
-        settings.file.clone().ok_or_else(|| Failure::usage("no file says what to serve; give -c FILE"))?;
+        settings.file.clone().ok_or_else(|| Failure::usage("there is no configuration file to serve; give -c FILE"))?;
     // What the store makes of the ttl is known only later.
     let tasks = read(&file, settings.ttl(), 1_000)?;
     if options.check {
@@ -98,7 +98,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
         let again = read_again(daemon, process, file);
         wanted = again
             .await
-            .inspect_err(|failure| tracing::error!("all goes on as it was: {failure}"))
+            .inspect_err(|failure| tracing::error!("the previous configuration stays in effect: {failure}"))
             .unwrap_or(wanted);
     }
     loop {
@@ -134,7 +134,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
                         running.iter().for_each(|(_, control)| control.refresh());
                     }
                     Err(failure) => {
-                        tracing::error!("all goes on as it was: {failure}");
+                        tracing::error!("the previous configuration stays in effect: {failure}");
                         systemd::status(failure);
                     }
                 },
@@ -260,11 +260,11 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
             let options: run::Options = parse(table)?;
             if options.pass_password {
                 return Err(Failure::usage(
-                    "`pass_password` holds for all tables; give --pass-password to serve",
+                    "`pass_password` applies to all tables; give --pass-password to serve",
                 ));
             }
             if options.listen.listen.is_some() {
-                return Err(Failure::usage("`listen` holds for all tables; write it below [serve]"));
+                return Err(Failure::usage("`listen` applies to all tables; write it below [serve]"));
             }
             options.check_timing(ttl, per_mille)?;
             options.check().map(|()| Work::Run(Box::new(options.recurring())))
@@ -327,7 +327,7 @@ fn renders(path: &Path, tables: Vec<Table>) -> Result<Vec<(String, Table)>> {
             return refuse("it needs `source` and `destination`, each a path in quotes");
         };
         if ["once", "dry_run", "dry-run", "files"].iter().any(|field| table.contains_key(*field)) {
-            return refuse("`once`, `dry_run` and `files` are no fields; see `hactl render --help`");
+            return refuse("`once`, `dry_run` and `files` are not fields; see `hactl render --help`");
         }
         let pair = Value::String(format!("{source}:{destination}"));
         match services.iter_mut().find(|(_, other, _)| *other == table) {

@@ -144,7 +144,7 @@ impl File {
             .map_err(|error| refuse(error.to_string()))?;
         if bytes.len() > FILE_BYTES {
             return Err(refuse(format!(
-                "it has more than {FILE_BYTES} bytes; name a file of settings in TOML"
+                "it has more than {FILE_BYTES} bytes; name a TOML configuration file"
             )));
         }
         let text = String::from_utf8(bytes).map_err(|error| refuse(format!("{error}; save it as UTF-8")))?;
@@ -186,7 +186,7 @@ fn look_alike(line: &str) -> Option<String> {
             '‘' | '’' | '“' | '”' | '„' => "a typographic quote; type ' or \"",
             '\u{200b}' | '\u{2060}' | '\u{feff}' => "an invisible character; delete it",
             _ if character.is_whitespace() && !character.is_ascii() => {
-                "a no-break or other special space; type a plain blank"
+                "a no-break or other special space; type a plain space"
             }
             _ => return None,
         };
@@ -242,7 +242,7 @@ impl Settings {
                 "no store is named; give --url, set HA_URL, or write `url` below [store] in /etc/hactl.toml",
             )),
             Some(Scheme::Memory) => Err(Failure::usage(
-                "no other process sees a `memory:` store; on one machine use local:///var/lib/ha/store.db",
+                "no other process sees a `memory:` store; on one host use local:///var/lib/ha/store.db",
             )),
             Some(_) => Ok(Self { config, flags, file }),
         }
@@ -349,7 +349,7 @@ impl Settings {
         match tokio::time::timeout(patience, call).await {
             Ok(answer) => Ok(answer?),
             Err(_elapsed) => {
-                Err(Failure::new(cause, format_args!("the store gave no answer in {patience:?}; {advice}")))
+                Err(Failure::new(cause, format_args!("the store did not respond within {patience:?}; {advice}")))
             }
         }
     }
@@ -360,7 +360,7 @@ type HaResult<T> = std::result::Result<T, ha::Error>;
 /// Ends the session, so that others need not wait for its ttl.
 pub(crate) async fn leave(node: &Coordinator) {
     if let Err(error) = node.shutdown(Duration::from_secs(3)).await {
-        tracing::warn!("the session ends by its ttl: {error}");
+        tracing::warn!("the session will expire after its ttl: {error}");
     }
 }
 

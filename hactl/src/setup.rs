@@ -51,7 +51,7 @@ impl Setup {
         self.env.iter().try_for_each(|pair| check_variable(pair))?;
         if let Some(Account { id, listed: None, .. }) = self.user.as_ref().filter(|_| self.group.is_none()) {
             return Err(Failure::usage(format_args!(
-                "user {id} has no group, because this machine does not list it; add --group"
+                "user {id} has no group, because this host does not list it; add --group"
             )));
         }
         if self.identity().is_some() && !may_change_identity() {
@@ -62,7 +62,7 @@ impl Setup {
         }
         if let Some(folder) = self.folder.as_ref().filter(|folder| !folder.is_dir()) {
             return Err(Failure::usage(format_args!(
-                "--folder {folder:?} is no folder; create it, or name another one"
+                "--folder {folder:?} is not a directory; create it, or name another one"
             )));
         }
         let path = self.pairs().into_iter().rfind(|(name, _)| *name == "PATH").map(|(_, path)| path);
@@ -112,7 +112,7 @@ impl Setup {
             _ if places.iter().any(can_run) => None,
             _ => Some("may not execute it; see `chmod` for it and its folders, or change --user".to_owned()),
         };
-        let obstacle = identity.impersonate(obstacle).map_err(Failure::own("take the rights of --user"))?;
+        let obstacle = identity.impersonate(obstacle).map_err(Failure::own("assume the permissions of --user"))?;
         let user = self.user_name().unwrap_or_else(|| identity.user.to_string());
         obstacle.map_or(Ok(()), |obstacle| {
             Err(Failure::new(
@@ -189,7 +189,7 @@ fn check_variable(pair: &str) -> Result<()> {
     };
     if guard::is_told(name) {
         return Err(Failure::usage(format_args!(
-            "--env {name}: hactl sets that variable; take another name"
+            "--env {name}: hactl sets that variable; use another name"
         )));
     }
     if value.contains('\0') {
@@ -204,10 +204,10 @@ type Parsed<T> = std::result::Result<T, String>;
 
 fn account(text: &str) -> Parsed<Account> {
     let name = short(text)?;
-    let look_up = |error| format!("cannot look the user up: {error}");
+    let look_up = |error| format!("cannot look up the user: {error}");
     let listed = match id(name) {
         Some(id) => User::from_uid(id.into()).map_err(look_up)?,
-        None if name.contains(':') => return Err("give the user alone, and the group by --group".into()),
+        None if name.contains(':') => return Err("give the user alone, and the group with --group".into()),
         None => User::from_name(name).map_err(look_up)?,
     };
     let id = listed.as_ref().map(|user| user.uid.as_raw()).or(id(name));
@@ -236,7 +236,7 @@ fn group(text: &str) -> Parsed<u32> {
     if let Some(id) = id(name) {
         return Ok(id);
     }
-    let listed = Group::from_name(name).map_err(|error| format!("cannot look the group up: {error}"))?;
+    let listed = Group::from_name(name).map_err(|error| format!("cannot look up the group: {error}"))?;
     let group =
         listed.ok_or("there is no such group; create it with `groupadd --system`, or give a number")?;
     Ok(group.gid.as_raw())

@@ -227,7 +227,7 @@ impl CheckedBody {
         };
         let length = usize::try_from(u32::from_be_bytes(*length)).unwrap_or(usize::MAX);
         if length > ANSWER_BYTES_MAX {
-            return Err(Status::internal("the answer is longer than etcd sends, or is no gRPC"));
+            return Err(Status::internal("the answer is longer than etcd sends, or is not gRPC"));
         }
         if self.unread.len() < PREFIX_BYTES + length {
             return Ok(None);

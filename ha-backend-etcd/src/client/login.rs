@@ -253,7 +253,7 @@ async fn ask(
 /// The token as a header that logs do not show.
 fn to_header(token: &str) -> Result<AsciiMetadataValue, Failure> {
     let mut token = AsciiMetadataValue::try_from(token).map_err(|error| {
-        Failure::new(FailureKind::Incompatible, format_args!("the token is no valid header: {error}"))
+        Failure::new(FailureKind::Incompatible, format_args!("the token is not a valid header: {error}"))
     })?;
     token.set_sensitive(true);
     Ok(token)

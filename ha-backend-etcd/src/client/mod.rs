@@ -104,7 +104,7 @@ impl Client {
             member.leave(lane, number);
             member.timed_out_after(limit);
             let address = member.address();
-            Err(Failure::new(FailureKind::Unknown, format_args!("no answer of {address} in {limit:?}")))
+            Err(Failure::new(FailureKind::Unknown, format_args!("no answer from {address} within {limit:?}")))
         });
         match &result {
             Err(failure) if failure.is_transient() => {

@@ -555,7 +555,7 @@ async fn read_all(session: &Arc<SessionInner>, range: &KeyRange) -> Result<Optio
             // Otherwise the loop would ask for the same page for ever, or take a part for the
             // whole.
             None => {
-                let text = "the server says that there is more, and shows nothing of it";
+                let text = "the server reports more entries but returns none";
                 return Err(Failure::new(FailureKind::Unknown, text));
             }
         };

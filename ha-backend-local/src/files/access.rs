@@ -20,7 +20,7 @@ use crate::files::folder_of;
 
 /// The advice for a link among the files of a store.
 pub(crate) const LINK: &str =
-    "a link stands in place of a file beside the database, and another user may have laid it; remove it";
+    "a file next to the database is a link, which another user may have created; remove it";
 
 /// The options for opening a file of the store. They follow no link, since another user may have
 /// laid it. A new file gives no rights beyond its owner and group.

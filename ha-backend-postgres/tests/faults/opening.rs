@@ -65,7 +65,7 @@ async fn a_wrong_login_or_database_names_its_remedy() {
     refused(&format!("postgres://app:right@{at}/shop"), InvalidInput, "create the database").await;
     session(&format!("postgresql://{at}?user=app&password=right&dbname=app")).await;
     server.stop();
-    refused(&format!("postgres://app:trustno1@{at}/app"), Unavailable, "does the server run").await;
+    refused(&format!("postgres://app:trustno1@{at}/app"), Unavailable, "is the server running").await;
 }
 
 async fn a_role_that_may_not_install_works_after_the_printed_sql() {

@@ -62,7 +62,7 @@ impl Answer {
                 Ok([Value::BulkString(text), Value::Array(chosen)]) => (text, chosen),
                 _ => return Err(malformed("its list has other elements")),
             },
-            _ => return Err(malformed("it is no text")),
+            _ => return Err(malformed("it is not text")),
         };
         let mut rest = Cursor(text.into());
         let status = match rest.kind() {
@@ -217,7 +217,7 @@ pub(crate) fn entry(collection: &Collection, name: Name, stored: &Bytes) -> Resu
         let text = std::str::from_utf8(owner).ok();
         Some(
             text.and_then(|text| SessionId::parse(text).ok())
-                .ok_or_else(|| malformed("an owner is no session"))?,
+                .ok_or_else(|| malformed("an owner is not a session"))?,
         )
     };
     let stamp = stamp(collection, name, digits(&stored[..16])?, digits(&stored[16..32])?);
@@ -299,7 +299,7 @@ impl Record {
         let streams = match reply {
             Value::Nil => return Ok(Vec::new()),
             Value::Array(streams) => streams,
-            _ => return Err(malformed("the mailbox is no list")),
+            _ => return Err(malformed("the mailbox is not a list")),
         };
         let Some(Value::Array(stream)) = streams.into_iter().next() else {
             return Err(malformed("the mailbox is missing"));
@@ -311,7 +311,7 @@ impl Record {
     }
 
     fn parse(reply: &Value) -> Result<Self, Failure> {
-        let Value::Array(parts) = reply else { return Err(malformed("a record is no list")) };
+        let Value::Array(parts) = reply else { return Err(malformed("a record is not a list")) };
         let [Value::BulkString(id), Value::Array(fields)] = &parts[..] else {
             return Err(malformed("a record has no fields"));
         };

@@ -29,12 +29,12 @@ pub(crate) fn report(
     slots: &Value,
     nodes: &Value,
 ) -> Result<Report, &'static str> {
-    let Value::Array(ranges) = slots else { return Err("it is no node of a cluster") };
+    let Value::Array(ranges) = slots else { return Err("it is not a cluster node") };
     if ranges.len() > usize::from(SLOTS) {
-        return Err("it tells of more ranges than there are slots");
+        return Err("it reports more ranges than there are slots");
     }
-    let Value::BulkString(text) = nodes else { return Err("it does not tell of the nodes") };
-    let text = std::str::from_utf8(text).map_err(|_binary| "it tells of the nodes in no text")?;
+    let Value::BulkString(text) = nodes else { return Err("it does not report the nodes") };
+    let text = std::str::from_utf8(text).map_err(|_binary| "its list of nodes is not text")?;
     let nodes: BTreeMap<&str, Node<'_>> =
         text.lines().filter_map(Node::parse).map(|node| (node.id, node)).collect();
     let ranges: Vec<Range> = ranges.iter().filter_map(|range| Range::parse(asked, range, &nodes)).collect();

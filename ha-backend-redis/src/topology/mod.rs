@@ -278,7 +278,7 @@ impl State {
             return Arc::clone(primary);
         }
         if let Some(before) = &self.primary {
-            log::info!(before = %before.address, now = %latest.address, "the primary is another one");
+            log::info!(before = %before.address, now = %latest.address, "the primary has changed");
             before.leave();
         }
         let primary = Arc::new(Primary::new(latest));
@@ -412,7 +412,7 @@ impl Asker {
         let report = match (&self.question, &told[..]) {
             (Question::Sentinel(_), [master, named]) => sentinel::report(master, named),
             (Question::Cluster(slot), [slots, nodes]) => cluster::report(address, *slot, slots, nodes),
-            _ => Err("it answers too little"),
+            _ => Err("its answer is incomplete"),
         };
         report.map_err(|reason| Failure::new(FailureKind::NotSent, format_args!("{address}: {reason}")))
     }

@@ -12,7 +12,7 @@ use crate::config::{Address, is_host};
 /// replicas follow the new primary, which may take minutes, its first answer still has the address
 /// of the old one. Its second answer has the new one.
 pub(crate) fn report(told: &Value, named: &Value) -> Result<Report, &'static str> {
-    let Value::Array(fields) = told else { return Err("it is no sentinel") };
+    let Value::Array(fields) = told else { return Err("it is not a sentinel") };
     let value = |name: &str| {
         fields.chunks_exact(2).find_map(|pair| match pair {
             [Value::BulkString(key), Value::BulkString(value)] if key == name.as_bytes() => {

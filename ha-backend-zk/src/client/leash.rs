@@ -412,7 +412,7 @@ fn connect_error(error: &zk::Error) -> ConnectError {
         zk::Error::SessionExpired => ConnectError::SessionOver,
         // The crate has one error for a wrong login and for a missing one.
         zk::Error::AuthFailed => ConnectError::Failed(failure(error).advise(
-            "check the user and its password, or the principal, and which `auth` the servers insist on",
+            "check the user and its password, or the principal, and which `auth` the servers require",
         )),
         // The crate logs the cause, and returns only this.
         zk::Error::NoHosts => ConnectError::unreachable(

@@ -264,7 +264,7 @@ impl Servers {
             }
             Ok(Err(ConnectError::Failed(failure))) => not_sent(server, failure),
             Ok(Err(ConnectError::SessionOver)) if handshake.resume.is_none() => {
-                not_sent(server, "the server begins no session")
+                not_sent(server, "the server does not start a session")
             }
             Ok(decided) => return decided,
             Err(_elapsed) if limit.is_zero() => not_sent(server, "no time was left to try it"),

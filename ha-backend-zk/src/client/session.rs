@@ -230,7 +230,7 @@ impl<T: Transport> SessionTask<T> {
                 Err(ConnectError::SessionOver) => return None,
                 Err(ConnectError::Failed(latest)) => failure = latest,
             }
-            log::debug!(%failure, "no server takes the session yet");
+            log::debug!(%failure, "no server has accepted the session yet");
             self.state.send_if_modified(|state| {
                 state.last_failure = Some(failure.clone());
                 false

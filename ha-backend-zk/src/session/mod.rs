@@ -467,7 +467,7 @@ impl SessionInner {
             if outcome == RemoteClose::Refused {
                 return Err(error(
                     ErrorKind::Unsupported,
-                    "the server refuses to close it; it ends by its ttl",
+                    "the server refuses to close it; it will expire after its ttl",
                 ));
             }
             retry.after(error(ErrorKind::Unavailable, "no server answered; try again")).await?;

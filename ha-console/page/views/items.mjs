@@ -192,7 +192,7 @@ function itemButton(name, id, state) {
     title: `Cancel ${id}`,
     effects: [
       "The item ends without a result, and its payload is deleted. This cannot be undone.",
-      "If a worker runs it, the worker loses its claim. What it has done already stays done.",
+      "If a worker runs it, the worker loses its claim. Work that it has already done is not undone.",
     ],
     done: `${id} is cancelled`,
     request: { action: "cancel", name, id },

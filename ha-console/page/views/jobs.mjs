@@ -69,7 +69,7 @@ export function detail(name) {
       card("Last runs", runs(job)),
       card(
         "Candidates",
-        table(job.candidates, candidateColumns("job"), { none: "No other node stands.", size: 15 }),
+        table(job.candidates, candidateColumns("job"), { none: "No other node is a candidate.", size: 15 }),
       ),
     ];
     return {
@@ -114,10 +114,10 @@ function runButton(name) {
     verb: "Run now",
     title: `Run ${name} now`,
     effects: [
-      "One node begins a run, besides those of the schedule.",
-      "If a run goes on, the new one waits for its end.",
+      "One node starts a run outside the schedule.",
+      "If a run is in progress, the new one waits for it to finish.",
     ],
-    done: `A node has begun a run of ${name}. Its outcome shows under "Last runs"`,
+    done: `A node has started a run of ${name}. Its outcome shows under "Last runs"`,
     request: { action: "run-job", name },
   });
 }
@@ -128,10 +128,10 @@ function pauseButton(name) {
     verb: "Pause",
     title: `Pause ${name}`,
     effects: [
-      "No run begins until you resume the job. A request that waits is withdrawn.",
-      "A run that has begun goes on to its end.",
+      "No run starts until you resume the job. A pending request is withdrawn.",
+      "A run in progress continues until it finishes.",
     ],
-    done: `${name} is paused, and no run goes on`,
+    done: `${name} is paused, and no run is in progress`,
     request: { action: "pause-job", name },
     isDrastic: true,
   });
@@ -144,7 +144,7 @@ function resumeButton(name) {
     title: `Resume ${name}`,
     effects: [
       "Runs begin again.",
-      "The latest time that was missed runs at once, unless the job skips late runs.",
+      "The most recent missed run starts immediately, unless the job skips late runs.",
     ],
     done: `${name} follows its schedule again`,
     request: { action: "resume-job", name },

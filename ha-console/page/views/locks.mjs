@@ -70,7 +70,7 @@ export function detail(name) {
       card(
         "Holders",
         table(lock.holders, columns, { none: "None.", page: "holders", size: 15 }),
-        faint("times count from the request"),
+        faint("times are measured from the request"),
       ),
       card("Queue", table(lock.waiters, [place, ...columns], { none: "No node waits.", size: 15 })),
     ];

@@ -229,7 +229,7 @@ function drainButton(name, processes, held) {
     return actionButton("node", {
       verb: "Undrain",
       title: `Undrain ${drained}`,
-      effects: [`${drained} stands in its elections again, and gets jobs, slots, partitions and items.`],
+      effects: [`${drained} campaigns in its elections again, and gets jobs, slots, partitions and items.`],
       done: `${drained} takes work again`,
       request: { action: "undrain", name: drained },
     });
@@ -241,8 +241,8 @@ function drainButton(name, processes, held) {
   const effects = [
     `${name} (${counted(processes, "node")}) gives up its leaderships, jobs, slots and partitions, and gets no new ones.`,
     led.length > 0 && `It leads ${led.join(", ")} now.`,
-    orphaned.length > 0 && `No other node stands in ${orphaned.join(", ")}, so there will be no leader.`,
-    "It finishes the items and the runs that it has begun, and keeps its locks.",
+    orphaned.length > 0 && `No other node campaigns in ${orphaned.join(", ")}, so there will be no leader.`,
+    "It finishes the items and the runs that it has started, and keeps its locks.",
     "The drain stays until you undo it, also across restarts.",
   ];
   return (

@@ -179,7 +179,7 @@ function pauseButton(name, { paused, workers, ready }) {
     title: `Pause ${name}`,
     effects: [
       `No worker claims an item until you resume. The work-set has ${counted(workers, "worker")}.`,
-      "Items that run go on to their end, and new ones can still be added.",
+      "Running items continue until they finish, and new ones can still be added.",
     ],
     done: `Every worker of ${name} has stopped claiming`,
     request: { action: "pause", name },

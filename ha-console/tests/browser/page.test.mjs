@@ -260,14 +260,14 @@ describe("the page", { concurrency: 3 }, () => {
     await scene.begin("box-1", "job", "nightly", { seconds: 365 * 86_400, failure: "disk full" });
     await visit(page, "Jobs", "nightly");
     await shows(page.getByRole("main"), /Next runin \d+/);
-    await act(page, "Run nightly now", /besides those of the schedule/, /Done/);
+    await act(page, "Run nightly now", /outside the schedule/, /Done/);
     await shows(region(page, "Last runs"), /failed disk full.*box-1request/);
     await visit(page, "Overview");
     await shows(region(page, "Health"), "nightly has failed on box-1: disk full");
     await shows(region(page, "Your actions"), /Run nightly nowDone/);
 
     await visit(page, "Jobs", "nightly");
-    await act(page, "Pause nightly", /No run begins/, /Done/);
+    await act(page, "Pause nightly", /No run starts/, /Done/);
     await shows(page.getByRole("main"), "after the pause");
     await act(page, "Resume nightly", /Runs begin again/, /Done/);
     await page.getByRole("button", { name: "Run nightly now" }).waitFor();
@@ -301,7 +301,7 @@ describe("the page", { concurrency: 3 }, () => {
       await visit(page, "Overview");
       await shows(row(region(page, "Leaders"), "timers"), "box-1/api");
       await region(page, "Health").getByRole("link", { name: "box-2" }).click();
-      await act(page, "Undrain box-2", /stands in its elections again/, /Done/);
+      await act(page, "Undrain box-2", /campaigns in its elections again/, /Done/);
 
       await goTo(page, scene, "elections/ranked");
       await inTurn(page, scene, ["lead", "ranked", { priority: 9 }], ["high"]);
@@ -333,7 +333,7 @@ describe("the page", { concurrency: 3 }, () => {
     await shows(page.locator(".lanes .gap"), "could not see the store");
 
     await scene.end();
-    await shows(page.getByRole("alert"), "The console gives no answer");
+    await shows(page.getByRole("alert"), "The console does not respond");
     await shows(page.getByRole("status", { name: "Connection" }), "Unknown");
   });
 

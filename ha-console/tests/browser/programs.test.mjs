@@ -51,7 +51,7 @@ describe("hactl console", { concurrency: true }, () => {
     await act(page, "Cancel order-1", /cannot be undone/, /Done/);
     hactl.child.kill("SIGTERM");
     assert.deepEqual(await hactl.exited, [0, null]);
-    await shows(page.getByRole("alert"), "The console gives no answer");
+    await shows(page.getByRole("alert"), "The console does not respond");
     assert.deepEqual(faults, []);
     await page.close();
   });

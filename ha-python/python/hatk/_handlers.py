@@ -32,7 +32,7 @@ class InnerCancellation(RuntimeError):
 
 def check(handle: Handle[Any], handler: Handler) -> None:
     if not callable(handler):
-        raise BadHandler(f"the handler of {handle._subject} is no function: {handler!r}")
+        raise BadHandler(f"the handler of {handle._subject} is not a function: {handler!r}")
     if is_coroutine_function(handler) and not isinstance(handle._mode, Async):
         raise BadHandler(
             f"the handler of {handle._subject} is a coroutine function: "

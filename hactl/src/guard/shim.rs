@@ -89,7 +89,7 @@ pub(super) fn explain(program: &OsStr, error: io::Error) -> io::Error {
     let line = first_line(Path::new(program)).filter(|_| error.kind() == ErrorKind::NotFound);
     let cause = match line.as_ref().and_then(|line| line.strip_prefix("#!")) {
         Some(line) if line.ends_with("\r\n") => "its lines end in CRLF; convert it with `dos2unix`".into(),
-        Some(line) => format!("its first line names {:?}, which is not there", line.trim()),
+        Some(line) => format!("its first line names {:?}, which does not exist", line.trim()),
         None => return error,
     };
     io::Error::new(error.kind(), cause)

@@ -96,7 +96,7 @@ impl Terminal {
 }
 
 fn resume(command: Pid) {
-    output::complain("\r\nhactl: a suspended command would keep others waiting, so it goes on");
+    output::complain("\r\nhactl: a suspended command would keep others waiting, so it keeps running");
     ignore(kill_process_group(command, Signal::CONT));
 }
 

@@ -51,8 +51,7 @@ pub(crate) fn address(text: &str) -> std::result::Result<SocketAddr, String> {
     let text = ha::setting::trimmed(text).to_ascii_lowercase();
     let port = text.strip_prefix("localhost:").unwrap_or(&text).parse::<u16>();
     port.map(|port| (Ipv4Addr::LOCALHOST, port).into()).or_else(|_| text.parse()).map_err(|_malformed| {
-        "write a port up to 65535, such as 9180, for this machine alone; \
-         or an IP address with it, such as 0.0.0.0:9180 or [::]:9180"
+        "write a port up to 65535, such as 9180, for this host only; or an IP address and a port, such as 0.0.0.0:9180 or [::]:9180"
             .to_owned()
     })
 }
@@ -74,9 +73,9 @@ impl Server {
     pub(crate) async fn open(address: SocketAddr, board: &Board) -> Result<Self> {
         let listener = TcpListener::bind(address).await.map_err(|error| {
             let advice = match error.kind() {
-                ErrorKind::AddrInUse => "take another port; `ss -ltnp` shows which process has this one",
-                ErrorKind::PermissionDenied => "take a port above 1023",
-                _ => "take an address that `ip address` shows, or the port alone",
+                ErrorKind::AddrInUse => "use another port; `ss -ltnp` shows which process has this one",
+                ErrorKind::PermissionDenied => "use a port above 1023",
+                _ => "use an address that `ip address` shows, or the port alone",
             };
             Failure::usage(format_args!("cannot listen on {address}: {error}; {advice}"))
         })?;

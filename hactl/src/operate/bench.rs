@@ -130,6 +130,6 @@ async fn until(operator: &Operator, lock: &Mutex, wanted: impl Fn(&LockInfo) -> 
     }
     Err(Failure::new(
         Cause::Unreachable,
-        "a process of the benchmark did not get its place; see `hactl doctor`",
+        "a process of the benchmark neither holds the lock nor waits for it; see `hactl doctor`",
     ))
 }

@@ -164,7 +164,7 @@ impl Operator {
     /// A node takes its name by a grant too. So meanwhile the store shows no node that is new.
     fn warn_if_held_back(&self) {
         if self.node.health().recovering {
-            tracing::warn!("nodes that wait may not show yet: {HELD_BACK}");
+            tracing::warn!("waiting nodes may not be listed yet: {HELD_BACK}");
         }
     }
 

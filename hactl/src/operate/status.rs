@@ -146,7 +146,7 @@ impl Options {
             (Some(Subject::Kind(topic)), name) => Ok((std::slice::from_ref(topic), name)),
             (Some(Subject::Name(name)), None) => Ok((Topic::value_variants(), Some(name))),
             (Some(Subject::Name(kind)), Some(_)) => Err(Failure::usage(format_args!(
-                "{kind:?} is no kind, such as elections or locks; `hactl status --help` lists them"
+                "{kind:?} is not a kind, such as elections or locks; `hactl status --help` lists them"
             ))),
             (None, _) => Ok((Topic::value_variants(), None)),
         }

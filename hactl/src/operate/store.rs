@@ -148,7 +148,7 @@ impl Write {
                 operator.settings.read(entries.get(&self.place.name)).await?.map(|it| it.stamp().clone());
             let revision = stamp.as_ref().map(|stamp| stamp.modified().as_u64());
             if self.if_absent && stamp.is_some() {
-                return conflict("the entry is there already");
+                return conflict("the entry already exists");
             }
             if self.conditions.if_revision.is_some_and(|wanted| revision != Some(wanted)) {
                 return conflict("the entry has another revision; read it again");
@@ -167,7 +167,7 @@ impl Write {
                 Outcome::Committed(_) => return Ok(()),
                 // Another writer was faster.
                 Outcome::Conflict(conflict) if conflict.keys.iter().all(|other| *other == key) => {}
-                _ => return conflict("the grant of this fence is over, and another process may hold it"),
+                _ => return conflict("the grant of this fence has ended, and another process may hold it"),
             }
         }
     }

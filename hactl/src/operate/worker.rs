@@ -93,7 +93,7 @@ enum Verdict {
 }
 
 pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
-    let line = CommandLine::of(&options.command).ok_or_else(|| Failure::usage("name a command behind --"))?;
+    let line = CommandLine::of(&options.command).ok_or_else(|| Failure::usage("give a command after --"))?;
     options.setup.check([&line])?;
     if let Some(code) = options.postpone_code.iter().find(|code| options.bury_code.contains(code)) {
         return Err(Failure::usage(format_args!(
@@ -300,7 +300,7 @@ async fn settle(claim: Claim<JsonText>, verdict: Verdict) -> std::result::Result
             claim.bury(reason).await
         }
         Verdict::Postponed(delay, reason) => {
-            tracing::info!("item {id:?} comes again in {delay:.0?}: {reason:?}");
+            tracing::info!("item {id:?} is retried in {delay:.0?}: {reason:?}");
             claim.retry_after(delay, reason).await
         }
         Verdict::Cancelled => {

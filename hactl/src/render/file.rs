@@ -54,16 +54,16 @@ impl Destination {
     pub(super) fn check(&self) -> Result<()> {
         let path = self.path.display();
         if self.path.exists() && !self.path.is_file() {
-            return Err(Failure::usage(format_args!("cannot write {path}: it is no regular file")));
+            return Err(Failure::usage(format_args!("cannot write {path}: it is not a regular file")));
         }
         if self.path.is_symlink() {
             return Err(Failure::usage(format_args!(
-                "cannot write {path}: this link cannot be followed; name the file behind it"
+                "cannot write {path}: this link cannot be followed; name its target instead"
             )));
         }
         if !self.folder().is_dir() {
             return Err(Failure::usage(format_args!(
-                "cannot write {path}: its folder is not there; create it"
+                "cannot write {path}: its directory does not exist; create it"
             )));
         }
         Ok(())
@@ -98,7 +98,7 @@ impl Destination {
                 Failure::own(attempt)(format_args!("{error}; run hactl as root, or leave them out"))
             })?;
         }
-        tracing::info!("{} has got its owner and mode", self.path.display());
+        tracing::info!("{} now has the requested owner and mode", self.path.display());
         Ok(())
     }
 
@@ -183,7 +183,7 @@ impl Destination {
             if let Err(error) =
                 attributes.and_then(|it| it.give(&file)).and_then(|()| rights.give_mode(&file))
             {
-                tracing::warn!("{} may have lost a right: {error}", self.path.display());
+                tracing::warn!("{} may have lost a permission: {error}", self.path.display());
             }
             return file.sync_all();
         }
@@ -262,7 +262,7 @@ impl Destination {
             "run hactl as the owner of the file and its folder, or add --in-place"
         };
         move |error| match error.kind() {
-            ErrorKind::ResourceBusy => Failure::own(attempt)("it is mounted alone; add --in-place"),
+            ErrorKind::ResourceBusy => Failure::own(attempt)("it is a mount point; add --in-place"),
             ErrorKind::WouldBlock => Failure::own(attempt)("another hactl is replacing it; try again"),
             ErrorKind::PermissionDenied | ErrorKind::Unsupported => {
                 Failure::own(attempt)(format_args!("{error}; {advice}"))

@@ -347,7 +347,7 @@ impl<'a> Renderer<'a> {
         for replacement in replaced {
             taken_back = taken_back.and(self.service.disk.work(move || replacement.take_back()).await);
         }
-        taken_back.and(Err(failure.at("the new files are taken back")))
+        taken_back.and(Err(failure.at("the new files are reverted")))
     }
 
     /// Waits while the unit of `--unit` is starting.

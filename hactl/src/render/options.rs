@@ -129,7 +129,7 @@ impl Pair {
             return Ok(());
         }
         Err(Failure::usage(format_args!(
-            "cannot write {name:?}: it looks like no name of a file; {advice}, or create the file first"
+            "cannot write {name:?}: it does not look like a file name; {advice}, or create the file first"
         )))
     }
 }

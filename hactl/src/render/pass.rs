@@ -229,7 +229,7 @@ impl Change {
         let old = destination.read()?;
         let has_text = |bytes: &[u8]| !bytes.trim_ascii().is_empty();
         if !has_text(new.as_bytes()) && old.as_deref().is_some_and(has_text) && !may_be_empty {
-            return Err(Failure::new(Cause::No, "its template gives no text; see --allow-empty"));
+            return Err(Failure::new(Cause::No, "its template renders no text; see --allow-empty"));
         }
         Ok(Self { rights: destination.difference_of_rights()?, destination, old, new })
     }

@@ -61,7 +61,7 @@ impl Rights {
             let attributes = Attributes::of(file);
             rights.give_owner(file)?;
             if let Err(error) = attributes.and_then(|attributes| attributes.give(file)) {
-                tracing::warn!("a file may have lost a right with its change of owner: {error}");
+                tracing::warn!("a file may have lost a permission with its change of owner: {error}");
             }
         }
         rights.give_mode(file)

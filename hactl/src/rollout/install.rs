@@ -50,7 +50,7 @@ impl Options {
     pub(crate) fn check_table(&self) -> Result<()> {
         if self.pass_password || self.listen.listen.is_some() {
             return Err(Failure::usage(
-                "`listen` and `pass_password` hold for all tables; give them as flags to serve",
+                "`listen` and `pass_password` apply to all tables; pass them as flags to serve",
             ));
         }
         self.check()
@@ -70,11 +70,11 @@ impl Options {
                 .ok_or_else(|| Failure::usage("no roll-out is named; give --rollout NAME"))?,
             state: state.as_deref().ok_or_else(|| {
                 Failure::usage(
-                    "give --state FILE, in which this node notes its version; put it beside the content",
+                    "give --state FILE, in which this node records its version; put it next to the content",
                 )
             })?,
             line: CommandLine::of(&self.command)
-                .ok_or_else(|| Failure::usage("name the command that installs, behind -- or as `command`"))?,
+                .ok_or_else(|| Failure::usage("name the command that installs, after -- or as `command`"))?,
         })
     }
 }

@@ -183,7 +183,7 @@ impl<'a> Rollout<'a> {
             }
             _ => Err(Failure::new(
                 Cause::Conflict,
-                "nothing was changed: the grant of the fence is over, and another process may hold it",
+                "nothing was changed: the grant of the fence has ended, and another process may hold it",
             )),
         }
     }

@@ -36,14 +36,14 @@ impl State {
     /// A file that is missing or empty says that the node has nothing.
     pub(super) fn load(path: &Path, rollout: &str) -> Result<Self> {
         let refuse = |reason: &str| Failure::usage(format_args!("--state {}: {reason}", path.display()));
-        let foreign = || refuse("it is no file of a roll-out; name a file that is not there yet");
+        let foreign = || refuse("it is not the state file of a roll-out; name a file that does not exist yet");
         let bytes = match fs::metadata(path) {
             Ok(file) if !file.is_file() || file.len() > MOST_BYTES => return Err(foreign()),
             Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
             _ => fs::read(path).map_err(|error| refuse(&error.to_string()))?,
         };
         if !path.parent().is_some_and(Path::is_dir) {
-            return Err(refuse("its folder is not there; create it"));
+            return Err(refuse("its directory does not exist; create it"));
         }
         if bytes.trim_ascii().is_empty() {
             return Ok(Self { rollout: rollout.to_owned(), passed: None, is_touched: false });

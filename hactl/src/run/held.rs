@@ -131,7 +131,7 @@ async fn refuse_future_run(node: &Coordinator, job: &str) -> Result<()> {
         Some(last) => Err(Failure::new(
             Cause::Conflict,
             format_args!(
-                "job {job:?} does not run: {:?} has recorded a run for {}; set the clocks right, then use `hactl job forget`",
+                "job {job:?} does not run: {:?} has recorded a run for {}; correct the clocks, then use `hactl job forget`",
                 last.node, last.due
             ),
         )),

@@ -159,7 +159,7 @@ impl Unit<'_> {
             }
             if let End::Unfit(reason) = end {
                 let pause = backoff.next();
-                tracing::warn!("{reason}; this node gives way for {pause:?}");
+                tracing::warn!("{reason}; this node lets other nodes go first for {pause:?}");
                 self.control.unless_stopped(tokio::time::sleep(pause)).await;
             }
         }
@@ -257,7 +257,7 @@ impl Unit<'_> {
         }
         Err(Failure::new(
             Cause::Unreachable,
-            format_args!("the store gave no answer in {limit:?}; see `hactl doctor`"),
+            format_args!("the store did not respond within {limit:?}; see `hactl doctor`"),
         ))
     }
 

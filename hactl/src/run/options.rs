@@ -227,7 +227,7 @@ impl Options {
         }
         if self.name().is_none() {
             return Err(Failure::usage(
-                "nothing is to be held; add --lead, --lock, --read, --write, --permit, --slot, --partitions, --job or --join",
+                "there is nothing to hold; add --lead, --lock, --read, --write, --permit, --slot, --partitions, --job or --join",
             ));
         }
         if let Some(doubt) = self.address.as_deref().and_then(doubt_about_address) {
@@ -322,7 +322,7 @@ fn slot(text: &str) -> std::result::Result<(String, u32), String> {
 fn partitions(text: &str) -> std::result::Result<(String, u32), String> {
     let (name, count) = named_number(ha::setting::trimmed(text), '/', "NAME/COUNT, such as sensors/8")?;
     if !(1..=MOST_PARTITIONS).contains(&count) {
-        return Err(format!("take a count from 1 to {MOST_PARTITIONS}; each partition is a process"));
+        return Err(format!("use a count from 1 to {MOST_PARTITIONS}; each partition is a process"));
     }
     Ok((name, count))
 }
@@ -352,7 +352,7 @@ fn address(text: &str) -> std::result::Result<String, String> {
     match address.chars().find(is_refused) {
         Some(character) => Err(format!(
             "an address has no {character:?}; write it as 10.0.0.1:8080, [fd00::1]:8080, a path or a URL, \
-             and give other facts by --label"
+             and pass other data with --label"
         )),
         None => Ok(address.to_owned()),
     }
@@ -363,7 +363,7 @@ fn doubt_about_address(address: &str) -> Option<String> {
     let is_special = |character: &char| character.is_whitespace() || ";{}'\"`$\\".contains(*character);
     if let Some(character) = address.chars().find(is_special) {
         return Some(format!(
-            "has {character:?}, which a rendered file may read as syntax; give other facts by --label"
+            "has {character:?}, which a rendered file may read as syntax; pass other data with --label"
         ));
     }
     let (host, port) = address.rsplit_once(':')?;
@@ -383,7 +383,7 @@ pub(crate) fn signal(text: &str) -> std::result::Result<Signal, String> {
     let number = text.parse().ok().or_else(|| by_name().map(|signal| signal as i32));
     number
         .and_then(Signal::from_named_raw)
-        .ok_or_else(|| "it is no signal, such as TERM, HUP or USR1".to_owned())
+        .ok_or_else(|| "it is not a signal, such as TERM, HUP or USR1".to_owned())
 }
 
 #[cfg(test)]

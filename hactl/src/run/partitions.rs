@@ -146,7 +146,7 @@ impl Owner<'_> {
             End::Failed(failure) => return Err(failure),
             End::Unfit(reason) => {
                 let pause = history.backoff.borrow_mut().next();
-                tracing::warn!("partition {partition} rests for {pause:?}, unless it moves: {reason}");
+                tracing::warn!("partition {partition} is paused for {pause:?}, unless it moves: {reason}");
                 pause
             }
             _ => Duration::ZERO,

@@ -44,7 +44,7 @@ impl Timing {
         let most = proven * 9 / 20;
         if stop_before > most {
             return Err(Failure::usage(format_args!(
-                "--stop-lost {stop_before:?} leaves no room to repeat a renewal; take {most:?} at most, or raise --ttl"
+                "--stop-lost {stop_before:?} leaves no time to retry a renewal; use at most {most:?}, or raise --ttl"
             )));
         }
         let stop_before = stop_before.max(kill_before);

@@ -185,7 +185,7 @@ impl Address {
             is_usable(true);
             until(&self.has_link, |has_link| !has_link).await;
             tracing::warn!(
-                "{interface:?} has no link; this node gives way unless it returns in {patience:?}"
+                "{interface:?} has no link; this node hands over unless the link returns within {patience:?}"
             );
             has_link = tokio::time::timeout(patience, returns()).await.is_ok();
         }
@@ -245,7 +245,7 @@ impl Address {
     pub(crate) async fn give_up(&self, tenure: &Tenure) {
         self.recorded_until.send_replace(None);
         if let Err(error) = self.remove() {
-            return tracing::error!("{} stays until its lifetime is over: {error}", self.vip);
+            return tracing::error!("{} stays until its lifetime expires: {error}", self.vip);
         }
         let delete = async {
             let entry = self.records.get(&self.vip.ip.to_string()).await?;
@@ -448,8 +448,8 @@ pub(crate) fn has_link(vip: &Vip) -> bool {
 pub(crate) fn check_ttl(ttl: Duration, per_mille: u32) -> Result<()> {
     let shortest = SHORTEST_VALIDITY * 1_000 / per_mille.max(1);
     if ttl < shortest {
-        let advice = format!("take a --ttl of {}s or more", shortest.as_secs_f64().ceil());
-        return Err(Failure::usage(format_args!("an address would run out between two renewals; {advice}")));
+        let advice = format!("use a --ttl of {}s or more", shortest.as_secs_f64().ceil());
+        return Err(Failure::usage(format_args!("an address would expire between two renewals; {advice}")));
     }
     Ok(())
 }

@@ -97,7 +97,7 @@ fn status_finds_a_name_and_shows_each_node_once(site: &Site) {
         assert!(site.ok(&format!("hactl status {words}")).contains("leads"), "{words}");
     }
     site.fails("hactl status nothing", 1, "is not there");
-    site.fails("hactl status lokcs e", 2, "no kind");
+    site.fails("hactl status lokcs e", 2, "not a kind");
 }
 
 fn status_shows_a_command_with_its_quotes_and_its_user(site: &Site) {
@@ -131,7 +131,7 @@ fn the_first_wait_of_redis_is_explained_and_doctor_does_not_lengthen_it(site: &S
 
 fn json_that_a_worker_cannot_read_is_not_stored(site: &Site) {
     for json in [r#""\ud800""#, "1E400", &("[".repeat(200) + &"]".repeat(200))] {
-        site.fails(&format!("hactl work-set add w a '{json}'"), 2, "no JSON");
+        site.fails(&format!("hactl work-set add w a '{json}'"), 2, "not JSON");
         site.write("lines", &format!(r#"{{"id":"a","payload":{json}}}"#));
         site.fails("sh -c 'hactl work-set add w <lines'", 2, "line 1");
     }

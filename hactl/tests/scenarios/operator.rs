@@ -177,13 +177,13 @@ pub(crate) fn an_item_can_be_buried_timed_out_paused_and_shown(site: &Site) {
     assert_eq!(site.json("work-set show w 'exit 3'")["reason"], "exit code 3");
     assert_eq!(site.json("work-set show w 'sleep 3600'")["reason"], "timeout after 3s");
     assert!(site.read("input").contains("\"$(touch injected)\"\n") && !site.path("injected").exists());
-    site.fails("hactl work-set redrive w unknown", 1, "no dead letters");
+    site.fails("hactl work-set redrive w unknown", 1, "not dead letters");
 }
 
 fn the_store_keeps_bytes_and_conditions(site: &Site) {
     site.ok(r#"sh -c "printf 'a\\377\\n' | hactl store put c k""#);
     assert_eq!(site.run("hactl store get c k").stdout, b"a\xff\n");
-    site.fails("hactl store put c k v --if-absent", 5, "there already");
+    site.fails("hactl store put c k v --if-absent", 5, "already exists");
     let revision = site.json("store get c k")["revision"].clone();
     site.ok(&format!("hactl store put c k 'x\u{1b}[2J' --if-revision {revision}"));
     site.fails(&format!("hactl store delete c k --if-revision {revision}"), 5, "another revision");
@@ -301,7 +301,7 @@ fn serve_has_one_session_and_reads_its_file_again(site: &Site) {
     site.wait_for_text("out", "another template");
     site.write("serve.toml", &format!("{leader}stop_lost = '1h'\n"));
     serve.signal(Signal::HUP);
-    site.wait_for_text("a.log", "all goes on as it was: serve.toml, [[run]] 1: --stop-lost");
+    site.wait_for_text("a.log", "the previous configuration stays in effect: serve.toml, [[run]] 1: --stop-lost");
 
     serve.signal(Signal::TERM);
     assert_eq!(serve.code(site), 0);

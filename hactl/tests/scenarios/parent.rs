@@ -143,10 +143,10 @@ fn an_editor_and_ctrl_c_work_under_a_lock(site: &Site) {
         ("piped", "z\n"),
         ("late z", ""),
         ("trapping", "\x1a"),
-        ("it goes on", "w\n"),
+        ("it keeps running", "w\n"),
         ("child w", ""),
         ("counting", "\x1a"),
-        ("it goes on", "\x03"),
+        ("it keeps running", "\x03"),
     ];
     for (prompt, keys) in steps {
         site.wait(prompt, || {

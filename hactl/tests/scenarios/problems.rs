@@ -76,7 +76,7 @@ fn a_failing_probe_and_a_failing_hook_show(site: &Site) {
 
 fn partitions_and_workers_whose_commands_all_fail_are_critical(site: &Site) {
     let _a = site.start("a", "hactl run --partitions p/1 --give-way-after 1 -- sh -c 'exit 3'");
-    site.wait_for_text("a.log", "rests for");
+    site.wait_for_text("a.log", "is paused for");
     wait_for_problem(site, "failing", "partition 0: the command has ended (exit code 3)");
     site.write("send", "[ $HA_ITEM = good ] || { echo no route >&2; exit 1; }\n");
     let _b = site.start("b", "hactl work-set run w --backoff 1h -- sh send");

@@ -87,7 +87,7 @@ fn nginx_follows_the_members_and_outlives_an_empty_group(site: &Site) {
     let good = site.read("api.upstream");
 
     let mut bad = site.start("bad", &format!("hactl run --join api --address {two} --weight 0"));
-    site.wait_for_text("lb.log", "the new files are taken back");
+    site.wait_for_text("lb.log", "the new files are reverted");
     bad.signal(Signal::TERM);
     bad.code(site);
     fs::write(site.path("lb.log"), "").unwrap();
@@ -185,11 +185,11 @@ fn a_failed_reload_is_taken_back_and_tried_again(site: &Site) {
     site.write("t", "{{ get('c', 'k') }}\n");
     site.write("out", "old\n");
     site.ok("hactl store put c k new");
-    site.fails("hactl render t:out t:second --once --reload false", 1, "taken back");
+    site.fails("hactl render t:out t:second --once --reload false", 1, "reverted");
     assert!(site.read("out") == "old\n" && !site.path("second").exists());
     let _hactl = site
         .start("lb", &format!("hactl render t:out {QUICK} --reload 'sh -c \"test -e up && cp out loaded\"'"));
-    site.wait_for_text("lb.log", "taken back");
+    site.wait_for_text("lb.log", "reverted");
     site.write("up", "");
     site.wait_for_text("loaded", "new");
     site.fails("hactl render t:kept --once --keep --reload false", 1, "are kept");
@@ -455,7 +455,7 @@ fn a_disk_that_hangs_does_not_starve_the_watchdog(site: &Site) {
             fs::remove_file(site.path("hangs")).unwrap();
             hangs += 1;
         }
-        site.read("lb.log").contains("taken back")
+        site.read("lb.log").contains("reverted")
     });
     assert!(hangs >= 5 && site.read("slow/out") == "old", "{hangs}");
 

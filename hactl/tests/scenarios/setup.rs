@@ -156,7 +156,7 @@ fn bad_input_names_its_remedy_and_starts_nothing(site: &Site) {
         ("--lead e --env HA_TOKEN=s3cret", "another name"),
         ("--lead e --stop-signal-to all", "`group` or `command`"),
         ("--lead e --listen :9180", "0.0.0.0:9180"),
-        (&format!("--lead e --listen {port}"), "take another port"),
+        (&format!("--lead e --listen {port}"), "use another port"),
         ("--partitions p/0", "from 1 to 128"),
         ("--partitions p/129", "from 1 to 128"),
         ("--partitions p", "sensors/8"),
@@ -173,7 +173,7 @@ fn bad_input_names_its_remedy_and_starts_nothing(site: &Site) {
         (format!("{task}listen = 9180\n"), "below [serve]"),
         (format!("listen = 9180\n{task}"), "below [serve]"),
         (format!("[serve]\nlisten = 70000\n{task}"), "line 2: `listen`: write a port"),
-        (format!("[serve]\nlisten = {port}\n{task}"), "take another port"),
+        (format!("[serve]\nlisten = {port}\n{task}"), "use another port"),
     ];
     for (text, remedy) in files {
         site.write("hactl.toml", &text);

@@ -73,7 +73,7 @@ fn what_is_not_finite_is_no_number(site: &Site) {
     let nines = format!("'{}' | int", "9".repeat(44));
     for expression in ["'nan' | int", "'-inf' | int", &nines, "'NaN' | float", "'1e999' | float"] {
         site.write("t", &format!("{{{{ {expression} }}}}"));
-        site.fails("hactl render t:out --once", 2, "is no number");
+        site.fails("hactl render t:out --once", 2, "is not a number");
     }
     site.write("t", "{{ 'inf' | int(1) }} {{ 'nan' | float(default=2.5) }} {{ 'nan' | int(base=36) }}");
     site.ok("hactl render t:out --once");

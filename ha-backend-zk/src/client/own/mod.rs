@@ -296,7 +296,7 @@ impl Keepalive {
     fn is_ping_due(&mut self) -> io::Result<bool> {
         let now = Instant::now();
         if self.silent_since.is_some_and(|since| since + self.silence <= now) {
-            return Err(io::Error::other(format!("the server said nothing for {:?}", self.silence)));
+            return Err(io::Error::other(format!("the server was silent for {:?}", self.silence)));
         }
         let is_due = self.next_ping() <= now;
         self.is_pinged |= is_due;
@@ -405,7 +405,7 @@ async fn flush(writer: &mut (impl AsyncWrite + Unpin), outbox: &mut BytesMut) ->
 async fn read_more(reader: &mut (impl AsyncRead + Unpin), inbox: &mut BytesMut) -> io::Result<()> {
     inbox.reserve(READ_BYTES);
     if reader.read_buf(inbox).await? == 0 {
-        return Err(io::Error::other("the server hung up"));
+        return Err(io::Error::other("the server closed the connection"));
     }
     Ok(())
 }

@@ -222,7 +222,7 @@ async fn back(operator: &Operator, name: &str, to: Option<u64>, publishing: Publ
     let latest = record.latest().ok_or_else(|| rollout.unpublished())?.number;
     let number = to.or_else(|| Some(record.complete_before(latest)?.number)).ok_or_else(|| {
         let message = format!(
-            "no version of {name:?} before {latest} was complete; name one by --to, or publish a value"
+            "no version of {name:?} before {latest} was complete; name one with --to, or publish a value"
         );
         Failure::new(Cause::No, message)
     })?;
@@ -301,7 +301,7 @@ fn read_value(argument: Option<String>, file: Option<PathBuf>) -> Result<String>
             .map_err(|error| Failure::usage(format_args!("cannot read {}: {error}", file.display())))?,
         (None, None) if std::io::stdin().is_terminal() => {
             return Err(Failure::usage(
-                "no value is given; give it as an argument, by --file, or through a pipe",
+                "no value is given; pass it as an argument, with --file, or through a pipe",
             ));
         }
         (None, None) => read(&mut std::io::stdin()).map_err(Failure::own("read standard input"))?,
@@ -315,7 +315,7 @@ fn text(bytes: &[u8]) -> std::result::Result<String, &'static str> {
         return Err("the value has more than 64 KiB; publish a reference instead, such as a URL or a commit");
     }
     let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    let text = text.ok_or("the value is no text in UTF-8; save it as UTF-8, or publish a reference to it")?;
+    let text = text.ok_or("the value is not UTF-8 text; save it as UTF-8, or publish a reference to it")?;
     let text = text.trim_start_matches('\u{feff}');
     if text.trim().is_empty() {
         return Err("the value is empty; check the command or the file that it comes from");

@@ -120,7 +120,7 @@ impl Choice {
         operator.show(json!({ word: count }), format_args!("{count} {word}"))?;
         let missed = (self.ids.len() as u64).saturating_sub(count);
         if missed > 0 {
-            let what = if redrives { "are no dead letters" } else { "are not there" };
+            let what = if redrives { "are not dead letters" } else { "are not there" };
             return Err(Failure::new(Cause::No, format_args!("{missed} of these ids {what}")));
         }
         Ok(())

@@ -477,7 +477,7 @@ impl Add {
         let text = match self.payload.as_deref() {
             None => return Ok(json_text::null()),
             Some("-") => String::from_utf8(read_input(LINE_BYTES)?)
-                .map_err(|error| Failure::usage(format_args!("the payload is no UTF-8: {error}")))?,
+                .map_err(|error| Failure::usage(format_args!("the payload is not UTF-8: {error}")))?,
             Some(text) => text.to_owned(),
         };
         if self.text {
@@ -485,7 +485,7 @@ impl Add {
         }
         let json = serde_json::from_str::<JsonText>(text.trim_start_matches('\u{feff}'));
         json.and_then(|json| json_text::check(&json).map(|()| json)).map_err(|error| {
-            Failure::usage(format_args!("the payload is no JSON ({error}); add --text for a text"))
+            Failure::usage(format_args!("the payload is not JSON ({error}); add --text to send it as text"))
         })
     }
 }

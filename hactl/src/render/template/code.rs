@@ -105,7 +105,7 @@ fn read(path: &Path) -> Result<String, String> {
     String::from_utf8(bytes).map_err(|error| {
         let good = &error.as_bytes()[..error.utf8_error().valid_up_to()];
         format!(
-            "line {} is no UTF-8; convert the file with `iconv`",
+            "line {} is not UTF-8; convert the file with `iconv`",
             good.split(|byte| *byte == b'\n').count()
         )
     })

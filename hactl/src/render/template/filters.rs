@@ -105,11 +105,11 @@ pub(super) fn add_consumers(environment: &mut Environment<'static>) {
     environment.add_filter("from_json", |text: &str| {
         serde_json::from_str(text)
             .map(json::to_value)
-            .map_err(|error| invalid(format!("it is no JSON: {error}")))
+            .map_err(|error| invalid(format!("it is not JSON: {error}")))
     });
     environment.add_filter("b64decode", |text: &str| {
         let decoded = BASE64_STANDARD.decode(text.split_ascii_whitespace().collect::<String>());
-        decoded.map(text_or_bytes).map_err(|error| invalid(format!("it is no Base64: {error}")))
+        decoded.map(text_or_bytes).map_err(|error| invalid(format!("it is not Base64: {error}")))
     });
     environment.add_filter("regex_escape", |text: String| regex_lite::escape(&text));
     environment.add_filter("regex_findall", regex_findall);
@@ -134,7 +134,7 @@ impl<'a> Address<'a> {
     fn of(text: &'a str) -> Result<Self> {
         Self::parse(text).ok_or_else(|| {
             invalid(format!(
-                "{text:?} is no address such as 10.0.0.1:80, [fd00::1]:80 or db.example; \
+                "{text:?} is not an address such as 10.0.0.1:80, [fd00::1]:80 or db.example; \
                  `hactl status groups` shows which member has it, and `is address` tests for it"
             ))
         })
@@ -221,7 +221,7 @@ fn trimmed(state: &State<'_, '_>, value: &Value) -> Result<Value> {
 fn no_number(value: &Value) -> impl FnOnce(Error) -> Error {
     move |error| match (error.kind(), value.kind()) {
         (ErrorKind::InvalidOperation, ValueKind::String | ValueKind::Number) => {
-            invalid(format!("{value:?} is no number; give the filter a default, as in `| int(0)`"))
+            invalid(format!("{value:?} is not a number; give the filter a default, as in `| int(0)`"))
         }
         _ => error,
     }

@@ -32,7 +32,7 @@ const BUILDERS: &[&str] = &["dict", "range"];
 /// A namespace that holds itself has no end.
 const DEEPEST: usize = 10_000;
 
-pub(super) const NO_TEXT: &str = "a value is no UTF-8";
+pub(super) const NO_TEXT: &str = "a value is not UTF-8";
 
 /// The filters behind the checks. The engine gives no other access to a filter that is replaced.
 ///
@@ -83,7 +83,7 @@ pub(super) fn check(state: &State<'_, '_>, value: &Value) -> Result<(), Error> {
         match value.kind() {
             _ if depth > DEEPEST => {
                 let detail =
-                    format!("a value is more than {DEEPEST} levels deep; see whether it holds itself");
+                    format!("a value is more than {DEEPEST} levels deep; check whether it contains itself");
                 return Err(Error::new(ErrorKind::InvalidOperation, detail));
             }
             ValueKind::Undefined => check_defined(state, &value)?,

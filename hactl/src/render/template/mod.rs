@@ -198,7 +198,7 @@ fn advice(error: &Error, code: &str, run: &Run) -> Option<String> {
             spelling.unwrap_or("docs/render.md of hactl lists what a template knows").into()
         }
         ErrorKind::OutOfFuel => format!("a template may take {FUEL} steps; look for a loop that is too long"),
-        ErrorKind::TemplateNotFound => "its name counts from the folder of the template".into(),
+        ErrorKind::TemplateNotFound => "its name is relative to the directory of the template".into(),
         _ if detail == missing::NO_TEXT => {
             let names: String = run.binary.iter().map(|name| format!("see {name}; ")).collect();
             format!("{names}store it as UTF-8, or write it with `| b64encode`")

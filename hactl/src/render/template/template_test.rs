@@ -170,9 +170,9 @@ fn bytes_that_are_no_utf8_never_become_text() {
         "bytes.strip()",
         "list('c') | tojson",
     ];
-    assert_refused(&expressions, "a value is no UTF-8");
+    assert_refused(&expressions, "a value is not UTF-8");
     assert_refused(&["bytes"], r#"entry "binary" of "c""#);
-    assert_refused(&["'6Q==' | b64decode"], "no UTF-8");
+    assert_refused(&["'6Q==' | b64decode"], "not UTF-8");
     assert_prints(&[
         ("bytes | b64encode", "Y2Fm6Q=="),
         ("list('c').text", "a:b"),
@@ -213,7 +213,7 @@ fn the_common_expressions_of_ansible_work() {
         ("'a1b2' | regex_findall('[a-z]([0-9])') | join ~ 'a.b' | regex_escape", r"12a\.b"),
         ("['ab', 'ba'] | select('match', 'a') | join ~ ('ba' is search('a'))", "abTrue"),
     ]);
-    assert_refused(&["'a' | int"], "'a' is no number");
+    assert_refused(&["'a' | int"], "'a' is not a number");
     assert_refused(&[r"'a' | regex_replace('(a)', '\1')"], r"write '\\1'");
     let large = "'[18446744073709551617]' | from_json";
     assert_refused(&[large, &format!("({large})[0]"), &format!("{large} | string")], "too large");
@@ -253,7 +253,7 @@ fn an_address_has_a_host_and_a_port_and_nothing_else() {
     ];
     for text in texts {
         let expressions = ["address", "host", "port"].map(|filter| format!("'{text}' | {filter}"));
-        assert_refused(&expressions.each_ref().map(String::as_str), "is no address");
+        assert_refused(&expressions.each_ref().map(String::as_str), "is not an address");
     }
 }
 
@@ -339,7 +339,7 @@ fn a_template_beyond_a_limit_is_refused() {
 #[test]
 fn a_namespace_that_holds_itself_is_not_printed() {
     let failure = run("{% set ns = namespace() %}{% set ns.inner = ns %}{{ ns }}", None).unwrap_err();
-    assert!(failure.to_string().contains("holds itself"), "{failure}");
+    assert!(failure.to_string().contains("contains itself"), "{failure}");
 }
 
 #[test]
@@ -349,7 +349,7 @@ fn an_endless_file_and_one_that_is_no_utf8_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     let (latin, pipe) = (folder.path().join("latin"), folder.path().join("pipe"));
     fs::write(&latin, b"a\ncaf\xe9").unwrap();
-    assert!(failure(&latin).contains("line 2 is no UTF-8"));
+    assert!(failure(&latin).contains("line 2 is not UTF-8"));
     rustix::fs::mkfifoat(rustix::fs::CWD, &pipe, rustix::fs::Mode::RWXU).unwrap();
     assert!(failure(&pipe).contains("it is a pipe"));
 }
