@@ -28,8 +28,8 @@ use crate::txn::STEPS_MAX;
 
 /// An etcd cluster as a store.
 ///
-/// All sessions of one value share one login and the known history of the store. So a process makes
-/// one value for each cluster.
+/// All sessions of one value share one login and the known history of the store. Create one value
+/// per cluster in each process.
 #[derive(Clone)]
 pub struct EtcdBackend {
     config: Arc<EtcdConfig>,
@@ -41,7 +41,7 @@ pub struct EtcdBackend {
 }
 
 impl EtcdBackend {
-    /// Makes the backend for the cluster that `config` names. Connects to nothing.
+    /// Creates the backend for the cluster that `config` names. Does not connect.
     #[must_use]
     pub fn new(config: EtcdConfig) -> Self {
         let rollback = RollbackDetector::default();
@@ -101,7 +101,7 @@ fn capabilities() -> &'static Capabilities {
 
 const OPERATION: &str = "open a session";
 
-/// Opens one session: a lease with a new id, and a record that lives as long.
+/// Opens one session: a lease with a new id, and a record with the same lifetime.
 struct Opener<'a> {
     backend: &'a EtcdBackend,
     request: SessionRequest,

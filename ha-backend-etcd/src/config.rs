@@ -40,8 +40,8 @@ pub struct EtcdConfig {
 }
 
 impl EtcdConfig {
-    /// Names the members, each as `host:port`. All have to belong to one cluster; not all need be
-    /// named.
+    /// Names the members, each as `host:port`. They must belong to one cluster, but the list need
+    /// not be complete.
     ///
     /// # Errors
     /// `InvalidInput` for no endpoint, or one with a scheme, with a user or without a port.
@@ -71,8 +71,8 @@ impl EtcdConfig {
     /// Reads a URL of the scheme `etcd:` or `etcds:`.
     ///
     /// # Errors
-    /// `InvalidInput` for another scheme, an unknown option, or a value that an option cannot have.
-    /// `Unsupported` for `client=etcd-client` without that feature.
+    /// `InvalidInput` for another scheme, an unknown option, or an invalid value. `Unsupported` for
+    /// `client=etcd-client` without that feature.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
         if !matches!(url.scheme(), Scheme::Etcd | Scheme::Etcds) {
             return Err(invalid("its scheme is neither etcd: nor etcds:").on(url));
@@ -117,7 +117,7 @@ impl EtcdConfig {
         Ok(config)
     }
 
-    /// Sets what all keys begin with. Two prefixes are two stores.
+    /// Sets the prefix of all keys. Different prefixes are separate stores.
     ///
     /// # Errors
     /// `InvalidInput` unless it begins with a slash, does not end in one, and has no `//` in it.
@@ -140,7 +140,7 @@ impl EtcdConfig {
         Ok(self)
     }
 
-    /// Sets how long new grants are held back at least after a rollback of the store.
+    /// Sets the minimum time for which new grants are held back after a rollback of the store.
     ///
     /// Use the longest ttl of any node. The default is the longest one that this process has seen.
     #[must_use]
@@ -225,8 +225,8 @@ pub struct EtcdTls {
     /// The authority that signed the servers' certificates. The default is those that the system
     /// trusts.
     pub ca: Option<PathBuf>,
-    /// The client's certificate, if the servers ask for one. etcd takes its common name for the
-    /// user.
+    /// The client's certificate, if the servers ask for one. etcd uses its common name as the user
+    /// name.
     pub certificate: Option<PathBuf>,
     /// The private key of the certificate.
     pub key: Option<PathBuf>,

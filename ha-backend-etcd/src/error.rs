@@ -125,9 +125,10 @@ impl Failure {
                 ErrorKind::TooLarge,
                 "split it; a server with the default limits takes what the capabilities say",
             ),
-            FailureKind::Incompatible => {
-                (ErrorKind::Incompatible, "the server does not support this request; is it etcd 3.4 or later?")
-            }
+            FailureKind::Incompatible => (
+                ErrorKind::Incompatible,
+                "the server does not support this request; is it etcd 3.4 or later?",
+            ),
         };
         let error = Error::new(kind, operation)
             .because(format_args!("{}; {advice}", self.text))

@@ -1,14 +1,14 @@
-//! The etcd backend of the high-availability toolkit. Services on several machines share leaders,
-//! locks and members through an etcd cluster.
+//! The etcd backend of HA Toolkit. Services on several hosts share leaders, locks and members
+//! through an etcd cluster.
 //!
-//! Services name it by URL, with the feature `etcd` of `ha-toolkit`:
+//! Services select it by URL, with the feature `etcd` of `ha-toolkit`:
 //!
 //! ```text
 //! etcd://10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
 //! etcds://app:password@etcd1,etcd2,etcd3?ca=/etc/ha/ca.pem&prefix=/platform
 //! ```
 //!
-//! or build it and give it to [`Coordinator::builder`](ha_core::Coordinator::builder):
+//! or build it and pass it to [`Coordinator::builder`](ha_core::Coordinator::builder):
 //!
 //! ```no_run
 //! use std::sync::Arc;
@@ -17,7 +17,7 @@
 //! # async fn connect() -> Result<(), ha_core::Error> {
 //! let config = EtcdConfig::new(["10.0.0.1:2379", "10.0.0.2:2379"])?.prefix("/platform")?;
 //! let backend = Arc::new(EtcdBackend::new(config));
-//! let node = ha_core::Coordinator::builder(backend).node("box-1").connect().await?;
+//! let node = ha_core::Coordinator::builder(backend).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
@@ -25,17 +25,17 @@
 //! With the feature `etcd-client`, requests go through the crate of that name, whose build needs
 //! `protoc`. See [`EtcdTransport`].
 //!
-//! # How it keeps the contract
+//! # How it implements the contract
 //!
-//! * **A session is a lease** with an id that is used once, and a record that lives as long.
+//! * **A session is a lease** with an id that is used once, and a record with the same lifetime.
 //! * **A commit happens exactly once**, by the kit's
 //!   [`CommitProtocol`](ha_core::backend::CommitProtocol). The epoch is the revision at which the
 //!   record was last modified.
 //! * **Renewals** have their own connection, and go to another member when one is late. They count
 //!   only while the record exists.
-//! * **Watches** share one stream. Each starts at the current revision, and anew after a gap.
-//! * **A restored backup** shows in the revision. The process gives up all grants, and makes no new
-//!   one until every forgotten holder has given up.
+//! * **Watches** share one stream. Each starts at the current revision, and restarts after a gap.
+//! * **A restored backup** is detected by its revision. The process gives up all grants, and
+//!   acquires no new ones until every holder that the store forgot has given up.
 //!
 //! The README lists the settings, the permissions that a user needs, and the defects of servers
 //! that the backend works around.

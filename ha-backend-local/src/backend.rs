@@ -39,7 +39,7 @@ const OPEN_SESSION: &str = "open a session";
 /// whether any job is still queued.
 const BUSY_WAIT: Duration = Duration::from_millis(50);
 
-/// A file as a store for the processes of one machine.
+/// A store in a file, for the processes of one host.
 ///
 /// All backends of one process that name the same file share two connections: one for writing and
 /// one for reading.
@@ -49,14 +49,14 @@ pub struct LocalBackend {
 }
 
 impl LocalBackend {
-    /// The store that `config` names. Opens nothing.
+    /// Creates the backend for the store that `config` names. Does not open the file.
     #[must_use]
     pub fn new(config: LocalConfig) -> Self {
         Self { config }
     }
 
     /// The other process that is in the middle of a transaction of this store, if there is one.
-    /// While it is *stopped* there, no process can commit. Zero is a process of another pid
+    /// While it is *stopped* there, no process can commit. Zero means a process in another pid
     /// namespace.
     ///
     /// # Errors

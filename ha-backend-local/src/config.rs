@@ -9,7 +9,7 @@ use ha_core::{Error, ErrorKind, StoreUrl};
 /// How long a request waits for the file by default.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What a process needs to know about a local store.
+/// The configuration of a local store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a configuration does nothing until a backend is built from it"]
 pub struct LocalConfig {
@@ -18,7 +18,7 @@ pub struct LocalConfig {
     pub(crate) durability: Durability,
 }
 
-/// What a loss of power may take back. A killed process loses no commit, with either choice.
+/// Which commits a power failure may undo. A killed process loses no commit with either setting.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Durability {
@@ -32,8 +32,8 @@ pub enum Durability {
 }
 
 impl LocalConfig {
-    /// The store in the file `path`, which is created on first use. Further files appear beside it;
-    /// their names begin with its name.
+    /// The store in the file `path`, which is created on first use. Additional files are created
+    /// next to it, with its name as their prefix.
     pub fn new(path: impl Into<PathBuf>) -> Self {
         Self { path: path.into(), timeout: TIMEOUT, durability: Durability::Normal }
     }
@@ -64,7 +64,7 @@ impl LocalConfig {
         Ok(self)
     }
 
-    /// Sets what a loss of power may take back. All processes that use the file should agree.
+    /// Sets which commits a power failure may undo. All processes that use the file should agree.
     pub fn durability(mut self, durability: Durability) -> Self {
         self.durability = durability;
         self

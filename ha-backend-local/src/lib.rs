@@ -1,14 +1,14 @@
-//! The backend of the high-availability toolkit for the processes of one machine. They share a
-//! SQLite file and need no server.
+//! The backend of HA Toolkit for the processes of one host. They share a SQLite file and need no
+//! server.
 //!
-//! Services name it by URL, with the feature `local` of `ha-toolkit`:
+//! Services select it by URL, with the feature `local` of `ha-toolkit`:
 //!
 //! ```text
 //! local:///var/lib/platform/ha.db
 //! local:///var/lib/platform/ha.db?timeout=500ms&synchronous=full
 //! ```
 //!
-//! or build it and give it to [`Coordinator::builder`](ha_core::Coordinator::builder):
+//! or build it and pass it to [`Coordinator::builder`](ha_core::Coordinator::builder):
 //!
 //! ```no_run
 //! use std::sync::Arc;
@@ -16,31 +16,30 @@
 //!
 //! # async fn connect() -> Result<(), ha_core::Error> {
 //! let backend = LocalBackend::new(LocalConfig::new("/var/lib/platform/ha.db"));
-//! let node = ha_core::Coordinator::builder(Arc::new(backend)).node("box-1").connect().await?;
+//! let node = ha_core::Coordinator::builder(Arc::new(backend)).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! # How it keeps the contract
+//! # How it implements the contract
 //!
 //! * **A commit is part of a SQLite transaction.** One thread of the process writes all queued
 //!   commits together. The answer is final: no commit arrives late.
 //! * **A writer passes a gate**, a lock that the kernel releases when the process dies. A process
 //!   that is *stopped* inside blocks all commits until it is continued or killed. The error names
 //!   it.
-//! * **Deadlines are outside of the database**, in a small file for each session. A renewal needs
+//! * **Deadlines are kept outside the database**, in a small file for each session. A renewal needs
 //!   no lock, so a blocked database ends no session.
-//! * **A death is noticed at once**, through a pidfd, even if the process has left children behind.
-//!   A stopped process loses its session after its ttl.
+//! * **A dead process is detected immediately**, through a pidfd, even if the process has left
+//!   children behind. A stopped process loses its session after its ttl.
 //! * **Watches are notified.** A process that commits touches a file that the others watch with
 //!   inotify.
-//! * **A boot ends all sessions** and raises the revision. So no token is given twice, although a
-//!   loss of power takes back the last commits.
+//! * **A boot ends all sessions** and raises the revision. No token is issued twice, even if a
+//!   power failure undoes the last commits.
 //!
 //! # Not promised
 //!
-//! * Nothing holds between machines. Network file systems are refused, as far as their types are
-//!   known.
+//! * There is no coordination between hosts. Known types of network file systems are rejected.
 //! * Deleting the file *and* the folder beside it while processes use them splits the store in two,
 //!   for at most a ttl.
 //! * A file that is restored from a backup during one boot goes back to old revisions; see the

@@ -25,8 +25,8 @@ use crate::watch::Watches;
 
 /// PostgreSQL as a store: one server, or a primary with standbys.
 ///
-/// All sessions of one value share their knowledge of the store's history and of its primary. A
-/// process therefore makes one value for each store.
+/// All sessions of one value share their knowledge of the store's history and of its primary.
+/// Create one value per store in each process.
 #[derive(Clone, Debug)]
 pub struct PostgresBackend {
     servers: Arc<Servers>,
@@ -35,7 +35,7 @@ pub struct PostgresBackend {
 }
 
 impl PostgresBackend {
-    /// The store that `config` names. Connects to nothing.
+    /// Creates the backend for the store that `config` names. Does not connect.
     #[must_use]
     pub fn new(config: PostgresConfig) -> Self {
         let mut capabilities = Capabilities::new("postgres", Scope::Hosts);
@@ -58,7 +58,8 @@ impl PostgresBackend {
         }
     }
 
-    /// Asks the primary about what the guarantees depend on. It installs and changes nothing.
+    /// Queries the primary for the conditions that the guarantees depend on. It installs and
+    /// changes nothing.
     ///
     /// # Errors
     /// `Unavailable` if no primary answers, and `Denied` if it refuses the role.

@@ -13,10 +13,10 @@ const EXAMINE: &str = "examine the server";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Examination {
-    /// Whether each connection proves that its server is the right one: it has
-    /// `sslmode=verify-full`, or is a socket of this machine.
+    /// Whether each connection verifies the identity of its server: it has `sslmode=verify-full`,
+    /// or is a Unix socket.
     pub is_verified: bool,
-    /// Whether a standby, or another client of replication, is connected to the primary.
+    /// Whether a standby, or another replication client, is connected to the primary.
     pub is_replicated: bool,
     /// Whether the store has the routines of an earlier release. This release can use it only after
     /// its owner has connected, or has run [`upgrade_sql`](crate::PostgresConfig::upgrade_sql).

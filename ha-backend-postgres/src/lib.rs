@@ -1,14 +1,14 @@
-//! The PostgreSQL backend of the high-availability toolkit. Services share leaders, locks and work
-//! through the database that they have already, and fence their own transactions with them.
+//! The PostgreSQL backend of HA Toolkit. Services share leaders, locks and work through the
+//! database they already run, and fence their own transactions with them.
 //!
-//! Services name it by URL, with the feature `postgres` of `ha-toolkit`:
+//! Services select it by URL, with the feature `postgres` of `ha-toolkit`:
 //!
 //! ```text
 //! postgres://app:password@db1,db2/platform?sslmode=verify-full&sslrootcert=/etc/ha/ca.pem
 //! postgres:///platform?host=/run/postgresql
 //! ```
 //!
-//! or build it and give it to [`Coordinator::builder`](ha_core::Coordinator::builder):
+//! or build it and pass it to [`Coordinator::builder`](ha_core::Coordinator::builder):
 //!
 //! ```no_run
 //! use std::sync::Arc;
@@ -17,27 +17,26 @@
 //! # async fn connect() -> Result<(), ha_core::Error> {
 //! let config = PostgresConfig::from_url(&"postgres://app@10.0.0.1/platform".parse()?)?;
 //! let backend = Arc::new(PostgresBackend::new(config));
-//! let node = ha_core::Coordinator::builder(backend).node("box-1").connect().await?;
+//! let node = ha_core::Coordinator::builder(backend).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! # How it keeps the contract
+//! # How it implements the contract
 //!
 //! * **Each request is one call of a procedure.** It decides under advisory locks, releases them,
-//!   and then waits for the disk. It needs no state in the connection, so a pooler can be in
-//!   between.
+//!   and then waits for the disk. It needs no state in the connection, so it works through a
+//!   connection pooler.
 //! * **Sessions have deadlines**, by the clock of the server. The first call after a deadline ends
 //!   the session, and each process that watches has a timer for it.
-//! * **A commit happens exactly once**, also if its answer is lost: see
+//! * **A commit happens exactly once**, even if its response is lost: see
 //!   [`CommitProtocol`](ha_core::backend::CommitProtocol).
 //! * **The server chooses the items that a worker claims**, in the same call that stores the
 //!   worker's results.
-//! * **A commit records its changes for the processes that watch them.** `NOTIFY` only tells those to
-//!   fetch the changes. Without notifications they poll.
-//! * **Each call notices a server that may have forgotten something**: one that was restarted,
-//!   promoted or restored. The server then grants nothing until no holder can believe in a
-//!   forgotten grant.
+//! * **A commit records its changes for the processes that watch them.** `NOTIFY` only signals them
+//!   to fetch the changes. Without notifications they poll.
+//! * **Each call detects a server that may have lost data**: one that was restarted, promoted or
+//!   restored. The server then grants nothing until every lost grant has expired for its holder.
 //!
 //! The README of this crate has the options, and what each kind of replication promises.
 

@@ -38,7 +38,7 @@ const ONE_AT_A_TIME: &str = "set transaction isolation level read committed;\n\
 
 impl PostgresConfig {
     /// The SQL that installs the store in the schema of this URL, for an administrator to run in
-    /// one transaction. The first process runs it by itself if its role may.
+    /// one transaction. The first process runs it automatically if its role has the privileges.
     #[must_use]
     pub fn schema_sql(&self) -> String {
         self.in_schema(&[include_str!("sql/tables.sql"), ROUTINES, include_str!("sql/install.sql")])
@@ -46,7 +46,7 @@ impl PostgresConfig {
 
     /// The SQL that upgrades the store of an earlier release, for its owner to run in one
     /// transaction. Processes of the earlier release can use the store meanwhile and afterwards. A
-    /// process runs it by itself if its role may.
+    /// process runs it automatically if its role has the privileges.
     #[must_use]
     pub fn upgrade_sql(&self) -> String {
         let (begin, end) = (include_str!("sql/upgrade_begin.sql"), include_str!("sql/upgrade_end.sql"));

@@ -28,10 +28,10 @@ use crate::scripts::{Call, Script, micros};
 use crate::session::{SessionInner, end_expired_sessions};
 use crate::topology::{CHECK, Topology};
 
-/// Redis or Valkey as a store: one server, a primary that sentinels watch over, or a cluster.
+/// Redis or Valkey as a store: one server, a primary monitored by sentinels, or a cluster.
 ///
-/// All sessions of one value share their knowledge of the store's history and of its primary. A
-/// process therefore makes one value for each store.
+/// All sessions of one value share their knowledge of the store's history and of its primary.
+/// Create one value per store in each process.
 #[derive(Clone)]
 pub struct RedisBackend {
     config: Arc<RedisConfig>,
@@ -47,7 +47,7 @@ struct Namespace {
 }
 
 impl RedisBackend {
-    /// The store that `config` names. Connects to nothing.
+    /// Creates the backend for the store that `config` names. Does not connect.
     #[must_use]
     pub fn new(config: RedisConfig) -> Self {
         let capabilities = Arc::new(capabilities_of(&config));

@@ -231,9 +231,8 @@ impl Client {
                 ))
             }
             Err(failure) if failure.is_answer() => Ok(()),
-            Err(failure) => Err(failure.advising(
-                "the server may have been replaced behind this name; acks=0 skips this check",
-            )),
+            Err(failure) => Err(failure
+                .advising("the server may have been replaced behind this name; acks=0 skips this check")),
         }
     }
 

@@ -313,7 +313,8 @@ impl Batcher {
     ) -> Result<Decided, Failure> {
         if let Some(_alone) = self.alone() {
             let decided = send_batch(session, epoch, &[(&**plan, slot)]).await.pop();
-            return decided.unwrap_or_else(|| Err(malformed("it does not report the outcome of a transaction")));
+            return decided
+                .unwrap_or_else(|| Err(malformed("it does not report the outcome of a transaction")));
         }
         let (answer, answered) = oneshot::channel();
         if self.put(Queued { plan: Arc::clone(plan), slot, epoch, answer }) {

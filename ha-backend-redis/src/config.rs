@@ -54,13 +54,13 @@ pub struct RedisConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Acks {
-    /// None. Where a replica can take over, two sessions may then believe in the same grant while
-    /// the old primary is cut off and still answers.
+    /// None. Where a replica can take over, two sessions may then both consider the same grant
+    /// theirs while the old primary is cut off and still answers.
     None,
     /// This many. If there are more replicas, the one that takes over may lack the renewal.
     AtLeast(NonZeroU8),
-    /// Every replica that could take over. A silent one is excused while most of the sentinels, or
-    /// of the primaries of a cluster, say that the primary is well.
+    /// Every replica that could take over. An unresponsive one is not required while most of the
+    /// sentinels, or of the primaries of a cluster, report the primary as healthy.
     All,
 }
 
@@ -90,13 +90,14 @@ impl RedisConfig {
         Self::at(Site::One(Address::Tcp { host: host.into(), port }))
     }
 
-    /// The server of this machine that listens on the socket `path`.
+    /// The local server that listens on the Unix socket `path`.
     pub fn socket(path: impl Into<PathBuf>) -> Self {
         Self::at(Site::One(Address::Socket(path.into())))
     }
 
-    /// The primary that `sentinels`, each a host with its port, call `master`. Name all sentinels:
-    /// the backend notices a failover at once only if most of them answer.
+    /// The primary that `sentinels` monitor under the name `master`. Each sentinel is a host and a
+    /// port. Name all sentinels: the backend notices a failover at once only if most of them
+    /// answer.
     ///
     /// # Errors
     /// `InvalidInput` if there is none, or the primary has no name.
@@ -111,7 +112,7 @@ impl RedisConfig {
         Ok(Self::at(Site::Sentinel { sentinels: addresses(sentinels)?, master }))
     }
 
-    /// The cluster that `nodes`, each a host with its port, belong to. One node that answers is
+    /// The cluster that `nodes` belong to. Each node is a host and a port. One node that answers is
     /// enough, since it names the others.
     ///
     /// # Errors
@@ -138,7 +139,7 @@ impl RedisConfig {
         }
     }
 
-    /// The user and the password to log in with; without a user, the password of the default one.
+    /// The user and the password to log in with; without a user, the password of the default user.
     pub fn credentials(mut self, user: Option<&str>, password: Secret) -> Self {
         self.login = Some(Login::new(user, password));
         self
@@ -189,7 +190,7 @@ impl RedisConfig {
         Ok(self)
     }
 
-    /// What all keys begin with. Two prefixes are two stores.
+    /// Sets the prefix of all keys. Different prefixes are separate stores.
     ///
     /// # Errors
     /// `InvalidInput` if it is empty or longer than 200 bytes, or has a brace or white space in it.
@@ -204,7 +205,7 @@ impl RedisConfig {
         Ok(self)
     }
 
-    /// How long one attempt of a request may take before its connection is given up.
+    /// How long one attempt of a request may take before its connection is dropped.
     ///
     /// # Errors
     /// `InvalidInput` below 50 ms or above 60 s.
@@ -224,7 +225,8 @@ impl RedisConfig {
         self
     }
 
-    /// Grants at once in a namespace that does not exist, unless this process has seen it before.
+    /// Grants immediately in a namespace that does not exist, unless this process has seen it
+    /// before.
     ///
     /// By default the first grants of a new namespace wait as they do after a loss, since an
     /// emptied server looks like a new one. Use this only if no server is emptied while services
@@ -321,12 +323,12 @@ const OPTIONS: &[&str] = &[
 ];
 
 impl RedisConfig {
-    /// What a URL of the scheme `redis:`, `redis+sentinel:`, `redis+cluster:` or `redis+unix:`
-    /// says; with `rediss` over TLS.
+    /// Reads a URL of the scheme `redis:`, `redis+sentinel:`, `redis+cluster:` or `redis+unix:`.
+    /// The `rediss` variants use TLS.
     ///
     /// # Errors
-    /// `InvalidInput` for another scheme, an unknown option, a value that an option cannot have,
-    /// and options that make no sense together.
+    /// `InvalidInput` for another scheme, an unknown option, an invalid value, or conflicting
+    /// options.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
         let options = UrlOptions::new(url, OPTIONS)?;
         let mut config = site(url)?;
@@ -423,7 +425,7 @@ pub struct RedisTls {
     /// The certificate authority that signed the server's certificate; otherwise those that the
     /// system trusts.
     pub ca: Option<PathBuf>,
-    /// Our own certificate, where the server asks for one.
+    /// The client's certificate, if the server asks for one.
     pub certificate: Option<PathBuf>,
     /// The private key of the certificate.
     pub key: Option<PathBuf>,

@@ -1,7 +1,7 @@
-//! The Redis and Valkey backend of the high-availability toolkit. Services on several machines
-//! share leaders, locks and members through a server that most of them already have.
+//! The Redis and Valkey backend of HA Toolkit. Services on several hosts share leaders, locks and
+//! members through a server that many already run.
 //!
-//! Services name it by URL, with the feature `redis` of `ha-toolkit`:
+//! Services select it by URL, with the feature `redis` of `ha-toolkit`:
 //!
 //! ```text
 //! redis://10.0.0.1:6379
@@ -9,7 +9,7 @@
 //! redis+unix:///run/redis/redis.sock
 //! ```
 //!
-//! or build it and give it to [`Coordinator::builder`](ha_core::Coordinator::builder):
+//! or build it and pass it to [`Coordinator::builder`](ha_core::Coordinator::builder):
 //!
 //! ```no_run
 //! use std::sync::Arc;
@@ -17,31 +17,31 @@
 //!
 //! # async fn connect() -> Result<(), ha_core::Error> {
 //! let backend = RedisBackend::new(RedisConfig::new("10.0.0.1", 6379));
-//! let node = ha_core::Coordinator::builder(Arc::new(backend)).node("box-1").connect().await?;
+//! let node = ha_core::Coordinator::builder(Arc::new(backend)).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! # How it keeps the contract
+//! # How it implements the contract
 //!
 //! * **Each request is a script**: one atomic step on the server, over the keys of the namespace.
 //!   It checks everything before it writes anything.
 //! * **Sessions have deadlines**, by the clock of the server. The first request after a deadline
 //!   ends the session, and each idle process has a timer for it.
-//! * **A commit happens exactly once**, also if its answer is lost: see
+//! * **A commit happens exactly once**, even if its response is lost: see
 //!   [`CommitProtocol`](ha_core::backend::CommitProtocol).
 //! * **A commit reaches only the processes that watch what it changed.** Each session reads a
 //!   mailbox of its own. The records are numbered, and after a gap the session reads all targets
 //!   again.
-//! * **Each script notices a server that may have forgotten something**: one that was restarted,
-//!   replaced, emptied or restored. The server then grants nothing until no holder can believe in a
-//!   forgotten grant. No session ends by its deadline meanwhile.
+//! * **Each script detects a server that may have lost data**: one that was restarted, replaced,
+//!   emptied or restored. The server then grants nothing until every lost grant has expired for its
+//!   holder. No session ends by its deadline meanwhile.
 //!
 //! # Not promised
 //!
-//! Redis can forget what it has acknowledged. One server keeps its grants apart as long as its
+//! Redis can lose acknowledged writes. On a single server, grants do not overlap as long as its
 //! clock is not stepped forwards; such a step ends sessions early. A primary that is cut off from
-//! its replicas goes on serving the processes that reach it. Fence what matters: see
+//! its replicas keeps serving the processes that reach it. Fence what matters: see
 //! [`ha_core::store`].
 
 // The modules are layers. Each imports only from the lines above its own:

@@ -68,8 +68,8 @@ static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
 
 /// A ZooKeeper ensemble as a store.
 ///
-/// The sessions of one value share what they know of the store's history. So a process makes one
-/// value for an ensemble.
+/// The sessions of one value share what they know of the store's history. Create one value per
+/// ensemble in each process.
 #[derive(Clone)]
 pub struct ZkBackend {
     config: Arc<ZkConfig>,
@@ -79,7 +79,7 @@ pub struct ZkBackend {
 }
 
 impl ZkBackend {
-    /// The ensemble that `config` names. Connects to nothing.
+    /// Creates the backend for the ensemble that `config` names. Does not connect.
     #[must_use]
     pub fn new(config: ZkConfig) -> Self {
         let rollback = RollbackDetector::default();
@@ -88,8 +88,8 @@ impl ZkBackend {
     }
 
     /// Whether a server of the ensemble has a release that can lose data, so that two processes can
-    /// hold the same lock. It is `None` unless one says so, or all tell their release. Over TLS the
-    /// servers are not asked.
+    /// hold the same lock. It is `None` unless one server reports such a release, or all servers
+    /// report their release. Over TLS the servers are not asked.
     ///
     /// # Cancel safety
     /// The call only reads, so dropping it has no effect.

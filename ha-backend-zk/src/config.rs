@@ -66,8 +66,8 @@ impl ZkConfig {
     /// Reads a URL of the scheme `zk:` or `zks:`.
     ///
     /// # Errors
-    /// `InvalidInput` for another scheme, an unknown option, or a value that an option cannot have.
-    /// `Unsupported` for an option that needs a feature which this build lacks.
+    /// `InvalidInput` for another scheme, an unknown option, or an invalid value. `Unsupported` for
+    /// an option that needs a feature which this build lacks.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
         if !matches!(url.scheme(), Scheme::Zk | Scheme::Zks) {
             return Err(invalid("its scheme is neither zk: nor zks:").on(url));
@@ -105,7 +105,7 @@ impl ZkConfig {
         Ok(config)
     }
 
-    /// Sets the node that holds all data of the toolkit. Two chroots are two stores.
+    /// Sets the node that holds all data of the toolkit. Different chroots are separate stores.
     ///
     /// # Errors
     /// `InvalidInput` unless it begins with a slash, does not end in one, and has no `//`, `.` or
@@ -121,7 +121,8 @@ impl ZkConfig {
         if fits { Ok(self) } else { Err(invalid("a chroot is like /ha or /platform/ha")) }
     }
 
-    /// Sets the silence after which the next server is tried. Two fifths of the ttl also limit it.
+    /// Sets how long a server may be silent before the next one is tried. Two fifths of the ttl
+    /// also limit it.
     ///
     /// # Errors
     /// `InvalidInput` below 50 ms or above 60 s.
@@ -303,7 +304,7 @@ enum Auth {
 #[non_exhaustive]
 pub struct ZkTls {
     /// The authorities that sign the servers' certificates. They are required, since the backend
-    /// does not use those of the machine.
+    /// does not use those of the system.
     pub ca: Option<PathBuf>,
     /// The client's certificate, for servers that ask for one. It needs `key`.
     pub certificate: Option<PathBuf>,

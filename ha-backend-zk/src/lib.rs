@@ -1,14 +1,14 @@
-//! The ZooKeeper backend of the high-availability toolkit: services on several machines share
-//! leaders, locks and members through a ZooKeeper ensemble.
+//! The ZooKeeper backend of HA Toolkit: services on several hosts share leaders, locks and members
+//! through a ZooKeeper ensemble.
 //!
-//! Services name it by URL, with the feature `zk` of `ha-toolkit`:
+//! Services select it by URL, with the feature `zk` of `ha-toolkit`:
 //!
 //! ```text
 //! zk://10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181/platform
 //! zks://app:password@zk1,zk2,zk3/platform?ca=/etc/ha/ca.pem
 //! ```
 //!
-//! or build it and give it to [`Coordinator::builder`](ha_core::Coordinator::builder):
+//! or build it and pass it to [`Coordinator::builder`](ha_core::Coordinator::builder):
 //!
 //! ```no_run
 //! use std::sync::Arc;
@@ -17,21 +17,22 @@
 //! # async fn connect() -> Result<(), ha_core::Error> {
 //! let config = ZkConfig::new(["10.0.0.1:2181", "10.0.0.2:2181", "10.0.0.3:2181"])?;
 //! let backend = Arc::new(ZkBackend::new(config.chroot("/platform")?));
-//! let node = ha_core::Coordinator::builder(backend).node("box-1").connect().await?;
+//! let node = ha_core::Coordinator::builder(backend).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! # How it keeps the contract
+//! # How it implements the contract
 //!
 //! * **A session** is one of ZooKeeper's, with an ephemeral node as its marker.
 //! * **A commit happens exactly once**, as [`CommitProtocol`](ha_core::backend::CommitProtocol)
 //!   explains. The version of the marker is its epoch.
 //! * **A renewal** is a write that a majority of the servers agrees to. It counts for half the ttl.
-//! * **A reusable name** has a companion node, since ZooKeeper cannot tell two incarnations apart.
+//! * **A reusable name** has a companion node, since ZooKeeper cannot distinguish two incarnations.
 //! * **A watch** starts again after each change of the connection.
 //! * **A restored backup** is detected by the first request on a connection to it. The process then
-//!   gives up all grants, and makes none until every forgotten holder has given up too.
+//!   gives up all grants, and acquires no new ones until every holder that the store forgot has
+//!   given up too.
 //!
 //! # Features
 //!

@@ -194,7 +194,11 @@ impl Edit<'_> {
 
 async fn redrive(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {
     let was_dead = work_set.redrive([id]).await?.contains(&true);
-    Ok(if was_dead { Outcome::Done(None) } else { Outcome::Refused(format!("{id:?} is not currently a dead letter")) })
+    Ok(if was_dead {
+        Outcome::Done(None)
+    } else {
+        Outcome::Refused(format!("{id:?} is not currently a dead letter"))
+    })
 }
 
 async fn cancel(work_set: &WorkSet<()>, id: &str) -> Result<Outcome, Error> {

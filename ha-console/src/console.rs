@@ -11,7 +11,7 @@ use crate::login::Login;
 use crate::shared::{Access, Shared};
 use crate::{actions, assets, guard, items, reader, stream};
 
-/// Builds the router of a console. By default the page only looks, and shows no payloads.
+/// Builds the router of a console. By default the page is read-only and shows no payloads.
 ///
 /// # Guarantees
 /// * All browsers share the one session of the coordinator. Without a browser, the console reads
@@ -23,8 +23,8 @@ use crate::{actions, assets, guard, items, reader, stream};
 ///   [`show_payloads`](Self::show_payloads).
 ///
 /// # Not promised
-/// Looking needs no login. Every client that reaches the port sees names, notes and the reasons of
-/// failures. The console speaks no TLS.
+/// Viewing needs no login. Every client that reaches the port sees names, notes and the reasons of
+/// failures. The console does not support TLS.
 #[derive(Debug)]
 #[must_use = "a console does nothing until `into_router`"]
 pub struct Console {
@@ -58,18 +58,18 @@ impl Console {
 
     /// Also answers under this name or address, such as `ops.example.com` or `10.0.0.5`.
     ///
-    /// Write it as it stands in the address bar, with the port if a proxy rewrites `Host`. A scheme
-    /// and a path are ignored.
+    /// Write it as it appears in the address bar, with the port if a proxy rewrites `Host`. A
+    /// scheme and a path are ignored.
     pub fn allow_host(mut self, host: &str) -> Self {
         self.access.hosts.push(guard::authority_of(host));
         self
     }
 
-    /// Returns routes for the time in which the coordinator has not connected yet.
+    /// Returns routes to serve until the coordinator has connected.
     ///
-    /// They answer each request with 503 and the text of `reason`, and make a browser ask again.
-    /// `hosts` are the names of [`allow_host`](Self::allow_host). No connection is kept open, so the
-    /// port can pass to the real console at any time.
+    /// They answer each request with 503 and the text of `reason`, and make browsers retry. `hosts`
+    /// are the names of [`allow_host`](Self::allow_host). No connection is kept open, so the port
+    /// can pass to the real console at any time.
     pub fn waiting(
         hosts: impl IntoIterator<Item = impl AsRef<str>>,
         reason: impl Fn() -> String + Clone + Send + Sync + 'static,
@@ -83,7 +83,7 @@ impl Console {
         Router::new().fallback(answer).layer(middleware::from_fn_with_state(hosts, guard::check))
     }
 
-    /// Begins to watch, and returns the routes. Mount them with [`Router::nest_service`].
+    /// Starts watching the store, and returns the routes. Mount them with [`Router::nest_service`].
     ///
     /// The console stops when the router and all its connections are dropped, or when the
     /// coordinator shuts down. A graceful shutdown of the server waits for the clients of

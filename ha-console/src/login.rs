@@ -13,7 +13,7 @@ const LENGTH_MIN: usize = 16;
 pub struct Login(String);
 
 impl Login {
-    /// A login with this token. Blanks and line breaks around it are ignored.
+    /// A login with this token. Surrounding spaces and line breaks are ignored.
     ///
     /// # Errors
     /// `InvalidInput` unless the token has at least 16 characters, all of them visible ASCII.
@@ -33,7 +33,7 @@ impl Login {
     /// A login with a new token of 128 random bits.
     ///
     /// # Errors
-    /// `Unavailable` if the operating system gives no random numbers.
+    /// `Unavailable` if the operating system cannot provide random numbers.
     pub fn random() -> Result<Self, Error> {
         let mut bytes = [0; 16];
         getrandom::fill(&mut bytes).map_err(|error| {

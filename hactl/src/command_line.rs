@@ -49,7 +49,10 @@ impl CommandLine {
         let (cause, advice) = if !self.program.is_empty() && places.iter().any(|file| file.exists()) {
             (Cause::CannotRun, "this user may not execute it; see `chmod +x`")
         } else if self.program.as_bytes().contains(&b' ') {
-            (Cause::NotFound, "there is no such program; pass each word as a separate argument, or use `sh -c`")
+            (
+                Cause::NotFound,
+                "there is no such program; pass each word as a separate argument, or use `sh -c`",
+            )
         } else {
             (Cause::NotFound, "there is no such program; give its full path, or set PATH")
         };

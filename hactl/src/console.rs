@@ -94,7 +94,9 @@ impl Options {
     /// Prints the link. A token from a file stays out of it, and so out of logs.
     fn announce(&self, settings: &Settings, mut address: SocketAddr, login: Option<&Login>) -> Result<()> {
         if !address.ip().is_loopback() {
-            tracing::warn!("every client that reaches {address} can view the console, which does not use TLS");
+            tracing::warn!(
+                "every client that reaches {address} can view the console, which does not use TLS"
+            );
         }
         if address.ip().is_unspecified() {
             address.set_ip(Ipv4Addr::LOCALHOST.into());

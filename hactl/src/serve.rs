@@ -59,8 +59,10 @@ enum Work {
 }
 
 pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit> {
-    let file =
-        settings.file.clone().ok_or_else(|| Failure::usage("there is no configuration file to serve; give -c FILE"))?;
+    let file = settings
+        .file
+        .clone()
+        .ok_or_else(|| Failure::usage("there is no configuration file to serve; give -c FILE"))?;
     // What the store makes of the ttl is known only later.
     let tasks = read(&file, settings.ttl(), 1_000)?;
     if options.check {

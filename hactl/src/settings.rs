@@ -348,9 +348,10 @@ impl Settings {
         let patience = self.patience();
         match tokio::time::timeout(patience, call).await {
             Ok(answer) => Ok(answer?),
-            Err(_elapsed) => {
-                Err(Failure::new(cause, format_args!("the store did not respond within {patience:?}; {advice}")))
-            }
+            Err(_elapsed) => Err(Failure::new(
+                cause,
+                format_args!("the store did not respond within {patience:?}; {advice}"),
+            )),
         }
     }
 }

@@ -112,7 +112,8 @@ impl Setup {
             _ if places.iter().any(can_run) => None,
             _ => Some("may not execute it; see `chmod` for it and its folders, or change --user".to_owned()),
         };
-        let obstacle = identity.impersonate(obstacle).map_err(Failure::own("assume the permissions of --user"))?;
+        let obstacle =
+            identity.impersonate(obstacle).map_err(Failure::own("assume the permissions of --user"))?;
         let user = self.user_name().unwrap_or_else(|| identity.user.to_string());
         obstacle.map_or(Ok(()), |obstacle| {
             Err(Failure::new(
@@ -188,9 +189,7 @@ fn check_variable(pair: &str) -> Result<()> {
         return Err(Failure::usage("write --env as NAME=VALUE, with letters, digits and `_` in the name"));
     };
     if guard::is_told(name) {
-        return Err(Failure::usage(format_args!(
-            "--env {name}: hactl sets that variable; use another name"
-        )));
+        return Err(Failure::usage(format_args!("--env {name}: hactl sets that variable; use another name")));
     }
     if value.contains('\0') {
         return Err(Failure::usage(format_args!(

@@ -4,8 +4,8 @@
         with node.mutex("deploy") as grant:
             deploy(token=grant.token)
 
-With ``async with hatk.connect(...)`` the same names are awaited. The type of a handle says which
-it is: ``Node`` and ``Grant`` block, ``Node[Async]`` and ``Grant[Async]`` are awaited.
+With ``async with hatk.connect(...)`` the same names are awaited. The type of a handle shows its
+mode: ``Node`` and ``Grant`` block, ``Node[Async]`` and ``Grant[Async]`` are awaited.
 """
 
 from ._election import Election, Leader, Predecessor, Term

@@ -15,7 +15,7 @@ from ._waiting import Blocking
 
 @dataclass(frozen=True)
 class Leader:
-    """The leader of an election, as another process sees it. That gives no right to act."""
+    """The leader of an election, as another process sees it. It does not authorize any action."""
 
     node: str
     address: Optional[str]
@@ -25,7 +25,7 @@ class Leader:
 
 @dataclass(frozen=True)
 class Predecessor:
-    """How the previous term has ended. The work of one that has vanished may be half done."""
+    """How the previous term ended. If its leader vanished, the work may be half done."""
 
     node: str
     ending: Literal["released", "vanished"]
@@ -56,8 +56,8 @@ class Term(Grant[M]):
 class Election(Acquirable["Term[M]", M]):
     """Elects one node at a time.
 
-    `run` suits most services. ``with election as term`` leads once. ``for term in election`` stands
-    again and again; leave each term by ``with term`` or `Term.release`.
+    `run` suits most services. ``with election as term`` leads once. ``for term in election``
+    campaigns repeatedly; leave each term by ``with term`` or `Term.release`.
     """
 
     def __init__(self, parent: Handle[M], name: str, candidacy: dict[str, object]) -> None:
@@ -71,8 +71,8 @@ class Election(Acquirable["Term[M]", M]):
         """Calls ``work(term)`` whenever this node leads, until it returns or the node stops.
 
         A loss cancels a coroutine. A plain function ends by the `Lost` that ``term.check()`` or
-        ``term.sleep()`` raises. The node then stands again. Any other exception ends the term as
-        failed, and goes on to the caller.
+        ``term.sleep()`` raises. The node then campaigns again. Any other exception ends the term as
+        failed, and propagates to the caller.
         """
         _handlers.check(self, work)
         while term := await self._campaign_until_closed():
@@ -89,7 +89,7 @@ class Election(Acquirable["Term[M]", M]):
 
     @waits
     async def campaign(self, timeout: Duration | None = None) -> Term[M]:
-        """Stands until this node is elected. `Timeout` or a cancellation withdraws it."""
+        """Campaigns until this node is elected. `Timeout` or a cancellation withdraws it."""
         return await self._campaign(timeout)
 
     @waits
@@ -102,25 +102,25 @@ class Election(Acquirable["Term[M]", M]):
         await self._call(self._election.transfer_to(node))
 
     def leading(self) -> Grant[M] | None:
-        """The grant of this node if it leads at this instant, else ``None``. This asks no store.
+        """The grant of this node if it leads at this instant, else ``None``. It needs no request.
 
-        It suits a handler of requests, while `run` stands on another thread or task. Releasing
-        this grant does not resign, and a resignation does not wait for it.
+        Use it in a request handler while `run` campaigns on another thread or task. Releasing this
+        grant does not resign, and a resignation does not wait for it.
         """
         guard = self._election.leading()
         return None if guard is None else Grant(self, guard)
 
     @waits
     async def leader(self, timeout: Duration | None = None) -> Leader | None:
-        """The present leader, or ``None``. The call waits while the store cannot be reached."""
+        """The current leader, or ``None``. The call waits while the store cannot be reached."""
         return _leader(await self._call(self._election.leaders(), timeout))
 
     def leaders(self) -> Stream[Leader | None, M]:
-        """Follows the leader without standing, beginning with the present one."""
+        """Follows the leader without campaigning, starting with the current one."""
         return Stream(self, self._election.leaders(), _leader)
 
     def terms(self) -> Stream[Term[M], M]:
-        """Yields each term of this node. After a timeout of `Stream.next` the node still stands."""
+        """Yields each term of this node. The node keeps campaigning if `Stream.next` times out."""
         return Stream(self, self._election.terms(), lambda guard: Term(self, guard))
 
     def __iter__(self) -> Stream[Term[M], M]:

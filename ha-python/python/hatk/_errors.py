@@ -17,7 +17,7 @@ class Error(Exception):
     """The class of the failure as a word, such as ``unavailable`` or ``duplicate-node``."""
 
     maybe_applied: bool = False
-    """Whether the failed call may have changed the store nevertheless."""
+    """Whether the call may have changed the store even though it failed."""
 
 
 class Lost(Error):
@@ -30,7 +30,7 @@ class Lost(Error):
 
 
 class Timeout(Error, TimeoutError):
-    """The time that the caller allowed has passed."""
+    """The caller's timeout has expired."""
 
     kind = "timeout"
 
@@ -72,7 +72,7 @@ class Closed(Error):
 
 
 class Forked(Closed):
-    """The parent of this process has opened the node. Connect again in the child."""
+    """The node was opened by the parent of this process. Connect again in the child."""
 
     kind = "forked"
 
@@ -111,7 +111,7 @@ def is_interruption(error: BaseException) -> bool:
 
 
 def _comes_from_a_signal(error: BaseException) -> bool:
-    """A handler of SIGTERM that calls ``sys.exit`` raises in the midst of any work."""
+    """A SIGTERM handler that calls ``sys.exit`` raises in the middle of any work."""
     handlers = (signal.getsignal(number) for number in signal.valid_signals())
     codes = {getattr(getattr(it, "func", it), "__code__", None) for it in handlers}
     return any(frame.f_code in codes for frame, _ in traceback.walk_tb(error.__traceback__))

@@ -26,7 +26,8 @@ class Grant(Handle[M], Block[Any]):
 
     ``with grant`` and ``async with grant`` release it at the end of the block. A loss cancels the
     body of an ``async with``, which then raises `Lost`. A blocking body cannot be cancelled, so it
-    calls `check`; leaving the block raises `Lost` too. An exception of the body itself goes first.
+    calls `check`; leaving the block raises `Lost` too. An exception from the body itself takes
+    precedence.
 
     Keep a reference. A grant that is garbage collected is released, with a warning in the log.
     """
@@ -57,7 +58,7 @@ class Grant(Handle[M], Block[Any]):
 
     @property
     def fence(self) -> str:
-        """A text that another process can pass as ``fence=`` to a write of the store.
+        """A string that another process can pass as ``fence=`` to a write of the store.
 
         On PostgreSQL the SQL functions ``ha.check_fence`` and ``ha.complete`` take it too.
         """
@@ -65,7 +66,7 @@ class Grant(Handle[M], Block[Any]):
 
     @property
     def is_valid(self) -> bool:
-        """Whether it is held at this instant. That turns false before another holder gets it."""
+        """Whether it is held at this instant. It turns false before another holder gets it."""
         return self._guard.loss() is None
 
     @property
@@ -76,11 +77,11 @@ class Grant(Handle[M], Block[Any]):
 
     @property
     def remaining(self) -> float:
-        """For how many seconds it stays valid if the store stops answering now."""
+        """How many seconds it stays valid if the store stops answering now."""
         return self._guard.remaining().total_seconds() if self.is_valid else 0.0
 
     def check(self) -> None:
-        """Raises `Lost` unless it is valid. This asks only the local clock."""
+        """Raises `Lost` unless it is valid. This reads only the local clock."""
         if loss := self._guard.loss():
             raise lost(self._subject, *loss)
 
@@ -97,7 +98,7 @@ class Grant(Handle[M], Block[Any]):
 
     @waits
     async def release(self) -> None:
-        """Lets go, and returns once another process can have it. A second call does nothing."""
+        """Releases it, and returns once others can acquire it. A second call does nothing."""
         await self._release()
 
     async def _wait_lost(self, timeout: Duration | None) -> str | None:
@@ -144,7 +145,7 @@ class Grant(Handle[M], Block[Any]):
 
 
 class Interruption:
-    """Cancels the present task when a grant is lost, as ``asyncio.timeout`` does at its time."""
+    """Cancels the current task when a grant is lost, as ``asyncio.timeout`` does on expiry."""
 
     def __init__(self, guard: _native.Guard) -> None:
         task = asyncio.current_task()

@@ -1,4 +1,4 @@
-"""Groups: which nodes are here, and whether they are ready."""
+"""Groups: which nodes are present, and whether they are ready."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Profile:
     """Its share of the partitions, relative to the others."""
     ready: bool = True
     state: str = ""
-    """Its own words for what it is doing."""
+    """A free-form description of what it is doing."""
 
     def __post_init__(self) -> None:
         whole("a weight", self.weight)
@@ -43,7 +43,7 @@ class Member:
 
     node: str
     incarnation: int
-    """Identifies this stay of the node in the group. It is larger than all earlier ones."""
+    """Identifies this membership of the node. It is larger than all earlier ones."""
     address: Optional[str]
     zone: Optional[str]
     roles: Sequence[str]
@@ -61,7 +61,7 @@ class Member:
 
 @dataclass(frozen=True)
 class Change:
-    """A change of a group. ``resynced`` comes first, and after each gap in the news."""
+    """A change of a group. ``resynced`` comes first, and after each gap in the events."""
 
     kind: Literal["joined", "left", "updated", "restarted", "resynced"]
     member: Optional[Member]
@@ -71,7 +71,7 @@ class Change:
 
 
 class Membership(Handle[M], Block[Any]):
-    """Keeps this node in a group, also through outages, until it leaves or its block ends."""
+    """Keeps this node in a group, even through outages, until it leaves or its block ends."""
 
     def __init__(self, parent: Handle[M], membership: _native.Membership, profile: Profile) -> None:
         super().__init__(parent, parent._subject)
@@ -108,7 +108,7 @@ class Membership(Handle[M], Block[Any]):
         self._membership.ready_while_fed(span(limit))
 
     def feed(self) -> None:
-        """Gives the sign of life that `ready_while_fed` asks for."""
+        """Sends the heartbeat that `ready_while_fed` requires."""
         self._membership.feed()
 
     @waits
@@ -133,7 +133,7 @@ class Membership(Handle[M], Block[Any]):
 
 
 class Group(Handle[M]):
-    """Shows which nodes are here. Any process can read it, also without joining."""
+    """Shows which nodes are present. Any process can read it without joining."""
 
     def __init__(self, parent: Handle[M], subject: str, group: _native.Group) -> None:
         super().__init__(parent, subject)
@@ -184,16 +184,16 @@ class Group(Handle[M]):
         quorum: int | None = None,
         timeout: Duration | None = None,
     ) -> dict[str, Member]:
-        """Waits until all members that are not drained have `reached` this version or a later.
+        """Waits until all members that are not drained have `reached` this version or a later one.
 
-        With ``quorum`` it is enough that so many have.
+        With ``quorum``, that number of members is enough.
         """
         least, quorum = whole("min_members", min_members), quorum and whole("a quorum", quorum)
         barrier = self._group.barrier(subject, version, least, quorum)
         return _by_node(await self._call(barrier, timeout))
 
     def changes(self) -> Stream[Change, M]:
-        """Follows the group, beginning with its present members."""
+        """Follows the group, starting with its current members."""
         members: dict[str, Member] = {}
 
         def apply(news: tuple[Any, list[dict[str, Any]]]) -> Change:

@@ -94,7 +94,7 @@ class Handle(Generic[M]):
         return f"<hatk.{type(self).__name__}: {self._subject}>"
 
     async def _call(self, operation: _native.Operation, timeout: Duration | None = None) -> Any:
-        """Waits for the result. A timeout, a signal or a cancellation gives the operation up."""
+        """Waits for the result. A timeout, a signal or a cancellation abandons the operation."""
         try:
             return await self._next(operation, timeout)
         finally:

@@ -24,7 +24,7 @@ class BadHandler(TypeError):
 
 
 class InnerCancellation(RuntimeError):
-    """Stands for a cancellation or a kill that a handler has raised without being its target."""
+    """Represents a cancellation or a kill that a handler has raised without being its target."""
 
     def __init__(self) -> None:
         super().__init__("the handler has awaited something that was cancelled")
@@ -59,7 +59,7 @@ def is_failure(error: BaseException) -> bool:
 
 
 def ends_the_loop(error: BaseException) -> bool:
-    """Whether it goes on to the caller of ``run``. ``sys.exit`` does, after it has counted."""
+    """Whether it propagates to the caller of ``run``. ``sys.exit`` does, after it has counted."""
     return not is_failure(error) or isinstance(error, SystemExit)
 
 
@@ -153,7 +153,7 @@ async def _outcome_of(work: Awaitable[object]) -> _Outcome:
 
 
 async def _in_task(work: Coroutine[Any, Any, object]) -> object:
-    """Awaits it in a task of its own, to tell a cancellation of the caller from an inner one."""
+    """Awaits it in its own task, to distinguish the caller's cancellation from an inner one."""
     task = asyncio.get_running_loop().create_task(_outcome_of(work))
     try:
         await _outlast([task], task.cancel)
@@ -240,7 +240,7 @@ class Crew:
             self._threads[-1].start()
 
     async def end(self) -> None:
-        """Tells all handlers to stop, and waits until they have."""
+        """Signals all handlers to stop, and waits until they have."""
         for grant in self._grants.copy():
             grant._guard.interrupt()
         # A thread that has not begun yet finds its grant interrupted.

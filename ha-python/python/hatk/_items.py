@@ -19,7 +19,7 @@ from ._values import Duration, describe, since_1970, span, to_json, whole
 _RETRY = 0.1
 
 ItemId = Union[str, int, UUID]
-"""A text of 1 to 200 bytes. A number or a UUID stands for its text, so 17 is ``"17"``."""
+"""A string of 1 to 200 bytes. A number or a UUID is converted to one, so 17 is ``"17"``."""
 
 
 def id_text(id: ItemId) -> str:
@@ -42,7 +42,7 @@ class Item:
     start: Union[Duration, datetime, None] = None
     """A delay or a time, before which it is not claimed."""
     headers: Mapping[str, str] = field(default_factory=dict)
-    """Texts that each attempt gets beside the payload, such as the context of a trace."""
+    """Strings that each attempt receives with the payload, such as a trace context."""
 
     def _to_native(self) -> dict[str, object]:
         start = self.start
@@ -116,13 +116,13 @@ def dead_letter_filter(
 
 
 class PermanentFailure(Exception):
-    """Raise this in a handler if no retry can succeed. The item is a dead letter at once."""
+    """Raise this in a handler if no retry can succeed. The item becomes a dead letter."""
 
 
 class RetryLater(Exception):
-    """Raise this in a handler to have the item come again after a delay, or at a time.
+    """Raise this in a handler to retry the item after a delay, or at a given time.
 
-    That counts as no failure, so it can go on for ever.
+    This does not count as a failure, so it can repeat forever.
     """
 
     def __init__(self, when: Duration | datetime, reason: str = "retry later") -> None:
@@ -156,11 +156,11 @@ class Attempt(Grant[M]):
     id: str
     headers: Mapping[str, str]
     number: int
-    """How often the item was claimed, this attempt included."""
+    """How many times the item was claimed, this attempt included."""
     failures: int
-    """How often the item has failed so far."""
+    """How many times the item has failed so far."""
     abandonments: int
-    """How often a worker has died with the item."""
+    """How many times a worker has died while holding the item."""
 
     def __init__(
         self,
@@ -187,7 +187,7 @@ class Attempt(Grant[M]):
     def add_on_completion(self, items: Iterable[Item]) -> None:
         """Adds items to the work-set in the transaction that completes this one.
 
-        So a crash neither loses nor doubles them, and an attempt that fails adds nothing. An id
+        So a crash neither loses nor duplicates them, and an attempt that fails adds nothing. An id
         that exists is skipped. Several calls add up, to at most 50 items with 256 KiB together.
         Above that a handler gets an error here, and a `Claim` when it is completed; its block
         then fails the item. The delay of an item counts from this call in a handler, and from the
@@ -209,10 +209,10 @@ class Attempt(Grant[M]):
 
 
 class Claim(Attempt[M]):
-    """An item that this process has claimed by hand.
+    """An item that this process has claimed manually.
 
     Its block completes it, unless the body has settled it. An exception fails it as in
-    `WorkSet.run`, and goes on. A cancellation gives it back, as `release` does.
+    `WorkSet.run`, and propagates. A cancellation returns it to the work-set, as `release` does.
 
     After a loss the block completes nothing, because the body may have stopped halfway. A body that
     has finished can still `complete` it while the node stops.
@@ -233,7 +233,7 @@ class Claim(Attempt[M]):
 
     @waits
     async def fail(self, reason: str | Exception) -> None:
-        """Has the item come again after its back-off. `PermanentFailure` and `RetryLater` count."""
+        """Retries the item after its backoff. `PermanentFailure` and `RetryLater` are honoured."""
         if isinstance(reason, str):
             await self._fail({"reason": reason, "is_permanent": False, "retry_after": None})
         else:

@@ -49,7 +49,7 @@ class Run(Grant[M]):
 
     @property
     def requested_by(self) -> str | None:
-        """The node that has asked for this run by `Steering.run_job`, if one has."""
+        """The node that requested this run with `Steering.run_job`, if any."""
         node: str | None = self._guard.facts()["requested_by"]
         return node
 
@@ -113,9 +113,10 @@ class Job(Handle[M]):
     ) -> None:
         """Calls ``work(run)`` for each run that this node gets, until the node stops.
 
-        An exception is logged and recorded, and the job goes on with its next time. ``SystemExit``
-        is recorded, and then ends this call. A loss or the deadline cancels a coroutine, and that
-        run is not repeated. A plain function learns of these by ``run.check()``.
+        An exception is logged and recorded, and the job continues with its next scheduled time.
+        ``SystemExit`` is recorded, and then ends this call. A loss or the deadline cancels a
+        coroutine, and that run is not repeated. A plain function detects these with
+        ``run.check()``.
         """
         _handlers.check(self, work)
         while True:
@@ -137,18 +138,18 @@ class Job(Handle[M]):
 
     @waits
     async def begin_if_due(self, timeout: Duration | None = None) -> Run[M] | None:
-        """Begins the run that is due now, for a program that a crontab starts on each machine."""
+        """Starts the run that is due now, for a program that a crontab starts on each host."""
         guard = await self._call(self._job.begin_if_due(), timeout)
         return None if guard is None else Run(self, guard)
 
     def next_after(self, time: datetime) -> datetime | None:
-        """The first time of the schedule after ``time``, or ``None``. This asks no store."""
+        """The first time of the schedule after ``time``, or ``None``. It needs no request."""
         millis = self._job.next_after(since_1970(time) // timedelta(milliseconds=1))
         return None if millis is None else moment(millis)
 
     @waits
     async def forget_last_run(self) -> None:
-        """Forgets all runs. Call it after a node with a clock far ahead has recorded one."""
+        """Clears the run history. Call it after a node with a clock far ahead has recorded one."""
         await self._call(self._job.forget_last_run())
 
     async def _work_on(self, run: Run[M], work: _handlers.Handler) -> None:

@@ -14,8 +14,8 @@ from ._values import Duration, seconds
 class Lock(Acquirable[G, M], Generic[G, M]):
     """A lock of any kind. ``with`` or ``async with`` holds it for a block, and yields its `Grant`.
 
-    Waiters are served in the order of their arrival, and wait through outages of the store. No lock
-    is re-entrant: a holder that asks again waits for itself.
+    Waiters are served in arrival order, and wait through outages of the store. No lock is
+    re-entrant: a holder that asks again waits for itself.
     """
 
     def __init__(
@@ -66,7 +66,7 @@ class WriteGrant(Grant[M]):
 
     @waits
     async def downgrade(self) -> Grant[M]:
-        """Goes on as a reader, with no writer in between. The caller releases the new grant."""
+        """Downgrades to a reader, with no writer in between. The caller releases the new grant."""
         self.check()
         return Grant(self, await self._call(self._guard.downgrade()))
 

@@ -49,14 +49,14 @@ def connect(
             ``zk://h1,h2/chroot``, ``redis://h`` or ``postgres://user@h/database``. Without it,
             ``HA_URL`` and the other variables of the environment give the settings that are left
             out here.
-        namespace: Keeps platforms in one store apart. Default: ``default``.
+        namespace: Separates deployments that share one store. Default: ``default``.
         node: The name of this process, the same after a restart. Default: host and process id.
         ttl: How long others wait for the grants of this process after its death. Default: 10 s.
         password: For the user that the URL names.
         password_file: A file that holds the password.
         connect_timeout: How long to try while the store cannot be reached. Default: 10 s.
         capabilities: What this node can do, for elections that require it.
-        require: Refuses a store whose grants hold between fewer parties.
+        require: Rejects a store whose grants have a narrower scope.
         observer: Only reads and watches, and can hold nothing.
         heartbeat: Gives up all grants while `Node.feed` was not called for this long. Without it, a
             process whose Python hangs keeps them, because renewals do not need Python.
@@ -166,7 +166,7 @@ class Node(Handle[M]):
     A thread of the toolkit renews its session and needs no Python for that. After an outage the
     node opens a new session by itself. In a fork every call raises `Forked`.
 
-    A ``note`` is a text that operators see beside the holder.
+    A ``note`` is a string that operators see next to the holder.
     """
 
     def __init__(self, node: _native.Node, mode: M) -> None:
@@ -247,7 +247,7 @@ class Node(Handle[M]):
             priority: The candidate with the higher one is elected.
             preempt: Whether this node hands over to a candidate of a higher priority.
             address: What other processes see as `Leader.address`.
-            requires: Capabilities without which this node may not stand.
+            requires: Capabilities without which this node may not campaign.
         """
         candidacy: dict[str, object] = {
             "priority": whole("a priority", priority, -(2**31), 2**31 - 1),
@@ -282,12 +282,12 @@ class Node(Handle[M]):
 
         Args:
             profile: The weight and the zone of this node. One that is not ready owns nothing.
-            drain: How long the work of a revoked partition may go on.
-            overdue: Whether a node whose work goes on even then loses all its partitions.
+            drain: How long the work of a revoked partition may continue.
+            overdue: Whether a node whose work overruns that time loses all its partitions.
             keep_for: How long the partitions of a node that is gone wait for it.
-            min_members: How many nodes have to be here before the first partition is assigned.
+            min_members: How many nodes must be present before the first partition is assigned.
             shrinking: Lets this node join with a smaller count than the others have.
-            restart_work: Calls work again that has ended early, after this pause. The pause doubles
+            restart_work: Restarts work that has ended early, after this pause. The pause doubles
                 with each restart, up to a minute.
             planner: ``sticky`` shares evenly, and moves as few partitions as it can. ``rendezvous``
                 decides by hashes alone. A map names the only node for each partition.
@@ -329,7 +329,7 @@ class Node(Handle[M]):
             retention: How long a done item is remembered, so that its id is known. Default: 1 day.
             retention_count: How many done items are remembered. Default: a million.
             deadline: How long a claim may last. Default: as long as the session. A handler of
-                ``run`` that misses it has failed. A claim taken by hand counts as abandoned.
+                ``run`` that misses it has failed. A manual claim counts as abandoned.
         """
         counts = {
             "max_failures": max_failures,
@@ -346,7 +346,7 @@ class Node(Handle[M]):
         return WorkSet(self, name, options)
 
     def rate_limit(self, name: str, rate: str) -> RateLimit[M]:
-        """Lets uses begin at no more than ``rate``, such as ``"100/1m"``, on all nodes together."""
+        """Limits uses to ``rate``, such as ``"100/1m"``, across all nodes."""
         return RateLimit(self, name, rate)
 
     def job(
@@ -365,8 +365,8 @@ class Node(Handle[M]):
             every: The interval, counted from 1970 in UTC.
             cron: The five fields of a crontab, or six with the seconds in front.
             zone: The time zone of ``cron``, such as ``Europe/Berlin``.
-            skip_if_late: Skips a time that cannot be begun within this long.
-            deadline: Tells a run to stop after this long, and records it as timed out.
+            skip_if_late: Skips a time whose run cannot start within this delay.
+            deadline: Signals a run to stop after this time, and records it as timed out.
         """
         if (every is None) == (cron is None):
             raise InvalidInput(f"cannot use job {name!r}: give it either `every` or `cron`")
@@ -390,7 +390,7 @@ class Node(Handle[M]):
         return Inspector(self)
 
     def steer(self, timeout: Duration = 30) -> Steering[M]:
-        """Gives the commands of an operator, and waits up to ``timeout`` for each."""
+        """Issues operator commands, and waits up to ``timeout`` for each."""
         return Steering(self, timeout)
 
     def events(self) -> Stream[Event, M]:
@@ -402,7 +402,7 @@ class Node(Handle[M]):
         return Health(**self._node.health())
 
     def feed(self) -> None:
-        """Gives the sign of life that the ``heartbeat`` of `connect` asks for."""
+        """Sends the signal that the ``heartbeat`` option of `connect` requires."""
         self._node.feed()
 
     @waits
@@ -416,7 +416,7 @@ class Node(Handle[M]):
         )
 
     def stop(self, timeout: Duration = _CLOSE_TIMEOUT) -> None:
-        """Begins to `close`, and returns at once. Call this from a signal handler.
+        """Starts to `close`, and returns immediately. Call this from a signal handler.
 
         Each ``run`` of this node returns once its work has ended.
         """
@@ -428,8 +428,8 @@ class Node(Handle[M]):
     async def close(self, timeout: Duration = _CLOSE_TIMEOUT) -> None:
         """Lets running work finish, releases everything, and closes the session.
 
-        First no new work begins, and leaderships, slots and partitions end. Handlers of items and
-        runs of jobs go on, and can still lock, add items, use the store and take a rate. Locks
+        First, no new work starts, and leaderships, slots and partitions end. Item handlers and job
+        runs continue, and can still take locks, add items, and use the store and rate limits. Locks
         end when that work has finished, or a second before ``timeout``. After ``timeout`` the
         session is closed in any case, and `Timeout` names what was still held.
 

@@ -20,8 +20,8 @@ Report = Optional[dict[str, Any]]
 class Inspector(Handle[M]):
     """Reads what the store knows, as dictionaries with the fields that ``hactl --json`` shows.
 
-    An unknown name gives ``None``. Times are milliseconds since 1970.
-    A report gives no right to act.
+    An unknown name gives ``None``. Times are milliseconds since 1970. A report does not authorize
+    any action.
     """
 
     def __init__(self, parent: Handle[M]) -> None:
@@ -30,7 +30,7 @@ class Inspector(Handle[M]):
 
     @waits
     async def names(self, kind: Kind) -> list[str]:
-        """The names of all things of one kind, sorted."""
+        """The names of all objects of one kind, sorted."""
         return sorted(await self._call(self._inspect.names(kind)))
 
     @waits
@@ -66,7 +66,7 @@ class Inspector(Handle[M]):
 
     @waits
     async def gauges(self) -> str:
-        """The figures of all work-sets and jobs to alert on, in the text format of Prometheus."""
+        """The metrics of all work-sets and jobs to alert on, in the Prometheus text format."""
         return str(await self._call(self._inspect.gauges()))
 
     @waits
@@ -117,7 +117,7 @@ class Inspector(Handle[M]):
 
     @waits
     async def problems(self) -> list[dict[str, Any]]:
-        """What is wrong in the namespace, the worst first, as ``hactl status --check`` lists it."""
+        """The problems in the namespace, worst first, as ``hactl status --check`` lists them."""
         return list(await self._call(self._inspect.problems()))
 
     @waits
@@ -148,7 +148,7 @@ class Steering(Handle[M]):
 
     @waits
     async def let_go(self, kind: Kind, name: str, token: int) -> None:
-        """Asks the holder of the grant with this token to let go."""
+        """Asks the holder of the grant with this token to release it."""
         await self._command(self._steer.let_go(kind, name, token))
 
     @waits
@@ -173,22 +173,22 @@ class Steering(Handle[M]):
 
     @waits
     async def run_job(self, job: str) -> None:
-        """Asks for one run now, besides those of the schedule. Returns once a node has begun it."""
+        """Requests one run now, outside the schedule. Returns once a node has started it."""
         await self._command(self._steer.command("run-job", job))
 
     @waits
     async def pause_job(self, job: str) -> None:
-        """Stops a job from beginning runs. Returns once a run that had begun has ended too."""
+        """Stops a job from starting runs. Returns once any run in progress has ended."""
         await self._command(self._steer.command("pause-job", job))
 
     @waits
     async def resume_job(self, job: str) -> None:
-        """Undoes `pause_job`. The latest time that was missed runs now."""
+        """Undoes `pause_job`. The most recent missed run starts now."""
         await self._command(self._steer.command("resume-job", job))
 
     @waits
     async def delete_job(self, job: str) -> None:
-        """Deletes the runs and the pause of a job. No node may stand for the job."""
+        """Deletes the runs and the pause of a job. The job must have no candidates."""
         await self._command(self._steer.command("delete-job", job))
 
     @waits
@@ -200,8 +200,8 @@ class Steering(Handle[M]):
     async def end_dead_node(self, node: str, session: str) -> None:
         """Ends a session that `Inspector.node` shows, so that others need not wait for its ttl.
 
-        This is trusted, not checked. If the node is only frozen or cut off, it believes in its
-        grants while others get them, and only tokens keep them apart.
+        This is trusted, not checked. If the node is only frozen or cut off, it still considers its
+        grants valid while others get them, and only fencing tokens protect the resources.
         """
         await self._command(self._steer.end_dead_node(node, session))
 

@@ -28,7 +28,7 @@ _LEAVING = 10.0
 class Partition(Grant[M]):
     """A partition that this process owns.
 
-    It is revoked before it moves: finish the work under way, and return. After the drain time the
+    It is revoked before it moves: finish the work in progress, and return. After the drain time the
     grant is lost with the reason ``revoked``.
 
     Its `fence` proves only that this node is still a member. So let resources check its token.
@@ -86,7 +86,7 @@ class Partitions(Handle[M]):
 
         With ``restart_work``, work that returns early or raises is logged, and called again after a
         pause with a larger token. Without it, work that returns early is not called again before
-        the partition has moved, and an exception ends all work and goes on to the caller.
+        the partition has moved, and an exception ends all work and propagates to the caller.
         """
         _handlers.check(self, work)
         self._ownership = ownership = await self._call(self._partitions.join())
@@ -131,7 +131,7 @@ class Partitions(Handle[M]):
 
     @waits
     async def announce_restart(self, within: Duration, timeout: Duration | None = None) -> None:
-        """Has the partitions of this node wait for it, for the time ``within`` after it is gone."""
+        """Reserves the partitions of this node for the time ``within`` after it is gone."""
         await self._call(self._partitions.announce_restart(span(within)), timeout)
 
 

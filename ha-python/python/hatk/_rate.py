@@ -9,7 +9,7 @@ from ._values import Duration, whole
 
 
 class RateLimit(Handle[M]):
-    """Limits how often something begins, on all nodes together. A use is not given back."""
+    """Limits how often something starts, across all nodes. A use cannot be returned."""
 
     def __init__(self, parent: Handle[M], name: str, rate: str) -> None:
         super().__init__(parent, f"rate limit {name!r}")
@@ -19,7 +19,7 @@ class RateLimit(Handle[M]):
     async def acquire(self, uses: int = 1, *, timeout: Duration | None = None) -> None:
         """Waits until the rate allows this many uses, and takes them.
 
-        A `Timeout` says when the rate has room again.
+        A `Timeout` reports when the limit allows the next use.
         """
         try:
             await self._call(self._limit.acquire(whole("a number of uses", uses)), timeout)
@@ -36,5 +36,5 @@ class RateLimit(Handle[M]):
 
     @waits
     async def reset(self) -> None:
-        """Forgets all uses, and so leaves nothing of this rate limit in the store."""
+        """Clears all recorded uses, which removes this rate limit from the store."""
         await self._call(self._limit.reset())

@@ -32,7 +32,7 @@ class Entry(Generic[T]):
 
 
 class Transaction(Handle[M]):
-    """Collects writes and conditions, which `commit` applies at one instant or not at all."""
+    """Collects writes and conditions, which `commit` applies atomically."""
 
     def __init__(self, parent: Handle[M]) -> None:
         super().__init__(parent, parent._subject)
@@ -67,7 +67,7 @@ class Transaction(Handle[M]):
     async def commit(self, *, fence: Fence | None = None, timeout: Duration | None = None) -> None:
         """Applies all of it. Raises `Conflict`, or `Lost` if another process may hold ``fence``.
 
-        After a timeout or a cancellation the commit goes on, and is applied as a whole or not.
+        After a timeout or a cancellation the commit continues, and is applied as a whole or not.
         """
         await self._commit(fence, timeout)
 
@@ -113,7 +113,7 @@ class Collection(Handle[M], Generic[T, M]):
 
     @waits
     async def entries(self) -> list[Entry[T]]:
-        """Reads all entries, by name. Each thousand of them shows one instant."""
+        """Reads all entries, by name. Each page of a thousand is a consistent snapshot."""
         entries: list[Entry[T]] = []
         has_more = True
         while has_more:
@@ -146,11 +146,11 @@ class Collection(Handle[M], Generic[T, M]):
     async def modify(
         self, name: str, change: Callable[[T | None], T], *, fence: Fence | None = None
     ) -> T:
-        """Stores and returns ``change(value)``. It starts again if another process writes first."""
+        """Stores and returns ``change(value)``. It retries if another process writes first."""
         return await self._modify(name, change, fence)
 
     def follow(self, name: str) -> Stream[Entry[T] | None, M]:
-        """Yields the present state of an entry, and then the latest one after each change."""
+        """Yields the current state of an entry, and then the latest one after each change."""
         apply = self._mirror()
         return Stream(self, self._collection.watch(name), lambda news: apply(news).get(name))
 
@@ -194,7 +194,7 @@ class Collection(Handle[M], Generic[T, M]):
 
 
 class Store(Handle[M]):
-    """The collections of the service. It suits cursors and settings, and is no database."""
+    """The collections of the service. It suits cursors and settings, and is not a database."""
 
     def __getitem__(self, name: str) -> Collection[bytes, M]:
         """The collection of this name, with bytes as values. It need not exist."""
@@ -205,7 +205,7 @@ class Store(Handle[M]):
         return Collection(self, name, lambda value: to_json(value).encode(), json.loads)
 
     def transaction(self) -> Transaction[M]:
-        """Begins several writes that belong together."""
+        """Starts a transaction of several writes."""
         return Transaction(self)
 
 

@@ -10,7 +10,7 @@ from . import _native
 from ._errors import InvalidInput
 
 Duration = Union[float, timedelta, str]
-"""Seconds, a ``timedelta``, or a text with units such as ``"1m30s"``."""
+"""Seconds, a ``timedelta``, or a string with units such as ``"1m30s"``."""
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _LONGEST = timedelta(days=36_500)

@@ -40,7 +40,7 @@ class Stats:
 
 @dataclass(frozen=True)
 class Limits:
-    """The limits that are stored with a work-set, and so hold for all its workers."""
+    """The limits that are stored with a work-set, and so apply to all its workers."""
 
     max_running: Optional[int]
     rate_limit: Optional[str]
@@ -91,15 +91,15 @@ class WorkSet(Handle[M]):
     ) -> None:
         """Calls ``handler(attempt)`` for each item that this process claims, until the node stops.
 
-        Its result completes the item. An exception is logged and fails the item, which comes again
-        after its back-off; `PermanentFailure` and `RetryLater` choose otherwise. ``SystemExit``
+        Its result completes the item. An exception is logged and fails the item, which is retried
+        after its backoff; `PermanentFailure` and `RetryLater` choose otherwise. ``SystemExit``
         fails the item, and then ends this call. `Node.stop` and `Node.close` let the handlers
         finish. Each handler starts with its own copy of the context variables.
 
         A coroutine function gets a task for each attempt. The deadline, a lost claim and `cancel`
-        cancel that task. A plain function runs on one of ``concurrency`` lasting threads, and
-        learns of these by ``attempt.check()``. A thread that goes on nevertheless no longer counts
-        for ``concurrency``, and its result is dropped.
+        cancel that task. A plain function runs on one of ``concurrency`` long-lived threads, and
+        detects these with ``attempt.check()``. A thread that keeps running anyway no longer counts
+        towards ``concurrency``, and its result is dropped.
 
         Ctrl-C or a cancellation stops the handlers in the same way, waits for them, and then gives
         their items back. A second Ctrl-C does not wait for threads.
@@ -181,7 +181,7 @@ class WorkSet(Handle[M]):
     async def dead_letters(
         self, *, after: ItemId | None = None, limit: int = 100
     ) -> list[StoredItem]:
-        """Lists dead letters by id, beginning behind the id ``after``.
+        """Lists dead letters by id, starting after the id ``after``.
 
         `Inspector.dead_letters` filters them, and lists the newest first.
         """
@@ -199,7 +199,7 @@ class WorkSet(Handle[M]):
         start: Duration | datetime | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> bool:
-        """Adds an item in the place of the one with its id. Returns false if that one runs."""
+        """Replaces the item with the same id. Returns false if that item is running."""
         item = Item(id, payload, priority, start, headers or {})
         return bool(await self._call(self._set.replace(item._to_native())))
 
@@ -227,7 +227,7 @@ class WorkSet(Handle[M]):
         newer_than: Duration | None = None,
         ids: Iterable[ItemId] | None = None,
     ) -> int:
-        """Makes the dead letters ready again that meet all conditions, and returns their number.
+        """Makes all dead letters that meet the conditions ready again, and returns their number.
 
         ``reason`` is a pattern for the whole reason, such as ``"timeout*"``. The ages count from
         the last failure. Without conditions it redrives all.
@@ -246,7 +246,7 @@ class WorkSet(Handle[M]):
     ) -> int:
         """Deletes the dead letters that `redrive_dead_letters` would choose, and counts them.
 
-        It spares an item that was redriven meanwhile.
+        It skips items that were redriven in the meantime.
         """
         chosen = dead_letter_filter(reason, older_than, newer_than, ids)
         return int(await self._call(self._set.remove_dead_letters(chosen)))
@@ -275,17 +275,17 @@ class WorkSet(Handle[M]):
 
     @waits
     async def set_max_running(self, most: int | None) -> None:
-        """Lets all workers together hold at most this many items. ``None`` lifts the limit."""
+        """Limits how many items all workers hold in total. ``None`` lifts the limit."""
         await self._call(self._set.set_max_running(most and whole("a limit", most)))
 
     @waits
     async def set_rate_limit(self, rate: str | None) -> None:
-        """Lets all workers together begin attempts at no more than a rate such as ``"100/1m"``."""
+        """Limits the rate at which attempts start across all workers, such as ``"100/1m"``."""
         await self._call(self._set.set_rate_limit(rate))
 
     @waits
     async def set_dead_retention(self, time: Duration | None) -> None:
-        """Has each dead letter deleted after this time. With ``None`` they stay."""
+        """Deletes each dead letter after this time. With ``None`` they are kept."""
         await self._call(self._set.set_dead_retention(span(time)))
 
 

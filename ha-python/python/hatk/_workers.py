@@ -1,4 +1,4 @@
-"""Works on the items that the runner of a work-set claims: in tasks, or on lasting threads.
+"""Works on the items that the runner of a work-set claims: in tasks, or on long-lived threads.
 
 The runner is in Rust. It claims and settles items in batches, and queues an attempt for each.
 """
@@ -50,7 +50,7 @@ async def run(work_set: Handle[Any], runner: _native.Runner, work: Work) -> None
 
 
 class _Pool:
-    """Lasting threads, of which as many start as the load needs.
+    """Long-lived threads, started as the load requires.
 
     A thread takes waiting attempts one after the other, so quick items cost no switch of threads.
     One idle thread waits for the runner, and the others wait for their turn to do that.
@@ -94,7 +94,7 @@ class _Pool:
             raise self._errors[0]
 
     def stop(self) -> None:
-        """Tells all handlers to stop, and begins no more."""
+        """Signals all handlers to stop, and starts no new ones."""
         with self._roster:
             self._is_stopped = True
         self._runner.attempts().cancel()
@@ -103,7 +103,7 @@ class _Pool:
             attempt._guard.interrupt()
 
     def _recount(self) -> None:
-        """A thread that goes on with a lost claim does not count for the concurrency."""
+        """A thread that keeps running with a lost claim does not count towards the concurrency."""
         lost = sum(not attempt.is_valid for attempt in self._running.copy())
         self._limit = self._work.concurrency + lost
 

@@ -14,7 +14,8 @@ use crate::{clock, output};
 /// How long a transfer looks whether it lasts. A leader yields to a higher priority after half a
 /// second, and its command needs a moment to end.
 const SETTLING: Duration = Duration::from_secs(3);
-const FOR_GOOD: &str = "to move it permanently, use `hactl drain MACHINE`, or run all nodes with --no-preempt";
+const FOR_GOOD: &str =
+    "to move it permanently, use `hactl drain MACHINE`, or run all nodes with --no-preempt";
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {

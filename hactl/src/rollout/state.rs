@@ -36,7 +36,8 @@ impl State {
     /// A file that is missing or empty says that the node has nothing.
     pub(super) fn load(path: &Path, rollout: &str) -> Result<Self> {
         let refuse = |reason: &str| Failure::usage(format_args!("--state {}: {reason}", path.display()));
-        let foreign = || refuse("it is not the state file of a roll-out; name a file that does not exist yet");
+        let foreign =
+            || refuse("it is not the state file of a roll-out; name a file that does not exist yet");
         let bytes = match fs::metadata(path) {
             Ok(file) if !file.is_file() || file.len() > MOST_BYTES => return Err(foreign()),
             Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),

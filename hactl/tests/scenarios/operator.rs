@@ -301,7 +301,10 @@ fn serve_has_one_session_and_reads_its_file_again(site: &Site) {
     site.wait_for_text("out", "another template");
     site.write("serve.toml", &format!("{leader}stop_lost = '1h'\n"));
     serve.signal(Signal::HUP);
-    site.wait_for_text("a.log", "the previous configuration stays in effect: serve.toml, [[run]] 1: --stop-lost");
+    site.wait_for_text(
+        "a.log",
+        "the previous configuration stays in effect: serve.toml, [[run]] 1: --stop-lost",
+    );
 
     serve.signal(Signal::TERM);
     assert_eq!(serve.code(site), 0);

@@ -63,7 +63,7 @@ class _WatchersResult(coordination.CoordinatorResult):  # type: ignore[type-arg]
 class Driver(coordination.CoordinationDriverCachedRunWatchers):
     """A coordinator of tooz. `node`, `leader_token` and `watch_lost_leadership` are additions.
 
-    It needs no heartbeat. In a fork it connects anew at its first use, and has none of the locks,
+    It needs no heartbeat. In a fork it reconnects at its first use, and has none of the locks,
     memberships and leaderships of its parent.
     """
 
@@ -261,7 +261,10 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
     def watch_lost_leadership(
         self, group_id: bytes, callback: Callable[[LeadershipLost], object]
     ) -> None:
-        """Has ``run_watchers`` call ``callback`` after each lost term. The member stands again."""
+        """Makes ``run_watchers`` call ``callback`` after each lost term.
+
+        The member then campaigns again.
+        """
         self._hooks_lost_leadership.setdefault(group_id, []).append(callback)
 
     def unwatch_lost_leadership(self, group_id: bytes, callback: Any) -> None:

@@ -43,7 +43,7 @@ class Candidacy:
         return None if self.term is None else self.term.loss
 
     def stand(self) -> bool:
-        """Returns whether a new term begins. Between two calls the member goes on standing."""
+        """Returns whether a new term begins. Between two calls the member keeps campaigning."""
         deadline, pause = time.monotonic() + _VACANCY, 0.0
         while self.term is None and time.monotonic() < deadline:
             with contextlib.suppress(Timeout):
@@ -70,7 +70,7 @@ class Candidacy:
             self.term._release_in_background()
 
     def _is_vacant(self) -> bool:
-        """Whether this member can be elected soon. In an outage it only goes on campaigning."""
+        """Whether this member can be elected soon. In an outage it only keeps campaigning."""
         health = self._node.health()
         if health.recovering or health.session != "healthy":
             return False

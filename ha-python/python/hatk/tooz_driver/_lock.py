@@ -52,7 +52,7 @@ class Lock(locking.Lock):
         return True
 
     def release(self) -> bool:
-        """Lets go. Returns false if the lock was not held, or was lost meanwhile."""
+        """Releases it. Returns false if the lock was not held, or was lost meanwhile."""
         grant = self._grant()
         if grant is None or not self._forget(grant):
             return False
@@ -65,7 +65,7 @@ class Lock(locking.Lock):
 
     @property
     def acquired(self) -> bool:
-        """Whether it is held at this instant. That turns false before another holder gets it."""
+        """Whether it is held at this instant. It turns false before another holder gets it."""
         grant = self._grant()
         return grant is not None and grant.is_valid
 

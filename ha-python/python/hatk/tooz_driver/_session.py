@@ -182,6 +182,6 @@ class Session:
 
 
 def ignore_outage(work: Callable[[], Any]) -> None:
-    """For letting go, which goes on in the background and ends with the session at the latest."""
+    """For a release, which continues in the background and ends with the session at the latest."""
     with contextlib.suppress(_errors.Unavailable):
         work()
