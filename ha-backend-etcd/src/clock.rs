@@ -22,12 +22,12 @@ impl SessionInner {
     pub(crate) async fn read_clock(&self) -> Result<ClockReading, Failure> {
         let client = &self.client;
         retry_read(&self.context, || async {
-            let (floor, member) = (client.rollback.known(), client.endpoints.pick(client.now()));
+            let (baseline, member) = (client.rollback.known(), client.endpoints.pick(client.now()));
             let asking = client.attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
                 ask(&connection, self.record.clone()).await
             });
             let (before, countdown) = asking.await?;
-            client.verify(&member, floor, before)?;
+            client.verify(&member, baseline, before)?;
             reading(before, countdown)
                 .ok_or_else(|| Failure::new(FailureKind::Refused, "the cluster is changing its leader"))
         })

@@ -24,14 +24,14 @@ const OPERATION: &str = "commit";
 #[derive(Debug)]
 pub(crate) struct Commit {
     plan: Plan,
-    slot: Option<OpSlot>,
+    op_slot: Option<OpSlot>,
     /// Whether the next copy may go in a batch.
     may_batch: bool,
 }
 
 impl Commit {
-    fn slot(&self) -> Option<u32> {
-        self.slot.as_ref().map(OpSlot::number)
+    fn op_slot(&self) -> Option<u32> {
+        self.op_slot.as_ref().map(OpSlot::number)
     }
 }
 
@@ -53,12 +53,12 @@ impl CommitProtocol for SessionInner {
         self.client.rollback.admit_grants(&txn, self.client.now())?;
         let operation = format!("{}.{:x}", self.id(), self.context.next_operation());
         let plan = Plan::new(txn, operation, grant.lease, &self.layout)?;
-        let slot = if plan.evidence == Evidence::Slot { Some(self.slots.take().await) } else { None };
-        Ok(Commit { may_batch: plan.is_batchable(), plan, slot })
+        let op_slot = if plan.evidence == Evidence::OpSlot { Some(self.op_slots.take().await) } else { None };
+        Ok(Commit { may_batch: plan.is_batchable(), plan, op_slot })
     }
 
     async fn send(self: &Arc<Self>, commit: &mut Commit, epoch: u64) -> Result<Attempt, Error> {
-        let request = commit.plan.request(&self.layout, &self.record, epoch, commit.slot());
+        let request = commit.plan.request(&self.layout, &self.record, epoch, commit.op_slot());
         let answer = if commit.may_batch {
             self.send_batched(request, || commit.plan.touched()).await
         } else {
@@ -78,15 +78,17 @@ impl CommitProtocol for SessionInner {
             then: vec![Step::Put { key: self.record.clone(), value: self.label.clone(), lease }],
             otherwise: vec![Step::Read(Read::revisions(self.record.clone()))],
         };
-        let floor = self.client.rollback.known();
+        let baseline = self.client.rollback.known();
         let (member, answer) = match self.client.txn_unverified(request).await {
             Err(failure) if failure.kind == FailureKind::LeaseNotFound => return Err(lost(self)),
             answer => answer.map_err(into_error)?,
         };
-        if let Err(failure) = self.client.verify(&member, floor.floor_of(answer.succeeded), answer.header) {
+        if let Err(failure) =
+            self.client.verify(&member, baseline.baseline_of(answer.succeeded), answer.header)
+        {
             // An answer of another cluster says nothing about ours. Ours may be slow just now,
             // while the address of one member was given away.
-            let is_ours = floor.cluster == answer.header.cluster;
+            let is_ours = baseline.cluster == answer.header.cluster;
             return Err(if is_ours { rolled_back(self, answer.header) } else { into_error(failure) });
         }
         if answer.succeeded {
@@ -101,7 +103,7 @@ impl CommitProtocol for SessionInner {
     }
 
     async fn find(self: &Arc<Self>, commit: &Commit, epoch: u64) -> Result<Option<Revision>, Error> {
-        let keys = commit.plan.mark_keys(&self.layout, commit.slot());
+        let keys = commit.plan.mark_keys(&self.layout, commit.op_slot());
         let reads = keys.into_iter().map(|key| Step::Read(Read::key(key))).collect();
         let alive = Compare { key: self.record.clone(), is: Is::Present };
         let request = TxnRequest { when: vec![alive], then: reads, otherwise: Vec::new() };

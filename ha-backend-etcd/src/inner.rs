@@ -34,7 +34,7 @@ pub(crate) struct SessionInner {
     pub(crate) record: Vec<u8>,
     /// The value of the record.
     pub(crate) label: Vec<u8>,
-    pub(crate) slots: OpSlots,
+    pub(crate) op_slots: OpSlots,
     pub(crate) batcher: Batcher,
     /// When the latest renewal began, while it is under way.
     pub(crate) renewing_since: Mutex<Option<Instant>>,
@@ -88,7 +88,7 @@ impl SessionInner {
             grant,
             record,
             label,
-            slots: OpSlots::new(0..=u32::MAX),
+            op_slots: OpSlots::new(0..=u32::MAX),
             batcher: Batcher::default(),
             renewing_since: Mutex::default(),
             watch_commands: Mutex::default(),

@@ -40,8 +40,8 @@ impl Layout {
     }
 
     /// The key of a slot, for operations that leave no other mark.
-    pub(crate) fn slot(&self, session: &str, slot: u32) -> Vec<u8> {
-        format!("{}/o/{session}/{slot}", self.root).into_bytes()
+    pub(crate) fn op_slot(&self, session: &str, op_slot: u32) -> Vec<u8> {
+        format!("{}/o/{session}/{op_slot}", self.root).into_bytes()
     }
 
     /// An entry.

@@ -27,7 +27,7 @@ pub(crate) struct Header {
 impl Header {
     /// The oldest valid answer to a request that was sent when `self` was known. A write has a new
     /// revision.
-    pub(crate) fn floor_of(self, is_write: bool) -> Self {
+    pub(crate) fn baseline_of(self, is_write: bool) -> Self {
         Self { revision: self.revision + u64::from(is_write), ..self }
     }
 }
@@ -71,11 +71,11 @@ impl RollbackDetector {
         Header { cluster: state.cluster, revision: state.history.revision(), term: 0 }
     }
 
-    /// Verifies a linearizable answer to a request that was sent when `floor` was known, and learns
-    /// from it.
-    pub(crate) fn verify(&self, floor: Header, answer: Header, now: Instant) -> Verdict {
+    /// Verifies a linearizable answer to a request that was sent when `baseline` was known, and
+    /// learns from it.
+    pub(crate) fn verify(&self, baseline: Header, answer: Header, now: Instant) -> Verdict {
         let mut state = lock(&self.state);
-        let verdict = state.verdict(floor, answer);
+        let verdict = state.verdict(baseline, answer);
         if verdict == Verdict::Continued {
             state.doubted_since = None;
             state.cluster = answer.cluster;
@@ -130,10 +130,10 @@ impl RollbackDetector {
 }
 
 impl State {
-    fn verdict(&self, floor: Header, answer: Header) -> Verdict {
+    fn verdict(&self, baseline: Header, answer: Header) -> Verdict {
         if self.cluster != 0 && answer.cluster != self.cluster {
             Verdict::Foreign
-        } else if floor.cluster == answer.cluster && answer.revision < floor.revision {
+        } else if baseline.cluster == answer.cluster && answer.revision < baseline.revision {
             Verdict::WentBack
         } else {
             Verdict::Continued

@@ -206,12 +206,12 @@ impl SessionInner {
         connection: Arc<Connection>,
         grant: GrantedLease,
     ) -> Result<(), Failure> {
-        let floor = self.client.rollback.known();
+        let baseline = self.client.rollback.known();
         let renewed = connection.keep_alive(grant.lease).await?;
-        self.client.verify_cluster(member, floor, renewed.header)?;
-        let floor = self.client.rollback.known();
+        self.client.verify_cluster(member, baseline, renewed.header)?;
+        let baseline = self.client.rollback.known();
         let (header, found) = connection.read(Read::key(self.record.clone())).await?;
-        self.client.verify(member, floor, header)?;
+        self.client.verify(member, baseline, header)?;
         self.stale_filter.note(header.revision, self.client.now());
         let unproven =
             |reason| Err(Failure::new(FailureKind::Unknown, format_args!("{}: {reason}", member.address())));

@@ -31,7 +31,7 @@ pub(crate) enum Evidence {
     /// The transaction changes nothing, so it needs no evidence.
     None,
     /// The transaction writes its operation into a slot, which only this session writes.
-    Slot,
+    OpSlot,
     /// The transaction changes only own entries with unique names, which no other session touches.
     /// Their presence or absence is the evidence.
     Entries,
@@ -80,7 +80,7 @@ impl Plan {
         } else if leaves_entries(&txn, lease) {
             Evidence::Entries
         } else {
-            Evidence::Slot
+            Evidence::OpSlot
         };
         let reads = txn.reads().iter().map(|read| PageRead::new(read.collection.clone(), read.page.clone()));
         let plan =
@@ -143,23 +143,23 @@ impl Plan {
         &self.txn
     }
 
-    /// Builds the request, which marks `slot`. Its first condition requires that `record` was last
-    /// modified at `epoch`.
+    /// Builds the request, which marks `op_slot`. Its first condition requires that `record` was
+    /// last modified at `epoch`.
     pub(crate) fn request(
         &self,
         layout: &Layout,
         record: &[u8],
         epoch: u64,
-        slot: Option<u32>,
+        op_slot: Option<u32>,
     ) -> TxnRequest {
         let epoch = Compare { key: record.to_vec(), is: Is::ModifiedAt(epoch) };
         let when = std::iter::once(epoch).chain(self.guards.iter().map(|(_, compare)| compare.clone()));
         let mut then: Vec<Step> =
             self.txn.operations().iter().filter_map(|operation| self.step(operation, layout)).collect();
         let mut otherwise = vec![Step::Read(Read::revisions(record.to_vec()))];
-        if self.evidence == Evidence::Slot {
+        if self.evidence == Evidence::OpSlot {
             let session = session_text(self.lease);
-            let key = layout.slot(&session, slot.unwrap_or(0));
+            let key = layout.op_slot(&session, op_slot.unwrap_or(0));
             let value = self.operation.clone().into_bytes();
             otherwise.push(Step::Read(Read::key(key.clone())));
             then.push(Step::Put { key, value, lease: Lease::Of(self.lease) });
@@ -245,7 +245,7 @@ impl Plan {
         let is_creation = |each: &Operation| matches!(each, Operation::Create { .. });
         match self.evidence {
             Evidence::None => false,
-            Evidence::Slot => true,
+            Evidence::OpSlot => true,
             Evidence::Entries => self.txn.operations().iter().any(is_creation),
         }
     }
@@ -255,7 +255,7 @@ impl Plan {
         let mut kvs = found.iter().flat_map(|found| &found.kvs);
         match self.evidence {
             Evidence::None => None,
-            Evidence::Slot => kvs.find(|kv| kv.value == self.operation).map(|kv| kv.modified),
+            Evidence::OpSlot => kvs.find(|kv| kv.value == self.operation).map(|kv| kv.modified),
             Evidence::Entries => {
                 kvs.find(|kv| unseal(&kv.value).operation == self.operation).map(|kv| kv.created)
             }
@@ -263,9 +263,9 @@ impl Plan {
     }
 
     /// The keys that show whether it was applied.
-    pub(crate) fn mark_keys(&self, layout: &Layout, slot: Option<u32>) -> Vec<Vec<u8>> {
-        if let Some(slot) = slot {
-            return vec![layout.slot(&session_text(self.lease), slot)];
+    pub(crate) fn mark_keys(&self, layout: &Layout, op_slot: Option<u32>) -> Vec<Vec<u8>> {
+        if let Some(op_slot) = op_slot {
+            return vec![layout.op_slot(&session_text(self.lease), op_slot)];
         }
         let creation = self.txn.operations().iter().find(|each| matches!(each, Operation::Create { .. }));
         match creation {

@@ -249,7 +249,7 @@ fn open_database(shared: &Shared) -> Result<Connection, Error> {
     prepare(shared, &mut connection, found, mark, before)
         .map_err(|failure| failure.into_error(OPEN, path))?;
     connection.busy_timeout(BUSY_WAIT).map_err(fail)?;
-    share(shared);
+    copy_access(shared);
     remember(shared, &connection, mark, before).map_err(|failure| failure.into_error(OPEN, path))?;
     Ok(connection)
 }
@@ -277,13 +277,13 @@ fn create_files(path: &Path, before: Inodes) -> std::io::Result<()> {
     if !before.has_index() {
         let index = create(&beside(path, "-shm"))?;
         keep_in_place(&index);
-        access::share(&index, path);
+        access::copy_access(&index, path);
     }
     Ok(())
 }
 
 /// Gives the files beside the database to the users who may write the database.
-fn share(shared: &Shared) {
+fn copy_access(shared: &Shared) {
     let path = &shared.config.path;
     if access::has_readers(path) {
         log::warn!(
@@ -292,11 +292,11 @@ fn share(shared: &Shared) {
              use `chmod` on it and on its -wal and -shm"
         );
     }
-    shared.gate.share(path);
-    shared.notifier.share(path);
+    shared.gate.copy_access(path);
+    shared.notifier.copy_access(path);
     for other in [&shared.folder, &shared.folder.join("mark")] {
         if let Ok(file) = access::options().read(true).open(other) {
-            access::share(&file, path);
+            access::copy_access(&file, path);
         }
     }
 }

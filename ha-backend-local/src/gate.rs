@@ -43,8 +43,8 @@ impl Gate {
 
     /// Gives the file to the users who may write `model`. It uses the open descriptor, because
     /// closing a second one would release the lock.
-    pub(crate) fn share(&self, model: &Path) {
-        access::share(&self.0, model);
+    pub(crate) fn copy_access(&self, model: &Path) {
+        access::copy_access(&self.0, model);
     }
 
     /// Waits without a time limit until no other process is inside.

@@ -114,8 +114,8 @@ impl Notifier {
     }
 
     /// Gives the common bell to the users who may write `model`.
-    pub(crate) fn share(&self, model: &Path) {
-        access::share(&self.common, model);
+    pub(crate) fn copy_access(&self, model: &Path) {
+        access::copy_access(&self.common, model);
     }
 
     /// Rings the bells of `recipients`. It works on a full disk, because no bell grows.
@@ -257,7 +257,7 @@ fn listen(
         result => return Ok(result?),
     }
     match access::options().write(true).create_new(true).open(&path) {
-        Ok(file) => access::share(&file, folder),
+        Ok(file) => access::copy_access(&file, folder),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
         Err(error) => return Err(error),
     }

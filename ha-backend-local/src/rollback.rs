@@ -76,7 +76,7 @@ impl Mark {
         let Self { files: Inodes { database, log, index }, revision } = self;
         // Writing in place is safe, because a partial mark does not parse.
         let mut file = access::options().write(true).create(true).truncate(true).open(path(folder))?;
-        access::share(&file, folder);
+        access::copy_access(&file, folder);
         file.write_all(format!("{database} {log} {index} {revision}\n").as_bytes())
     }
 

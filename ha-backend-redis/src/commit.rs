@@ -28,13 +28,13 @@ use crate::txn::{Chosen, Decided, Done, Plan, Step, created_at, named, parse_tak
 const COMMIT: &str = "commit";
 
 /// The number of a slot has four digits.
-const SLOTS_MAX: u32 = 9_999;
+const OP_SLOTS_MAX: u32 = 9_999;
 
 /// A session, with the state that only its commits need.
 pub(crate) struct RedisSession {
     pub(crate) inner: Arc<SessionInner>,
     pub(crate) capabilities: Arc<Capabilities>,
-    slots: OpSlots,
+    op_slots: OpSlots,
     batcher: Arc<Batcher>,
 }
 
@@ -49,7 +49,7 @@ impl std::fmt::Debug for RedisSession {
 #[derive(Debug)]
 pub(crate) struct PendingTxn {
     plan: Arc<Plan>,
-    slot: OpSlot,
+    op_slot: OpSlot,
     /// What the server has chosen, if an answer said so and its read-backs were unreadable.
     taken: Option<Chosen>,
 }
@@ -69,18 +69,18 @@ impl CommitProtocol for RedisSession {
 
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<PendingTxn, Error> {
         let plan = Arc::new(Plan::new(txn, self.inner.context.next_operation() + 1)?);
-        let slot = self.slots.try_take().ok_or_else(|| {
+        let op_slot = self.op_slots.try_take().ok_or_else(|| {
             Error::new(ErrorKind::Unavailable, COMMIT)
                 .because(
                     "too many commits of this session are in progress; try again when some of them are done",
                 )
                 .with_effect(Effect::NotApplied)
         })?;
-        Ok(PendingTxn { plan, slot, taken: None })
+        Ok(PendingTxn { plan, op_slot, taken: None })
     }
 
     async fn send(self: &Arc<Self>, pending: &mut PendingTxn, epoch: u64) -> Result<Attempt, Error> {
-        match self.batcher.send(&self.inner, &pending.plan, pending.slot.number(), epoch).await {
+        match self.batcher.send(&self.inner, &pending.plan, pending.op_slot.number(), epoch).await {
             Ok(Decided::Done(done)) => Ok(self.done(pending, done)),
             Ok(Decided::Refused(keys)) => {
                 Ok(Attempt::Decided(Outcome::Conflict(Conflict::new(keys, self.lineage()))))
@@ -116,8 +116,8 @@ impl CommitProtocol for RedisSession {
 
     /// Slots vanish with their session, so the script also checks that the session lives.
     async fn find(self: &Arc<Self>, pending: &PendingTxn, _epoch: u64) -> Result<Option<Revision>, Error> {
-        let slot = format!("{:04}", pending.slot.number());
-        let call = Call::new(Script::Find, self.inner.caller()).with(slot);
+        let op_slot = format!("{:04}", pending.op_slot.number());
+        let call = Call::new(Script::Find, self.inner.caller()).with(op_slot);
         let mark = self.inner.request(COMMIT, &call).await?.mark().map_err(|failure| {
             log::error!(session = %self.inner.id(), %failure, "cannot resolve a commit");
             failure.into_error(COMMIT)
@@ -151,7 +151,7 @@ impl CommitProtocol for RedisSession {
 
 impl RedisSession {
     pub(crate) fn new(inner: Arc<SessionInner>, capabilities: Arc<Capabilities>) -> Self {
-        Self { inner, capabilities, slots: OpSlots::new(1..=SLOTS_MAX), batcher: Arc::default() }
+        Self { inner, capabilities, op_slots: OpSlots::new(1..=OP_SLOTS_MAX), batcher: Arc::default() }
     }
 
     fn done(&self, pending: &mut PendingTxn, mut done: Done) -> Attempt {
@@ -256,7 +256,7 @@ struct State {
 #[derive(Debug)]
 struct Queued {
     plan: Arc<Plan>,
-    slot: u32,
+    op_slot: u32,
     epoch: u64,
     answer: oneshot::Sender<Result<Decided, Failure>>,
 }
@@ -291,7 +291,7 @@ impl BatchTask {
     /// Sends batches until the queue is empty.
     async fn run(mut self) {
         while let Some(batch) = self.batcher.next() {
-            let plans: Vec<_> = batch.iter().map(|queued| (&*queued.plan, queued.slot)).collect();
+            let plans: Vec<_> = batch.iter().map(|queued| (&*queued.plan, queued.op_slot)).collect();
             let decided = send_batch(&self.session, batch[0].epoch, &plans).await;
             for (queued, decided) in batch.into_iter().zip(decided) {
                 // The commit may have been dropped with its runtime.
@@ -308,16 +308,16 @@ impl Batcher {
         self: &Arc<Self>,
         session: &Arc<SessionInner>,
         plan: &Arc<Plan>,
-        slot: u32,
+        op_slot: u32,
         epoch: u64,
     ) -> Result<Decided, Failure> {
         if let Some(_alone) = self.alone() {
-            let decided = send_batch(session, epoch, &[(&**plan, slot)]).await.pop();
+            let decided = send_batch(session, epoch, &[(&**plan, op_slot)]).await.pop();
             return decided
                 .unwrap_or_else(|| Err(malformed("it does not report the outcome of a transaction")));
         }
         let (answer, answered) = oneshot::channel();
-        if self.put(Queued { plan: Arc::clone(plan), slot, epoch, answer }) {
+        if self.put(Queued { plan: Arc::clone(plan), op_slot, epoch, answer }) {
             let task = BatchTask { batcher: Arc::clone(self), session: Arc::clone(session), is_done: false };
             session.context.spawn("redis-batch", task.run());
         }
@@ -403,8 +403,8 @@ fn call(session: &SessionInner, epoch: u64, batch: &[(&Plan, u32)]) -> Call {
     call.add(digits(epoch));
     call.add(batch.len().to_string());
     let field = |step: &Step| fields.get(&*step.name).copied().unwrap_or_default();
-    for (plan, slot) in batch {
-        plan.add_to(&mut call, *slot, field);
+    for (plan, op_slot) in batch {
+        plan.add_to(&mut call, *op_slot, field);
     }
     call
 }
@@ -468,7 +468,7 @@ mod tests {
     fn queued(name: &str) -> Queued {
         let key = Collection::parse(&["c"]).unwrap().key(Name::parse(name).unwrap());
         let plan = Plan::new(Txn::new().create(key, ""), 1).unwrap();
-        Queued { plan: Arc::new(plan), slot: 1, epoch: 1, answer: oneshot::channel().0 }
+        Queued { plan: Arc::new(plan), op_slot: 1, epoch: 1, answer: oneshot::channel().0 }
     }
 
     #[test]

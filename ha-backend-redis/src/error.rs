@@ -50,7 +50,7 @@ const KEYS: &str = "another program or another release uses these keys; choose a
 const SERVICE: &str =
     "the readme of the backend says which servers and managed services have all that is needed";
 const DATABASE: &str = "choose another database in the url, such as redis://host/0";
-const PLACES: &str = "raise its maxclients, or close connections of others; it is tried again";
+const TOO_MANY_CLIENTS: &str = "raise its maxclients, or close connections of others; it is tried again";
 
 /// What scripts answer while sessions of an earlier format are in the namespace.
 const UPGRADE: &str = "UPGRADE";
@@ -104,8 +104,8 @@ const CODES: &[KnownError] = &[
 
 /// Phrases of errors without a code of their own, in lower case.
 const PHRASES: &[KnownError] = &[
-    ("max number of clients reached", FailureKind::NotSent, PLACES),
-    ("max number of clients + cluster", FailureKind::NotSent, PLACES),
+    ("max number of clients reached", FailureKind::NotSent, TOO_MANY_CLIENTS),
+    ("max number of clients + cluster", FailureKind::NotSent, TOO_MANY_CLIENTS),
     ("db index is out of range", FailureKind::Misdirected, DATABASE),
     ("select is not allowed in cluster mode", FailureKind::Misdirected, DATABASE),
     ("wait cannot be used with replica", FailureKind::Elsewhere, PRIMARY),

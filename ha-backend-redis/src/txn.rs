@@ -186,11 +186,11 @@ impl Plan {
     }
 
     /// Adds it to a call. `field` returns which argument holds the key of a step.
-    pub(crate) fn add_to(&self, call: &mut Call, slot: u32, mut field: impl FnMut(&Step) -> usize) {
+    pub(crate) fn add_to(&self, call: &mut Call, op_slot: u32, mut field: impl FnMut(&Step) -> usize) {
         let (operations, reads) = (self.txn.operations().len(), self.txn.reads().len());
         let values = self.txn.operations().iter().filter_map(value).count();
         let mut line = Vec::with_capacity(46 + 38 * self.steps.len());
-        push_digits(&mut line, u64::from(slot), 4);
+        push_digits(&mut line, u64::from(op_slot), 4);
         push_digits(&mut line, self.operation, 16);
         [self.guards, operations, reads, values + 4 * reads]
             .into_iter()

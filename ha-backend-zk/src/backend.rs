@@ -118,7 +118,7 @@ impl ZkBackend {
         let runtime = &*request.runtime;
         let layout = Layout::new(&self.config.chroot, &request.namespace);
         let history = layout.history(&request.node);
-        let floor = self.rollback.version(&history);
+        let baseline = self.rollback.version(&history);
         let wanted = whole_millis(request.ttl.unwrap_or(OBSERVER_TTL));
         let began = runtime.now();
         let limit = give_up.saturating_since(began);
@@ -145,7 +145,9 @@ impl ZkBackend {
         // The tick may be known by now.
         self.check_grant(wanted, ttl)?;
         let (proven, generation) = match proof {
-            Some((sent, written)) => (sent, self.rollback.observe(&history, floor, written, runtime.now())),
+            Some((sent, written)) => {
+                (sent, self.rollback.observe(&history, baseline, written, runtime.now()))
+            }
             None => (began, self.rollback.generation()),
         };
         Ok(Opened {

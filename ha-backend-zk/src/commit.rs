@@ -44,7 +44,7 @@ impl AsRef<Txn> for Commit {
 /// What shows that a copy was applied: the name of an operation, in the node of a slot.
 pub(crate) struct Mark {
     /// No further commit gets the slot while a mark needs it.
-    slot: Arc<OpSlot>,
+    op_slot: Arc<OpSlot>,
     path: String,
     operation: String,
 }
@@ -52,7 +52,7 @@ pub(crate) struct Mark {
 impl Mark {
     /// The mark of another `operation` in the same slot.
     pub(crate) fn renamed(&self, operation: String) -> Self {
-        Self { slot: Arc::clone(&self.slot), path: self.path.clone(), operation }
+        Self { op_slot: Arc::clone(&self.op_slot), path: self.path.clone(), operation }
     }
 
     /// The step that leaves it.
@@ -87,9 +87,9 @@ impl CommitProtocol for SessionInner {
         let operation = self.next_operation();
         let plan = Plan::new(txn, operation.clone(), self.number, &self.layout)?;
         let reservation = self.reserve(plan.owned_bytes, COMMIT).await?;
-        let slot = self.take_slot().await?;
-        let path = self.layout.slot(self.context.id().as_str(), slot.number());
-        let own_mark = Arc::new(Mark { slot: Arc::new(slot), path, operation });
+        let op_slot = self.take_op_slot().await?;
+        let path = self.layout.op_slot(self.context.id().as_str(), op_slot.number());
+        let own_mark = Arc::new(Mark { op_slot: Arc::new(op_slot), path, operation });
         let sent_mark = Arc::clone(&own_mark);
         Ok(Commit { plan, reservation, own_mark, sent_mark, give_up: self.context.give_up_at() })
     }
@@ -128,9 +128,9 @@ impl CommitProtocol for SessionInner {
             let reading = connection.read(vec![path.clone(), self.marker.clone()], None).await?;
             connection.confirm()?;
             match reading.nodes.as_slice() {
-                [Some(slot), _] if slot.data == operation.as_bytes() => {
-                    self.saw(slot.stat.modified);
-                    Ok(Some(Revision::new(slot.stat.modified)))
+                [Some(op_slot), _] if op_slot.data == operation.as_bytes() => {
+                    self.saw(op_slot.stat.modified);
+                    Ok(Some(Revision::new(op_slot.stat.modified)))
                 }
                 [_, Some(_marker)] => Ok(None),
                 _ => Err(self.lose_marker()),
@@ -166,13 +166,13 @@ impl SessionInner {
 
     /// Waits for a free slot. Behind thousands of commits that takes long, so it has no deadline
     /// while there is a connection on which they make progress.
-    async fn take_slot(self: &Arc<Self>) -> Result<OpSlot, Error> {
-        let mut taking = pin!(self.slots.take());
+    async fn take_op_slot(self: &Arc<Self>) -> Result<OpSlot, Error> {
+        let mut taking = pin!(self.op_slots.take());
         loop {
             let next_check = self.context.give_up_at();
             tokio::select! {
                 biased;
-                slot = &mut taking => return Ok(slot),
+                op_slot = &mut taking => return Ok(op_slot),
                 () = self.context.end().begun() => self.check_alive(COMMIT)?,
                 () = async { self.context.runtime().sleep_until(next_check).await } => {}
             }
@@ -236,11 +236,11 @@ impl SessionInner {
     ) -> Replies {
         let Commit { plan, own_mark, sent_mark, .. } = commit;
         *sent_mark = Arc::clone(own_mark);
-        let Mark { slot, path: slot_path, .. } = &**own_mark;
+        let Mark { op_slot, path: op_slot_path, .. } = &**own_mark;
         let missing = self.collections.missing(&plan.collections);
         let mut needed: Vec<_> = missing.iter().map(|path| (path, CreateMode::Container)).collect();
-        if !lock(&self.created_slots).contains(&slot.number()) {
-            needed.push((slot_path, CreateMode::Ephemeral));
+        if !lock(&self.created_op_slots).contains(&op_slot.number()) {
+            needed.push((op_slot_path, CreateMode::Ephemeral));
         }
         let (mut entries, mut collections) = (Vec::new(), Vec::new());
         for read in plan.txn().reads() {
@@ -270,7 +270,7 @@ impl SessionInner {
         // If a creation failed, the transaction fails too, and its failure says more.
         let mut failures = created.iter().filter_map(|created| created.as_ref().err());
         if !created.is_empty() && failures.all(|failure| failure.kind == FailureKind::Exists) {
-            lock(&self.created_slots).insert(slot.number());
+            lock(&self.created_op_slots).insert(op_slot.number());
             self.collections.add(missing);
         }
         Replies { results, reads: Reads { collections: collections.into(), entries } }
@@ -288,7 +288,7 @@ impl SessionInner {
             // The kit's next check reports the end.
             Refused::NoMarker => self.end(EndReason::Lost),
             Refused::Fenced => self.context.learn_epoch(epoch, self.read_epoch(connection).await?),
-            Refused::NoSlot => _ = lock(&self.created_slots).remove(&commit.own_mark.slot.number()),
+            Refused::NoOpSlot => _ = lock(&self.created_op_slots).remove(&commit.own_mark.op_slot.number()),
             Refused::NoParent(key) => self.create_collection(connection, &key).await?,
             Refused::Conflict(key) => {
                 return Ok(Attempt::Decided(Outcome::Conflict(Conflict::new(vec![key], self.lineage()))));

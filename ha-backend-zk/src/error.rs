@@ -92,8 +92,8 @@ impl Failure {
     }
 
     /// Puts the place where it happened in front of its text.
-    pub(crate) fn at(self, place: &str) -> Self {
-        Self { text: format!("{place}: {}", self.text), ..self }
+    pub(crate) fn at(self, location: &str) -> Self {
+        Self { text: format!("{location}: {}", self.text), ..self }
     }
 
     /// Whether the request was not applied, and never will be.

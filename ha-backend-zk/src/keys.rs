@@ -56,8 +56,8 @@ impl Layout {
     }
 
     /// The slot in which a commit leaves its mark.
-    pub(crate) fn slot(&self, session: &str, slot: u32) -> String {
-        format!("{}/o/{session}.{slot}", self.root)
+    pub(crate) fn op_slot(&self, session: &str, op_slot: u32) -> String {
+        format!("{}/o/{session}.{op_slot}", self.root)
     }
 
     /// A companion, by its own name.

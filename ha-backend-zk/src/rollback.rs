@@ -69,14 +69,15 @@ impl RollbackDetector {
         lock(&self.0).versions.get(path).copied()
     }
 
-    /// Checks a write to the node at `path`, which was sent when its version `floor` was known.
+    /// Checks a write to the node at `path`, which was sent when its version `baseline` was known.
     /// Returns the generation that the write belongs to.
-    pub(crate) fn observe(&self, path: &str, floor: Option<i32>, written: Stat, now: Instant) -> u64 {
+    pub(crate) fn observe(&self, path: &str, baseline: Option<i32>, written: Stat, now: Instant) -> u64 {
         let Known { state, versions } = &mut *lock(&self.0);
         let known = versions.get(path).copied();
         // If less is known than when the write was sent, this rollback was detected meanwhile.
-        let is_detected = floor.is_some_and(|floor| known.is_none_or(|known| is_later(floor, known)));
-        if is_detected || floor.is_none_or(|floor| is_later(written.version, floor)) {
+        let is_detected =
+            baseline.is_some_and(|baseline| known.is_none_or(|known| is_later(baseline, known)));
+        if is_detected || baseline.is_none_or(|baseline| is_later(written.version, baseline)) {
             if known.is_none_or(|known| is_later(written.version, known)) {
                 versions.insert(path.to_owned(), written.version);
             }

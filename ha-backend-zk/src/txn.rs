@@ -57,7 +57,7 @@ pub(crate) enum Refused {
     /// The marker is in another version.
     Fenced,
     /// The slot is not there.
-    NoSlot,
+    NoOpSlot,
     /// A collection, or one of its ancestors, does not exist.
     NoParent(Key),
     /// A guard was not satisfied.
@@ -244,7 +244,7 @@ impl Plan {
             };
         }
         let Some((key, refused)) = self.steps.get(step - 1) else {
-            return if failure.kind == NoNode { Refused::NoSlot } else { Refused::Failed(failure) };
+            return if failure.kind == NoNode { Refused::NoOpSlot } else { Refused::Failed(failure) };
         };
         match (refused, failure.kind) {
             (Step::Create { .. }, NoNode) => Refused::NoParent(key.clone()),

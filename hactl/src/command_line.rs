@@ -42,11 +42,11 @@ impl CommandLine {
     /// The same for a command that starts in `folder`, and may have a `path` of its own.
     pub(crate) fn check_in(&self, folder: &Path, path: Option<OsString>) -> Result<()> {
         self.warn_of_shell_syntax();
-        let (program, places) = (Path::new(&self.program), self.places(folder, path));
-        if places.iter().any(|file| is_program(file)) {
+        let (program, program_paths) = (Path::new(&self.program), self.program_paths(folder, path));
+        if program_paths.iter().any(|file| is_program(file)) {
             return Ok(());
         }
-        let (cause, advice) = if !self.program.is_empty() && places.iter().any(|file| file.exists()) {
+        let (cause, advice) = if !self.program.is_empty() && program_paths.iter().any(|file| file.exists()) {
             (Cause::CannotRun, "this user may not execute it; see `chmod +x`")
         } else if self.program.as_bytes().contains(&b' ') {
             (
@@ -60,7 +60,7 @@ impl CommandLine {
     }
 
     /// The files that the program may be, in the order in which they are tried.
-    pub(crate) fn places(&self, folder: &Path, path: Option<OsString>) -> Vec<PathBuf> {
+    pub(crate) fn program_paths(&self, folder: &Path, path: Option<OsString>) -> Vec<PathBuf> {
         if self.program.as_bytes().contains(&b'/') {
             return vec![folder.join(&self.program)];
         }

@@ -52,14 +52,15 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
         let waiting = Console::waiting(options.hosts(), move || shown.borrow().clone());
         let connect = settings
             .connect_reporting(&Role::Observer, |error| drop(obstacle.send_replace(error.to_string())));
-        let connect = beside(connect, axum::serve(share(&listener)?, waiting).into_future());
+        let connect = beside(connect, axum::serve(clone_listener(&listener)?, waiting).into_future());
         let Some(node) = control.unless_stopped(connect).await else {
             return Ok(Exit::SUCCESS);
         };
         let node = node?;
         options.announce(&settings, address, login.as_ref())?;
         let router = options.console(node.clone(), login).into_router();
-        let served = control.unless_stopped(axum::serve(share(&listener)?, router).into_future()).await;
+        let served =
+            control.unless_stopped(axum::serve(clone_listener(&listener)?, router).into_future()).await;
         settings::leave(&node).await;
         served.transpose().map(|_| Exit::SUCCESS).map_err(Failure::own("serve the console"))
     };
@@ -67,7 +68,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
 }
 
 /// Returns a further handle of the port, so that it stays open from one server to the next.
-fn share(listener: &std::net::TcpListener) -> Result<TcpListener> {
+fn clone_listener(listener: &std::net::TcpListener) -> Result<TcpListener> {
     let shared = listener.set_nonblocking(true).and_then(|()| TcpListener::from_std(listener.try_clone()?));
     shared.map_err(Failure::own("serve the console"))
 }

@@ -85,8 +85,8 @@ impl Failure {
     }
 
     /// The same, saying where it happened.
-    pub(crate) fn at(self, place: impl Display) -> Self {
-        Self::new(self.cause, format_args!("{place}: {}", self.message))
+    pub(crate) fn at(self, location: impl Display) -> Self {
+        Self::new(self.cause, format_args!("{location}: {}", self.message))
     }
 }
 

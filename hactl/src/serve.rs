@@ -45,7 +45,7 @@ pub(crate) struct Options {
 #[derive(Clone, Debug)]
 struct Task {
     /// Such as `[[run]] 2`.
-    place: String,
+    location: String,
     /// What tells whether it has changed.
     table: Table,
     work: Work,
@@ -234,7 +234,7 @@ impl Task {
             // A `[[run]]` table reports the failures of its command by itself.
             let has_failed = !ended.as_ref().is_ok_and(|_| matches!(self.work, Work::Run(_)));
             let (pause, how) = (backoff.next(), ended.map_or_else(|it| it.to_string(), |it| it.to_string()));
-            tracing::warn!("{} starts again in {pause:?}: {how}", self.place);
+            tracing::warn!("{} starts again in {pause:?}: {how}", self.location);
             let failure = has_failed.then(|| format!("it has ended: {how}"));
             entry.update(|task| task.troubles.end = failure);
             control.unless_stopped(tokio::time::sleep(pause)).await;
@@ -272,8 +272,8 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
             options.check().map(|()| Work::Run(Box::new(options.recurring())))
         })
     });
-    let renders = renders(path, file.render)?.into_iter().map(|(place, table)| {
-        task(path, place, table, |table| {
+    let renders = renders(path, file.render)?.into_iter().map(|(location, table)| {
+        task(path, location, table, |table| {
             let options: render::Options = parse(table)?;
             options.check().map(|()| Work::Render(Box::new(options)))
         })
@@ -298,7 +298,7 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
         return Err(Failure::usage(format_args!(
             "{}, {}: it repeats another table",
             path.display(),
-            task.place
+            task.location
         )));
     }
     Ok(tasks)
@@ -307,22 +307,27 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
 /// The `[[render]]` tables of a file, for `hactl render` without templates.
 pub(crate) fn read_renders(path: &Path) -> Result<Vec<render::Options>> {
     let read =
-        |(place, table)| parse(&table).map_err(|it| it.at(format_args!("{}, {place}", path.display())));
+        |(location, table)| parse(&table).map_err(|it| it.at(format_args!("{}, {location}", path.display())));
     renders(path, File::read(path)?.render)?.into_iter().map(read).collect()
 }
 
-fn task(path: &Path, place: String, table: Table, read: impl FnOnce(&Table) -> Result<Work>) -> Result<Task> {
-    let work = read(&table).map_err(|failure| failure.at(format_args!("{}, {place}", path.display())))?;
-    Ok(Task { place, table, work })
+fn task(
+    path: &Path,
+    location: String,
+    table: Table,
+    read: impl FnOnce(&Table) -> Result<Work>,
+) -> Result<Task> {
+    let work = read(&table).map_err(|failure| failure.at(format_args!("{}, {location}", path.display())))?;
+    Ok(Task { location, table, work })
 }
 
 /// Joins tables that differ only in their files, so that a service is reloaded once for all of them.
 fn renders(path: &Path, tables: Vec<Table>) -> Result<Vec<(String, Table)>> {
     let mut services: Vec<(String, Table, Vec<Value>)> = Vec::new();
     for (at, mut table) in tables.into_iter().enumerate() {
-        let place = format!("[[render]] {}", at + 1);
+        let location = format!("[[render]] {}", at + 1);
         let refuse =
-            |reason: &str| Err(Failure::usage(format_args!("{}, {place}: {reason}", path.display())));
+            |reason: &str| Err(Failure::usage(format_args!("{}, {location}: {reason}", path.display())));
         let (Some(Value::String(source)), Some(Value::String(destination))) =
             (table.remove("source"), table.remove("destination"))
         else {
@@ -334,12 +339,12 @@ fn renders(path: &Path, tables: Vec<Table>) -> Result<Vec<(String, Table)>> {
         let pair = Value::String(format!("{source}:{destination}"));
         match services.iter_mut().find(|(_, other, _)| *other == table) {
             Some((_, _, files)) => files.push(pair),
-            None => services.push((place, table, vec![pair])),
+            None => services.push((location, table, vec![pair])),
         }
     }
-    let join = |(place, mut table, files): (String, Table, Vec<Value>)| {
+    let join = |(location, mut table, files): (String, Table, Vec<Value>)| {
         table.insert("files".into(), Value::Array(files));
-        (place, table)
+        (location, table)
     };
     Ok(services.into_iter().map(join).collect())
 }

@@ -70,7 +70,7 @@ impl Setup {
         commands.into_iter().try_for_each(|command| {
             command.check_in(folder, path.clone())?;
             self.check_size(command)?;
-            self.check_rights(command, &command.places(folder, path.clone()))
+            self.check_rights(command, &command.program_paths(folder, path.clone()))
         })
     }
 
@@ -97,19 +97,20 @@ impl Setup {
         if total > most { refuse("its arguments and variables", total, most) } else { Ok(()) }
     }
 
-    /// Looks at the folder and at the `places` of the program with the rights of the task's user.
-    fn check_rights(&self, command: &CommandLine, places: &[PathBuf]) -> Result<()> {
+    /// Checks the folder and the `program_paths` with the rights of the task's
+    /// user.
+    fn check_rights(&self, command: &CommandLine, program_paths: &[PathBuf]) -> Result<()> {
         let Some(identity) = self.identity() else { return Ok(()) };
         // The interpreter of a script has to read it.
         let scripts: Vec<&PathBuf> =
-            places.iter().filter(|file| is_program(file) && is_script(file)).collect();
+            program_paths.iter().filter(|file| is_program(file) && is_script(file)).collect();
         let can_run =
             |file: &PathBuf| is_program(file) && (!scripts.contains(&file) || File::open(file).is_ok());
         let obstacle = || match &self.folder {
             Some(folder) if !folder.join(".").exists() => {
                 Some(format!("may not enter {folder:?}; see --folder and --user"))
             }
-            _ if places.iter().any(can_run) => None,
+            _ if program_paths.iter().any(can_run) => None,
             _ => Some("may not execute it; see `chmod` for it and its folders, or change --user".to_owned()),
         };
         let obstacle =

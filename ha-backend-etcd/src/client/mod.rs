@@ -140,9 +140,9 @@ impl Client {
     /// Sends a transaction once. An answer that does not continue the history leaves the outcome
     /// unknown.
     pub(crate) async fn txn(&self, request: TxnRequest) -> Result<TxnAnswer, Failure> {
-        let (floor, writes) = (self.rollback.known(), request.writes());
+        let (baseline, writes) = (self.rollback.known(), request.writes());
         let (member, answer) = self.txn_unverified(request).await?;
-        self.verify(&member, floor.floor_of(writes.are_in(&answer)), answer.header)?;
+        self.verify(&member, baseline.baseline_of(writes.are_in(&answer)), answer.header)?;
         Ok(answer)
     }
 
@@ -179,7 +179,7 @@ impl Client {
 
     /// Reads once, at one member.
     pub(crate) async fn read_once(&self, read: &Read) -> Result<(Header, Found), Failure> {
-        let floor = self.rollback.known();
+        let baseline = self.rollback.known();
         let member = self.endpoints.pick(self.now());
         let read = read.clone();
         let answer = self
@@ -187,27 +187,31 @@ impl Client {
                 connection.read(read).await
             })
             .await?;
-        self.verify(&member, floor, answer.0)?;
+        self.verify(&member, baseline, answer.0)?;
         Ok(answer)
     }
 
     /// Reads the preferred member's own copy, without a round of the cluster.
     ///
-    /// Returns `None` if the member fails or is behind `floor`. That proves nothing about the
+    /// Returns `None` if the member fails or is behind `baseline`. That proves nothing about the
     /// history, and the caller needs a linearizable read.
     ///
     /// Gain: 1.9 times the rate of relaxed reads on three members (test profile).
-    pub(crate) async fn read_serializable(&self, read: Read, floor: Header) -> Option<(Header, Found)> {
+    pub(crate) async fn read_serializable(&self, read: Read, baseline: Header) -> Option<(Header, Found)> {
         let read = Read { serializable: true, ..read };
         let answer = self.ask_preferred(|connection| async move { connection.read(read).await }).await?;
-        is_as_new(answer.0, floor).then_some(answer)
+        is_as_new(answer.0, baseline).then_some(answer)
     }
 
     /// Like [`read_serializable`](Self::read_serializable), for a transaction of serializable
     /// reads.
-    pub(crate) async fn read_txn_serializable(&self, reads: TxnRequest, floor: Header) -> Option<TxnAnswer> {
+    pub(crate) async fn read_txn_serializable(
+        &self,
+        reads: TxnRequest,
+        baseline: Header,
+    ) -> Option<TxnAnswer> {
         let answer = self.ask_preferred(|connection| async move { connection.txn(reads).await }).await?;
-        is_as_new(answer.header, floor).then_some(answer)
+        is_as_new(answer.header, baseline).then_some(answer)
     }
 
     async fn ask_preferred<T, F>(&self, request: impl FnOnce(Arc<Connection>) -> F) -> Option<T>
@@ -218,9 +222,9 @@ impl Client {
         self.attempt(&member, Lane::Requests, self.timeout, request).await.ok()
     }
 
-    /// Refuses an answer of another cluster, or one that is older than `floor`.
-    pub(crate) fn verify(&self, member: &Member, floor: Header, answer: Header) -> Result<(), Failure> {
-        let verdict = self.rollback.verify(floor, answer, self.now());
+    /// Refuses an answer of another cluster, or one that is older than `baseline`.
+    pub(crate) fn verify(&self, member: &Member, baseline: Header, answer: Header) -> Result<(), Failure> {
+        let verdict = self.rollback.verify(baseline, answer, self.now());
         if verdict == Verdict::Continued {
             self.doubts.store(0, Ordering::Relaxed);
             return Ok(());
@@ -234,7 +238,7 @@ impl Client {
                 FailureKind::Unknown,
                 format_args!(
                     "{address} belongs to the cluster {:x}, and this process uses {:x}",
-                    answer.cluster, floor.cluster
+                    answer.cluster, baseline.cluster
                 ),
             );
             log::warn!(%failure, "the answer is ignored; does the address still belong to a member?");
@@ -243,7 +247,7 @@ impl Client {
         self.doubts.fetch_add(1, Ordering::Relaxed);
         Err(Failure::new(
             FailureKind::Unknown,
-            format_args!("{address} answers as of revision {}, after {}", answer.revision, floor.revision),
+            format_args!("{address} answers as of revision {}, after {}", answer.revision, baseline.revision),
         ))
     }
 
@@ -252,10 +256,10 @@ impl Client {
     pub(crate) fn verify_cluster(
         &self,
         member: &Member,
-        floor: Header,
+        baseline: Header,
         answer: Header,
     ) -> Result<(), Failure> {
-        if answer.cluster == floor.cluster { Ok(()) } else { self.verify(member, floor, answer) }
+        if answer.cluster == baseline.cluster { Ok(()) } else { self.verify(member, baseline, answer) }
     }
 
     /// Whether the whole cluster fails to continue the history, and not just one member.
@@ -265,8 +269,8 @@ impl Client {
     }
 }
 
-fn is_as_new(header: Header, floor: Header) -> bool {
-    header.cluster == floor.cluster && header.revision >= floor.revision
+fn is_as_new(header: Header, baseline: Header) -> bool {
+    header.cluster == baseline.cluster && header.revision >= baseline.revision
 }
 
 /// Repeats a read after transient failures, until the deadline or the end of the session.

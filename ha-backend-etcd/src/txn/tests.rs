@@ -48,15 +48,15 @@ fn only_own_entries_with_unique_names_need_no_slot() {
         (own("a"), Evidence::Entries),
         (own("a").delete(stamp("b", Naming::Unique, LEASE)), Evidence::Entries),
         (Txn::new().delete(stamp("b", Naming::Unique, LEASE)), Evidence::Entries),
-        (Txn::new().delete(stamp("b", Naming::Unique, LEASE + 1)), Evidence::Slot),
-        (Txn::new().delete(stamp("b", Naming::Reusable, LEASE)), Evidence::Slot),
-        (Txn::new().create_owned(key("a"), "", Naming::Reusable), Evidence::Slot),
-        (Txn::new().create_persistent(key("a"), "", Naming::Unique), Evidence::Slot),
+        (Txn::new().delete(stamp("b", Naming::Unique, LEASE + 1)), Evidence::OpSlot),
+        (Txn::new().delete(stamp("b", Naming::Reusable, LEASE)), Evidence::OpSlot),
+        (Txn::new().create_owned(key("a"), "", Naming::Reusable), Evidence::OpSlot),
+        (Txn::new().create_persistent(key("a"), "", Naming::Unique), Evidence::OpSlot),
         (own("a").update(stamp("b", Naming::Unique, LEASE), ""), Evidence::Entries),
-        (own("a").update(stamp("b", Naming::Unique, LEASE + 1), ""), Evidence::Slot),
-        (own("a").update(stamp("b", Naming::Reusable, LEASE), ""), Evidence::Slot),
+        (own("a").update(stamp("b", Naming::Unique, LEASE + 1), ""), Evidence::OpSlot),
+        (own("a").update(stamp("b", Naming::Reusable, LEASE), ""), Evidence::OpSlot),
         // The entry can be gone before the check reads it.
-        (Txn::new().update(stamp("b", Naming::Unique, LEASE), ""), Evidence::Slot),
+        (Txn::new().update(stamp("b", Naming::Unique, LEASE), ""), Evidence::OpSlot),
     ] {
         assert_eq!(plan(txn.clone()).evidence, evidence, "{txn:?}");
     }
@@ -166,9 +166,9 @@ fn another_fence_and_a_lost_record_are_no_conflicts() {
 #[test]
 fn a_slot_shows_whether_it_was_done_and_when() {
     let plan = plan(Txn::new().update(stamp("a", Naming::Reusable, 0), ""));
-    let slot = |value: &str| vec![found(vec![kv(b"slot", 2, 9, value.as_bytes().to_vec())])];
-    assert_eq!(plan.applied_at(&slot("op"), 20), Some(9));
-    assert_eq!(plan.applied_at(&slot("an earlier one"), 20), None);
+    let op_slot = |value: &str| vec![found(vec![kv(b"slot", 2, 9, value.as_bytes().to_vec())])];
+    assert_eq!(plan.applied_at(&op_slot("op"), 20), Some(9));
+    assert_eq!(plan.applied_at(&op_slot("an earlier one"), 20), None);
     assert_eq!(plan.applied_at(&[Found::default()], 20), None);
 }
 
@@ -176,9 +176,9 @@ fn a_slot_shows_whether_it_was_done_and_when() {
 fn a_refusal_of_a_second_copy_is_the_success_of_the_first_one() {
     let update = plan(Txn::new().update(stamp("a", Naming::Reusable, 0), ""));
     let changed = kv(&layout().entry(&key("a")), 3, 9, seal(Naming::Reusable, "op", b""));
-    for (slot, done) in [("op", true), ("an earlier one", false)] {
-        let slot = kv(b"slot", 2, 9, slot.as_bytes().to_vec());
-        let decided = refusal(&update, vec![kv(RECORD, 1, 10, Vec::new()), slot, changed.clone()]);
+    for (op_slot, done) in [("op", true), ("an earlier one", false)] {
+        let op_slot = kv(b"slot", 2, 9, op_slot.as_bytes().to_vec());
+        let decided = refusal(&update, vec![kv(RECORD, 1, 10, Vec::new()), op_slot, changed.clone()]);
         assert_eq!(matches!(decided, Decided::AppliedBefore(9)), done, "{decided:?}");
         assert_eq!(matches!(decided, Decided::Refused(_)), !done, "{decided:?}");
     }

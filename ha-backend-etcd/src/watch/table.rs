@@ -134,7 +134,7 @@ impl WatchTable {
                 wire_id: watch.wire_id,
                 unsynced: watch.unsynced,
                 range: watch.target.watched().clone(),
-                floor: watch.target.heard(),
+                baseline: watch.target.heard(),
                 latest: VecDeque::new(),
             });
             self.cancel_idle(IDLE_MAX, orders);
@@ -159,18 +159,18 @@ impl WatchTable {
         let Some(at) = self.idle.iter().position(|idle| idle.range == *watch.target.watched()) else {
             return false;
         };
-        let Some(IdleWatch { wire_id, unsynced, floor, latest, .. }) = self.idle.remove(at) else {
+        let Some(IdleWatch { wire_id, unsynced, baseline, latest, .. }) = self.idle.remove(at) else {
             return false;
         };
         watch.wire_id = wire_id;
         watch.unsynced = unsynced;
         // No later read may be older than this.
-        self.session.show(floor);
-        watch.target.adopted(floor);
+        self.session.show(baseline);
+        watch.target.adopted(baseline);
         watch.target.events(latest.into(), &self.session.layout);
         let latest = self.session.latest_of(&watch.target.range().key);
         self.by_wire_id.insert(wire_id, id);
-        match latest.filter(|(revision, _)| *revision >= floor) {
+        match latest.filter(|(revision, _)| *revision >= baseline) {
             Some((revision, kv)) => {
                 self.advance(wire_id, |target, layout| target.read(revision, vec![kv], layout));
             }
@@ -619,7 +619,7 @@ pub(super) struct IdleWatch {
     pub(super) unsynced: Option<Unsynced>,
     pub(super) range: KeyRange,
     /// Its events up to this revision are forgotten.
-    pub(super) floor: u64,
+    pub(super) baseline: u64,
     /// Its later events. The next consumer may start from an older state.
     pub(super) latest: VecDeque<Event>,
 }
@@ -634,7 +634,7 @@ impl IdleWatch {
         self.latest.extend(events);
         let surplus = self.latest.len().saturating_sub(Self::LATEST);
         let forgotten = self.latest.drain(..surplus).map(|event| event.modified());
-        self.floor = forgotten.fold(self.floor, u64::max);
+        self.baseline = forgotten.fold(self.baseline, u64::max);
     }
 }
 
@@ -667,11 +667,11 @@ mod tests {
     #[test]
     fn the_next_consumer_reads_what_an_idle_watch_has_forgotten() {
         let range = KeyRange::one(b"a".to_vec());
-        let mut idle = IdleWatch { wire_id: 2, unsynced: None, range, floor: 5, latest: VecDeque::new() };
+        let mut idle = IdleWatch { wire_id: 2, unsynced: None, range, baseline: 5, latest: VecDeque::new() };
         let told = |modified| vec![Event::Deleted { key: b"a".to_vec(), modified }];
         (6..6 + IdleWatch::LATEST as u64).for_each(|modified| idle.events(told(modified)));
-        assert_eq!((idle.floor, idle.latest.len()), (5, IdleWatch::LATEST), "nothing is forgotten yet");
+        assert_eq!((idle.baseline, idle.latest.len()), (5, IdleWatch::LATEST), "nothing is forgotten yet");
         idle.events(told(20));
-        assert_eq!((idle.floor, idle.latest.len()), (6, IdleWatch::LATEST));
+        assert_eq!((idle.baseline, idle.latest.len()), (6, IdleWatch::LATEST));
     }
 }

@@ -28,7 +28,7 @@ pub(super) struct Target {
     live: BTreeMap<Name, Stamp>,
     /// The view includes all changes up to this revision. Some servers send events twice, or old
     /// ones again.
-    floor: u64,
+    baseline: u64,
     /// The revision of the watch's latest event, also outside `range`.
     heard: u64,
 }
@@ -89,7 +89,7 @@ pub(super) struct Effects {
 impl Target {
     /// A view of the entries in `range`, fed by a watch of `watched`.
     pub(super) fn new(collection: Collection, range: KeyRange, watched: KeyRange) -> Self {
-        Self { collection, range, watched, stage: Stage::Idle, live: BTreeMap::new(), floor: 0, heard: 0 }
+        Self { collection, range, watched, stage: Stage::Idle, live: BTreeMap::new(), baseline: 0, heard: 0 }
     }
 
     /// Whether it is a single entry.
@@ -107,7 +107,7 @@ impl Target {
 
     /// The watch reports nothing up to this revision again.
     pub(super) fn heard(&self) -> u64 {
-        self.floor.max(self.heard)
+        self.baseline.max(self.heard)
     }
 
     /// Whether the consumer would get any of these events now. Events before the view is complete
@@ -127,9 +127,9 @@ impl Target {
     }
 
     /// An idle watch serves this target from now on, and the range is being read. The watch's
-    /// events up to `floor` are forgotten.
-    pub(super) fn adopted(&mut self, floor: u64) {
-        self.stage = opening(Opening::Reading, Some(floor));
+    /// events up to `baseline` are forgotten.
+    pub(super) fn adopted(&mut self, baseline: u64) {
+        self.stage = opening(Opening::Reading, Some(baseline));
     }
 
     /// Notes that the range is read again while the watch goes on. Returns false if it is being
@@ -138,7 +138,7 @@ impl Target {
         if !self.is_live() {
             return false;
         }
-        self.stage = opening(Opening::Reading, Some(self.floor));
+        self.stage = opening(Opening::Reading, Some(self.baseline));
         true
     }
 
@@ -170,10 +170,10 @@ impl Target {
     /// Delivers the changes that a reading shows before their events arrive. Those events are
     /// dropped.
     fn catch_up(&mut self, revision: u64, kvs: &[Kv], layout: &Layout) -> Effects {
-        if revision <= self.floor {
+        if revision <= self.baseline {
             return Effects::default();
         }
-        self.floor = revision;
+        self.baseline = revision;
         let found: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, layout)).collect();
         let live = found.iter().map(|(name, entry)| (name.clone(), entry.stamp().clone())).collect();
         let before = std::mem::replace(&mut self.live, live);
@@ -216,7 +216,7 @@ impl Target {
         let since = (*how == Opening::First).then_some(*needs);
         let events = std::mem::take(events);
         self.stage = Stage::Live;
-        self.floor = revision;
+        self.baseline = revision;
         let entries: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, layout)).collect();
         self.live = entries.iter().map(|(name, entry)| (name.clone(), entry.stamp().clone())).collect();
         let changed = self.apply(events, layout);
@@ -228,9 +228,9 @@ impl Target {
     fn apply(&mut self, events: Vec<Event>, layout: &Layout) -> Effects {
         let mut gone = Vec::new();
         let mut changes: BTreeMap<Name, Change> = BTreeMap::new();
-        let floor = self.floor;
-        for event in events.into_iter().filter(|event| event.modified() > floor) {
-            self.floor = self.floor.max(event.modified());
+        let baseline = self.baseline;
+        for event in events.into_iter().filter(|event| event.modified() > baseline) {
+            self.baseline = self.baseline.max(event.modified());
             match event {
                 Event::Put(kv) => {
                     let Some((name, entry)) = self.entry(&kv, layout) else { continue };
@@ -246,7 +246,7 @@ impl Target {
             }
         }
         let updates =
-            (!changes.is_empty()).then(|| Update::Changed(changes.into_iter().collect(), self.floor));
+            (!changes.is_empty()).then(|| Update::Changed(changes.into_iter().collect(), self.baseline));
         Effects { updates: updates.into_iter().collect(), gone, ..Effects::default() }
     }
 

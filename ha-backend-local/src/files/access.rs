@@ -41,13 +41,13 @@ pub(crate) fn keep_readers_out(file: &File) -> io::Result<()> {
 }
 
 /// Gives a file or folder to the users who may write `model`, as far as this user may do so.
-pub(crate) fn share(file: &File, model: &Path) {
-    if let Err(error) = try_share(file, model) {
+pub(crate) fn copy_access(file: &File, model: &Path) {
+    if let Err(error) = try_copy_access(file, model) {
         log::debug!(model = %model.display(), %error, "a file of the local store keeps its owner or mode");
     }
 }
 
-fn try_share(file: &File, model: &Path) -> io::Result<()> {
+fn try_copy_access(file: &File, model: &Path) -> io::Result<()> {
     let (now, model) = (file.metadata()?, fs::metadata(model)?);
     if now.uid() != model.uid() && geteuid().is_root() {
         fchown(file, Some(model.uid()), None)?;

@@ -91,7 +91,7 @@ impl DeadlineFile {
         remove(folder, number);
         let path = path(folder, number);
         let file = access::options().write(true).create_new(true).open(&path)?;
-        access::share(&file, folder);
+        access::copy_access(&file, folder);
         keep_in_place(&file);
         let mut bytes = encode(boot, deadline).to_vec();
         bytes.extend_from_slice(&u64::try_from(ttl.as_nanos()).unwrap_or(u64::MAX).to_le_bytes());

@@ -51,11 +51,11 @@ impl SessionInner {
         page: &CollectionPage,
     ) -> Result<CollectionNames, Failure> {
         let connection = self.verified().await?;
-        let (floor, path) = (self.seen(), self.layout.collections());
+        let (baseline, path) = (self.seen(), self.layout.collections());
         let children = self.fresh(&connection, false, connection.children(&path)).await?.unwrap_or_default();
         connection.confirm()?;
         let found = children.names.iter().filter_map(|node| page.following(&keys::segments(node)?).cloned());
-        let revision = Revision::new(floor.max(children.changed));
+        let revision = Revision::new(baseline.max(children.changed));
         Ok(CollectionNames::choose(page, found, revision, self.current_lineage()))
     }
 
@@ -65,10 +65,10 @@ impl SessionInner {
         let connection = self.verified().await?;
         let path = self.layout.collection(page.collection());
         let listing = if let Some(name) = page.only() {
-            let (floor, path) = (self.seen(), keys::below(&path, name));
+            let (baseline, path) = (self.seen(), keys::below(&path, name));
             let node = self.fresh(&connection, page.is_relaxed(), connection.get(&path)).await?;
             node.iter().for_each(|node| self.saw(node.stat.modified));
-            page.single_listing(node.as_ref(), floor, self.current_lineage())
+            page.single_listing(node.as_ref(), baseline, self.current_lineage())
         } else if let Some(listing) = self.cached_page(&connection, page, &path).await? {
             listing
         } else {
@@ -104,14 +104,14 @@ impl SessionInner {
             return Ok(None);
         };
         let names: Vec<Name> = cached.aged.iter().map(|(name, _)| name.clone()).collect();
-        let floor = self.seen();
+        let baseline = self.seen();
         let reading =
             self.fresh(connection, page.is_relaxed(), connection.read(paths(path, &names), None)).await?;
         reading.nodes.iter().flatten().for_each(|node| self.saw(node.stat.modified));
         let gone = cached.aged.into_iter().zip(&reading.nodes).filter(|(_, node)| node.is_none());
         self.children_cache.forget(path, gone.map(|(aged, _)| aged));
         let before = Children { names: Vec::new(), changed: cached.changed };
-        Ok(page.listing(&before, &Wanted::all(names), &reading, floor, self.current_lineage()))
+        Ok(page.listing(&before, &Wanted::all(names), &reading, baseline, self.current_lineage()))
     }
 
     /// Reads a page of the collection that had these `children`.
@@ -124,7 +124,7 @@ impl SessionInner {
         let path = self.layout.collection(page.collection());
         let mut children = children.unwrap_or_default();
         for _ in 0..ROUNDS_MAX {
-            let floor = self.seen();
+            let baseline = self.seen();
             let wanted = choose(connection, page, &path, &children).await?;
             let reading = if children.names.is_empty() {
                 // The empty list of names is the state of one instant already.
@@ -134,7 +134,9 @@ impl SessionInner {
                 connection.read(paths(&path, &wanted.names), directory).await?
             };
             reading.nodes.iter().flatten().for_each(|node| self.saw(node.stat.modified));
-            if let Some(listing) = page.listing(&children, &wanted, &reading, floor, self.current_lineage()) {
+            if let Some(listing) =
+                page.listing(&children, &wanted, &reading, baseline, self.current_lineage())
+            {
                 self.remember(page, &path, &children, &wanted, &reading);
                 return Ok(listing);
             }

@@ -88,9 +88,9 @@ impl PageRead {
     }
 
     /// The listing of the [only](Self::only) entry that can be on the page, as it was read.
-    pub(crate) fn single_listing(&self, node: Option<&Node>, floor: u64, lineage: Lineage) -> Listing {
+    pub(crate) fn single_listing(&self, node: Option<&Node>, baseline: u64, lineage: Lineage) -> Listing {
         let found = self.only().zip(node).map(|(name, node)| entry(self.collection.key(name.clone()), node));
-        let revision = floor.max(node.map_or(0, |node| node.stat.modified));
+        let revision = baseline.max(node.map_or(0, |node| node.stat.modified));
         Listing::new(found.into_iter().collect(), false, Revision::new(revision), lineage)
     }
 
@@ -140,7 +140,7 @@ impl PageRead {
     }
 
     /// Builds the listing from the `reading` of the `wanted` nodes, whose names come from `before`.
-    /// `floor` is a transaction that was known before the reading.
+    /// `baseline` is a transaction that was known before the reading.
     ///
     /// Returns `None` if the collection has changed so that the page has to be read again.
     pub(crate) fn listing(
@@ -148,7 +148,7 @@ impl PageRead {
         before: &Children,
         wanted: &Wanted,
         reading: &Reading,
-        floor: u64,
+        baseline: u64,
         lineage: Lineage,
     ) -> Option<Listing> {
         let found: Vec<(&Name, &Node)> = wanted
@@ -170,7 +170,7 @@ impl PageRead {
             return None;
         }
         let revision = found.iter().map(|(_, node)| node.stat.modified).max().unwrap_or(0);
-        let revision = Revision::new(revision.max(floor).max(before.changed));
+        let revision = Revision::new(revision.max(baseline).max(before.changed));
         let entries =
             found.into_iter().map(|(name, node)| entry(self.collection.key(name.clone()), node)).collect();
         Some(Listing::new(entries, more || wanted.more, revision, lineage))

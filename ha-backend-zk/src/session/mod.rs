@@ -38,7 +38,7 @@ use owned::OwnedBytes;
 
 /// The highest number of a slot. More commits at once would only queue at the server, and each slot
 /// is an ephemeral node.
-const LAST_SLOT: u32 = 255;
+const LAST_OP_SLOT: u32 = 255;
 
 /// How long the servers may take to close the session of another process.
 const REMOTE_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -63,10 +63,10 @@ pub(crate) struct SessionInner {
     pub(crate) marker: String,
     /// The data of the marker.
     pub(crate) record: Vec<u8>,
-    pub(crate) slots: OpSlots,
+    pub(crate) op_slots: OpSlots,
     pub(crate) batcher: Batcher,
     /// The slots whose nodes are known to exist.
-    pub(crate) created_slots: Mutex<BTreeSet<u32>>,
+    pub(crate) created_op_slots: Mutex<BTreeSet<u32>>,
     pub(crate) owned: Arc<OwnedBytes>,
     pub(crate) collections: KnownPaths,
     pub(crate) children_cache: ChildrenCache,
@@ -154,9 +154,9 @@ impl SessionInner {
             rollback: opened.rollback,
             generation: opened.generation,
             deadline: Mutex::new(opened.deadline),
-            slots: OpSlots::new(0..=LAST_SLOT),
+            op_slots: OpSlots::new(0..=LAST_OP_SLOT),
             batcher: Batcher::default(),
-            created_slots: Mutex::default(),
+            created_op_slots: Mutex::default(),
             owned: Arc::default(),
             collections: KnownPaths::default(),
             children_cache: ChildrenCache::default(),
@@ -270,7 +270,7 @@ impl SessionInner {
     /// Proves that the session lives and that the store has not rolled back. Otherwise it ends the
     /// session, and returns `false`.
     async fn prove(self: &Arc<Self>, connection: &Connection) -> Result<bool, Failure> {
-        let floor = self.rollback.version(&self.history);
+        let baseline = self.rollback.version(&self.history);
         let written = tokio::select! {
             biased;
             written = write_proof(connection, &self.marker, &self.history) => written?,
@@ -287,7 +287,7 @@ impl SessionInner {
         };
         // A write of an earlier generation says nothing about the present one.
         let is_current = self.generation == self.rollback.generation()
-            && self.generation == self.rollback.observe(&self.history, floor, written, self.context.now());
+            && self.generation == self.rollback.observe(&self.history, baseline, written, self.context.now());
         if !is_current {
             self.end(EndReason::RolledBack);
         }

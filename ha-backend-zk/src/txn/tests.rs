@@ -100,7 +100,7 @@ fn a_refused_step_means_what_it_is_about() {
     assert!(matches!(refused(2, FailureKind::Exists), Refused::Conflict(conflict) if conflict == key("b")));
     assert!(matches!(refused(2, FailureKind::NoNode), Refused::NoParent(parent) if parent == key("b")));
     assert!(matches!(refused(2, FailureKind::Denied), Refused::Failed(_)));
-    assert!(matches!(refused(4, FailureKind::NoNode), Refused::NoSlot));
+    assert!(matches!(refused(4, FailureKind::NoNode), Refused::NoOpSlot));
     let lost = MultiFailure { step: None, failure: Failure::new(FailureKind::Unknown, "lost") };
     assert!(matches!(plan.refused(lost), Refused::Failed(failure) if failure.kind == FailureKind::Unknown));
 }

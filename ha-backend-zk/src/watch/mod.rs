@@ -190,12 +190,12 @@ impl EntryWatch {
         connection: &Connection,
         view: &mut View,
     ) -> Result<Option<Node>, Failure> {
-        let floor = session.seen();
+        let baseline = session.seen();
         let (node, watcher) = Box::pin(connection.watch_node(&session.layout.entry(&self.key))).await?;
         self.watcher = Some(watcher);
         let modified = node.as_ref().map(|node| node.stat.modified);
         modified.into_iter().for_each(|modified| session.saw(modified));
-        view.advance(floor, modified);
+        view.advance(baseline, modified);
         Ok(node)
     }
 

@@ -40,7 +40,7 @@ impl TreeWatch {
         view: &mut View,
     ) -> Result<Self, Failure> {
         let path = session.layout.collection(collection);
-        let floor = session.rollback.revision();
+        let baseline = session.rollback.revision();
         let (has_marker, watcher, children) = tokio::join!(
             biased;
             session.barrier(connection),
@@ -56,7 +56,7 @@ impl TreeWatch {
             done.clone().run_until_cancelled_owned(listen(watcher, path.clone(), Arc::clone(&dirty)));
         session.context.spawn("zk-watch", async move { _ = listening.await });
         let watch = Self { collection: collection.clone(), path, dirty, _listening: done.drop_guard() };
-        watch.load(session, connection, view, floor, children?).await?;
+        watch.load(session, connection, view, baseline, children?).await?;
         Ok(watch)
     }
 
@@ -68,14 +68,14 @@ impl TreeWatch {
     ) -> Result<Option<Vec<Change>>, Failure> {
         self.dirty.wait().await;
         let connection = connection_of(session)?;
-        let floor = session.rollback.revision();
+        let baseline = session.rollback.revision();
         let (mut names, mut found) = (BTreeSet::new(), Vec::new());
         for round in 1..=ROUNDS_MAX {
             match self.dirty.take() {
                 Some(Changed::Anything) => {
-                    let floor = session.rollback.revision();
+                    let baseline = session.rollback.revision();
                     let children = connection.children(&self.path).await?;
-                    self.load(session, &connection, view, floor, children).await?;
+                    self.load(session, &connection, view, baseline, children).await?;
                     return Ok(None);
                 }
                 Some(Changed::These(more)) => names.extend(more),
@@ -96,7 +96,7 @@ impl TreeWatch {
         }
         let latest = found.iter().filter_map(|(_, node)| Some(node.as_ref()?.stat.modified)).max();
         latest.into_iter().for_each(|latest| session.saw(latest));
-        view.advance(floor, latest);
+        view.advance(baseline, latest);
         let change = |(name, node): (Name, Option<Node>)| {
             let entry = node.map(|node| self.entry(&name, &node));
             view.change(name, entry)
@@ -104,14 +104,14 @@ impl TreeWatch {
         Ok(Some(found.into_iter().filter_map(change).collect()))
     }
 
-    /// Replaces `view` by the `children`, which were listed after the transaction `floor` was
+    /// Replaces `view` by the `children`, which were listed after the transaction `baseline` was
     /// known.
     async fn load(
         &self,
         session: &SessionInner,
         connection: &Connection,
         view: &mut View,
-        floor: u64,
+        baseline: u64,
         children: Option<Children>,
     ) -> Result<(), Failure> {
         let children = children.unwrap_or_default();
@@ -130,7 +130,7 @@ impl TreeWatch {
         let latest = nodes.values().flatten().map(|node| node.stat.modified).fold(children.changed, u64::max);
         session.saw(latest);
         view.replace(nodes.iter().filter_map(|(name, node)| Some(self.entry(name, node.as_ref()?))));
-        view.advance(floor, [latest]);
+        view.advance(baseline, [latest]);
         Ok(())
     }
 

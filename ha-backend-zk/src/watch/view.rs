@@ -22,10 +22,10 @@ impl View {
         self.revision
     }
 
-    /// Raises the revision to `floor`, which was known before a read, and to the revisions that the
-    /// read returned.
-    pub(super) fn advance(&mut self, floor: u64, read: impl IntoIterator<Item = u64>) {
-        self.revision = read.into_iter().fold(self.revision.max(floor), u64::max);
+    /// Raises the revision to `baseline`, which was known before a read, and to the revisions that
+    /// the read returned.
+    pub(super) fn advance(&mut self, baseline: u64, read: impl IntoIterator<Item = u64>) {
+        self.revision = read.into_iter().fold(self.revision.max(baseline), u64::max);
     }
 
     /// Replaces all entries.

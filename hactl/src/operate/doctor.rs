@@ -184,8 +184,8 @@ fn ttl_fits(capabilities: &Capabilities, ttl: Duration, slowest: Duration) -> Re
         let finding = format!("this store refuses {ttl:?}; take --ttl {:?} or more", capabilities.ttl_min);
         return Err(Failure::new(Cause::No, finding));
     }
-    let share = capabilities.validity_per_mille.max(1);
-    let needed = slowest * 6 * 1_000 / share;
+    let per_mille = capabilities.validity_per_mille.max(1);
+    let needed = slowest * 6 * 1_000 / per_mille;
     if needed > ttl {
         let advised = Duration::from_secs(2 * needed.as_secs() + 2);
         let finding = format!(

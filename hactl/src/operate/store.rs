@@ -19,7 +19,7 @@ const VALUE_BYTES: usize = 64 * 1024;
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     /// Prints a value exactly as it is stored
-    Get(Place),
+    Get(EntryPath),
     /// Lists the entries of a collection, or all collections
     List {
         #[arg(value_parser = name)]
@@ -28,7 +28,7 @@ pub(crate) enum Command {
     /// Creates or replaces a value
     Put {
         #[command(flatten)]
-        place: Place,
+        path: EntryPath,
         /// Default: standard input
         #[arg(allow_negative_numbers = true)]
         value: Option<OsString>,
@@ -41,14 +41,14 @@ pub(crate) enum Command {
     /// Deletes a value
     Delete {
         #[command(flatten)]
-        place: Place,
+        path: EntryPath,
         #[command(flatten)]
         conditions: Conditions,
     },
 }
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct Place {
+pub(crate) struct EntryPath {
     #[arg(value_parser = name)]
     collection: String,
     name: String,
@@ -67,39 +67,39 @@ pub(crate) struct Conditions {
 impl Command {
     pub(super) async fn run(self, settings: Settings) -> Result<()> {
         match self {
-            Self::Get(place) => Operator::look(settings, async |it| get(it, &place).await).await,
+            Self::Get(path) => Operator::look(settings, async |it| get(it, &path).await).await,
             Self::List { collection: Some(name) } => {
                 Operator::look(settings, async |it| list(it, &name).await).await
             }
             Self::List { collection: None } => Operator::look(settings, collections).await,
-            Self::Put { place, value, if_absent, conditions } => {
+            Self::Put { path, value, if_absent, conditions } => {
                 let value = value.map_or_else(|| read_input(VALUE_BYTES), |value| Ok(value.into_vec()))?;
-                let write = Write { place, value: Some(value), if_absent, conditions };
+                let write = Write { path, value: Some(value), if_absent, conditions };
                 Operator::write(settings, async |it| write.run(it).await).await
             }
-            Self::Delete { place, conditions } => {
-                let write = Write { place, value: None, if_absent: false, conditions };
+            Self::Delete { path, conditions } => {
+                let write = Write { path, value: None, if_absent: false, conditions };
                 Operator::write(settings, async |it| write.run(it).await).await
             }
         }
     }
 }
 
-impl Place {
+impl EntryPath {
     fn not_there(&self) -> Failure {
         Failure::new(Cause::No, format_args!("{:?} is not in collection {:?}", self.name, self.collection))
     }
 }
 
-async fn get(operator: &Operator, place: &Place) -> Result<()> {
-    let entries = operator.node.store().collection(&place.collection)?;
-    let entry = operator.settings.read(entries.get(&place.name)).await?.ok_or_else(|| place.not_there())?;
+async fn get(operator: &Operator, path: &EntryPath) -> Result<()> {
+    let entries = operator.node.store().collection(&path.collection)?;
+    let entry = operator.settings.read(entries.get(&path.name)).await?.ok_or_else(|| path.not_there())?;
     if !operator.settings.flags.json {
         return output::bytes(entry.value());
     }
     let (revision, text) = (entry.stamp().modified().as_u64(), std::str::from_utf8(entry.value()).ok());
     operator.show(
-        json!({ "name": place.name, "revision": revision, "bytes": entry.value().len(), "text": text }),
+        json!({ "name": path.name, "revision": revision, "bytes": entry.value().len(), "text": text }),
         "",
     )
 }
@@ -130,7 +130,7 @@ async fn list(operator: &Operator, collection: &str) -> Result<()> {
 }
 
 struct Write {
-    place: Place,
+    path: EntryPath,
     /// `None` deletes.
     value: Option<Vec<u8>>,
     if_absent: bool,
@@ -141,11 +141,11 @@ impl Write {
     async fn run(&self, operator: &Operator) -> Result<()> {
         let conflict =
             |reason| Err(Failure::new(Cause::Conflict, format_args!("nothing was changed: {reason}")));
-        let entries = operator.node.store().collection(&self.place.collection)?;
-        let key = entries.key(&self.place.name)?;
+        let entries = operator.node.store().collection(&self.path.collection)?;
+        let key = entries.key(&self.path.name)?;
         loop {
             let stamp =
-                operator.settings.read(entries.get(&self.place.name)).await?.map(|it| it.stamp().clone());
+                operator.settings.read(entries.get(&self.path.name)).await?.map(|it| it.stamp().clone());
             let revision = stamp.as_ref().map(|stamp| stamp.modified().as_u64());
             if self.if_absent && stamp.is_some() {
                 return conflict("the entry already exists");
@@ -157,7 +157,7 @@ impl Write {
                 (Some(stamp), Some(value)) => Txn::new().update(stamp, value),
                 (None, Some(value)) => Txn::new().create(key.clone(), value),
                 (Some(stamp), None) => Txn::new().unchanged(stamp.clone()).delete(stamp),
-                (None, None) => return Err(self.place.not_there()),
+                (None, None) => return Err(self.path.not_there()),
             };
             let txn = self.conditions.fence.iter().fold(txn, |txn, fence| fence.guard(txn));
             match operator.settings.write(entries.store().commit(txn)).await? {

@@ -21,7 +21,7 @@ use crate::failure::{Failure, Result};
 use crate::guard::{self, Ended, Reason, Start, Status};
 use crate::listen::{Entry, Kind, Listen};
 use crate::log;
-use crate::run::{Stopping, Tenure, Timing};
+use crate::run::{Stopping, Supervision, Timing};
 use crate::settings::{Settings, duration, name};
 use crate::setup::Setup;
 
@@ -163,11 +163,11 @@ impl Worker<'_> {
     }
 
     async fn execute(&self, claim: &Claim<JsonText>) -> Result<Verdict> {
-        let mut tenure = Tenure::new("item", vec![claim.grant()], self.timing);
-        tenure.tell("HA_ITEM", claim.id());
-        tenure.tell("HA_ATTEMPT", claim.attempt());
+        let mut supervision = Supervision::new("item", vec![claim.grant()], self.timing);
+        supervision.set_env("HA_ITEM", claim.id());
+        supervision.set_env("HA_ATTEMPT", claim.attempt());
         for (variable, value) in variables(&claim.headers()) {
-            tenure.tell(&variable, value);
+            supervision.set_env(&variable, value);
         }
         let ((output, their_output), (errors, their_errors)) = (open_pipe()?, open_pipe()?);
         let payload = format!("{}\n", json_text::one_line(claim.item()));
@@ -185,7 +185,7 @@ impl Worker<'_> {
         };
         let has_ended = watch::Sender::new(false);
         let command = async {
-            let ended = tenure.run(&self.daemon.guard, start, self.control, stop).await;
+            let ended = supervision.run(&self.daemon.guard, start, self.control, stop).await;
             has_ended.send_replace(true);
             ended
         };
@@ -195,7 +195,7 @@ impl Worker<'_> {
             relay(errors, &has_ended)
         );
         let ended = ended?;
-        if tenure.is_cancelled() {
+        if supervision.is_cancelled() {
             return Ok(Verdict::Cancelled);
         }
         if is_overdue.get() {

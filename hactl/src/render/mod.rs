@@ -26,7 +26,7 @@ use crate::disk::Disk;
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::Start;
 use crate::listen::{Entry, Kind};
-use crate::run::{Tenure, Timing};
+use crate::run::{Supervision, Timing};
 use crate::settings::{self, Role, Settings};
 use crate::setup::Setup;
 use crate::source::{Alarm, Source};
@@ -153,13 +153,14 @@ pub(crate) async fn unit(
         if control.unless_stopped(until(&is_written, |is_written| *is_written)).await.is_none() {
             return Ok(Exit::Signal(control.stopped().await.as_raw()));
         }
-        let tenure = Tenure::new("render", Vec::new(), Timing::of(&daemon.node, &options.stopping)?);
+        let supervision =
+            Supervision::new("render", Vec::new(), Timing::of(&daemon.node, &options.stopping)?);
         let stop = async {
             control.stopped().await;
         };
         let start = Start::main(&line)?.with(&options.setup);
         entry.update(|task| task.starts += 1);
-        Exit::like(tenure.run(&daemon.guard, start, control, stop).await?)
+        Exit::like(supervision.run(&daemon.guard, start, control, stop).await?)
     };
     let command = async {
         let exit = command.await;

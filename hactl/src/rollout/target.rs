@@ -13,7 +13,7 @@ use crate::command_line::CommandLine;
 use crate::daemon::{Control, Daemon};
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::{self, Reason, Start};
-use crate::run::{Tenure, Timing};
+use crate::run::{Supervision, Timing};
 use crate::setup::Setup;
 
 /// The pause between two tries of a check.
@@ -97,12 +97,12 @@ impl Target<'_> {
         if self.control.stop_signal().is_some() {
             return Err(interrupted("hactl stops"));
         }
-        let mut tenure = Tenure::new("rollout", turn.into_iter().cloned().collect(), self.timing);
+        let mut supervision = Supervision::new("rollout", turn.into_iter().cloned().collect(), self.timing);
         // Not every run has a turn, so none gets the variables of a grant.
-        tenure.environment.clear();
-        tenure.tell("HA_ROLLOUT", self.name);
-        tenure.tell("HA_ROLLOUT_VERSION", release.number);
-        tenure.tell("HA_ROLLOUT_VALUE", release.value.trim());
+        supervision.environment.clear();
+        supervision.set_env("HA_ROLLOUT", self.name);
+        supervision.set_env("HA_ROLLOUT_VERSION", release.number);
+        supervision.set_env("HA_ROLLOUT_VALUE", release.value.trim());
         let (output, theirs) = open_pipe()?;
         let errors = theirs.try_clone().map_err(Failure::own("open a pipe"))?;
         let start =
@@ -112,7 +112,7 @@ impl Target<'_> {
             let stop = async {
                 self.control.unless_stopped(tokio::time::sleep(self.timeout)).await;
             };
-            let ended = tenure.run(&self.daemon.guard, start, self.control, stop).await;
+            let ended = supervision.run(&self.daemon.guard, start, self.control, stop).await;
             has_ended.send_replace(true);
             ended
         };

@@ -10,7 +10,7 @@ use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe;
 
 use super::Unit;
-use super::tenure::Tenure;
+use super::supervision::Supervision;
 use crate::capture;
 use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
@@ -75,11 +75,11 @@ pub(super) fn complaint(unit: &Unit<'_>) -> &'static str {
 pub(super) async fn probe(
     unit: &Unit<'_>,
     line: &CommandLine,
-    tenure: &Tenure,
+    supervision: &Supervision,
     by: Instant,
     passed: impl FnOnce(),
 ) -> String {
-    let probe = Check { unit, line, told: &tenure.environment };
+    let probe = Check { unit, line, told: &supervision.environment };
     let (limit, pause) = (unit.options.probe_start, WHILE_STARTING.min(unit.options.check_every));
     let mut last = None;
     let success = probe.until_success(pause, |complaint| last = Some(complaint));

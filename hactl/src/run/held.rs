@@ -9,7 +9,7 @@ use ha::work_set::Slot;
 use ha::{Coordinator, Error, Grant, LossReason};
 
 use super::options::Options;
-use super::tenure::{Tenure, Timing};
+use super::supervision::{Supervision, Timing};
 use super::term::{End, Outcome};
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::Reason;
@@ -73,14 +73,14 @@ impl Held {
         Ok(Answer::Granted(Box::new(Self { run, thing })))
     }
 
-    pub(super) fn tenure(&self, timing: Timing) -> Tenure {
+    pub(super) fn supervision(&self, timing: Timing) -> Supervision {
         let (kind, mut grants) = self.thing.as_ref().map_or(("job", Vec::new()), Thing::grants);
         grants.extend(self.run.iter().map(Run::grant));
-        let mut tenure = Tenure::new(kind, grants, timing);
+        let mut supervision = Supervision::new(kind, grants, timing);
         match &self.thing {
-            Some(Thing::Slot(slot)) => tenure.tell("HA_SLOT", slot.ordinal()),
+            Some(Thing::Slot(slot)) => supervision.set_env("HA_SLOT", slot.ordinal()),
             Some(Thing::Leadership(leadership)) => {
-                tenure.tell("HA_PREDECESSOR", output::predecessor(leadership.predecessor()));
+                supervision.set_env("HA_PREDECESSOR", output::predecessor(leadership.predecessor()));
             }
             _ => {}
         }
@@ -90,10 +90,10 @@ impl Held {
                 Some(last) if last.finished.is_some() => Predecessor::Released { node: last.node.clone() },
                 Some(last) => Predecessor::Vanished { node: last.node.clone() },
             };
-            tenure.tell("HA_PREDECESSOR", output::predecessor(&before));
-            tenure.tell("HA_DUE", output::time(run.due().as_millis()));
+            supervision.set_env("HA_PREDECESSOR", output::predecessor(&before));
+            supervision.set_env("HA_DUE", output::time(run.due().as_millis()));
         }
-        tenure
+        supervision
     }
 
     /// The run of a job counts as cut short unless its command has finished or timed out.

@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::sync::{Mutex, watch};
 
 use super::Unit;
-use super::tenure::Tenure;
+use super::supervision::Supervision;
 use crate::command_line::CommandLine;
 use crate::daemon::until;
 use crate::guard::{Reason, Start};
@@ -50,14 +50,14 @@ impl FromStr for Hook {
 #[derive(Debug)]
 pub(super) struct Hooks<'a> {
     unit: &'a Unit<'a>,
-    tenure: &'a Tenure,
+    supervision: &'a Supervision,
     partition: Option<u32>,
     turn: Mutex<()>,
 }
 
 impl<'a> Hooks<'a> {
-    pub(super) fn new(unit: &'a Unit<'a>, tenure: &'a Tenure, partition: Option<u32>) -> Self {
-        Self { unit, tenure, partition, turn: Mutex::new(()) }
+    pub(super) fn new(unit: &'a Unit<'a>, supervision: &'a Supervision, partition: Option<u32>) -> Self {
+        Self { unit, supervision, partition, turn: Mutex::new(()) }
     }
 
     /// Reports `event` and runs its hooks. False if one of them fails.
@@ -65,23 +65,23 @@ impl<'a> Hooks<'a> {
         let _turn = self.turn.lock().await;
         let reason = reason.to_string();
         self.report(event, &reason);
-        let mut tenure = self.tenure.clone();
-        tenure.tell("HA_EVENT", event);
-        tenure.tell("HA_REASON", reason);
-        tenure.tell(
+        let mut supervision = self.supervision.clone();
+        supervision.set_env("HA_EVENT", event);
+        supervision.set_env("HA_REASON", reason);
+        supervision.set_env(
             "HA_REMAINING_MS",
-            tenure.grants.iter().map(Grant::remaining).min().unwrap_or_default().as_millis(),
+            supervision.grants.iter().map(Grant::remaining).min().unwrap_or_default().as_millis(),
         );
         // The hooks of the other events only tell, so they need no grant.
         if !matches!(event, Event::Granted | Event::Released) {
-            tenure.grants.clear();
+            supervision.grants.clear();
         }
         let mut all_succeeded = true;
         for hook in self.unit.options.on.iter().filter(|hook| hook.event == event) {
             let run = async {
                 let timeout = tokio::time::sleep(self.unit.options.hook_timeout);
                 let start = Start::background(&hook.command)?.with(&self.unit.options.setup);
-                tenure.run(&self.unit.daemon.guard, start, self.unit.control, timeout).await
+                supervision.run(&self.unit.daemon.guard, start, self.unit.control, timeout).await
             };
             let failure = match run.await {
                 Ok(ended) if ended.reason == Reason::Asked => "it was stopped; see --hook-timeout".to_owned(),
@@ -97,7 +97,7 @@ impl<'a> Hooks<'a> {
 
     /// Fires `suspect` and `recovered` until the term `is_over`. A slow hook skips states; the latest one wins.
     pub(super) async fn follow_standing(&self, is_over: &watch::Sender<bool>) {
-        let Some(grant) = self.tenure.grants.first() else { return };
+        let Some(grant) = self.supervision.grants.first() else { return };
         let mut was_suspect = false;
         while !*is_over.borrow() {
             match grant.standing() {
@@ -109,15 +109,15 @@ impl<'a> Hooks<'a> {
                     was_suspect = false;
                     self.fire(Event::Recovered, "").await;
                 }
-                _ => {
-                    drop(tokio::time::timeout(self.tenure.timing.tick(), until(is_over, |over| *over)).await)
-                }
+                _ => drop(
+                    tokio::time::timeout(self.supervision.timing.tick(), until(is_over, |over| *over)).await,
+                ),
             }
         }
     }
 
     fn report(&self, event: Event, reason: &str) {
-        let Some(grant) = self.tenure.grants.first() else { return };
+        let Some(grant) = self.supervision.grants.first() else { return };
         let (name, token) = (grant.name(), grant.token());
         let colon = if reason.is_empty() { "" } else { ": " };
         let part = self.partition.map(|number| format!("partition {number} of ")).unwrap_or_default();

@@ -7,7 +7,7 @@ mod hooks;
 mod options;
 mod partitions;
 mod placement;
-mod tenure;
+mod supervision;
 mod term;
 
 use std::time::Duration;
@@ -18,7 +18,7 @@ use ha::spi::Scope;
 use tokio::sync::watch;
 
 pub(crate) use options::{Options, Stopping, signal};
-pub(crate) use tenure::{Tenure, Timing};
+pub(crate) use supervision::{Supervision, Timing};
 
 use crate::clock::{self, Backoff};
 use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};
@@ -148,7 +148,8 @@ impl Unit<'_> {
                 None => return Ok(self.stopped(None)),
             };
             let began = clock::now();
-            let outcome = term::serve(self, &held.tenure(self.timing), None, &self.record.failures).await;
+            let outcome =
+                term::serve(self, &held.supervision(self.timing), None, &self.record.failures).await;
             held.release(&outcome).await;
             let Outcome { end, ended, .. } = outcome;
             if let Some(exit) = self.exit(&end, ended)? {

@@ -11,7 +11,7 @@ use ha::job::Schedule;
 use rustix::process::Signal;
 
 use super::hooks::Hook;
-use super::tenure::Timing;
+use super::supervision::Timing;
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
 use crate::guard::Addressee;

@@ -19,7 +19,7 @@ use ha::partition::{DrainPolicy, OwnedPartition, Ownership};
 use tokio::sync::Notify;
 
 use super::failures::Failures;
-use super::tenure::Tenure;
+use super::supervision::Supervision;
 use super::term::{self, End};
 use super::{Unit, placement};
 use crate::clock::{self, Backoff, Instant};
@@ -133,11 +133,12 @@ impl Owner<'_> {
         if self.while_owned(&owned, may_begin).await.is_none() {
             return Ok(());
         }
-        let mut tenure = Tenure::new("partition", vec![owned.grant()], self.unit.timing);
-        tenure.tell("HA_PARTITION", owned.id());
-        tenure.tell("HA_PARTITIONS", self.count);
+        let mut supervision = Supervision::new("partition", vec![owned.grant()], self.unit.timing);
+        supervision.set_env("HA_PARTITION", owned.id());
+        supervision.set_env("HA_PARTITIONS", self.count);
         let (began, partition) = (clock::now(), owned.partition());
-        let end = Box::pin(term::serve(self.unit, &tenure, Some(&partition), &history.failures)).await.end;
+        let end =
+            Box::pin(term::serve(self.unit, &supervision, Some(&partition), &history.failures)).await.end;
         self.term_has_ended.notify_one();
         if clock::now() > began + Backoff::LONGEST {
             history.backoff.borrow_mut().reset();

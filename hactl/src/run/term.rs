@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use super::failures::Failures;
 use super::hooks::{Event, Hooks};
-use super::tenure::Tenure;
+use super::supervision::Supervision;
 use super::{Unit, health};
 use crate::capture;
 use crate::clock::{self, Backoff, Instant};
@@ -68,7 +68,7 @@ pub(super) struct Outcome {
 #[derive(Debug)]
 struct Term<'a> {
     unit: &'a Unit<'a>,
-    tenure: &'a Tenure,
+    supervision: &'a Supervision,
     partition: Option<&'a Partition>,
     failures: &'a Failures,
     hooks: Hooks<'a>,
@@ -84,17 +84,17 @@ struct Term<'a> {
 
 pub(super) async fn serve(
     unit: &Unit<'_>,
-    tenure: &Tenure,
+    supervision: &Supervision,
     partition: Option<&Partition>,
     failures: &Failures,
 ) -> Outcome {
     let number = partition.map(Partition::id);
     let term = Term {
         unit,
-        tenure,
+        supervision,
         partition,
         failures,
-        hooks: Hooks::new(unit, tenure, number),
+        hooks: Hooks::new(unit, supervision, number),
         end: watch::Sender::new(None),
         passed_by: Cell::new(None),
         serves_since: Cell::new(None),
@@ -103,16 +103,17 @@ pub(super) async fn serve(
     term.set_serving(false);
     let is_over = watch::Sender::new(false);
     let work = async {
-        let addresses =
-            async { term.end(End::Failed(first(unit.addresses.iter().map(|it| it.hold(tenure))).await)) };
+        let addresses = async {
+            term.end(End::Failed(first(unit.addresses.iter().map(|it| it.hold(supervision))).await))
+        };
         let ended = beside(Box::pin(term.work()), async { tokio::join!(term.await_end(), addresses) }).await;
-        join_all(unit.addresses.iter().map(|address| address.give_up(tenure))).await;
+        join_all(unit.addresses.iter().map(|address| address.give_up(supervision))).await;
         is_over.send_replace(true);
         ended
     };
     let (ended, ()) = tokio::join!(work, term.hooks.follow_standing(&is_over));
     let end = term.end.borrow().clone().unwrap_or(End::Finished);
-    let is_orderly = !matches!(end, End::Lost(LossReason::Expired)) && tenure.reserved_until().is_some();
+    let is_orderly = !matches!(end, End::Lost(LossReason::Expired)) && supervision.reserved_until().is_some();
     term.hooks.fire(if is_orderly { Event::Released } else { Event::Lost }, &end).await;
     unit.record.entry.update(|task| _ = task.terms.remove(&number));
     let reason = match (&end, ended) {
@@ -186,11 +187,11 @@ impl Term<'_> {
         let limit = options.timeout.unwrap_or(Duration::MAX);
         self.end(tokio::select! {
             biased;
-            reason = self.tenure.lost() => End::Lost(reason),
+            reason = self.supervision.lost() => End::Lost(reason),
             () = self.unit.control.stopped_after(options.finish) => End::Stopped,
             () = until(&self.unit.is_ending, |is_ending| *is_ending) => End::Stopped,
             () = first(self.partition.map(Partition::revoked)) => End::Revoked,
-            () = self.tenure.late() => End::Lost(LossReason::Expired),
+            () = self.supervision.late() => End::Lost(LossReason::Expired),
             () = tokio::time::sleep(limit), if options.timeout.is_some() => End::Overdue(limit),
             () = until(&self.unit.is_healthy, |healthy| !healthy), if options.holds_something() => {
                 End::Unfit(health::complaint(self.unit).into())
@@ -257,7 +258,7 @@ impl Term<'_> {
                 self.passed_by.set(None);
                 self.start_serving();
             };
-            self.fail(health::probe(self.unit, probe, self.tenure, by, passed).await);
+            self.fail(health::probe(self.unit, probe, self.supervision, by, passed).await);
         };
         // What happens during the grace for a logger does not change how the command has ended.
         let has_finished = watch::Sender::new(false);
@@ -284,7 +285,7 @@ impl Term<'_> {
         self.unit.record.entry.update(|task| task.starts += 1);
         let has_ended = watch::Sender::new(false);
         let command = async {
-            let run = self.tenure.run_and_tell(guard, start, control, self.ended(), finished);
+            let run = self.supervision.run_and_notify(guard, start, control, self.ended(), finished);
             let ended = beside(run, probe).await;
             has_ended.send_replace(true);
             ended

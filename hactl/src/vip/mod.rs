@@ -28,7 +28,7 @@ use tokio::sync::watch;
 use crate::clock::{self, Instant};
 use crate::daemon::until;
 use crate::failure::{Cause, Failure, Result};
-use crate::run::Tenure;
+use crate::run::Supervision;
 use crate::systemd;
 use announce::Announcer;
 use kernel::Kernel;
@@ -233,23 +233,23 @@ impl Address {
     }
 
     /// Takes the address and keeps it. Returns only if that cannot be done.
-    pub(crate) async fn hold(&self, tenure: &Tenure) -> Failure {
+    pub(crate) async fn hold(&self, supervision: &Supervision) -> Failure {
         tokio::select! {
             biased;
-            failure = self.keep_recorded(tenure) => failure,
-            failure = self.keep_set(tenure) => failure,
+            failure = self.keep_recorded(supervision) => failure,
+            failure = self.keep_set(supervision) => failure,
         }
     }
 
     /// Removes the address, and then tells the successor so. If either fails, the successor waits.
-    pub(crate) async fn give_up(&self, tenure: &Tenure) {
+    pub(crate) async fn give_up(&self, supervision: &Supervision) {
         self.recorded_until.send_replace(None);
         if let Err(error) = self.remove() {
             return tracing::error!("{} stays until its lifetime expires: {error}", self.vip);
         }
         let delete = async {
             let entry = self.records.get(&self.vip.ip.to_string()).await?;
-            let Some(entry) = entry.filter(|entry| self.is_own(entry, tenure)) else { return Ok(()) };
+            let Some(entry) = entry.filter(|entry| self.is_own(entry, supervision)) else { return Ok(()) };
             let stamp = entry.stamp().clone();
             self.records.store().commit(Txn::new().unchanged(stamp.clone()).delete(stamp)).await.map(drop)
         };
@@ -266,24 +266,24 @@ impl Address {
         Ok(())
     }
 
-    async fn keep_recorded(&self, tenure: &Tenure) -> Failure {
+    async fn keep_recorded(&self, supervision: &Supervision) -> Failure {
         let mut own = None;
         loop {
-            if tenure.reserved_until() > *self.recorded_until.borrow() {
-                own = match self.record(tenure, own).await {
+            if supervision.reserved_until() > *self.recorded_until.borrow() {
+                own = match self.record(supervision, own).await {
                     Ok(stamp) => stamp,
                     Err(error) if error.is_transient() || error.kind() == ErrorKind::SessionLost => None,
                     Err(error) => return Failure::from(error).at(format_args!("cannot hold {}", self.vip)),
                 };
             }
-            tokio::time::sleep(tenure.timing.tick()).await;
+            tokio::time::sleep(supervision.timing.tick()).await;
         }
     }
 
     /// Records the present end of the grant, and returns the stamp. `None` if it has to be tried again.
     async fn record(
         &self,
-        tenure: &Tenure,
+        supervision: &Supervision,
         own: Option<Stamp>,
     ) -> std::result::Result<Option<Stamp>, ha::Error> {
         let name = self.vip.ip.to_string();
@@ -291,13 +291,13 @@ impl Address {
         if before.is_none()
             && let Some(entry) = self.records.get(&name).await?
         {
-            if !self.is_own(&entry, tenure) {
-                self.wait_out(&entry, tenure).await;
+            if !self.is_own(&entry, supervision) {
+                self.wait_out(&entry, supervision).await;
             }
             before = Some(entry.stamp().clone());
         }
         let (Some(until), Some(fence), Some(grant)) =
-            (tenure.reserved_until(), tenure.fence(), tenure.grants.first())
+            (supervision.reserved_until(), supervision.fence(), supervision.grants.first())
         else {
             return Ok(None);
         };
@@ -310,7 +310,7 @@ impl Address {
         };
         // A write that lands after all is found by the next attempt, and only makes a successor wait.
         let commit = self.records.store().commit(fence.guard(write));
-        let Ok(outcome) = tokio::time::timeout(tenure.timing.proven / 3, commit).await else {
+        let Ok(outcome) = tokio::time::timeout(supervision.timing.proven / 3, commit).await else {
             return Ok(None);
         };
         let committed = outcome?.committed();
@@ -322,10 +322,10 @@ impl Address {
     }
 
     /// Waits until the address of `entry` is surely gone from its host.
-    async fn wait_out(&self, entry: &Entry, tenure: &Tenure) {
+    async fn wait_out(&self, entry: &Entry, supervision: &Supervision) {
         let record: Option<Record> = serde_json::from_slice(entry.value()).ok();
         let lifetime =
-            record.as_ref().map_or(tenure.timing.proven, |it| Duration::from_millis(it.lifetime_ms));
+            record.as_ref().map_or(supervision.timing.proven, |it| Duration::from_millis(it.lifetime_ms));
         // The clocks of two hosts may differ in rate by 2 %.
         let gone = self.first_seen(entry) + lifetime + lifetime / 50;
         let left = gone.saturating_since(clock::now());
@@ -345,18 +345,18 @@ impl Address {
         seen.get_or_insert_with(|| (entry.stamp().clone(), clock::now())).1
     }
 
-    fn is_own(&self, entry: &Entry, tenure: &Tenure) -> bool {
-        let token = tenure.grants.first().map(ha::Grant::token);
+    fn is_own(&self, entry: &Entry, supervision: &Supervision) -> bool {
+        let token = supervision.grants.first().map(ha::Grant::token);
         serde_json::from_slice::<Record>(entry.value())
             .is_ok_and(|it| it.node == self.node && Some(it.token) == token)
     }
 
     /// Extends the lifetime, puts the address back when it is missing, and announces it.
-    async fn keep_set(&self, tenure: &Tenure) -> Failure {
+    async fn keep_set(&self, supervision: &Supervision) -> Failure {
         let mut recorded = self.recorded_until.subscribe();
         let (mut set_until, mut announced, mut next_announcement) = (None, 0, clock::never());
         loop {
-            let until = tenure.reserved_until().min(*recorded.borrow_and_update());
+            let until = supervision.reserved_until().min(*recorded.borrow_and_update());
             let link_is_back = self.link_is_back.take();
             match self.set(until, until != set_until || link_is_back) {
                 Ok(true) => (announced, next_announcement) = (0, clock::now()),
@@ -380,7 +380,7 @@ impl Address {
                 next_announcement = clock::now() + Duration::from_secs(ANNOUNCEMENTS[announced]);
                 announced = (announced + 1).min(ANNOUNCEMENTS.len() - 1);
             }
-            drop(tokio::time::timeout(tenure.timing.tick(), recorded.changed()).await);
+            drop(tokio::time::timeout(supervision.timing.tick(), recorded.changed()).await);
         }
     }
 

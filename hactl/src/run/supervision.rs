@@ -70,27 +70,27 @@ impl fmt::Display for Timing {
 
 /// Without grants it never ends.
 #[derive(Clone, Debug)]
-pub(crate) struct Tenure {
+pub(crate) struct Supervision {
     pub(crate) grants: Vec<Grant>,
     pub(crate) timing: Timing,
-    /// What commands are told.
+    /// The environment variables of commands.
     pub(crate) environment: Vec<(String, OsString)>,
 }
 
-impl Tenure {
+impl Supervision {
     /// The first grant gives name and token.
     pub(crate) fn new(kind: &str, grants: Vec<Grant>, timing: Timing) -> Self {
-        let mut tenure = Self { grants, timing, environment: Vec::new() };
-        if let (Some(grant), Some(fence)) = (tenure.grants.first().cloned(), tenure.fence()) {
-            tenure.tell("HA_KIND", kind);
-            tenure.tell("HA_NAME", grant.name());
-            tenure.tell("HA_TOKEN", grant.token());
-            tenure.tell("HA_FENCE", fence);
+        let mut supervision = Self { grants, timing, environment: Vec::new() };
+        if let (Some(grant), Some(fence)) = (supervision.grants.first().cloned(), supervision.fence()) {
+            supervision.set_env("HA_KIND", kind);
+            supervision.set_env("HA_NAME", grant.name());
+            supervision.set_env("HA_TOKEN", grant.token());
+            supervision.set_env("HA_FENCE", fence);
         }
-        tenure
+        supervision
     }
 
-    pub(crate) fn tell(&mut self, variable: &str, value: impl ToString) {
+    pub(crate) fn set_env(&mut self, variable: &str, value: impl ToString) {
         // A variable cannot hold a zero byte, but a name in the store can.
         self.environment.push((variable.to_owned(), value.to_string().replace('\0', "\\0").into()));
     }
@@ -139,12 +139,12 @@ impl Tenure {
         control: &Control,
         stop: impl Future<Output = ()>,
     ) -> Result<Ended> {
-        self.run_and_tell(guard, start, control, stop, || {}).await
+        self.run_and_notify(guard, start, control, stop, || {}).await
     }
 
     /// As [`run`](Self::run). Calls `finished` as soon as the command has ended by itself, while the
     /// rest of its process group may still run.
-    pub(super) async fn run_and_tell(
+    pub(super) async fn run_and_notify(
         &self,
         guard: &Guard,
         mut start: Start<'_>,
