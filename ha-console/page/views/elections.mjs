@@ -67,7 +67,7 @@ export function detail(name) {
       ]),
       card(
         "Candidates",
-        table(candidates, columns, { none: "No other node is a candidate.", key: ({ node }) => node, size: 15 }),
+        table(candidates, columns, { none: "No other candidates.", key: ({ node }) => node, size: 15 }),
         faint("in the order in which they try"),
       ),
       terms(election),

@@ -69,7 +69,7 @@ export function detail(name) {
       card("Last runs", runs(job)),
       card(
         "Candidates",
-        table(job.candidates, candidateColumns("job"), { none: "No other node is a candidate.", size: 15 }),
+        table(job.candidates, candidateColumns("job"), { none: "No other candidates.", size: 15 }),
       ),
     ];
     return {
