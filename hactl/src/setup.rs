@@ -97,8 +97,7 @@ impl Setup {
         if total > most { refuse("its arguments and variables", total, most) } else { Ok(()) }
     }
 
-    /// Checks the folder and the `program_paths` with the rights of the task's
-    /// user.
+    /// Checks the folder and the `program_paths` with the rights of the task's user.
     fn check_rights(&self, command: &CommandLine, program_paths: &[PathBuf]) -> Result<()> {
         let Some(identity) = self.identity() else { return Ok(()) };
         // The interpreter of a script has to read it.

@@ -199,7 +199,7 @@ class WorkSet(Handle[M]):
         start: Duration | datetime | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> bool:
-        """Replaces the item with the same id. Returns false if that item is running."""
+        """Adds an item, replacing any with the same id. Returns false if that one is running."""
         item = Item(id, payload, priority, start, headers or {})
         return bool(await self._call(self._set.replace(item._to_native())))
 
