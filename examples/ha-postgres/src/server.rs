@@ -154,11 +154,12 @@ impl Server {
     pub(crate) async fn initialize(&self) -> Result<()> {
         self.check_replaceable()?;
         self.clear_unfinished()?;
-        write(&self.path("password"), self.options.password.expose())?;
+        // Not `password`, which operators use for their own file in this folder.
+        write(&self.path("initdb.pwfile"), self.options.password.expose())?;
         let options =
-            ["-D", "data.new", "-U", SUPERUSER, "--pwfile=password", "-E", "UTF8", "--data-checksums"];
+            ["-D", "data.new", "-U", SUPERUSER, "--pwfile=initdb.pwfile", "-E", "UTF8", "--data-checksums"];
         self.call("initdb", &options).await?;
-        fs::remove_file(self.path("password"))?;
+        fs::remove_file(self.path("initdb.pwfile"))?;
         write(&self.path("data.new/pg_hba.conf"), CLIENTS)?;
         self.install()
     }
