@@ -74,7 +74,8 @@ impl Host {
             (concat!(env!("CARGO_MANIFEST_DIR"), "/deploy/three-boxes"), certificate);
         shell(&format!(
             "cp -r {files} {folder:?}; cd {folder:?}; cp {certificate:?} certificate.pem; cp {key:?} key.pem
-             sed -i \"s|/var/lib/platform|$PWD|; s|id = platform|id = 0|\" rsyncd.conf platform.toml
+             sed -i \"s|/var/lib/platform|$PWD|; s|id = platform|id = 0|\" rsyncd.conf
+             sed -i 's|/var/lib/platform/||' platform.toml
              mkdir postgres files; cp local.conf postgres; echo 'shared_buffers = 8MB' >>postgres/local.conf
              echo {SUPERUSER_PASSWORD} >postgres/password; chmod -R a+rX ."
         ));
