@@ -56,6 +56,7 @@
 //! * `tls`, `tls-ring`, `tls-own-provider`: the [TLS client](tls) of the backends, with `aws-lc-rs`,
 //!   with `ring`, or with the default provider that the service installs in `rustls`.
 //! * `tower`: a service of `tower` as the handler of a work-set.
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 // `docs/architecture.md` draws the layers of these modules. A module imports only lower layers.
 pub mod backend;

@@ -58,6 +58,7 @@
 //!
 //! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of
 //! your own gets its URLs by [`backend::register`].
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod backends;
 mod builder;

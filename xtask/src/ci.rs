@@ -1,4 +1,4 @@
-//! `cargo xtask ci`: the checks of each landing, and with `--full` those on every setup.
+//! `cargo xtask ci`: the checks of each merge, and with `--full` those on every setup.
 
 use crate::failure::Failure;
 use crate::full::{self, Mode};
@@ -7,8 +7,8 @@ use crate::stage::{self, Stage, Tier, Verdict};
 use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{
-    alerts, api, console, dependencies, docs, examples, hatk, javascript, kerberos, lints, model, package,
-    portability, python, quick, released, setup, sim, soak, tidy, wheel,
+    alerts, api, console, dependencies, docs, examples, hatk, javascript, kerberos, lints, manual, model,
+    package, portability, python, quick, released, setup, sim, soak, tidy, tls_choices, wheel, workflows,
 };
 
 const FIRST: &[Stage] = &[
@@ -39,6 +39,9 @@ const LAST: &[Stage] = &[
     Stage::new("wheel-git", |workspace, _| wheel::from_git(workspace)).only_in(Full),
     Stage::new("readme", |workspace, _| examples::run(workspace)).only_in(Full),
     Stage::new("package", |workspace, _| package::run(workspace).map(|()| Verdict::Passed)).only_in(Full),
+    Stage::new("tls-choices", |workspace, _| tls_choices::run(workspace)).only_in(Full),
+    Stage::new("manual", |workspace, _| manual::build(workspace).map(|()| Verdict::Passed)).only_in(Full),
+    Stage::new("workflows", |workspace, _| workflows::run(workspace)).only_in(Full),
     Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in(Full),
     Stage::new("api", |workspace, _| api::check_listing(workspace)).only_in(Full),
     Stage::new("semver", |workspace, _| api::check_semver(workspace)).only_in(Full),

@@ -7,18 +7,17 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::apt::{self, Apt, create_directory};
-use crate::command;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
+use crate::{command, manual};
 
 /// The beginnings of the names of the libraries in glibc and libgcc.
 const LIBRARIES: [&str; 7] =
     ["ld-linux", "libc.so", "libdl.so", "libgcc_s.so", "libm.so", "libpthread.so", "librt.so"];
 
 /// The files and folders of the repository that the package has, and where.
-const FILES: [(&str, &str); 7] = [
+const FILES: [(&str, &str); 6] = [
     ("hactl/README.md", "usr/share/doc/hactl/README.md"),
-    ("hactl/docs", "usr/share/doc/hactl/docs"),
     ("hactl/debian/hactl.toml", "usr/share/doc/hactl/examples/hactl.toml"),
     ("examples/deploy/stackstorm", "usr/share/doc/hactl/examples/stackstorm"),
     ("examples/deploy/congress", "usr/share/doc/hactl/examples/congress"),
@@ -34,7 +33,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
 
 /// Builds the package, and says where it is.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
-    let package = pack(workspace, &binary(workspace, arguments)?, 1, &workspace.target().join("deb"))?;
+    let package = pack_native(workspace, &binary(workspace, arguments)?, 1, &workspace.target().join("deb"))?;
     println!("\nbuilt {}", package.display());
     Ok(())
 }
@@ -47,7 +46,8 @@ pub(crate) fn soak(workspace: &Workspace, arguments: &[&str]) -> Result<(), Fail
     let binary = binary(workspace, arguments)?;
     // In a folder of their own, these packages are not taken for the one to hand out.
     let folder = workspace.target().join("deb/soak");
-    let packages = [pack(workspace, &binary, 1, &folder)?, pack(workspace, &binary, 2, &folder)?];
+    let packages =
+        [pack_native(workspace, &binary, 1, &folder)?, pack_native(workspace, &binary, 2, &folder)?];
     let mut soak = Command::new("sh");
     soak.arg(workspace.root().join("xtask/deb/soak.sh")).arg(debian(workspace)?).args(packages);
     command::run(&mut soak)
@@ -69,22 +69,53 @@ fn binary(workspace: &Workspace, arguments: &[&str]) -> Result<PathBuf, Failure>
     messages.lines().rev().find_map(executable).ok_or_else(|| Failure::new("cargo has built no hactl"))
 }
 
-fn pack(workspace: &Workspace, binary: &Path, revision: u32, folder: &Path) -> Result<PathBuf, Failure> {
-    let source = workspace.root().join("hactl/debian");
-    let version = command::capture(Command::new(binary).arg("--version"))?;
-    let version = debian_version(&version, revision);
+fn pack_native(
+    workspace: &Workspace,
+    program: &Path,
+    revision: u32,
+    folder: &Path,
+) -> Result<PathBuf, Failure> {
     let architecture = command::capture(Command::new("dpkg").arg("--print-architecture"))?;
-    let headers = command::capture(Command::new("objdump").env("LC_ALL", "C").arg("-p").arg(binary))?;
+    pack(
+        workspace,
+        &Contents { program, native: program, architecture: architecture.trim() },
+        revision,
+        folder,
+    )
+}
+
+/// The program of a package.
+#[derive(Debug)]
+pub(crate) struct Contents<'a> {
+    pub(crate) program: &'a Path,
+    /// The same program for this machine.
+    pub(crate) native: &'a Path,
+    /// Debian's name for the processor of `program`.
+    pub(crate) architecture: &'a str,
+}
+
+/// Builds the package in `folder`, and leaves its files in `folder/tree`.
+pub(crate) fn pack(
+    workspace: &Workspace,
+    contents: &Contents<'_>,
+    revision: u32,
+    folder: &Path,
+) -> Result<PathBuf, Failure> {
+    let (source, architecture) = (workspace.root().join("hactl/debian"), contents.architecture);
+    let version = command::capture(Command::new(contents.native).arg("--version"))?;
+    let version = debian_version(&version, revision);
+    let headers =
+        command::capture(Command::new("objdump").env("LC_ALL", "C").arg("-p").arg(contents.program))?;
     let depends = dependencies(&headers)?;
 
     let tree = folder.join("tree");
     remove(&tree)?;
-    fill(workspace, binary, &tree)?;
+    fill(workspace, contents, &tree)?;
     let size = command::capture(Command::new("du").args(["-sk", "--apparent-size"]).arg(&tree))?;
     let maintainer = std::env::var("DEB_MAINTAINER").unwrap_or_else(|_| "hactl <hactl@localhost>".into());
     let fields = [
         ("@VERSION@", version.as_str()),
-        ("@ARCHITECTURE@", architecture.trim()),
+        ("@ARCHITECTURE@", architecture),
         ("@MAINTAINER@", &maintainer),
         ("@SIZE@", size.split_whitespace().next().unwrap_or_default()),
         ("@DEPENDS@", &depends),
@@ -100,7 +131,7 @@ fn pack(workspace: &Workspace, binary: &Path, revision: u32, folder: &Path) -> R
     install.args(["postinst", "prerm", "postrm"].map(|script| source.join(script))).arg(tree.join("DEBIAN"));
     command::run(&mut install)?;
 
-    let package = folder.join(format!("hactl_{version}_{}.deb", architecture.trim()));
+    let package = folder.join(format!("hactl_{version}_{architecture}.deb"));
     // Each release of dpkg reads gzip.
     command::run(
         Command::new("dpkg-deb").args(["--root-owner-group", "-Zgzip", "--build"]).args([&tree, &package]),
@@ -109,11 +140,15 @@ fn pack(workspace: &Workspace, binary: &Path, revision: u32, folder: &Path) -> R
 }
 
 /// Writes the files that the package installs.
-fn fill(workspace: &Workspace, binary: &Path, tree: &Path) -> Result<(), Failure> {
+fn fill(workspace: &Workspace, contents: &Contents<'_>, tree: &Path) -> Result<(), Failure> {
+    let (binary, mut install) = (contents.native, Command::new("install"));
     for folder in ["etc/hactl", "usr/bin", "usr/share/doc/hactl/examples"] {
         create_directory(&tree.join(folder))?;
     }
-    command::run(Command::new("install").arg("--strip").arg(binary).arg(tree.join("usr/bin/hactl")))?;
+    // `strip` knows only the programs of this machine.
+    install.args((contents.program == binary).then_some("--strip"));
+    command::run(install.arg(contents.program).arg(tree.join("usr/bin/hactl")))?;
+    manual::copy_pages(workspace, &tree.join("usr/share/doc/hactl/docs"))?;
     for (from, to) in FILES {
         command::run(Command::new("cp").arg("-R").arg(workspace.root().join(from)).arg(tree.join(to)))?;
     }
@@ -183,7 +218,7 @@ fn write(path: &Path, text: &str) -> Result<(), Failure> {
     fs::write(path, text).map_err(Failure::because(format!("write {}", path.display())))
 }
 
-fn remove(folder: &Path) -> Result<(), Failure> {
+pub(crate) fn remove(folder: &Path) -> Result<(), Failure> {
     if !folder.exists() {
         return Ok(());
     }

@@ -21,6 +21,7 @@ mod conda;
 mod console;
 mod deb;
 mod dependencies;
+mod dist;
 mod docs;
 mod examples;
 mod executables;
@@ -33,6 +34,8 @@ mod kerberos;
 mod licences;
 mod lints;
 mod manifest;
+mod manual;
+mod markdown;
 mod model;
 mod outcome;
 mod package;
@@ -51,9 +54,11 @@ mod stage;
 mod suite;
 mod table;
 mod tidy;
+mod tls_choices;
 mod transport;
 mod verify;
 mod wheel;
+mod workflows;
 mod workspace;
 
 const HELP: &str = "\
@@ -65,7 +70,7 @@ cargo xtask <command>
                       before each commit: the lints and the tests that the changed files can break
   verify stage ..     some of these checks, whole
   ci [--skip stage] [stage ..]
-                      before each landing: test, lints, docs, fuzzing, simulation, and the whole suite and
+                      before each merge: test, lints, docs, fuzzing, simulation, and the whole suite and
                       the faults on one setup of each backend
   ci --full [--again | --table] [part ..]
                       all of that on every setup, and the programs of earlier releases, in parts of at most
@@ -73,7 +78,7 @@ cargo xtask <command>
                       --again; --table only shows what has run. `etcd` chooses all parts called `etcd-…`
   api                 writes docs/public-api.txt, with cargo-public-api
   fetch tool ..       unpacks servers below target/tools, such as etcd, redis-server or zookeeper
-  fix                 applies what clippy and rustfmt can mend by themselves
+  fix                 applies the automatic fixes of clippy and rustfmt
   bench [--check] [name [part ..]]
                       measures all, or one such as `fleet`, `redis`, `python` or `console`; with --check, a missed target is a failure
   bench [--check] peers [store ..] [part ..]
@@ -81,7 +86,7 @@ cargo xtask <command>
                       Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill
   bench peers python  only the workers of hatk, beside Dramatiq, Celery and arq
   bench python outages
-                      the table of outages of ha-python/from-tooz.md
+                      the table of outages of docs/guides/migrating.md
   bench peers report  writes the tables and the chart of docs/performance.md from the last three runs
   package             packs the crates, and runs the program of the README from the packages alone
   deb [--profile name | --binary file]
@@ -92,7 +97,12 @@ cargo xtask <command>
   soak burst          asks for 50,000 locks in one instant, on each backend
   soak crowd          looks at 10,000 locks with 50 waiters each, in bounded memory
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
-  release             what must pass before a release, beside ci: audit, package, soak deb, soak upgrade, soak fuzz
+  manual              builds the manual in docs/ with mdBook, below target/manual
+  dist [processor ..] builds the wheel, the source package, and the archive and Debian package of hactl below
+                      target/dist/packages, for x86_64 and aarch64, and tries them on glibc 2.28; needs micromamba
+  release [--plan | --publish]
+                      what must pass before a release, beside ci: audit, manual, package, dist, soak deb,
+                      soak upgrade, soak fuzz. --plan only checks that a release may start; --publish releases
   soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
   soak upgrade [workers] [release ..] [store ..]
                       runs the platform and hactl beside those of earlier releases, such as a4be32a, on
@@ -132,7 +142,9 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         ["package"] => package::run(&Workspace::load()?),
         ["deb", arguments @ ..] => deb::run(&Workspace::load()?, arguments),
         ["audit", arguments @ ..] => release::audit(&Workspace::load()?, arguments),
-        ["release"] => release::run(&Workspace::load()?),
+        ["dist", names @ ..] => dist::run(&Workspace::load()?, names).map(drop),
+        ["manual"] => manual::build(&Workspace::load()?),
+        ["release", arguments @ ..] => release::run(&Workspace::load()?, arguments),
         ["soak", "broker"] => broker::soak(&Workspace::load()?),
         ["soak", "deb", arguments @ ..] => deb::soak(&Workspace::load()?, arguments),
         ["soak", "fuzz"] => soak::fuzz(&Workspace::load()?, soak::FUZZ_SECONDS),

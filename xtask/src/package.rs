@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use crate::command;
 use crate::failure::Failure;
-use crate::manifest::Manifest;
 use crate::workspace::Workspace;
 
 /// The program of the README, as a package beside the unpacked ones.
@@ -60,8 +59,7 @@ impl Drop for Folder {
 
 /// Unpacks each package into a folder of its own name, and returns the names.
 fn unpack(workspace: &Workspace, folder: &Path) -> Result<Vec<String>, Failure> {
-    let root = Manifest::parse(&read(&workspace.root().join("Cargo.toml"))?);
-    let version = root.strings("workspace.package", "version").concat();
+    let version = workspace.setting("version")?;
     let published = workspace.packages()?.iter().filter(|it| it.is_published);
     let names: Vec<String> = published.map(|it| it.name.clone()).collect();
     for name in &names {

@@ -105,6 +105,18 @@ pub(crate) fn is_test_code(inside: &Path) -> bool {
     inside.with_extension("").iter().any(|part| part == "tests" || part.to_string_lossy().ends_with("_test"))
 }
 
+/// The names of the published packages, each after its dependencies.
+pub(crate) fn in_order_of_publishing(packages: &[Package]) -> Vec<&str> {
+    let (mut order, mut rest) = (Vec::new(), Vec::from_iter(packages.iter().filter(|it| it.is_published)));
+    let waits = |package: &Package, rest: &[&Package]| {
+        rest.iter().any(|other| package.dependencies.contains(&other.name))
+    };
+    while let Some(next) = rest.iter().position(|package| !waits(package, &rest)) {
+        order.push(rest.remove(next).name.as_str());
+    }
+    order
+}
+
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::failure::Failure;
-use crate::manifest::Manifest;
 use crate::stage::Verdict;
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{command, conda, setup};
@@ -23,9 +22,7 @@ const PORTABLE: [&str; 2] = [
 
 /// Builds all libraries and programs, with each feature that needs no further tool.
 pub(crate) fn oldest_rust(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let manifest = std::fs::read_to_string(workspace.root().join("Cargo.toml"));
-    let manifest = Manifest::parse(&manifest.map_err(Failure::because("read Cargo.toml"))?);
-    let version = manifest.strings("workspace.package", "rust-version").concat();
+    let version = workspace.setting("rust-version")?;
     let Some(rust) = conda::environment(workspace, "rust-oldest", &[format!("rust={version}")])? else {
         return without_micromamba();
     };

@@ -329,6 +329,11 @@ pub(crate) fn promtool(workspace: &Workspace) -> Result<PathBuf, Failure> {
     Tool::named("promtool")?.find_or_unpack(workspace)
 }
 
+/// Finds or unpacks a server or one of its tools.
+pub(crate) fn tool(workspace: &Workspace, name: &str) -> Result<PathBuf, Failure> {
+    Tool::named(name)?.find_or_unpack(workspace)
+}
+
 pub(crate) fn nginx(workspace: &Workspace) -> Result<PathBuf, Failure> {
     Tool::named("nginx")?.find_or_unpack(workspace)
 }

@@ -109,6 +109,7 @@ pub(crate) const SUITES: &[Suite] = &[
             alone("short"),
             alone("work_sets"),
             short("take_overs"),
+            Run { threads: Some("16"), ..all("manual_samples") },
         ]],
     ),
     suite("console-server", &[&[all("ha_console")]]),

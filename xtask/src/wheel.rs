@@ -10,7 +10,7 @@ use crate::python::Environment;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
 
-const MATURIN: &str = "maturin==1.17.0";
+pub(crate) const MATURIN: &str = "maturin==1.17.0";
 
 /// Builds one wheel for release, and installs it on each Python.
 pub(crate) fn from_wheel(workspace: &Workspace) -> Result<Verdict, Failure> {
@@ -44,7 +44,11 @@ pub(crate) fn from_git(workspace: &Workspace) -> Result<Verdict, Failure> {
     run_first_program(workspace, &environment, &outside.0).map(|()| Verdict::Passed)
 }
 
-fn run_first_program(workspace: &Workspace, environment: &Environment, folder: &Path) -> Result<(), Failure> {
+pub(crate) fn run_first_program(
+    workspace: &Workspace,
+    environment: &Environment,
+    folder: &Path,
+) -> Result<(), Failure> {
     let readme = workspace.root().join(FOLDER).join("README.md");
     let readme = fs::read_to_string(readme).map_err(Failure::because("read the README"))?;
     let program = readme.split("```python\n").nth(1).and_then(|rest| rest.split("```").next());

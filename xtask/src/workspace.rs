@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 
 use crate::command;
 use crate::failure::Failure;
+use crate::manifest::Manifest;
 use crate::packages::{Kind, Package, Program};
 
 /// The workspace that xtask was started in.
@@ -35,6 +36,13 @@ impl Workspace {
             Some(directory) => self.root.join(directory),
             None => self.root.join("target"),
         }
+    }
+
+    /// A text of the table `[workspace.package]`, such as `version`. It is empty if it is not set.
+    pub(crate) fn setting(&self, key: &str) -> Result<String, Failure> {
+        let text =
+            fs::read_to_string(self.root.join("Cargo.toml")).map_err(Failure::because("read Cargo.toml"))?;
+        Ok(Manifest::parse(&text).strings("workspace.package", key).concat())
     }
 
     /// `cargo` in the root of the workspace.

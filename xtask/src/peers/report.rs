@@ -62,26 +62,15 @@ fn speed(results: &Results) -> Result<String, Failure> {
             let mut own = Some([row.store.to_owned(), with_spread(&row.ours, 1.0)]);
             for peer in &row.peers {
                 let ratios = row.ours.ratios_to(peer);
-                let target =
-                    peer.target.as_deref().map(|target| verdict(target, &ratios)).unwrap_or_default();
                 let ratios = ratios.into_iter().map(rounded).collect::<Vec<_>>().join(", ");
                 let (work, [store, ours]) =
                     (heading.take().unwrap_or_default(), own.take().unwrap_or_default());
                 let (name, theirs) = (&peer.library, with_spread(peer, 1.0));
-                lines.push(format!("{work} | {store} | {ours} | {name} | {theirs} | {ratios} | {target}"));
+                lines.push(format!("{work} | {store} | {ours} | {name} | {theirs} | {ratios}"));
             }
         }
     }
-    Ok(table("work | store | this toolkit | peer | its figure | our ratio in each run | target", &lines))
-}
-
-fn verdict(target: &str, ratios: &[f64]) -> String {
-    let shown = target.replace("<=", "≤").replace(">=", "≥");
-    if ratios.iter().all(|ratio| bench::meets(*ratio, target)) {
-        shown
-    } else {
-        format!("{shown}, **missed**")
-    }
+    Ok(table("work | store | this toolkit | peer | its figure | our ratio in each run", &lines))
 }
 
 fn takeover(results: &Results) -> Result<String, Failure> {

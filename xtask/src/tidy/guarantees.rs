@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::{Problem, Tree};
 
-const GUIDE: &str = "ha-core/src/guide/guarantees.md";
+const GUIDE: &str = "docs/reference/guarantees.md";
 const CASES: &str = "tests/src/cases/";
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {

@@ -4,7 +4,7 @@ use super::{File, Problem, Tree};
 use crate::manifest::Manifest;
 
 /// Decided once for all packages.
-const INHERITED: &[&str] = &["version", "edition", "rust-version", "license", "keywords", "categories"];
+const INHERITED: &[&str] = &["version", "edition", "rust-version", "license", "repository", "categories"];
 
 /// The libraries that a benchmark compares with stay out of the lock file. It lints this package.
 const PEERS: &str = "ha-toolkit/benches/peers/libraries/rust/Cargo.toml";
@@ -71,7 +71,7 @@ mod tests {
 
     const ROOT: &str = "[workspace]\nmembers = [\"ha-core\", \"ha-backend-*\"]\n";
     const GOOD: &str = "[package]\nname = \"x\"\nversion.workspace = true\nedition.workspace = true\n\
-        rust-version.workspace = true\nlicense = { workspace = true }\nkeywords.workspace = true\ncategories.workspace = true\n[lints]\nworkspace = true\n";
+        rust-version.workspace = true\nlicense = { workspace = true }\nrepository.workspace = true\ncategories.workspace = true\n[lints]\nworkspace = true\n";
 
     fn messages(files: &[(&str, &str)]) -> Vec<String> {
         check(&Tree::of(files)).iter().map(ToString::to_string).collect()

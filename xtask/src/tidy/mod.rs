@@ -4,14 +4,16 @@
 
 use std::fmt;
 use std::fs;
+use std::path::PathBuf;
 
 use crate::failure::Failure;
 use crate::stage::Verdict;
 use crate::tidy::source::Source;
 use crate::workspace::Workspace;
 
-mod floors;
 mod guarantees;
+mod layers;
+mod links;
 mod lint_exceptions;
 mod logging;
 mod machine_names;
@@ -25,13 +27,14 @@ type Check = fn(&Tree) -> Vec<Problem>;
 
 const CHECKS: &[(&str, Check)] = &[
     ("manifests", manifests::check),
-    ("floors", floors::check),
+    ("layers", layers::check),
     ("select order", select_order::check),
     ("logging", logging::check),
     ("lint exceptions", lint_exceptions::check),
     ("unfinished work", unfinished::check),
     ("machine names", machine_names::check),
     ("guarantees", guarantees::check),
+    ("links", links::check),
     ("docs of the contract", spi_docs::check),
 ];
 
@@ -58,6 +61,8 @@ const RELEASED: &str = "ha-toolkit/tests/released/";
 #[derive(Debug)]
 struct Tree {
     files: Vec<File>,
+    /// The paths of all files, also of those that are not text.
+    paths: Vec<PathBuf>,
 }
 
 #[derive(Debug)]
@@ -80,7 +85,7 @@ impl Tree {
                 files.push(File::new(path.to_string_lossy().into_owned(), text));
             }
         }
-        Ok(Self { files })
+        Ok(Self { files, paths: workspace.files()? })
     }
 
     #[cfg(test)]
@@ -90,7 +95,13 @@ impl Tree {
                 .iter()
                 .map(|(path, text)| File::new((*path).to_owned(), (*text).to_owned()))
                 .collect(),
+            paths: files.iter().map(|(path, _)| path.into()).collect(),
         }
+    }
+
+    /// Whether `path` is a file or a folder.
+    fn has(&self, path: &str) -> bool {
+        self.paths.iter().any(|file| file.starts_with(path))
     }
 
     fn file(&self, path: &str) -> Option<&File> {

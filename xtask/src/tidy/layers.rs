@@ -8,9 +8,9 @@ use super::{Problem, Tree};
 
 const CORE: &str = "ha-core/src/";
 
-/// The floors from the bottom. A module may import only those that stand before it, also on its own
-/// floor. So there is no circle.
-const FLOORS: &[(&str, &str)] = &[
+/// The layers from the bottom. A module may import only those that stand before it, also on its own
+/// layer. So there is no circle.
+const LAYERS: &[(&str, &str)] = &[
     ("ground", "sync contain log defects visible time lineage error setting token names note json codec"),
     ("ground", "gate url tls runtime"),
     ("contract", "spi fence view"),
@@ -23,10 +23,10 @@ const FLOORS: &[(&str, &str)] = &[
     ("tests", "testing"),
 ];
 
-/// The height of `module` among all modules, and its floor.
+/// The height of `module` among all modules, and its layer.
 fn find(module: &str) -> Option<(usize, &'static str)> {
-    let modules = FLOORS.iter().flat_map(|(floor, names)| names.split(' ').map(move |name| (name, *floor)));
-    modules.enumerate().find_map(|(height, (name, floor))| (name == module).then_some((height, floor)))
+    let modules = LAYERS.iter().flat_map(|(layer, names)| names.split(' ').map(move |name| (name, *layer)));
+    modules.enumerate().find_map(|(height, (name, layer))| (name == module).then_some((height, layer)))
 }
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
@@ -38,16 +38,16 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
             continue;
         }
         let module = segments[0];
-        let Some((height, floor)) = find(module) else {
+        let Some((height, layer)) = find(module) else {
             problems
-                .push(file.problem_as_a_whole(format!("`{module}` is on no floor; add it in {}", file!())));
+                .push(file.problem_as_a_whole(format!("`{module}` is on no layer; add it in {}", file!())));
             continue;
         };
         for (line, target) in imports(source, segments.len()) {
             let message = match find(target) {
                 Some((other, _)) if other <= height => continue,
                 Some((_, above)) => format!(
-                    "`{module}` ({floor}) imports `{target}` ({above}), which stands above it; \
+                    "`{module}` ({layer}) imports `{target}` ({above}), which stands above it; \
                      move what both need down"
                 ),
                 // An exported macro has no other path.
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn two_modules_of_one_floor_cannot_import_each_other() {
+    fn two_modules_of_one_layer_cannot_import_each_other() {
         assert!(problems("partition/mod.rs", "use crate::group::Group;").is_empty());
         assert_eq!(problems("group/mod.rs", "use crate::partition::Partitions;").len(), 1);
     }
@@ -142,8 +142,8 @@ mod tests {
     }
 
     #[test]
-    fn a_new_module_has_to_name_its_floor() {
-        assert!(problems("queue.rs", "")[0].contains("`queue` is on no floor"));
+    fn a_new_module_has_to_name_its_layer() {
+        assert!(problems("queue.rs", "")[0].contains("`queue` is on no layer"));
     }
 
     #[test]

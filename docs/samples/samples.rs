@@ -1,0 +1,72 @@
+//! Runs the Rust samples of the manual, each on an empty store. `build.rs` extracts them.
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
+use std::process::{ExitCode, Termination};
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
+use tokio::process::Command;
+use tokio::runtime::Runtime;
+use tokio::time::{sleep, timeout};
+
+#[expect(
+    dead_code,
+    unused_variables,
+    clippy::print_stdout,
+    reason = "a sample shows one thing, and prints it"
+)]
+mod pages {
+    include!(concat!(env!("OUT_DIR"), "/samples.rs"));
+}
+
+type Ended = Result<(), Box<dyn std::error::Error + Send + Sync>>;
+
+/// Set in the process that is the program of a sample.
+const IS_SAMPLE: &str = "HA_TEST_SAMPLE";
+/// A sample that runs for this long without an error is a service, and has passed.
+const SERVES: Duration = Duration::from_secs(2);
+const LONG: Duration = Duration::from_secs(60);
+
+fn run_fragment<F: Future<Output = Ended>>(sample: impl FnOnce(ha::Coordinator) -> F) {
+    let folder = tempfile::tempdir().unwrap();
+    Runtime::new().unwrap().block_on(async {
+        let node = ha::builder().node("node-1").connect(&url(&folder)).await.unwrap();
+        timeout(SERVES, Box::pin(sample(node))).await.unwrap_or(Ok(())).unwrap();
+    });
+}
+
+/// Starts the test of `module` again as a process, which calls `main`. A service has to stop at
+/// SIGTERM.
+fn run_program<T: Termination>(module: &str, main: fn() -> T) {
+    if std::env::var_os(IS_SAMPLE).is_some() {
+        return assert_eq!(main().report(), ExitCode::SUCCESS);
+    }
+    let (folder, mut program) =
+        (tempfile::tempdir().unwrap(), Command::new(std::env::current_exe().unwrap()));
+    program.args(["--exact", &format!("{}::runs", module.split_once("::").unwrap().1)]).current_dir(&folder);
+    program.env(IS_SAMPLE, "1").env("HA_URL", url(&folder)).env("HA_NODE", "node-1");
+    program.stdout(std::process::Stdio::piped()).kill_on_drop(true);
+    Runtime::new().unwrap().block_on(async {
+        let mut process = program.spawn().unwrap();
+        let serves = async {
+            // The store appears when the program connects, shortly before it handles signals.
+            while !folder.path().join("ha.db").exists() {
+                sleep(Duration::from_millis(50)).await;
+            }
+            sleep(SERVES).await;
+        };
+        tokio::select! {
+            _ = process.wait() => {}
+            _ = timeout(LONG, serves) => {
+                kill_process(Pid::from_raw(process.id().unwrap().cast_signed()).unwrap(), Signal::TERM).unwrap();
+            }
+        }
+        let output = timeout(LONG, process.wait_with_output()).await.unwrap().unwrap();
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && said.contains("1 passed"), "{}: {said}", output.status);
+    });
+}
+
+fn url(folder: &tempfile::TempDir) -> String {
+    format!("local://{}/ha.db", folder.path().display())
+}

@@ -1,0 +1,96 @@
+//! `cargo xtask manual`: builds the manual in `docs` with mdBook.
+
+use std::fs;
+use std::path::Path;
+
+use crate::apt::create_directory;
+use crate::failure::Failure;
+use crate::workspace::Workspace;
+use crate::{command, conda, deb, markdown};
+
+const MDBOOK: &str = "0.5.2";
+
+pub(crate) fn build(workspace: &Workspace) -> Result<(), Failure> {
+    let (mut mdbook, folder) =
+        (conda::program(workspace, "mdbook", MDBOOK)?, workspace.target().join("manual"));
+    deb::remove(&folder)?;
+    copy_pages(workspace, &folder.join("src"))?;
+    let settings = fs::copy(workspace.root().join("docs/book.toml"), folder.join("book.toml"));
+    settings.map_err(Failure::because("copy book.toml"))?;
+    // mdBook renders a `README.md` as `index.html`, but does not correct the links to it.
+    for page in pages(workspace)?.iter().filter(|page| page.ends_with(".md") && !page.ends_with("SUMMARY.md"))
+    {
+        let path = folder.join("src").join(page);
+        let text = fs::read_to_string(&path).map_err(Failure::because(format!("read {page}")))?;
+        let is_index = |link: &&str| link.contains("README.md") && !link.contains("://");
+        let links = markdown::links(&text).into_iter().map(|(_, link)| link).filter(is_index);
+        let text = links
+            .fold(text.clone(), |text, link| with_link(&text, link, &link.replace("README.md", "index.md")));
+        fs::write(&path, text).map_err(Failure::because(format!("write {page}")))?;
+    }
+    command::run(mdbook.arg("build").arg(&folder))?;
+    println!("the manual is {}", folder.join("book/index.html").display());
+    Ok(())
+}
+
+/// Copies the pages and the pictures of the manual into `folder`.
+pub(crate) fn copy_pages(workspace: &Workspace, folder: &Path) -> Result<(), Failure> {
+    let repository = workspace.setting("repository")?;
+    for page in pages(workspace)? {
+        let (source, copy) = (format!("docs/{page}"), folder.join(&page));
+        let mut content =
+            fs::read(workspace.root().join(&source)).map_err(Failure::because(format!("read {source}")))?;
+        if page.ends_with(".md") {
+            content = standalone(&source, &String::from_utf8_lossy(&content), &repository).into_bytes();
+        }
+        create_directory(&copy.with_file_name(""))?;
+        fs::write(&copy, content).map_err(Failure::because(format!("write {}", copy.display())))?;
+    }
+    Ok(())
+}
+
+/// The files of the manual, relative to `docs`.
+fn pages(workspace: &Workspace) -> Result<Vec<String>, Failure> {
+    let files = workspace.files()?;
+    let inside = files.iter().filter_map(|file| file.to_str()?.strip_prefix("docs/"));
+    Ok(inside
+        .filter(|file| !file.starts_with("samples/") && *file != "book.toml")
+        .map(str::to_owned)
+        .collect())
+}
+
+/// Points the links that leave the manual at the repository. While that has no address, they become
+/// plain text with the path.
+fn standalone(page: &str, text: &str, repository: &str) -> String {
+    let mut result = text.to_owned();
+    for (_, link) in markdown::links(text) {
+        let leaves = |(path, _): &(String, _)| !path.starts_with("docs/") || path.starts_with("docs/samples");
+        let Some((path, anchor)) = markdown::resolve(page, link).filter(leaves) else { continue };
+        let anchor = anchor.map(|anchor| format!("#{anchor}")).unwrap_or_default();
+        if !repository.is_empty() {
+            result = with_link(&result, link, &format!("{repository}/blob/HEAD/{path}{anchor}"));
+        } else if let Some((start, rest)) = result.split_once(&format!("]({link})"))
+            && let Some((before, title)) = start.rsplit_once('[')
+        {
+            result = format!("{before}{title} (`{path}`){rest}");
+        }
+    }
+    result
+}
+
+fn with_link(text: &str, old: &str, new: &str) -> String {
+    text.replace(&format!("]({old})"), &format!("]({new})"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_that_leaves_the_manual_leads_to_the_repository_or_names_its_file() {
+        let text = "[a](../b.md) and [the code](../../src/c.rs#d)";
+        let linked = "[a](../b.md) and [the code](https://example.org/r/blob/HEAD/src/c.rs#d)";
+        assert_eq!(standalone("docs/guides/x.md", text, "https://example.org/r"), linked);
+        assert_eq!(standalone("docs/guides/x.md", text, ""), "[a](../b.md) and the code (`src/c.rs`)");
+    }
+}

@@ -1,0 +1,132 @@
+//! Builds a service with each choice of TLS, and lets it take a lock on Redis with and without TLS.
+//!
+//! The tests of the workspace cannot show this, because cargo unites the features of its members.
+
+use std::fs;
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use crate::apt::create_directory;
+use crate::failure::Failure;
+use crate::stage::Verdict;
+use crate::workspace::Workspace;
+use crate::{command, setup};
+
+const PROGRAM: &str = r#"
+#[tokio::main]
+async fn main() -> Result<(), ha::Error> {
+    #[cfg(feature = "own")]
+    if std::env::var_os("NO_PROVIDER").is_none() {
+        rustls::crypto::ring::default_provider().install_default().unwrap();
+    }
+    let node = ha::Config::from_env()?.connect().await?;
+    node.mutex("m")?.acquire().await?.release().await
+}
+"#;
+
+/// Each feature of the service, and the crates that its build must not have.
+const CHOICES: [(&str, &[&str]); 3] =
+    [("none", &["rustls", "ring", "aws-lc-sys", "cc"]), ("ring", &["aws-lc-sys"]), ("own", &["aws-lc-sys"])];
+
+pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
+    let folder = workspace.target().join("tls-choices");
+    write_service(workspace, &folder).map_err(Failure::because("write the service"))?;
+    let redis = Redis::start(workspace, &folder)?;
+    let plain = format!("redis://127.0.0.1:{}?first_use=grant", redis.ports[0]);
+    let encrypted = format!("rediss://127.0.0.1:{}?first_use=grant&ca=certificate.pem", redis.ports[1]);
+    let service = |url: &str| {
+        let mut service = Command::new(folder.join("target/debug/service"));
+        service.current_dir(&folder).env("HA_URL", url);
+        service
+    };
+    for (feature, absent) in CHOICES {
+        let cargo = |words: &[&str]| {
+            let mut cargo = workspace.cargo(words);
+            cargo
+                .current_dir(&folder)
+                .env("CARGO_TARGET_DIR", folder.join("target"))
+                .args(["--features", feature]);
+            cargo
+        };
+        let tree = command::capture(&mut cargo(&["tree", "--prefix=none", "--format={p}"]))?;
+        if let Some(name) =
+            tree.lines().filter_map(|line| line.split(' ').next()).find(|it| absent.contains(it))
+        {
+            return Err(Failure::new(format!("the build with the choice `{feature}` has the crate {name}")));
+        }
+        command::run(&mut cargo(&["build"]))?;
+        command::run(&mut service(&plain))?;
+        match feature {
+            "none" => refuses(&mut service(&encrypted), "this build has no TLS")?,
+            _ => command::run(&mut service(&encrypted))?,
+        }
+    }
+    refuses(service(&encrypted).env("NO_PROVIDER", "1"), "rustls has no default provider")?;
+    Ok(Verdict::Passed)
+}
+
+fn write_service(workspace: &Workspace, folder: &Path) -> Result<(), Box<dyn std::error::Error>> {
+    let manifest = format!(
+        "[package]\nname = \"service\"\nedition = \"2024\"\n[workspace]\n[profile.dev]\ndebug = false\n\
+         [features]\nnone = []\nring = [\"ha-toolkit/tls-ring\"]\nown = [\"ha-toolkit/tls-own-provider\", \"dep:rustls\"]\n\
+         [dependencies]\ntokio = {{ version = \"1\", features = [\"macros\", \"rt-multi-thread\"] }}\n\
+         rustls = {{ version = \"0.23\", optional = true, default-features = false, features = [\"ring\"] }}\n\
+         ha-toolkit = {{ path = {:?}, features = [\"etcd-lite\", \"postgres-lite\", \"redis-lite\", \"zk-lite\"] }}\n",
+        workspace.root().join("ha-toolkit"),
+    );
+    create_directory(&folder.join("src")).map_err(|failure| failure.to_string())?;
+    fs::write(folder.join("Cargo.toml"), manifest)?;
+    fs::write(folder.join("src/main.rs"), PROGRAM)?;
+    fs::copy(workspace.root().join("Cargo.lock"), folder.join("Cargo.lock"))?;
+    Ok(())
+}
+
+fn refuses(service: &mut Command, words: &str) -> Result<(), Failure> {
+    let output = service.output().map_err(Failure::because("start the service"))?;
+    let said = String::from_utf8_lossy(&output.stderr);
+    if output.status.success() || !said.contains(words) {
+        return Err(Failure::new(format!("the service should fail with {words:?}, and said {said:?}")));
+    }
+    Ok(())
+}
+
+/// A server with a plain port and a port for TLS.
+struct Redis {
+    process: Child,
+    ports: [u16; 2],
+}
+
+impl Redis {
+    fn start(workspace: &Workspace, folder: &Path) -> Result<Self, Failure> {
+        let request = "req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out certificate.pem -subj /CN=test \
+                       -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE";
+        command::capture(
+            Command::new(setup::tool(workspace, "openssl")?).current_dir(folder).args(request.split(' ')),
+        )?;
+        let free = || TcpListener::bind("127.0.0.1:0").and_then(|it| Ok((it.local_addr()?.port(), it)));
+        let (plain, encrypted) =
+            free().and_then(|one| Ok((one, free()?))).map_err(Failure::because("find free ports"))?;
+        let ports = [plain.0, encrypted.0];
+        drop((plain, encrypted));
+        let flags = format!(
+            "--bind 127.0.0.1 --port {} --tls-port {} --tls-cert-file certificate.pem --tls-key-file key.pem --tls-auth-clients no",
+            ports[0], ports[1]
+        );
+        let mut server = Command::new(setup::tool(workspace, "redis-server")?);
+        server.current_dir(folder).args(flags.split(' ')).stdout(Stdio::null());
+        let redis = Self { process: server.spawn().map_err(Failure::because("start Redis"))?, ports };
+        for _ in (0..100).take_while(|_| TcpStream::connect(("127.0.0.1", ports[0])).is_err()) {
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        Ok(redis)
+    }
+}
+
+impl Drop for Redis {
+    fn drop(&mut self) {
+        drop(self.process.kill());
+        drop(self.process.wait());
+    }
+}
