@@ -74,7 +74,7 @@ defects! {
     StraysKept,
     /// The term comes from the tenure record, which outlives a leader.
     TermOfTenure,
-    /// `Leading` reports a term until the machine has ended it, also after its deadline.
+    /// `Leading` reports a term until the machine has ended it, even after its deadline.
     LeadsUntilTold,
 
     // The group.
@@ -126,7 +126,7 @@ defects! {
     SweptUnseen,
     /// A delayed item is claimed before it is due.
     ClaimedBeforeItsTime,
-    /// An old list lets an item be claimed that was added anew and is on another list.
+    /// An old list lets an item be claimed that was added again and is on another list.
     NamedMeansOpen,
     /// An item is forgotten when it is completed.
     ForgottenAtCompletion,
@@ -230,7 +230,7 @@ defects! {
     // Code of the service that blocks or panics, and shutdowns.
     /// Only the I/O thread ends the grants at the deadline of their session.
     DeadlineNeedsIoThread,
-    /// Guarded work is polled until its loss is reported, also after its deadline.
+    /// Guarded work is polled until its loss is reported, even after its deadline.
     WorkPolledAfterDeadline,
     /// The planner runs on the I/O thread.
     PlannerOnIoThread,
@@ -242,7 +242,7 @@ defects! {
     ShutdownInOnePhase,
 
     // The assertions of the state machines.
-    /// A machine goes on waiting for the answers of a session that has ended.
+    /// A machine keeps waiting for the answers of a session that has ended.
     PendingOutlivesSession,
 }
 

@@ -7,18 +7,18 @@ use crate::lineage::Lineage;
 use crate::time::Instant;
 use crate::visible::Visible;
 
-/// What went wrong with an operation of the toolkit or of a backend.
+/// An error from an operation of the toolkit or of a backend.
 ///
 /// An error says what was attempted ([`operation`](Self::operation)), on what
 /// ([`subject`](Self::subject)), and why it failed. It also says whether anything changed
-/// ([`effect`](Self::effect)). Code should decide by [`kind`](Self::kind), because the text is for
-/// people. No message contains a password.
+/// ([`effect`](Self::effect)). Code should match on [`kind`](Self::kind), because the message is
+/// meant for people. No message contains a password.
 ///
 /// | format | shows |
 /// |---|---|
 /// | `{}` | one sentence |
 /// | `{:?}` | the same with its causes, on one line; `main` and `unwrap` print this |
-/// | `{:#?}` | the fields, one a line |
+/// | `{:#?}` | the fields, one per line |
 ///
 /// Names and server messages in the text are [shortened and escaped](crate::spi::Visible), so that
 /// they are safe to log.
@@ -39,23 +39,23 @@ struct Inner {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum ErrorKind {
-    /// A name, duration, size or URL is not acceptable. Nothing was sent.
+    /// A name, duration, size or URL is invalid. Nothing was sent.
     InvalidInput,
-    /// The backend or the deployment cannot do this. Nothing was sent.
+    /// The backend or the deployment does not support the operation. Nothing was sent.
     Unsupported,
     /// The collection belongs to another kind of recipe.
     TypeMismatch,
     /// A live process uses the same node name, or the session of a dead one is slow to expire.
     DuplicateNode,
-    /// The time that the caller allowed has passed.
+    /// The caller's timeout has elapsed.
     Timeout,
-    /// The backend cannot be reached now. Nothing was done and nothing will be, unless the effect
+    /// The backend is unreachable. The operation was not applied and will not be, unless the effect
     /// is [`Effect::Unknown`].
     Unavailable,
     /// The store may have lost grants, and holds back new ones until [`Error::until`]. Nothing was
     /// done, unless the effect is [`Effect::Unknown`].
     Recovering,
-    /// The session is over: everything that it owned is gone or about to vanish.
+    /// The session has ended. Everything that it owned is deleted or about to be.
     SessionLost,
     /// The backend refused the credentials or the permission.
     Denied,
@@ -63,11 +63,11 @@ pub enum ErrorKind {
     TooLarge,
     /// The coordinator was shut down, or the handle's owner is gone.
     Closed,
-    /// The stored format or the peer's version is not one that this release understands.
+    /// This release does not support the stored format or the peer's version.
     Incompatible,
-    /// Stored data cannot be read back.
+    /// Stored data cannot be decoded.
     Corrupt,
-    /// It cannot be deleted, because processes use it or it holds work.
+    /// The target cannot be deleted, because processes use it or it contains work.
     InUse,
 }
 
@@ -75,7 +75,7 @@ pub enum ErrorKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Effect {
-    /// Nothing was done, and nothing will be later.
+    /// The operation was not applied, and will not be applied later.
     NotApplied,
     /// The operation may have been applied, in whole or in part. The session was lost or the store
     /// rolled back between a write and its answer, or a sequence of requests failed midway.
@@ -98,14 +98,14 @@ impl Error {
         }))
     }
 
-    /// Names what the operation was applied to: a lock, a key, an address without its password.
+    /// Sets the subject of the operation: a lock, a key, an address without its password.
     #[must_use]
     pub fn on(mut self, subject: impl fmt::Display) -> Self {
         self.0.subject = Visible(subject).to_string();
         self
     }
 
-    /// Says why it failed and what to do about it.
+    /// Sets the reason: why the operation failed and what to do about it.
     #[must_use]
     pub fn because(mut self, reason: impl fmt::Display) -> Self {
         self.0.reason = Visible(reason).to_string();
@@ -126,8 +126,8 @@ impl Error {
         self
     }
 
-    /// Attaches the present generation of the store, which may be news to the caller. It also sets
-    /// [`until`](Self::until) to the end of the hold.
+    /// Attaches the current generation of the store, which the caller may not know yet. It also
+    /// sets [`until`](Self::until) to the end of the hold.
     #[must_use]
     pub fn with_lineage(mut self, lineage: Lineage) -> Self {
         self.0.lineage = Some(lineage);

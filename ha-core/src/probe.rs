@@ -18,7 +18,7 @@
 //! # }
 //! ```
 //!
-//! Neither asks the store. They answer at once from what the coordinator knows, also when the store
+//! Neither asks the store. They answer at once from what the coordinator knows, even when the store
 //! hangs.
 
 use serde::Serialize;
@@ -69,7 +69,7 @@ pub struct HealthReport {
     /// The backend, as its URL scheme.
     pub backend: &'static str,
     /// `healthy`, `suspect` (a renewal is late, grants are still valid), `recovering` (the store
-    /// may have forgotten commits and holds back new grants), `lost` (there is no session now), or
+    /// may have lost commits and holds back new grants), `lost` (there is no session now), or
     /// `closing`.
     pub state: &'static str,
     /// How much longer grants are valid without a renewal, in milliseconds, while `suspect`.

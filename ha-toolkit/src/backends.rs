@@ -9,8 +9,8 @@ use ha_core::{Error, ErrorKind, Scheme, StoreUrl};
 /// The store of a `memory:` that names none.
 const DEFAULT_MEMORY: &str = "default";
 
-/// The backend that `url` names, for [`Coordinator::builder`](crate::Coordinator::builder) or to wrap
-/// it. Connects to nothing.
+/// Returns the backend for `url`, to pass to [`Coordinator::builder`](crate::Coordinator::builder)
+/// or to wrap. This does not connect.
 ///
 /// ```
 /// let backend = ha::config::open(&ha::config::StoreUrl::parse("memory:")?)?;

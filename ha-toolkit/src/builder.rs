@@ -10,66 +10,72 @@ use ha_core::{Coordinator, CoordinatorBuilder, Error, Heartbeat, Observer, Overr
 
 use crate::backends;
 
-/// Starts to configure a coordinator whose store a URL names.
+/// Returns a builder for a coordinator that connects to a store by URL.
 pub fn builder() -> Builder {
     Builder { settings: Vec::new(), has_own_signals: false }
 }
 
 type Setting = Box<dyn FnOnce(CoordinatorBuilder) -> CoordinatorBuilder + Send>;
 
-/// Settings of a [`Coordinator`], up to the URL of its store. Get one from [`builder()`].
+/// Settings of a [`Coordinator`], except for the URL of its store. Get one from [`builder()`].
 ///
 /// Defaults and meanings are those of [`CoordinatorBuilder`], which takes the settings over once the URL has chosen the backend.
 /// Nothing is checked or sent before [`connect`](Self::connect).
 #[must_use = "a builder does nothing until `connect`"]
 pub struct Builder {
-    /// Kept as steps, so that every default stands in one place: in the core.
+    /// Kept as steps, so that every default is in one place: in the core.
     settings: Vec<Setting>,
     has_own_signals: bool,
 }
 
 impl Builder {
-    /// Keeps the platform apart from others in the same store. Default: `default`.
+    /// Sets the namespace, which separates this deployment from others in the same store. Default:
+    /// `default`.
     pub fn namespace(self, namespace: impl Into<String>) -> Self {
         let namespace = namespace.into();
         self.set(|builder| builder.namespace(namespace))
     }
 
-    /// The same for a name that comes from a file, a variable or a command line; see
+    /// Sets the namespace from a file, a variable or a command line; see
     /// [`CoordinatorBuilder::namespace_as_written`].
     pub fn namespace_as_written(self, text: impl Into<String>) -> Self {
         let text = text.into();
         self.set(|builder| builder.namespace_as_written(text))
     }
 
-    /// The stable name of this node, the same after a restart. Default: the host name and the process id.
+    /// Sets the name of this node, which should stay the same after a restart. Default: the host
+    /// name and the process id.
     pub fn node(self, node: impl Into<String>) -> Self {
         let node = node.into();
         self.set(|builder| builder.node(node))
     }
 
-    /// How long others wait for this node's grants after it died. Default: 10 s. A backend may grant more than is asked for.
+    /// Sets the session timeout: how long other nodes wait for this node's grants after it dies.
+    /// Default: 10 s. A backend may grant a longer ttl than requested.
     pub fn ttl(self, ttl: Duration) -> Self {
         self.set(move |builder| builder.ttl(ttl))
     }
 
-    /// Adds something that this node can do, such as `timers`, for elections that require it.
+    /// Adds a capability of this node, such as `timers`, for elections that require it.
     pub fn capability(self, capability: impl Into<String>) -> Self {
         let capability = capability.into();
         self.set(|builder| builder.capability(capability))
     }
 
-    /// Reads and watches only: needs no lease, can hold nothing.
+    /// Connects as an observer, which only reads and watches. It needs no lease and cannot hold
+    /// grants.
     pub fn observer(self) -> Self {
         self.set(CoordinatorBuilder::observer)
     }
 
-    /// Refuses a backend whose grants hold between fewer parties than this: `Scope::Hosts` for anything that runs on several machines.
+    /// Rejects a backend with a narrower scope. Pass `Scope::Hosts` if the service runs on several
+    /// hosts.
     pub fn require(self, scope: Scope) -> Self {
         self.set(move |builder| builder.require(scope))
     }
 
-    /// How long [`connect`](Self::connect) goes on trying when the backend cannot be reached. Default: 10 s.
+    /// Sets how long [`connect`](Self::connect) keeps retrying when the backend cannot be reached.
+    /// Default: 10 s.
     pub fn connect_timeout(self, timeout: Duration) -> Self {
         self.set(move |builder| builder.connect_timeout(timeout))
     }
@@ -79,12 +85,13 @@ impl Builder {
         self.set(|builder| builder.heartbeat(heartbeat))
     }
 
-    /// What to do about work that outlives its grant. Default: report it.
+    /// Sets what happens to work that outlives its grant. Default: report it.
     pub fn overrun(self, policy: OverrunPolicy) -> Self {
         self.set(move |builder| builder.overrun(policy))
     }
 
-    /// Tells `observer` everything that happens, on a thread of its own. A second call replaces the first one.
+    /// Calls `observer` for each event, on a thread of its own. A second call replaces the first
+    /// observer.
     pub fn report_to(self, observer: impl Observer) -> Self {
         self.set(|builder| builder.report_to(observer))
     }
@@ -94,17 +101,20 @@ impl Builder {
         self.set(CoordinatorBuilder::unique_machine_ids)
     }
 
-    /// Asserts that no other process has the name of this node now. Trusted, not checked; see [`CoordinatorBuilder::exclusive_identity`].
+    /// Asserts that no other process has the name of this node now. The toolkit cannot check this;
+    /// see [`CoordinatorBuilder::exclusive_identity`].
     pub fn exclusive_identity(self) -> Self {
         self.set(CoordinatorBuilder::exclusive_identity)
     }
 
-    /// Holds all grants for another process of this machine; see [`CoordinatorBuilder::on_behalf_of`].
+    /// Holds all grants on behalf of another process on this host; see
+    /// [`CoordinatorBuilder::on_behalf_of`].
     pub fn on_behalf_of(self, pid: u32) -> Self {
         self.set(move |builder| builder.on_behalf_of(pid))
     }
 
-    /// Asks `processes` which process this is, and whether others are gone, instead of the operating system.
+    /// Uses `processes` instead of the operating system to identify this process, and to check
+    /// whether other processes are alive.
     pub fn processes(self, processes: Arc<dyn Processes>) -> Self {
         self.set(|builder| builder.processes(processes))
     }
@@ -114,7 +124,8 @@ impl Builder {
         self.set(|builder| builder.runtime(runtime))
     }
 
-    /// Leaves SIGTERM and SIGINT alone during [`connect`](Self::connect), also in process 1.
+    /// Installs no handlers for SIGTERM and SIGINT during [`connect`](Self::connect), even in
+    /// process 1.
     ///
     /// Call it if the program catches them before it connects, or if it forks without `exec`. A
     /// fork would inherit the handler, and so survive SIGTERM.
@@ -122,7 +133,8 @@ impl Builder {
         Self { has_own_signals: true, ..self }
     }
 
-    /// Opens the first session on the store at `url`, such as `memory:` or `memory:name`; [`StoreUrl`] lists what a URL can say.
+    /// Opens the first session on the store at `url`, such as `memory:` or `memory:name`;
+    /// [`StoreUrl`] describes the syntax.
     ///
     /// All coordinators of a process that name the same memory store share it; `memory:` alone is `memory:default`.
     /// Two versions of this crate in one program have separate memory stores.
@@ -133,10 +145,11 @@ impl Builder {
     /// ends the next call of [`Coordinator::terminated`].
     ///
     /// # Errors
-    /// `InvalidInput` for a malformed URL, an unknown scheme or option, a bad name or ttl; `Unsupported` for a scheme whose backend this
-    /// build has not, and for what the backend cannot do; `Unavailable` when it cannot be reached in the connect timeout; `Denied`,
-    /// `Incompatible` or `Corrupt` at once; `DuplicateNode` when a live process has the name of the node.
-    /// `Closed` in process 1 after SIGTERM or SIGINT.
+    /// `InvalidInput` for a malformed URL, an unknown scheme or option, a bad name or ttl;
+    /// `Unsupported` for a scheme whose backend is not in this build, and for what the backend
+    /// cannot do; `Unavailable` when it cannot be reached in the connect timeout; `Denied`,
+    /// `Incompatible` or `Corrupt` at once; `DuplicateNode` when a live process has the name of the
+    /// node. `Closed` in process 1 after SIGTERM or SIGINT.
     ///
     /// # Cancel safety
     /// Dropping the future leaves no session behind, or one that owns nothing and is closed in the background.
@@ -144,7 +157,8 @@ impl Builder {
         self.connect_to(&StoreUrl::parse(url)?).await
     }
 
-    /// The same with a URL that is parsed already, such as that of a [`Config`](crate::Config).
+    /// Like [`connect`](Self::connect), with a parsed URL, such as that of a
+    /// [`Config`](crate::Config).
     ///
     /// # Errors
     /// As [`connect`](Self::connect).

@@ -1,8 +1,8 @@
 //! Keeps the first process of a container from losing SIGTERM while it connects.
 //!
-//! The kernel drops each signal for which process 1 has no handler, and
-//! [`Coordinator::terminated`] installs one only after the connection stands. So process 1 listens
-//! from its first attempt to connect, until one attempt has succeeded.
+//! The kernel drops each signal for which process 1 has no handler, and [`Coordinator::terminated`]
+//! installs one only after the connection is established. So process 1 listens from its first
+//! attempt to connect, until one attempt has succeeded.
 
 use std::future::poll_fn;
 use std::pin::pin;

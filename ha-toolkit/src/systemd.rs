@@ -1,4 +1,4 @@
-//! Tells systemd how a service is, for units with `Type=notify`.
+//! Reports the status of a service to systemd, for units with `Type=notify`.
 //!
 //! Say `READY=1` once the node is connected, not once it leads. Otherwise a standby never counts as
 //! started. A service that waits for its store without end says it before it connects, or the boot
@@ -21,7 +21,7 @@ use ha_core::{Error, ErrorKind};
 /// a process that has no variable `NOTIFY_SOCKET`.
 ///
 /// # Errors
-/// `Unavailable` when the socket does not take the message.
+/// `Unavailable` when the socket does not accept the message.
 pub fn notify(state: &str) -> Result<(), Error> {
     let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else { return Ok(()) };
     send(&socket, state).map_err(|error| {

@@ -34,7 +34,7 @@ const LATE_REPEATS: u32 = 2;
 /// So at most one copy can be applied at any time, and none after the caller has its answer. The
 /// first two steps have no deadline: only the end of the session stops them, and that end rejects
 /// all copies too. Fencing also rejects other commits of the session that are under way. The store
-/// tells them so, and they start [again](Attempt::Again).
+/// reports that, and they start [again](Attempt::Again).
 ///
 /// # What a backend owes
 ///
@@ -269,7 +269,7 @@ fn effect_after_end(txn: &Txn) -> Effect {
 
 type Work<Plan> = BoxFuture<'static, Result<(Plan, Outcome), Error>>;
 
-/// A commit under way. It goes on in the background when it is dropped.
+/// A commit under way. It continues in the background when it is dropped.
 struct PendingCommit<P: CommitProtocol> {
     protocol: Arc<P>,
     work: Option<Work<P::Plan>>,

@@ -82,7 +82,7 @@ impl SessionContext {
         })
     }
 
-    /// The runtime for everything that the session does.
+    /// The runtime foreverything that the session does.
     #[must_use]
     pub fn runtime(&self) -> &Arc<dyn Runtime> {
         &self.runtime
@@ -172,7 +172,7 @@ impl SessionContext {
 
     /// Runs `closing` in the background, and waits for it as long as for any call.
     ///
-    /// `closing` tells the store to end this session, and returns whether the store has confirmed
+    /// `closing` asks the store to end this session, and returns whether the store has confirmed
     /// it.
     ///
     /// # Errors
@@ -204,7 +204,7 @@ impl SessionContext {
     }
 }
 
-/// The JSON that tells people who look at the store which node a session belongs to.
+/// The JSON that shows operators which node a session belongs to.
 ///
 /// ```
 /// # use std::time::Duration;

@@ -15,7 +15,7 @@ pub enum EndReason {
     Closed,
     /// The store does not know it any more.
     Lost,
-    /// The store went back to an older state, and may have forgotten what the session did.
+    /// The store went back to an older state, and may have lost what the session did.
     RolledBack,
     /// A reason that only this kind of store has, in words.
     Other(&'static str),

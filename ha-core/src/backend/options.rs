@@ -64,7 +64,7 @@ impl<'a> UrlOptions<'a> {
         self.text(key).map(parse).transpose()
     }
 
-    /// What the value of `key` stands for among `words`, in any letter case.
+    /// Looks up the value of `key` in `words`, ignoring case.
     ///
     /// # Errors
     /// `InvalidInput`, listing the words, for another value.
@@ -77,7 +77,7 @@ impl<'a> UrlOptions<'a> {
         Err(self.refuse(key, format_args!("it is {}", words.join(" or "))))
     }
 
-    /// Refuses these `keys` in a URL without TLS: its writer believes that the connection is
+    /// Refuses these `keys` in a URL without TLS: its author assumes that the connection is
     /// encrypted.
     ///
     /// # Errors

@@ -13,14 +13,13 @@ const ASK_AGAIN: Duration = Duration::from_secs(1);
 /// What a process knows of the history of its store. All sessions of a backend share one, in a
 /// mutex.
 ///
-/// A store that was restored from a backup looks like any other, but it has forgotten grants and
-/// would give out their tokens again. A backend remembers what it has [seen](Self::saw), and
-/// compares each answer with what was known when its request was *sent*. An older answer proves a
-/// rollback.
+/// A store that was restored from a backup looks like any other, but it has lost grants and would
+/// give out their tokens again. A backend remembers what it has [seen](Self::saw), and compares
+/// each answer with what was known when its request was *sent*. An older answer proves a rollback.
 ///
 /// After a [rollback](Self::roll_back) nothing is granted until both of these hold:
 ///
-/// * The longest ttl has passed, so every forgotten holder has given up.
+/// * The longest ttl has passed, so every holder of a lost grant has given up.
 /// * The store has passed the highest revision that was seen, so tokens grow again.
 ///
 /// A store that detects rollbacks by itself reports its generation and hold. The backend then only
@@ -36,7 +35,7 @@ pub struct RollbackState {
 }
 
 impl RollbackState {
-    /// Notes that a holder may believe in its grant for `ttl`.
+    /// Notes that a holder may consider its grant valid for `ttl`.
     pub fn expect_ttl(&mut self, ttl: Duration) {
         self.longest_ttl = self.longest_ttl.max(ttl);
     }
@@ -59,7 +58,7 @@ impl RollbackState {
         self.revision
     }
 
-    /// Notes an answer of the present generation.
+    /// Notes an answer of the current generation.
     pub fn saw(&mut self, revision: u64) {
         self.revision = self.revision.max(revision);
     }

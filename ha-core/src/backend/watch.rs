@@ -15,7 +15,7 @@ use crate::sync::lock;
 /// The unread events of one watch, in bounded memory.
 ///
 /// It keeps the latest change of each entry. That hides no deletion, since a new incarnation has
-/// another `created`. Beyond [`CHANGES_MAX`](Self::CHANGES_MAX) entries it forgets them all, and
+/// another `created`. Beyond [`CHANGES_MAX`](Self::CHANGES_MAX) entries it discards them all, and
 /// asks for a snapshot when the consumer reads again.
 ///
 /// A backend that keeps all its watches under one lock embeds it, and wakes consumers by
@@ -34,7 +34,7 @@ enum View {
     /// The backend has to read the target. Changes until then are part of that snapshot.
     #[default]
     Wanted,
-    /// Changes were forgotten. The backend reads the target once the consumer asks.
+    /// Changes were discarded. The backend reads the target once the consumer asks.
     Forgotten,
     /// An unread snapshot, with all later changes folded in.
     Snapshot(BTreeMap<Name, Entry>, Revision, Lineage),
@@ -121,7 +121,7 @@ impl WatchBuffer {
         matches!(self.view, View::Wanted)
     }
 
-    /// Whether changes were forgotten, and the consumer has not asked since.
+    /// Whether changes were discarded, and the consumer has not asked since.
     #[must_use]
     pub fn is_forgotten(&self) -> bool {
         matches!(self.view, View::Forgotten)
@@ -199,7 +199,7 @@ fn name_of(change: &Change) -> &Name {
     }
 }
 
-/// What the stream of a [`watch_channel`] tells the backend.
+/// What the stream of a [`watch_channel`] reports to the backend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(clippy::exhaustive_enums, reason = "a backend has to handle each of them")]
 pub enum WatchNotice {

@@ -26,15 +26,16 @@ impl CoordinatorBuilder {
         Self { options: Options { runtime: None, ..options } }
     }
 
-    /// Keeps the platform apart from others in the same store. Default: `default`.
+    /// Sets the namespace, which separates this deployment from others in the same store. Default:
+    /// `default`.
     pub fn namespace(mut self, namespace: impl Into<String>) -> Self {
         self.options.namespace = namespace.into();
         self.options.namespace_as_written = None;
         self
     }
 
-    /// Sets the namespace from a file, a variable or a command line. It
-    /// [trims](crate::setting::trimmed) what surrounds the name there, such as a line break.
+    /// Sets the namespace from a file, a variable or a command line. The name is
+    /// [trimmed](crate::setting::trimmed), for example of a line break.
     ///
     /// Older processes may use the untrimmed name, and would elect a leader of their own. So
     /// [`connect`](Self::connect) fails if a namespace of that name has any data.
@@ -45,44 +46,45 @@ impl CoordinatorBuilder {
         self
     }
 
-    /// The name of this node, which should stay the same after a restart. The default is the host
-    /// name and the process id, so it changes with each restart.
+    /// Sets the name of this node, which should stay the same after a restart. The default is the
+    /// host name and the process id, so it changes with each restart.
     ///
-    /// One process at a time has a name. A new process ends its predecessor's session at once if
-    /// the death is proven and the backend can end sessions. Otherwise it waits for that session to
-    /// end.
+    /// Only one process at a time can use a name. A new process ends its predecessor's session at
+    /// once if the predecessor is proven dead and the backend can end sessions. Otherwise it waits
+    /// for that session to end.
     pub fn node(mut self, node: impl Into<String>) -> Self {
         self.options.node = Some(node.into());
         self
     }
 
-    /// How long others wait for this node's grants after it died. Default: 10 s. A backend may
-    /// grant more than is asked for.
+    /// Sets the session timeout: how long other nodes wait for this node's grants after it dies.
+    /// Default: 10 s. A backend may grant a longer ttl than requested.
     pub fn ttl(mut self, ttl: Duration) -> Self {
         self.options.ttl = ttl;
         self
     }
 
-    /// Adds something that this node can do, such as `timers`, for elections that require it.
+    /// Adds a capability of this node, such as `timers`, for elections that require it.
     pub fn capability(mut self, capability: impl Into<String>) -> Self {
         self.options.capabilities.push(capability.into());
         self
     }
 
-    /// Reads and watches only: needs no lease, can hold nothing.
+    /// Connects as an observer, which only reads and watches. It needs no lease and cannot hold
+    /// grants.
     pub fn observer(mut self) -> Self {
         self.options.observer = true;
         self
     }
 
-    /// Refuses a backend of a narrower scope. Pass `Scope::Hosts` if the service runs on several
-    /// machines.
+    /// Rejects a backend with a narrower scope. Pass `Scope::Hosts` if the service runs on several
+    /// hosts.
     pub fn require(mut self, scope: Scope) -> Self {
         self.options.scope = scope;
         self
     }
 
-    /// How long [`connect`](Self::connect) goes on trying when the backend cannot be reached.
+    /// Sets how long [`connect`](Self::connect) keeps retrying when the backend cannot be reached.
     /// Default: 10 s.
     pub fn connect_timeout(mut self, timeout: Duration) -> Self {
         self.options.connect_timeout = timeout;
@@ -95,7 +97,7 @@ impl CoordinatorBuilder {
         self
     }
 
-    /// What to do about work that outlives its grant. Default: report it.
+    /// Sets what happens to work that outlives its grant. Default: report it.
     pub fn overrun(mut self, policy: OverrunPolicy) -> Self {
         self.options.overrun = policy;
         self
@@ -111,39 +113,40 @@ impl CoordinatorBuilder {
         self
     }
 
-    /// Asserts that no other live process has the name of this node, because the supervisor that
-    /// starts this process makes sure of it, as a Kubernetes `StatefulSet` does. The session of the
-    /// last process with this name is then ended at once.
+    /// Asserts that no other live process has the name of this node. Use it when the supervisor
+    /// that starts this process ensures that, as a Kubernetes `StatefulSet` does. The session of
+    /// the previous process with this name is then ended immediately.
     ///
-    /// The toolkit cannot check this. If it is wrong, a frozen or cut-off predecessor believes in
-    /// its grants until its own deadline. Then there are two holders for up to a ttl, and only
-    /// their tokens tell them apart.
+    /// The toolkit cannot check this. If it is wrong, a frozen or partitioned predecessor considers
+    /// its grants valid until its own deadline. Then there are two holders for up to a ttl, and
+    /// only their tokens distinguish them.
     pub fn exclusive_identity(mut self) -> Self {
         self.options.assertions.exclusive = true;
         self
     }
 
-    /// Holds all grants for the process `pid` of this machine, which does the work.
+    /// Holds all grants on behalf of the process `pid` on this host, which does the work.
     ///
-    /// * If this process is killed, its grants stay until that one is gone too, or until the ttl is
-    ///   over. Neither a `local:` store nor a restart under the same name frees them earlier. The
-    ///   other process has to stop working by [`Grant::valid_until`](crate::Grant::valid_until).
-    /// * If that process is gone, the grants end within a quarter of a second, and this coordinator
-    ///   shuts down.
+    /// * If this process is killed, its grants stay until the other process has exited too, or
+    ///   until the ttl expires. Neither a `local:` store nor a restart under the same name frees
+    ///   them earlier. The other process has to stop working by
+    ///   [`Grant::valid_until`](crate::Grant::valid_until).
+    /// * If the other process exits, the grants end within a quarter of a second, and this
+    ///   coordinator shuts down.
     /// * Dropping a guard or the coordinator still releases, also in a panic, and so does a
     ///   [`heartbeat`](Self::heartbeat) that is not fed. End the other process first, and build a
     ///   helper with `panic = "abort"`.
     ///
-    /// A process is gone once its parent has waited for it. So a parent can first end what the
-    /// process has left behind. [`exclusive_identity`](Self::exclusive_identity) overrides all
-    /// this.
+    /// A process counts as exited once its parent has waited for it, so the parent can first clean
+    /// up what the process left behind. [`exclusive_identity`](Self::exclusive_identity) overrides
+    /// all of this.
     pub fn on_behalf_of(mut self, pid: u32) -> Self {
         self.options.on_behalf_of = Some(pid);
         self
     }
 
-    /// Replaces the operating system as the source of this process's identity, and of the deaths of
-    /// others.
+    /// Replaces the operating system as the source of this process's identity, and of whether other
+    /// processes are alive.
     pub fn processes(mut self, processes: Arc<dyn Processes>) -> Self {
         self.options.processes = processes;
         self
@@ -164,20 +167,21 @@ impl CoordinatorBuilder {
 
     /// Opens the first session.
     ///
-    /// A store may grant nothing for a while after its first use or a rollback. Connecting does not
-    /// wait for that hold, unless another process is known to have this node's name. A warning in
-    /// the log gives its length, and locks and elections wait for its end.
+    /// A store may grant nothing for a while after its first use or a rollback. This period is the
+    /// *hold*. Connecting does not wait for it, unless another process is known to have this node's
+    /// name. A warning in the log gives the length of the hold, and locks and elections wait until
+    /// it ends.
     ///
     /// If two processes connect under one name during the hold, both succeed. A ttl after the hold,
     /// one of them loses its session, and reports why in its log and by [`Event::OpenFailed`].
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name or ttl, and for a namespace that is in use [as it is
-    /// written](Self::namespace_as_written); `Unsupported` for what the backend cannot do;
-    /// `Unavailable` when it cannot be reached in the connect timeout; `Denied`, `Incompatible` or
-    /// `Corrupt` at once. `DuplicateNode` when another session has had the name of the node for
-    /// longer than that of a dead process could: its ttl, a margin, and the expiry slack of the
-    /// backend, which are waited for in addition to the connect timeout.
+    /// `InvalidInput` for an invalid name or ttl, and for a namespace that is in use
+    /// [as it is written](Self::namespace_as_written); `Unsupported` for what the backend cannot
+    /// do; `Unavailable` when it cannot be reached in the connect timeout; `Denied`, `Incompatible`
+    /// or `Corrupt` at once. `DuplicateNode` when another session keeps the node name for longer
+    /// than a dead process could. That limit is the other session's ttl, plus a margin and the
+    /// backend's expiry slack. This wait is in addition to the connect timeout.
     ///
     /// # Cancel safety
     /// Dropping the future leaves no session behind, or one that owns nothing and is closed in the

@@ -1,4 +1,4 @@
-//! The top floor: the handle that a service holds, and that hands out all recipes.
+//! The top layer: the handle that a service holds, and that creates all recipes.
 //!
 //! A [`Coordinator`] has almost no logic. It owns a `session::Connection`, checks the names that
 //! callers pass, and creates the handle of each recipe on the connection's shared state. No other
@@ -39,8 +39,7 @@ use crate::store::Store;
 use crate::token::Token;
 use crate::work_set::WorkSet;
 
-/// The connection of this process to the store. It hands out locks, elections and all other
-/// recipes.
+/// The connection of this process to the store. It creates locks, elections and all other recipes.
 ///
 /// Open one for each process. It is cheap to clone, and all clones share one session with the
 /// store, however many locks they hold.
@@ -65,12 +64,13 @@ use crate::work_set::WorkSet;
 /// ```
 ///
 /// # Guarantees
-/// * Renewals, timers and backend I/O run on a thread of their own: a blocked user runtime loses
-///   nothing.
+/// * Renewals, timers and backend I/O run on a thread of their own: blocking your runtime does not
+///   lose a grant.
 /// * When the session is lost, every grant is lost first. Then the coordinator opens a new session
-///   by itself. Waiting callers and running elections go on with it, and [`events`](Self::events)
-///   tells.
-/// * Idle cost is one renewal per third of the validity, for any number of grants.
+///   automatically. Waiting callers and running elections continue in the new session, and
+///   [`events`](Self::events) reports the change.
+/// * An idle coordinator sends one renewal per third of the validity period, for any number of
+///   grants.
 ///
 /// # Dropping
 /// The handle of a recipe does not keep the coordinator alive, so keep a clone while you use one.
@@ -80,9 +80,9 @@ use crate::work_set::WorkSet;
 /// the session, all in the background. If the process exits right away, its session has to expire.
 ///
 /// # Forks
-/// A fork of this process does not share the session. There every grant is lost, each call fails
-/// with `Closed`, and dropping what was inherited does nothing. The parent notices nothing. The
-/// child can connect anew, but not to a local file that its parent has open.
+/// A forked child does not share the session. In the child, every grant is lost, each call fails
+/// with `Closed`, and dropping inherited values does nothing. The parent is not affected. The child
+/// can open its own connection, but not to a local file that its parent has open.
 #[derive(Clone)]
 pub struct Coordinator(Arc<Inner>);
 
@@ -91,13 +91,13 @@ struct Inner {
     termination: Termination,
 }
 
-/// How a coordinator is doing.
+/// The status of a coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Health {
-    /// How certain the present session is; `None` while there is none.
+    /// The health of the current session; `None` while there is no session.
     pub session: Option<Standing>,
-    /// Whether the store holds back new grants after it may have forgotten some.
+    /// Whether the store is withholding new grants because it may have lost earlier ones.
     pub recovering: bool,
     /// Whether the coordinator is shutting down.
     pub closing: bool,
@@ -110,42 +110,43 @@ impl Coordinator {
         Self(Arc::new(Inner { connection, termination: Termination::default() }))
     }
 
-    /// Starts to configure a coordinator on `backend`.
+    /// Returns a builder for a coordinator on `backend`.
     pub fn builder(backend: Arc<dyn Backend>) -> CoordinatorBuilder {
         CoordinatorBuilder::new(backend)
     }
 
-    /// The election of this name.
+    /// Returns the election with this name.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name. An observer gets `Unsupported` later, when it campaigns.
+    /// `InvalidInput` for an invalid name. An observer gets `Unsupported` later, when it campaigns.
     pub fn election(&self, name: &str) -> Result<Election, Error> {
         Ok(Election::new(self.shared(), Name::parse_user("election", name)?))
     }
 
-    /// The group of this name.
+    /// Returns the group with this name.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name. An observer gets `Unsupported` later, when it joins.
+    /// `InvalidInput` for an invalid name. An observer gets `Unsupported` later, when it joins.
     pub fn group(&self, name: &str) -> Result<Group, Error> {
         Ok(Group::new(self.shared(), Name::parse_user("group", name)?))
     }
 
-    /// The mutex of this name.
+    /// Returns the mutex with this name.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for an invalid name; `Unsupported` on an observer, which cannot hold grants.
     pub fn mutex(&self, name: &str) -> Result<Mutex, Error> {
         let name = Name::parse_user("mutex", name)?;
         self.refuse_observer("use mutex", &name)?;
         Ok(Mutex::new(self.shared(), name))
     }
 
-    /// The mutexes of these names, to be held together or not at all. A repeated name counts once.
+    /// Returns the mutexes with these names, to be held together or not at all. A repeated name
+    /// counts once.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name, for none, or for more than [`LockAll::MAX_NAMES`];
-    /// `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for an invalid name, for an empty list, or for more than
+    /// [`LockAll::MAX_NAMES`]; `Unsupported` on an observer, which cannot hold grants.
     pub fn lock_all<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Result<LockAll, Error> {
         let mut parsed = BTreeSet::new();
         for name in names {
@@ -156,71 +157,73 @@ impl Coordinator {
         LockAll::new(self.shared(), parsed)
     }
 
-    /// `count` partitions of this name, which the members of a group share.
+    /// Returns a set of `count` partitions with this name, which are distributed among the members
+    /// of a group.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name, or for a count of zero or above [`Partitions::MAX_COUNT`]. An
-    /// observer gets `Unsupported` later, when it asks to own some.
+    /// `InvalidInput` for an invalid name, or for a count of zero or above
+    /// [`Partitions::MAX_COUNT`]. An observer gets `Unsupported` later, when it tries to join.
     pub fn partitions(&self, name: &str, count: u32) -> Result<Partitions, Error> {
         Partitions::new(self.shared(), Name::parse_user("partitions", name)?, count)
     }
 
-    /// The read-write lock of this name.
+    /// Returns the read-write lock with this name.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for an invalid name; `Unsupported` on an observer, which cannot hold grants.
     pub fn rw_lock(&self, name: &str) -> Result<RwLock, Error> {
         let name = Name::parse_user("read-write lock", name)?;
         self.refuse_observer("use read-write lock", &name)?;
         Ok(RwLock::new(self.shared(), name))
     }
 
-    /// The semaphore of this name. All of its users must give the same number of permits, from 1 to
-    /// [`Semaphore::MAX_PERMITS`].
+    /// Returns the semaphore with this name. All of its users must pass the same number of permits,
+    /// from 1 to [`Semaphore::MAX_PERMITS`].
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name or number of permits; `Unsupported` on an observer, which can
-    /// hold nothing.
+    /// `InvalidInput` for an invalid name or number of permits; `Unsupported` on an observer, which
+    /// cannot hold grants.
     pub fn semaphore(&self, name: &str, permits: u32) -> Result<Semaphore, Error> {
         let name = Name::parse_user("semaphore", name)?;
         self.refuse_observer("use semaphore", &name)?;
         Semaphore::new(self.shared(), name, permits)
     }
 
-    /// The work-set of this name: a queue of items of type `T`, stored as JSON, each completed
-    /// once.
+    /// Returns the work-set with this name: a queue of items of type `T`, stored as JSON, each
+    /// completed once.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name. An observer gets `Unsupported` later, when it writes.
+    /// `InvalidInput` for an invalid name. An observer gets `Unsupported` later, when it writes.
     pub fn work_set<T>(&self, name: &str) -> Result<WorkSet<T>, Error> {
         Ok(WorkSet::new(self.shared(), Name::parse_user("work-set", name)?))
     }
 
-    /// The rate limit of this name: uses begin at no more than `rate`, on all nodes together.
+    /// Returns the rate limit with this name. It limits uses to `rate`, across all nodes.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can change nothing.
+    /// `InvalidInput` for an invalid name; `Unsupported` on an observer, which cannot write.
     pub fn rate_limit(&self, name: &str, rate: Rate) -> Result<RateLimit, Error> {
         let name = Name::parse_user("rate limit", name)?;
         self.refuse_observer("use rate limit", &name)?;
         Ok(RateLimit::new(self.shared(), &name, rate))
     }
 
-    /// `count` numbered slots of this name, such as one configuration for each process.
+    /// Returns `count` numbered slots with this name, such as one configuration for each process.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name, or for none or more than [`Slots::MAX_COUNT`] slots;
-    /// `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for an invalid name, or for a count of zero or above [`Slots::MAX_COUNT`];
+    /// `Unsupported` on an observer, which cannot hold grants.
     pub fn slots(&self, name: &str, count: u32) -> Result<Slots, Error> {
         let name = Name::parse_user("slots", name)?;
         self.refuse_observer("use slots", &name)?;
         Slots::new(self.shared(), name, count)
     }
 
-    /// The job of this name, which runs once in the whole platform for each time of `schedule`.
+    /// Returns the job with this name, which runs once across all nodes for each time in
+    /// `schedule`.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name; `Unsupported` on an observer, which can hold nothing.
+    /// `InvalidInput` for an invalid name; `Unsupported` on an observer, which cannot hold grants.
     pub fn job(&self, name: &str, schedule: Schedule) -> Result<Job, Error> {
         let name = Name::parse_user("job", name)?;
         self.refuse_observer("use job", &name)?;
@@ -233,11 +236,12 @@ impl Coordinator {
         Inspector::new(self.shared())
     }
 
-    /// Shows operators the state of this process's own tasks, as `hactl` does for its commands. A
-    /// task in trouble is a [problem](crate::guide::problems). Returns when a shutdown begins.
+    /// Publishes the state of this process's own tasks for operators, as `hactl` does for its
+    /// commands. An unhealthy task is reported as a [problem](crate::guide::problems). Returns when
+    /// a shutdown begins.
     ///
-    /// Each item of `changes` lists all tasks. The latest one counts, also after the stream has ended. Run
-    /// this once for each coordinator.
+    /// Each item of `changes` lists all tasks. The latest item applies, even after the stream has
+    /// ended. Run this once for each coordinator.
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -260,7 +264,7 @@ impl Coordinator {
     ///
     /// # Guarantees
     /// * It writes at most once a second, and only after a change, a new session or a rollback.
-    /// * A report has at most 32 KiB. It ends with the session of its process.
+    /// * A report has at most 32 KiB. It is deleted when the session of its process ends.
     ///
     /// # Errors
     /// `Unsupported` on an observer. The call waits through outages.
@@ -271,13 +275,13 @@ impl Coordinator {
         crate::report::task::keep_current(self.shared(), changes).await
     }
 
-    /// Asks other nodes to hand over, let go, drain or pause.
+    /// Returns a handle that asks other nodes to hand over, release, drain or pause.
     pub fn steer(&self) -> Steering {
         Steering::new(self.shared(), self.0.connection.writer().cloned())
     }
 
-    /// For an observer that has to write for a moment: a builder of a node with the same store,
-    /// namespace, ttl and connect timeout. Returns `None` if this coordinator can write itself.
+    /// Returns a builder for a node with the same store, namespace, ttl and connect timeout, so
+    /// that an observer can write briefly. Returns `None` if this coordinator is not an observer.
     ///
     /// The new node has a thread of its own, and does not end with this coordinator.
     #[must_use]
@@ -285,7 +289,7 @@ impl Coordinator {
         self.0.connection.writer().cloned().map(CoordinatorBuilder::on_own_thread)
     }
 
-    /// The collections of the service itself. An observer reads and watches them.
+    /// Returns the key-value store for the service's own data. An observer can read and watch it.
     #[must_use]
     pub fn store(&self) -> Store {
         Store::new(self.shared())
@@ -303,7 +307,7 @@ impl Coordinator {
         self.shared().identity().namespace.as_str()
     }
 
-    /// What the backend can do.
+    /// The capabilities of the backend.
     #[must_use]
     pub fn capabilities(&self) -> &Capabilities {
         self.shared().capabilities()
@@ -318,20 +322,20 @@ impl Coordinator {
         Arc::clone(self.shared().runtime())
     }
 
-    /// The ttl that the backend granted to the present session; `None` on an observer or while
+    /// The ttl that the backend granted to the current session; `None` on an observer or while
     /// there is no session.
     #[must_use]
     pub fn granted_ttl(&self) -> Option<Duration> {
         self.shared().life().and_then(|life| life.session().ttl())
     }
 
-    /// Subscribes to the events from now on.
+    /// Subscribes to future events.
     #[must_use]
     pub fn events(&self) -> Events {
         self.shared().subscribe()
     }
 
-    /// How the coordinator is doing right now, without asking the backend.
+    /// Returns the current status of the coordinator, without a request to the backend.
     #[must_use]
     pub fn health(&self) -> Health {
         let shared = self.shared();
@@ -358,23 +362,23 @@ impl Coordinator {
     ///    case.
     ///
     /// The second phase begins once no item is claimed, no job runs and no `on_revoked` of
-    /// [`Partitions::each`] is due. At the latest it begins a second before `deadline`, or after half
-    /// of the time if that is later. Handlers and runs are dropped then, and the items are given
-    /// back without a failure.
+    /// [`Partitions::each`] is pending. At the latest it starts a second before `deadline`, or
+    /// after half of the time if that is later. Handlers and runs are dropped then, and the items
+    /// are given back without a failure.
     ///
     /// The `run` of a job or a work-set returns `Ok`, and any other `run` returns `Closed`. A claim
-    /// that you took by hand is lost in the first phase, but you can still complete it.
+    /// that you took manually is lost in the first phase, but you can still complete it.
     ///
     /// # Errors
     /// `Timeout` when something was still held at the deadline. The error names it.
     ///
     /// # Cancel safety
-    /// The shutdown goes on in the background.
+    /// The shutdown continues in the background.
     pub async fn shutdown(&self, deadline: Duration) -> Result<(), Error> {
         self.0.connection.shutdown(deadline).await
     }
 
-    /// What this process holds or waits for, such as `mutex "deploy"`. During a
+    /// Lists what this process holds or waits for, such as `mutex "deploy"`. During a
     /// [`shutdown`](Self::shutdown), this is what the shutdown still waits for.
     #[must_use]
     pub fn unreleased(&self) -> Vec<String> {
@@ -383,8 +387,8 @@ impl Coordinator {
 
     /// Waits for SIGTERM or SIGINT, then returns; call [`shutdown`](Self::shutdown) next.
     ///
-    /// Once a call has been polled, these signals no longer end the process by themselves. A signal
-    /// ends all calls that wait. If none waits, it ends the next one.
+    /// Once a call has been polled, these signals no longer terminate the process. A signal
+    /// completes all waiting calls. If no call is waiting, it completes the next one.
     ///
     /// # Errors
     /// `Unsupported` when signals cannot be received, or after a shutdown. `Closed` in a fork.
@@ -397,7 +401,7 @@ impl Coordinator {
     }
 
     /// Raises the number that is added to every token of the namespace to at least `base`, and
-    /// returns the base in force. The base never goes down. Use it after restoring a backup: the
+    /// returns the resulting base. The base never decreases. Use it after restoring a backup: the
     /// store then repeats revisions, and the base keeps tokens growing.
     ///
     /// A node reads the base when it opens a session. So raise it while no node runs, or restart

@@ -137,7 +137,7 @@ fn a_runtime_that_is_torn_down_ends_what_is_held_and_leaves_nothing_behind() {
     assert!(shared.upgrade().is_none(), "an engine keeps itself and the coordinator alive");
 }
 
-/// A server that refuses connections, and a backend that goes on trying for a time, or for ever.
+/// A server that refuses connections, and a backend that keeps retrying for a time, or forever.
 #[derive(Debug)]
 struct Refusing {
     memory: MemoryBackend,

@@ -14,7 +14,7 @@ use crate::session::{Grant, LossReason, closed};
 /// The leadership of an election, while this node holds it. Derefs to [`Grant`]: watch
 /// [`lost`](Grant::lost), and pass the [`token`](Grant::token) on. The token is the term.
 ///
-/// Dropping it resigns in the background. End the guarded work first, or use
+/// Dropping it resigns in the background. Stop the protected work first, or use
 /// [`Election::run`](super::Election::run), which does that.
 #[must_use = "dropping leadership resigns it"]
 pub struct Leadership {
@@ -42,28 +42,29 @@ impl Leadership {
         &self.predecessor
     }
 
-    /// Resigns, and returns once other nodes can be elected. End the guarded work first.
+    /// Resigns, and returns once other nodes can be elected. Stop the protected work first.
     ///
     /// If the connection breaks, the resignation is retried until it is done or the session has
     /// ended.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// The resignation goes on in the background.
+    /// The resignation continues in the background.
     pub async fn resign(self) -> Result<(), Error> {
         self.resign_as(None).await
     }
 
-    /// Like [`resign`](Self::resign), and stores `reason` in the
-    /// [history of the terms](crate::inspect::ElectionInfo::terms). It is cut to 200 characters.
+    /// Like [`resign`](Self::resign), but also stores `reason` in the
+    /// [history of the terms](crate::inspect::ElectionInfo::terms). It is truncated to 200
+    /// characters.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// The resignation goes on in the background.
+    /// The resignation continues in the background.
     pub async fn resign_because(self, reason: &str) -> Result<(), Error> {
         self.resign_as(Some(Ending::new(TermEnd::Resigned, reason))).await
     }
@@ -72,10 +73,10 @@ impl Leadership {
     /// other node takes over, operators see that as a [problem](crate::inspect::Problem).
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// The resignation goes on in the background.
+    /// The resignation continues in the background.
     pub async fn fail(self, reason: &str) -> Result<(), Error> {
         self.resign_as(Some(Ending::new(TermEnd::Failed, reason))).await
     }
@@ -91,15 +92,15 @@ impl Leadership {
         Ok(())
     }
 
-    /// Hands leadership over to `node`. End the guarded work first.
+    /// Hands leadership over to `node`. Stop the protected work first.
     ///
-    /// If `node` does not stand as a candidate, nothing changes, and the error returns the
-    /// leadership. If the candidate vanishes after that check, leadership is resigned and the next
-    /// candidate takes over.
+    /// If `node` is not a candidate, nothing changes, and the error returns the leadership. If the
+    /// candidate vanishes after that check, leadership is resigned and the next candidate takes
+    /// over.
     ///
     /// # Errors
-    /// * `InvalidInput` if `node` does not stand.
-    /// * The errors of a listing.
+    /// * `InvalidInput` if `node` is not a candidate.
+    /// * The errors of listing the candidates.
     /// * `SessionLost` if leadership was lost meanwhile.
     ///
     /// With the effect [`Unknown`](crate::Effect::Unknown), leadership may have been handed over
@@ -190,7 +191,8 @@ impl fmt::Debug for Leadership {
 pub struct TransferError {
     /// The cause.
     pub error: Error,
-    /// The leadership, if nothing was changed. `None` if it was resigned or lost on the way.
+    /// The leadership, if nothing was changed. `None` if it was resigned or lost during the
+    /// transfer.
     pub leadership: Option<Leadership>,
 }
 

@@ -9,12 +9,12 @@ use crate::engine::Engine;
 use crate::session::Grant;
 use crate::token::Token;
 
-/// Tells whether this node leads an election at this instant, without a request to the store.
+/// Reports whether this node leads an election at this instant, without a request to the store.
 ///
 /// Cheap to clone, so each handler of a web server can have one. Get one from
-/// [`Election::leading`](super::Election::leading). It does not stand for election. It follows each
-/// term that [`run`](super::Election::run) or [`campaign`](super::Election::campaign) wins, on any
-/// handle of that election in this coordinator.
+/// [`Election::leading`](super::Election::leading). It does not campaign. It follows each term that
+/// [`run`](super::Election::run) or [`campaign`](super::Election::campaign) wins, on any handle of
+/// that election in this coordinator.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -45,16 +45,17 @@ use crate::token::Token;
 /// # }
 /// ```
 ///
-/// A service whose leader only answers requests stands with
+/// A service whose leader only answers requests can campaign with
 /// `election.run(|_| std::future::pending::<()>())`.
 ///
 /// # Guarantees
-/// It says that this node leads exactly while the grant of a term [is valid](Grant::is_valid). So
-/// the local clock ends that before another node can lead, also in a process that was frozen.
+/// It reports that this node leads exactly while the grant of a term [is valid](Grant::is_valid).
+/// The local clock expires that grant before another node can lead, even in a process that was
+/// frozen.
 ///
 /// # Not promised
-/// A resignation does not wait for a handler that has asked. The term can end right after the
-/// answer, so pass the token to the resource, or guard the write with the [fence](Grant::fence).
+/// A resignation does not wait for a handler that has just checked. The term can end right after
+/// the check, so pass the token to the resource, or guard the write with the [fence](Grant::fence).
 #[derive(Clone)]
 pub struct Leading {
     engine: Arc<Engine<State>>,
@@ -71,13 +72,13 @@ impl Leading {
         self.grant().is_some()
     }
 
-    /// The token of the present term, if this node leads.
+    /// The token of the current term, if this node leads.
     #[must_use]
     pub fn token(&self) -> Option<Token> {
         self.grant().map(|grant| grant.token())
     }
 
-    /// The grant of the present term, if this node leads. Longer work watches its
+    /// The grant of the current term, if this node leads. Long-running work should watch for its
     /// [loss](Grant::lost).
     #[must_use]
     pub fn grant(&self) -> Option<Grant> {

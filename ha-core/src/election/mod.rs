@@ -1,8 +1,8 @@
 //! Leader election: one node is active at a time, and the others know which one.
 //!
-//! Nodes stand in an [`Election`], and the winner holds the [`Leadership`]. Each term has a larger
-//! token than all before it. A [`LeaderObserver`] follows the leader without standing.
-//! [`Leading`] tells the handlers of a service whether this node leads.
+//! Nodes campaign in an [`Election`], and the winner holds the [`Leadership`]. Each term has a
+//! larger token than all before it. A [`LeaderObserver`] follows the leader without campaigning.
+//! [`Leading`] lets the handlers of a service check whether this node leads.
 
 // `state` is the protocol, and says why it is safe. `driver` carries its results to the callers of
 // `Election`, `leadership` and `leading`. `observer` is a second machine, which only watches.
@@ -42,7 +42,7 @@ use crate::visible::Visible;
 use driver::ElectionCallers;
 use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 
-/// Elects one node to do a job, and replaces it when it fails.
+/// Elects one node as the leader, and replaces it when it fails.
 ///
 /// Cheap to clone; the options belong to the handle. Get one from
 /// [`Coordinator::election`](crate::Coordinator::election).
@@ -56,8 +56,8 @@ use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 /// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// let election = node.election("timers")?.address("10.0.0.1:7000");
 ///
-/// // Calls the work when this node is elected. If leadership is lost, it drops the work and stands
-/// // again, so each call needs its own clone.
+/// // Calls the work when this node is elected. If leadership is lost, it drops the work and
+/// // campaigns again, so each call needs its own clone.
 /// let timers = Arc::new(vec!["hourly", "daily"]);
 /// let emitted = election
 ///     .run(|grant| {
@@ -79,9 +79,9 @@ use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 ///
 /// # Ranks
 /// The successor that the last leader named comes first, then the higher priority, then the older
-/// candidate. Ranks decide which candidate tries first, not which one may lead. A newcomer can win
-/// during a vacancy. It then hands over to a better candidate if it [may be
-/// preempted](Self::preempt).
+/// candidate. This order decides which candidate tries first, not which one may lead. A newcomer
+/// can win during a vacancy. It then hands over to a better candidate if it
+/// [may be preempted](Self::preempt).
 #[derive(Clone)]
 pub struct Election {
     engine: Arc<Engine<State>>,
@@ -109,7 +109,8 @@ impl Election {
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }
 
-    /// Stands with this priority. The higher one is elected. Default: 0.
+    /// Sets the priority of this candidate. The candidate with the highest priority is elected.
+    /// Default: 0.
     #[must_use]
     pub fn priority(mut self, priority: i32) -> Self {
         self.candidacy.priority = priority;
@@ -117,7 +118,7 @@ impl Election {
     }
 
     /// Sets whether this node hands leadership over to a candidate of higher priority that has
-    /// stood for half a second. Its grant is then lost with the reason `Transferred`.
+    /// campaigned for half a second. Its grant is then lost with the reason `Transferred`.
     ///
     /// Default: true. It matters only where priorities differ.
     #[must_use]
@@ -144,16 +145,16 @@ impl Election {
         Ok(self)
     }
 
-    /// Lets this node stand only if it was given `capability` when it connected.
+    /// Lets this node campaign only if it was given `capability` when it connected.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name.
+    /// `InvalidInput` for an invalid name.
     pub fn requires(mut self, capability: &str) -> Result<Self, Error> {
         self.requires.push(Name::parse_user("capability", capability)?);
         Ok(self)
     }
 
-    /// Resigns and does not stand while `heartbeat` is not fed. A hung service then loses
+    /// Resigns and does not campaign while `heartbeat` is not fed. A hung service then loses
     /// leadership, although its renewals go on. This applies to all handles of this election in
     /// this coordinator.
     #[must_use]
@@ -166,14 +167,14 @@ impl Election {
         self
     }
 
-    /// The name.
+    /// The name of the election.
     #[must_use]
     pub fn name(&self) -> &str {
         self.engine.name().as_str()
     }
 
-    /// Stands until this node is elected. It waits through outages of the backend and losses of the
-    /// session.
+    /// Campaigns until this node is elected. It waits through outages of the backend and losses of
+    /// the session.
     ///
     /// Several callers in one process are elected one after the other.
     ///
@@ -213,7 +214,8 @@ impl Election {
             if planted(Bug::ExpiredGrantHandedOut) {
                 return Ok(leadership);
             }
-            // The grant may have run out while the process was frozen. Then the node stands again.
+            // The grant may have run out while the process was frozen. Then the node campaigns
+            // again.
             if leadership.is_valid() {
                 return Ok(leadership);
             }
@@ -224,11 +226,11 @@ impl Election {
     /// its output.
     ///
     /// When leadership is lost, the future of `work` is dropped first. This node then resigns if it
-    /// still can, stands again, and calls `work` with a new grant.
+    /// still can, campaigns again, and calls `work` with a new grant.
     ///
     /// Tasks that `work` has spawned must watch [`Grant::cancellation`]. Work that keeps its thread
     /// busy cannot be dropped, and is reported as an overrun. If `work` panics, this node resigns
-    /// and the panic goes on.
+    /// and the panic is propagated.
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -278,7 +280,8 @@ impl Election {
     /// calls [`Leadership::transfer_to`] instead.
     ///
     /// # Errors
-    /// * `InvalidInput` if this node does not lead, or `node` does not stand. Nothing was changed.
+    /// * `InvalidInput` if this node does not lead, or `node` is not a candidate. Nothing was
+    ///   changed.
     /// * `Unavailable` if the candidate vanished at the last moment. Leadership was resigned.
     /// * `SessionLost` if leadership was lost meanwhile.
     ///
@@ -286,20 +289,20 @@ impl Election {
     /// despite the error.
     ///
     /// # Cancel safety
-    /// The transfer goes on.
+    /// The transfer continues if the future is dropped.
     pub async fn transfer_to(&self, node: &str) -> Result<(), Error> {
         let target = Name::parse_user("node", node)?;
         let transfer = |caller| Request::Transfer { target, caller };
         self.engine.call(TRANSFER, &self.engine.callers.changes, transfer).await
     }
 
-    /// Returns a [`LeaderObserver`], which follows the leader without standing.
+    /// Returns a [`LeaderObserver`], which follows the leader without campaigning.
     #[must_use]
     pub fn observe(&self) -> Observer {
         Observer::new(self.engine.shared(), self.engine.name())
     }
 
-    /// Returns a [`Leading`], which tells at once whether this node leads.
+    /// Returns a [`Leading`], which reports without waiting whether this node leads.
     #[must_use]
     pub fn leading(&self) -> Leading {
         Leading::new(Arc::clone(&self.engine))

@@ -1,4 +1,4 @@
-//! Follows the leader of an election without standing in it.
+//! Follows the leader of an election without campaigning.
 //!
 //! The machine watches the leader entry. A new session may reach a server that lags, so the machine
 //! remembers the newest term that it has delivered, and treats an older view as unknown.
@@ -57,15 +57,15 @@ const LEADER: u8 = 0;
 /// ```
 pub type LeaderObserver = Observer;
 
-/// Follows which node leads an election. Its clearer name is [`LeaderObserver`]. Get one from
+/// Follows which node leads an election. Prefer the alias [`LeaderObserver`]. Get one from
 /// [`Election::observe`](super::Election::observe).
 ///
 /// It is a [`Stream`] of what [`next`](Self::next) returns.
 ///
 /// # Guarantees
-/// * The terms never go back, unless the store is rolled back.
-/// * A time without a leader is visible.
-/// * The newest state always arrives in the end. States in between may be skipped.
+/// * Terms never decrease, unless the store is rolled back.
+/// * A period without a leader is reported.
+/// * The newest state is always delivered eventually. Intermediate states may be skipped.
 /// * An observer watches one key, for any number of candidates.
 ///
 /// # Not promised
@@ -97,7 +97,7 @@ impl Observer {
     }
 
     /// Waits until the observation has changed since the last call, and returns it. The first call
-    /// returns the present one, once it is known. Returns `None` after a shutdown.
+    /// returns the current one, once it is known. Returns `None` after a shutdown.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.

@@ -48,7 +48,7 @@ impl ElectionInfo {
     }
 }
 
-/// A node that stands for election.
+/// A candidate in an election.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Candidate {
@@ -56,7 +56,7 @@ pub struct Candidate {
     pub node: String,
     /// Its priority. The higher one is elected.
     pub priority: i32,
-    /// When it began to stand. `None` if its release does not record that.
+    /// When it started to campaign. `None` if its release does not record that.
     pub since: Option<Timestamp>,
     #[serde(skip)]
     pub(crate) stamp: Stamp,
@@ -111,7 +111,7 @@ pub(crate) fn tenure_key(kind: Kind, name: &Name) -> Key {
     Keys::new(kind.segment(), name).tenure
 }
 
-/// A node that leads or stands with a release that knows no commands for jobs.
+/// A node that leads or campaigns with a release that does not support commands for jobs.
 pub(crate) async fn old_node(reading: &Reading, kind: Kind, name: &Name) -> Result<Option<String>, Error> {
     let standing = reading.all(&Keys::new(kind.segment(), name).candidates).await?;
     let mut records = standing.iter().filter_map(|entry| decode::<CandidateRecord>(entry).ok());

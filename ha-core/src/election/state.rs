@@ -1,10 +1,10 @@
 //! The protocol of one process in one election (P2).
 //!
-//! A process stands by creating a session-owned *candidate entry*. It then watches all candidates
-//! and the *record*, which has the leader entry and the tenure. When the leader entry is absent,
-//! the candidates try to create it in the order of their ranks. The same transaction writes the
-//! tenure, so the winner learns how the previous term ended. A resignation deletes the leader entry
-//! and the candidate, and may name a successor in the tenure.
+//! A process campaigns by creating a session-owned *candidate entry*. It then watches all
+//! candidates and the *record*, which has the leader entry and the tenure. When the leader entry is
+//! absent, the candidates try to create it in the order of their ranks. The same transaction writes
+//! the tenure, so the winner learns how the previous term ended. A resignation deletes the leader
+//! entry and the candidate, and may name a successor in the tenure.
 //!
 //! Two processes never lead at once, because a process leads only through its own resolved commit
 //! (C2), and that commit needs the leader entry to be absent. An entry that merely has this node's
@@ -42,7 +42,7 @@ use crate::view::View;
 
 /// How much later each rank tries than the rank before it. The better candidates may be dead.
 const RANK_DELAY: Duration = Duration::from_millis(100);
-/// How long a better candidate has to stand before the leader hands over. A candidate that comes
+/// How long a better candidate has to campaign before the leader hands over. A candidate that comes
 /// and goes therefore ends no term.
 const PREEMPT_AFTER: Duration = Duration::from_millis(500);
 /// The back-off after a failed request or a lost race.
@@ -57,7 +57,7 @@ const CANDIDATES: u8 = 1;
 /// The operation that errors of a transfer name.
 pub(super) const TRANSFER: &str = "transfer leadership";
 
-/// The options with which a caller stands.
+/// The options with which a caller campaigns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Candidacy {
     pub(super) priority: i32,
@@ -75,7 +75,7 @@ impl Default for Candidacy {
 /// How an election treats a drain of this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OnDrain {
-    /// The node steps down and does not stand.
+    /// The node steps down and does not campaign.
     StepDown,
     /// The node goes on as before.
     Ignore,
@@ -83,7 +83,7 @@ pub(super) enum OnDrain {
 
 #[derive(Clone, Debug)]
 pub(super) enum Request {
-    /// Stand until `caller` is elected.
+    /// Campaign until `caller` is elected.
     Campaign { caller: u64, candidacy: Candidacy },
     /// The caller of `Campaign` has stopped waiting.
     Cancel { caller: u64 },
@@ -93,7 +93,7 @@ pub(super) enum Request {
     Transfer { target: Name, caller: u64 },
     /// An operator wants `leadership` to end, and may have named a successor.
     StepDown { leadership: u64, successor: Option<Successor> },
-    /// The session ran out before the grant reached `caller`, which goes on standing.
+    /// The session ran out before the grant reached `caller`, which keeps campaigning.
     Undelivered { leadership: u64, caller: u64, candidacy: Candidacy },
     /// The holder has left its shelter, so a drain can now end its grant.
     Exposed,
@@ -104,7 +104,7 @@ pub(super) enum Request {
 #[derive(Debug)]
 pub(super) enum Delivery {
     Elected(Elected),
-    /// `caller` cannot stand.
+    /// `caller` cannot campaign.
     Rejected {
         caller: u64,
         error: Error,
@@ -157,7 +157,7 @@ pub(super) struct State {
     pending: Pending<Purpose>,
     reconciler: Reconciler,
     orphans: Orphans,
-    /// The callers of `Campaign`. The candidate stands for the first one.
+    /// The callers of `Campaign`. The candidate campaigns for the first one.
     waiters: VecDeque<Waiter>,
     candidate: Candidate,
     lead: Lead,
@@ -451,7 +451,7 @@ impl State {
         self.pending.iter().any(is_meant)
     }
 
-    /// Whether a caller wants to lead, and this node may stand.
+    /// Whether a caller wants to lead, and this node may campaign.
     fn wants_to_lead(&self) -> bool {
         !self.waiters.is_empty()
             && self.is_healthy
@@ -467,7 +467,7 @@ impl State {
             && !self.reconciler.is_reconciling()
     }
 
-    /// Whether the candidate stands with the options of the first waiter.
+    /// Whether the candidate campaigns with the options of the first waiter.
     fn stands_for_first_waiter(&self) -> bool {
         let Candidate::Standing { candidacy, .. } = &self.candidate else { return false };
         self.waiters.front().is_some_and(|waiter| waiter.candidacy == *candidacy)
@@ -689,7 +689,8 @@ impl State {
         }
     }
 
-    /// Creates the candidate entry. If no other process leads or stands, the same commit elects it.
+    /// Creates the candidate entry. If no other process leads or campaigns, the same commit elects
+    /// it.
     fn send_join(&mut self, context: &Context<'_>, out: &mut Outputs) {
         let Watches { record, candidates, vacant_since, .. } = &self.watches;
         let is_free = self.candidate == Candidate::None && self.lead == Lead::None;
@@ -1029,7 +1030,8 @@ impl State {
         }
     }
 
-    /// Ends the grant if the target stands. The resignation of the holder then names the target.
+    /// Ends the grant if the target is a candidate. The resignation of the holder then names the
+    /// target.
     fn on_successor_listed(&mut self, transfer: &Transfer, listing: &Listing, out: &mut Outputs) {
         let Transfer { leadership, ref target, caller } = *transfer;
         let is_target =
@@ -1048,7 +1050,7 @@ impl State {
         out.push(transfer_refused(caller, target, reason));
     }
 
-    /// The entries have ended with the session. The waiters stay, and stand in the next session.
+    /// The entries have ended with the session. The waiters stay, and campaign in the next session.
     fn on_session_down(&mut self, out: &mut Outputs) {
         let reason = "the session was lost, and leadership with it; the next candidate takes over";
         if let Lead::Resigning { caller, .. } = std::mem::replace(&mut self.lead, Lead::None) {

@@ -116,7 +116,7 @@ pub(crate) enum Input<R> {
     /// The watch in `slot` has an event.
     Watched { slot: u8, event: WatchEvent },
     /// The store may have lost commits. The machine compares its state with the store at once, and
-    /// then answers with [`Output::Reconciled`], also when it has no session. If the session ends
+    /// then answers with [`Output::Reconciled`], even when it has no session. If the session ends
     /// before that, the engine answers for it.
     Rollback { hold_until: Option<Instant> },
     /// The instant of [`Machine::next_wake`] has come, or the commands of operators have changed.

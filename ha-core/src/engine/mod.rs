@@ -175,7 +175,7 @@ impl<D: Driver> Engine<D> {
             (Output::List { tag, collection, page }, Some(life)) => self.list(tag, collection, page, life),
             (Output::Watch { slot, target }, Some(life)) => self.watch(slot, target, life),
             (Output::Unwatch { slot }, _) => self.unwatch(slot),
-            // Without a session nothing can be sent. The machine starts anew at `SessionUp`.
+            // Without a session nothing can be sent. The machine starts again at `SessionUp`.
             (Output::Commit { .. } | Output::List { .. } | Output::Watch { .. }, None) => {}
         }
     }
@@ -494,7 +494,7 @@ impl<D: Driver> Cell<D> {
 /// Shuts the coordinator down at once if a step unwinds.
 ///
 /// The engine never runs again after that. With a session that lives on, its entries would block
-/// other processes for ever.
+/// other processes forever.
 struct ShutDownOnPanic<'a> {
     shared: &'a Shared,
     /// A guard that is dropped in a panic of the service also runs a step.

@@ -38,7 +38,7 @@ impl Reconciler {
         }
     }
 
-    /// Makes a scan due, also when one is under way.
+    /// Makes a scan due, even when one is under way.
     pub(crate) fn request_scan(&mut self) {
         *self = if self.is_reconciling() { Self::RollbackScanDue } else { Self::ScanDue };
     }

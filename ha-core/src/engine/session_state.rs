@@ -75,7 +75,7 @@ impl SessionState {
         self.is_closing
     }
 
-    /// Whether `entry` belongs to the present session.
+    /// Whether `entry` belongs to the current session.
     pub(crate) fn owns(&self, entry: &Entry) -> bool {
         entry.owner().is_some() && entry.owner() == self.id()
     }

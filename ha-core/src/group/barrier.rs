@@ -43,7 +43,7 @@ const FIRST_ANSWER: Duration = Duration::from_secs(1);
 /// | cannot be reached, or has died | waited for until its session has ended; by then it knows that it is not a member |
 ///
 /// # Guarantees
-/// A [read](Group::read) during the call has shown the version at every member that counts. By
+/// A [read](Group::read) during the call showed that every relevant member has the version. By
 /// default an empty group does not open the barrier.
 ///
 /// # Not promised
@@ -81,12 +81,12 @@ impl Barrier {
         })
     }
 
-    /// Also needs `count` members that have the version. Default: 1.
+    /// Also requires at least `count` members with the version. Default: 1.
     pub fn min_members(self, count: usize) -> Self {
         Self { min_members: count, ..self }
     }
 
-    /// Opens once `count` members have the version, also if others do not.
+    /// Opens once `count` members have the version, even if others do not.
     pub fn quorum(self, count: usize) -> Self {
         Self { min_members: count, needs_all: false, ..self }
     }
@@ -101,7 +101,7 @@ impl Barrier {
         Self { counts_latecomers: false, ..self }
     }
 
-    /// Waits as long as it takes, also through outages. Returns the view that opened the barrier.
+    /// Waits without a timeout, even through outages. Returns the view that opened the barrier.
     ///
     /// # Errors
     /// `Closed` after a shutdown; `Denied` from the backend.
@@ -112,8 +112,8 @@ impl Barrier {
         self.pass(version, &mut Progress::default()).await
     }
 
-    /// Waits at most for `timeout`. The store has a second for its first answer in any case, so
-    /// `Duration::ZERO` asks whether the barrier is open.
+    /// Waits at most for `timeout`. The store always gets one second for its first response, so
+    /// `Duration::ZERO` checks whether the barrier is open.
     ///
     /// # Errors
     /// `Timeout`, which names the members that are behind. Otherwise as [`wait`](Self::wait).

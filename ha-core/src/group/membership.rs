@@ -40,7 +40,7 @@ impl Membership {
         self.engine.shared().identity().node.as_str()
     }
 
-    /// The present incarnation of the member. Each is larger than all before it.
+    /// The current incarnation of the member. Each is larger than all before it.
     ///
     /// It is `None` between the loss of a session and the next join, and after an operator has
     /// deleted the member's entry until it has joined again.
@@ -63,11 +63,11 @@ impl Membership {
     /// # Errors
     /// * `InvalidInput` or `TooLarge` beyond the limits of a [`Profile`]. Nothing is changed.
     /// * `Closed` after a shutdown.
-    /// * A lasting error of the commit, such as `Denied`. The change is still retried until it
+    /// * A permanent error of the commit, such as `Denied`. The change is still retried until it
     ///   succeeds or another change replaces it.
     ///
     /// # Cancel safety
-    /// The change is made.
+    /// The change is still made if the future is dropped.
     pub async fn update(&self, change: impl FnOnce(Profile) -> Profile) -> Result<(), Error> {
         let (shared, operation) = (self.engine.shared(), "update membership");
         shared.refuse_fork(operation, self.engine.name().as_str())?;
@@ -93,7 +93,7 @@ impl Membership {
     /// As [`update`](Self::update).
     ///
     /// # Cancel safety
-    /// The change is made.
+    /// The change is still made if the future is dropped.
     pub async fn set_ready(&self, ready: bool) -> Result<(), Error> {
         self.update(|profile| profile.ready(ready)).await
     }
@@ -105,7 +105,7 @@ impl Membership {
     /// As [`update`](Self::update).
     ///
     /// # Cancel safety
-    /// The change is made.
+    /// The change is still made if the future is dropped.
     pub async fn set_state(&self, state: &str) -> Result<(), Error> {
         self.update(|profile| profile.state(state)).await
     }
@@ -126,8 +126,8 @@ impl Membership {
     /// Shows the member as not ready while `heartbeat` is not fed, even if its profile is ready. It
     /// stays a member. For a health check that is a closure, use [`Heartbeat::checked`].
     ///
-    /// The heartbeat's limit runs from this call on. So a service that is not healthy yet should
-    /// join with [`Profile::ready`] set to false.
+    /// The heartbeat's limit starts at this call. So a service that is not healthy yet should join
+    /// with [`Profile::ready`] set to false.
     pub fn ready_while(&self, heartbeat: &Heartbeat) {
         let engine = Arc::downgrade(&self.engine);
         let (membership, stop) = (self.id, self.engine.callers.gone.clone());
@@ -136,15 +136,15 @@ impl Membership {
         });
     }
 
-    /// Leaves, and returns once the member is in no new view.
+    /// Leaves, and returns once new views no longer show the member.
     ///
     /// If the connection breaks, the deletion is retried until it is done or the session has ended.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// Leaving goes on in the background.
+    /// Leaving continues in the background.
     pub async fn leave(mut self) -> Result<(), Error> {
         if self.engine.shared().is_forked() {
             return Ok(());

@@ -1,8 +1,8 @@
-//! Group membership: which nodes are here, what they can do, and whether they are ready.
+//! Group membership: which nodes are present, what they can do, and whether they are ready.
 //!
 //! A node joins a [`Group`] with a [`Profile`], and stays a member while it keeps the
 //! [`Membership`]. Any process can read the [`View`], follow its [`Changes`], or wait at a
-//! [`Barrier`]. The [guide](crate::guide::members#groups) has an example with a router.
+//! [`Barrier`]. The [guide](crate::guide::members) has an example with a router.
 
 // A group has two machines. `state` keeps this process a member, and says why that is safe;
 // `driver` carries its results to `membership`. `observer` follows all members, and builds the
@@ -46,10 +46,10 @@ use observer::{Log, ViewState};
 use record::Keys;
 use state::{Request, State};
 
-/// Shows which nodes are here, what they can do, and whether they are ready.
+/// Shows which nodes are present, what they can do, and whether they are ready.
 ///
 /// Cheap to clone. Get one from [`Coordinator::group`](crate::Coordinator::group). Every process
-/// can read a group, also an observer. Members join it.
+/// can read a group, including an observer. Members join it.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -76,9 +76,9 @@ use state::{Request, State};
 /// # Guarantees
 /// * A member soon appears in every current view. After it leaves or its process dies, it soon
 ///   appears in none.
-/// * A member that loses its session, or whose entry is deleted, joins again by itself with a
+/// * A member that loses its session, or whose entry is deleted, rejoins automatically with a
 ///   larger incarnation.
-/// * A member that dies is out of every view within its ttl and the backend's expiry slack. A
+/// * A member that dies is removed from every view within its ttl and the backend's expiry slack. A
 ///   member that renews its session in time stays in.
 /// * A node is a member at most once. Its next incarnation is larger, and the late end of an
 ///   earlier one never removes it.
@@ -140,14 +140,14 @@ impl Group {
         }
     }
 
-    /// The name.
+    /// The name of the group.
     #[must_use]
     pub fn name(&self) -> &str {
         self.engine.name().as_str()
     }
 
-    /// Joins the group. The node stays a member, also in new sessions, until the membership is left
-    /// or dropped.
+    /// Joins the group. The node stays a member, across sessions, until the membership is left or
+    /// dropped.
     ///
     /// The call waits through outages of the backend. If the node is still a member through another
     /// session, it waits until that member is gone.
@@ -178,7 +178,7 @@ impl Group {
         self.engine.call_or_cancel("join group", &self.engine.callers.joins, join, cancel).await
     }
 
-    /// Returns the present view.
+    /// Returns the current view.
     ///
     /// The first call opens a watch and waits for it. Later calls do not wait while this handle, a
     /// clone or its [`Changes`] are kept. The watch ends with the last of them, and another handle
@@ -211,15 +211,16 @@ impl Group {
         Ok(View { number: 0, is_current: true, members })
     }
 
-    /// The barrier at which the members report their version of `subject`, such as `config`.
+    /// Returns the barrier at which the members report their version of `subject`, such as
+    /// `config`.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name.
+    /// `InvalidInput` for an invalid name.
     pub fn barrier(&self, subject: &str) -> Result<Barrier, Error> {
         Barrier::new(self.clone(), subject)
     }
 
-    /// Follows the changes of the group, beginning with the present view.
+    /// Follows the changes of the group, beginning with the current view.
     #[must_use]
     pub fn changes(&self) -> Changes {
         Changes::new(Arc::clone(self.observer()))
@@ -252,7 +253,7 @@ impl Group {
     /// be a member. Every process that may write to the store can set it for any node.
     ///
     /// # Errors
-    /// * `InvalidInput` for a bad name.
+    /// * `InvalidInput` for an invalid name.
     /// * `Unsupported` on an observer.
     /// * `Unavailable` while there is no session.
     /// * The errors of a commit.
@@ -264,7 +265,7 @@ impl Group {
         status::set(self.engine.shared(), self.kind, self.engine.name(), node, status).await
     }
 
-    /// Calls `find` with the present view and each later one, until it returns something.
+    /// Calls `find` with the current view and each later one, until it returns something.
     async fn find_in_view<T>(
         &self,
         operation: &'static str,

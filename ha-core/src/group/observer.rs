@@ -1,7 +1,7 @@
 //! Follows the members of a group, and serves the readers of that view.
 //!
 //! The machine watches the member entries and the status entries. After each event it builds the
-//! view anew, compares it with the one that it delivered last, and delivers the difference. So a
+//! view again, compares it with the one that it delivered last, and delivers the difference. So a
 //! reader that applies every change has the view, in whichever batches the events arrive. After a
 //! gap the machine delivers a whole view, because members may have come and gone unseen.
 //!
@@ -42,13 +42,13 @@ const LOG_LENGTH: usize = 256;
 /// A [`Stream`] of the changes of a group, in order. Get one from
 /// [`Group::changes`](super::Group::changes).
 ///
-/// Apply each change to have the present view. Insert a member that has joined, restarted or was
-/// updated. Remove one that has left. Replace all members with those of a `Resynced`.
+/// Apply each change to maintain the current view. Insert a member that has joined, restarted or
+/// was updated. Remove one that has left. Replace all members with those of a `Resynced`.
 ///
 /// # Guarantees
 /// * The first change is [`Change::Resynced`].
 /// * After a gap, and when the reader is more than 256 changes behind, the next one is `Resynced`
-///   too. No join or leave is ever invented.
+///   too. The stream never reports a join or leave that did not happen.
 ///
 /// # Not promised
 /// A member that joins and leaves at once may not appear. A change does not show why a member left.

@@ -36,9 +36,9 @@ impl Profile {
     pub const ADDRESS_BYTES: usize = 1_024;
     /// The longest value of a label, and the longest state, in bytes.
     pub const TEXT_BYTES: usize = 1_024;
-    /// The most roles.
+    /// The maximum number of roles.
     pub const ROLES: usize = 64;
-    /// The most labels.
+    /// The maximum number of labels.
     pub const LABELS: usize = 64;
     /// The longest stored form, in bytes. Every observer holds every profile in memory.
     pub const STORED_BYTES: usize = 16 * 1_024;

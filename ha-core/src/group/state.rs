@@ -465,7 +465,7 @@ impl State {
             _ => now + outlives_process_by,
         };
         if let Some(hold) = self.session.hold_until() {
-            // The store ends no session during a hold, so the wait begins anew after it.
+            // The store ends no session during a hold, so the wait begins again after it.
             alive_at = alive_at.max(hold + outlives_process_by);
         }
         self.duplicate = Duplicate::Seen { created: other.created(), alive_at };

@@ -26,7 +26,7 @@ pub enum Status {
 pub struct Member {
     /// The stable name of the node.
     pub node: String,
-    /// Identifies this stay of the node in the group. It is larger than all earlier ones.
+    /// Identifies this membership of the node in the group. It is larger than all earlier ones.
     pub incarnation: Token,
     /// Its address, if it has given one.
     pub address: Option<String>,

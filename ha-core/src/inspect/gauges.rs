@@ -14,10 +14,10 @@ use crate::session::Kind;
 use crate::time::Timestamp;
 use crate::work_set::backlog::{self, Backlog};
 
-/// The gauge that tells an alert whether the others are current.
+/// The gauge that shows an alert whether the others are current.
 pub(super) const READ_AT: &str = "ha_gauges_read_timestamp_seconds";
 
-/// What alerts need to know of all work-sets and jobs of a namespace. Get it from
+/// Metrics for alerts on all work-sets and jobs of a namespace. Get it from
 /// [`Inspector::gauges`](super::Inspector::gauges).
 ///
 /// `Display` writes the text format of Prometheus, with the label `namespace` and without `node`.

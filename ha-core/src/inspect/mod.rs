@@ -1,6 +1,6 @@
-//! Seeing a running platform: what there is, who holds it, and who waits.
+//! Inspects a running deployment: which recipes exist, and which nodes hold or wait for them.
 //!
-//! Begin with [`Inspector`]. It keeps no state: each call reads the entries of one recipe and
+//! Start with [`Inspector`]. It keeps no state: each call reads the entries of one recipe and
 //! decodes them. The guide has the [tasks of operators](crate::guide::steering).
 
 mod gauges;
@@ -46,13 +46,13 @@ use crate::work_set::DeadLetterFilter;
 use crate::{election, group, job, lock, partition, slots, work_set};
 use rules::Judged;
 
-/// An entry in the queue of a lock: the better name of [`Place`].
+/// An entry in the queue of a lock: the preferred name for [`Place`].
 pub type QueueEntry = Place;
 
 /// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
 ///
-/// Cheap to clone. Get one from [`Coordinator::inspect`](crate::Coordinator::inspect), also of an
-/// observer.
+/// Cheap to clone. Get one from [`Coordinator::inspect`](crate::Coordinator::inspect), which also
+/// works on an observer.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -79,12 +79,13 @@ pub type QueueEntry = Place;
 /// # Guarantees
 /// * Every call asks the store, and only reads. It costs the nodes nothing, and its future can be
 ///   dropped at any point.
-/// * An unknown name is found as `None`. A store that cannot be reached is an error, never an empty
-///   or an old answer.
+/// * An unknown name returns `None`. An unreachable store causes an error, never an empty or stale
+///   result.
 ///
 /// # Errors
-/// `InvalidInput` for a bad name; `Unavailable` while the store cannot be reached; `Denied` without
-/// the right to read; `Corrupt` for an entry that no recipe wrote; `Closed` after a shutdown.
+/// `InvalidInput` for an invalid name; `Unavailable` while the store cannot be reached; `Denied`
+/// without the right to read; `Corrupt` for an entry that no recipe wrote; `Closed` after a
+/// shutdown.
 ///
 /// # Not promised
 /// A report gives no right to act. One that takes several requests does not show a single instant.
@@ -98,7 +99,7 @@ impl Inspector {
         Self { shared: Arc::clone(shared) }
     }
 
-    /// The names of all things of one kind, in pages.
+    /// The names of all recipes or nodes of one kind, in pages.
     #[must_use]
     pub fn names(&self, kind: Kind) -> Names {
         Names { shared: Arc::clone(&self.shared), page: kind.first_page() }
@@ -128,11 +129,11 @@ impl Inspector {
     /// Watches the queue of a lock, which need not exist. Each item means that [`lock`](Self::lock)
     /// may give another report. The values of the entries have no stable format.
     ///
-    /// The store sends every change of the queue to this process, so a watch on a busy lock is not
-    /// free.
+    /// The store sends every change of the queue to this process, so a watch on a busy lock adds
+    /// load.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name.
+    /// `InvalidInput` for an invalid name.
     pub fn watch_lock(&self, name: &str) -> Result<Watch, Error> {
         Ok(lock::report::watch(&self.shared, &Name::parse_user("lock", name)?))
     }
@@ -215,7 +216,7 @@ impl Inspector {
     ///
     /// # Guarantees
     /// It reads no item, and the number of its requests does not grow with the number of items.
-    /// That is at most seventeen, and one for each priority in use. [`Backlog`] says what is
+    /// That is at most seventeen, and one for each priority in use. [`Backlog`] describes what is
     /// approximate.
     ///
     /// # Errors
@@ -242,7 +243,7 @@ impl Inspector {
     /// The dead letters that `filter` chooses, the newest first: up to `limit` of them, and a
     /// thousand at most. `after` is the [`next`](DeadLetters::next) of the previous page.
     ///
-    /// Each call takes a request for every thousand dead letters of the work-set, one after the
+    /// Each call takes a request forevery thousand dead letters of the work-set, one after the
     /// other, and a request for each item of the page. A filter by age also reads each item that an
     /// earlier release has buried.
     ///
@@ -262,7 +263,7 @@ impl Inspector {
 
     /// The items of a work-set in `state`, or in any, by id.
     ///
-    /// Looks at up to `limit` items behind the id `after`, a thousand at most. So a page can be
+    /// Examines up to `limit` items after the id `after`, a thousand at most. So a page can be
     /// empty although [more](Paged::next) follow.
     ///
     /// # Errors
@@ -280,7 +281,8 @@ impl Inspector {
         reading.report_on(Kind::WorkSet, &name, found).await
     }
 
-    /// Up to `limit` entries of a collection of the [store](crate::store), behind the name `after`.
+    /// Up to `limit` entries of a collection of the [store](crate::store), starting after the name
+    /// `after`.
     ///
     /// # Errors
     /// As [all reports](Self#errors).
@@ -298,7 +300,7 @@ impl Inspector {
     }
 
     /// The [backlogs](Self::backlog) of all work-sets and the state of all jobs, for
-    /// [alerts](crate::guide::operating#work-sets-and-jobs).
+    /// [alerts](crate::guide::operating).
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -325,7 +327,7 @@ impl Inspector {
         Ok(reading.report(gauges))
     }
 
-    /// Gives the [gauges](Self::gauges) to the installed recorder, with a pause of `interval`
+    /// Records the [gauges](Self::gauges) in the installed recorder, with a pause of `interval`
     /// between two readings. Returns after a shutdown. Needs the feature `metrics`.
     ///
     /// # Guarantees
@@ -397,7 +399,7 @@ impl Inspector {
         Ok(reading.report(commands))
     }
 
-    /// The same as [`commands`](Self::commands), which is the better name.
+    /// The same as [`commands`](Self::commands), which is the preferred name.
     ///
     /// # Errors
     /// As [all reports](Self#errors).
@@ -416,10 +418,10 @@ async fn judged<T: Judged>(
     Ok(Report { problems, ..reading.report_on(T::KIND, name, found).await? })
 }
 
-/// The names of all things of one kind. Get them from [`Inspector::names`].
+/// The names of all recipes or nodes of one kind. Get them from [`Inspector::names`].
 ///
-/// A name that is there all the time comes exactly once, in no particular order. On ZooKeeper a
-/// name can stay for a minute after its last entry has gone.
+/// A name that exists throughout the listing is returned exactly once, in no particular order. On
+/// ZooKeeper a name can stay for a minute after its last entry has gone.
 #[derive(Clone, Debug)]
 pub struct Names {
     shared: Arc<Shared>,
@@ -427,7 +429,7 @@ pub struct Names {
 }
 
 impl Names {
-    /// The next page, of at most a thousand names and perhaps none; `None` behind the last page.
+    /// The next page, of at most a thousand names and perhaps none; `None` after the last page.
     ///
     /// # Errors
     /// `Unsupported` if the backend cannot list collections. Otherwise as [all

@@ -24,7 +24,7 @@ pub struct NodeInfo {
     pub holdings: Vec<Holding>,
 }
 
-/// One part that a node has in a recipe.
+/// One role that a node has in a recipe.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Holding {

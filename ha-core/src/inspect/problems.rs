@@ -15,7 +15,7 @@ use crate::work_set::backlog::{self, Backlog};
 use crate::work_set::samples::{self, Samples};
 use crate::{election, group, job, lock, partition};
 
-/// The gauge that tells an alert whether the counts are current.
+/// The gauge that shows an alert whether the counts are current.
 pub(super) const READ_AT: &str = "ha_problems_read_timestamp_seconds";
 
 /// The kinds that have rules.

@@ -132,7 +132,7 @@ impl History {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
-    /// A history that cannot be read begins anew, because no safety rests on it.
+    /// A history that cannot be read begins again, because no safety rests on it.
     pub(crate) fn decode(entry: Option<&Entry>) -> Self {
         entry.and_then(|entry| serde_json::from_slice(entry.value()).ok()).unwrap_or_default()
     }

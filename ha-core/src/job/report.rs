@@ -14,7 +14,7 @@ use crate::time::Timestamp;
 /// A report has to end, even if another run is cut short during each of its readings.
 const READINGS_MAX: usize = 3;
 
-/// The runs of a job, its next time, and the nodes that stand for it.
+/// The runs of a job, its next time, and the nodes that campaign for it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct JobInfo {

@@ -98,7 +98,7 @@ impl Handle {
     }
 
     /// Waits for a grant that is still valid when the caller gets it. If the process was frozen
-    /// after the machine decided, the caller goes on waiting.
+    /// after the machine decided, the caller keeps waiting.
     async fn wait_for_grant(&self, share: Share, patience: Patience) -> Answer {
         let LockCallers { inbox, grants, .. } = &self.engine.callers;
         let waiter = inbox.register(Some(patience));
@@ -261,7 +261,7 @@ impl Held {
         answer.unwrap_or(Ok(None))?.ok_or_else(|| closed(DOWNGRADE, engine.name().as_str()))
     }
 
-    /// Returns a grant that ended before `waiter` took it. The waiter goes on waiting, and after a
+    /// Returns a grant that ended before `waiter` took it. The waiter keeps waiting, and after a
     /// loss of the session it keeps its turn among the callers of this process.
     fn give_back(mut self, waiter: u64, patience: Patience) {
         self.end(LossReason::Released);

@@ -90,7 +90,7 @@ impl Handover {
         Self { kind, notices, returns: Returns::default(), free_names: reuses_names.then(Vec::new) }
     }
 
-    /// Starts anew after a rollback or the end of the session. Deleted entries may be back then,
+    /// Starts again after a rollback or the end of the session. Deleted entries may be back then,
     /// both own ones and those ahead.
     pub(super) fn reset(&mut self, entries: &mut OwnEntries) {
         self.returns = Returns::default();

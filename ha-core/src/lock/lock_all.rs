@@ -44,7 +44,7 @@ pub struct LockAll {
 }
 
 impl LockAll {
-    /// The most names that one call can lock.
+    /// The maximum number of names that one call can lock.
     pub const MAX_NAMES: usize = 64;
 
     pub(crate) fn new(shared: &Arc<Shared>, names: BTreeSet<Name>) -> Result<Self, Error> {
@@ -73,8 +73,8 @@ impl LockAll {
         self.handles.iter().map(Handle::name)
     }
 
-    /// Waits for all mutexes without a time limit. The wait outlasts outages of the backend, and it
-    /// begins anew after a loss of the session.
+    /// Waits for all mutexes without a time limit. The wait continues through outages of the
+    /// backend, and it starts over after a loss of the session.
     ///
     /// # Errors
     /// As [`Mutex::acquire`](super::Mutex::acquire), for any of the mutexes.
@@ -101,7 +101,8 @@ impl LockAll {
     /// Takes all mutexes if all are free and have no waiters. Otherwise returns `None`, without
     /// waiting for other callers.
     ///
-    /// A try that fails briefly holds the earlier names, so two simultaneous tries can both fail.
+    /// A failed attempt briefly holds the earlier names, so two simultaneous attempts can both
+    /// fail.
     ///
     /// # Errors
     /// As [`Mutex::try_acquire`](super::Mutex::try_acquire), for any of the mutexes.
@@ -148,7 +149,7 @@ fn all_valid(held: &[Held]) -> bool {
     held.iter().all(|held| held.grant().is_valid())
 }
 
-/// Waits until one of the grants is lost, and returns the reason. Without grants it waits for ever.
+/// Waits until one of the grants is lost, and returns the reason. Without grants it waits forever.
 fn first_lost<'a>(grants: impl Iterator<Item = &'a Grant>) -> BoxFuture<'static, LossReason> {
     let lost =
         |grant: Grant| -> BoxFuture<'static, LossReason> { Box::pin(async move { grant.lost().await }) };
@@ -217,17 +218,17 @@ impl LockAllGuard {
         self.grants().fold(txn, |txn, grant| grant.fence(txn))
     }
 
-    /// Releases all mutexes, and returns once other callers can have them.
-    /// End the guarded work first.
+    /// Releases all mutexes, and returns once other callers can acquire them. Stop the protected
+    /// work first.
     ///
     /// The release survives a broken connection. The coordinator retries it until it succeeds or
     /// the session ends, which frees the locks too.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// If the future is dropped, the release goes on in the background.
+    /// If the future is dropped, the release continues in the background.
     pub async fn release(self) -> Result<(), Error> {
         let released: Vec<_> = self.held.into_iter().rev().map(Held::release).collect();
         for released in released {

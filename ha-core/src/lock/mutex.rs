@@ -45,9 +45,9 @@ use crate::session::{Grant, Shared};
 /// * An uncontended lock takes one round trip to acquire, and one to release.
 ///
 /// # Not promised
-/// The mutex is not re-entrant: a task that asks for a mutex that it holds waits for itself, for
-/// ever. The holder does not notice if an operator deletes its queue entry, but its
-/// [`fence`](Grant::fence) rejects writes from then on.
+/// The mutex is not re-entrant: a task that acquires a mutex that it already holds deadlocks. The
+/// holder does not notice if an operator deletes its queue entry, but its [`fence`](Grant::fence)
+/// rejects writes from then on.
 #[derive(Clone)]
 pub struct Mutex(Handle);
 
@@ -71,8 +71,8 @@ impl Mutex {
         self.0.name()
     }
 
-    /// Waits for the lock without a time limit. The wait outlasts outages of the backend and losses
-    /// of the session.
+    /// Waits for the lock without a time limit. The wait continues through outages of the backend
+    /// and losses of the session.
     ///
     /// # Errors
     /// `TypeMismatch` if the name is used as another kind of lock. `Closed` after a shutdown.
@@ -88,8 +88,8 @@ impl Mutex {
     /// Waits for the lock, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
-    /// Otherwise as [`acquire`](Self::acquire).
+    /// `Timeout` if the timeout elapses. The call then holds nothing and leaves nothing in the
+    /// queue. Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -99,8 +99,8 @@ impl Mutex {
 
     /// Takes the lock if it is free and has no waiters. Otherwise returns `None` at once.
     ///
-    /// A try that fails is in the queue for a moment, so two simultaneous tries can both fail.
-    /// If this process is still releasing the lock, the try waits for that release.
+    /// A failed attempt is briefly in the queue, so two simultaneous attempts can both fail. If
+    /// this process is still releasing the lock, the call waits for that release.
     ///
     /// # Errors
     /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.
@@ -134,16 +134,17 @@ impl MutexGuard {
         self.0.grant().clone()
     }
 
-    /// Releases the lock, and returns once other callers can have it. End the guarded work first.
+    /// Releases the lock, and returns once other callers can acquire it. Stop the protected work
+    /// first.
     ///
     /// The release survives a broken connection. The coordinator retries it until it succeeds or
     /// the session ends, which frees the lock too.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// If the future is dropped, the release goes on in the background.
+    /// If the future is dropped, the release continues in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())

@@ -12,7 +12,8 @@ use crate::names::Name;
 use crate::note::Note;
 use crate::session::{Grant, Shared};
 
-/// Lets many nodes read something together, and one at a time change it. First come, first served.
+/// A lock that allows many readers or one writer at a time, across all nodes. First come, first
+/// served.
 ///
 /// Cheap to clone. Get one from [`Coordinator::rw_lock`](crate::Coordinator::rw_lock).
 ///
@@ -45,8 +46,8 @@ use crate::session::{Grant, Shared};
 /// * An uncontended lock takes one round trip to acquire, and one to release.
 ///
 /// # Not promised
-/// The lock is not re-entrant, and a reader cannot become a writer. A task that tries either waits
-/// for itself for ever, so release the lock and acquire it again. A writer can become a reader, by
+/// The lock is not re-entrant, and a reader cannot become a writer. A task that tries either
+/// deadlocks, so release the lock and acquire it again. A writer can become a reader with
 /// [`WriteGuard::downgrade`]. The holder does not notice if an operator deletes its queue entry,
 /// but its [`fence`](Grant::fence) rejects writes from then on.
 #[derive(Clone)]
@@ -72,8 +73,8 @@ impl RwLock {
         self.0.name()
     }
 
-    /// Waits for the read lock without a time limit. The wait outlasts outages of the backend and
-    /// losses of the session.
+    /// Waits for the read lock without a time limit. The wait continues through outages of the
+    /// backend and losses of the session.
     ///
     /// # Errors
     /// `TypeMismatch` if the name is used as another kind of lock. `Closed` after a shutdown.
@@ -89,8 +90,8 @@ impl RwLock {
     /// Waits for the read lock, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
-    /// Otherwise as [`read`](Self::read).
+    /// `Timeout` if the timeout elapses. The call then holds nothing and leaves nothing in the
+    /// queue. Otherwise as [`read`](Self::read).
     ///
     /// # Cancel safety
     /// As [`read`](Self::read).
@@ -101,7 +102,7 @@ impl RwLock {
     /// Takes the read lock if no writer holds the lock or waits for it. Otherwise returns `None` at
     /// once.
     ///
-    /// If this process is still releasing the lock, the try waits for that release.
+    /// If this process is still releasing the lock, the call waits for that release.
     ///
     /// # Errors
     /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.
@@ -127,8 +128,8 @@ impl RwLock {
     /// Waits for the write lock, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
-    /// Otherwise as [`read`](Self::read).
+    /// `Timeout` if the timeout elapses. The call then holds nothing and leaves nothing in the
+    /// queue. Otherwise as [`read`](Self::read).
     ///
     /// # Cancel safety
     /// As [`read`](Self::read).
@@ -139,7 +140,7 @@ impl RwLock {
     /// Takes the write lock if the lock is free and has no waiters. Otherwise returns `None` at
     /// once.
     ///
-    /// A try that fails is in the queue for a moment, so two simultaneous tries can both fail.
+    /// A failed attempt is briefly in the queue, so two simultaneous attempts can both fail.
     ///
     /// # Errors
     /// As [`try_read`](Self::try_read).
@@ -171,16 +172,17 @@ impl ReadGuard {
         self.0.grant().clone()
     }
 
-    /// Releases the lock, and returns once other callers can have it. End the guarded work first.
+    /// Releases the lock, and returns once other callers can acquire it. Stop the protected work
+    /// first.
     ///
     /// The release survives a broken connection. The coordinator retries it until it succeeds or
     /// the session ends, which frees the lock too.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// If the future is dropped, the release goes on in the background.
+    /// If the future is dropped, the release continues in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())
@@ -230,8 +232,8 @@ impl WriteGuard {
     ///
     /// # Not promised
     /// The token does not grow, because a new one could exceed the token of a writer that already
-    /// waits. So a resource that knows only tokens cannot tell a late write of the writer from a
-    /// write that the reader should not make.
+    /// waits. So a resource that knows only tokens cannot distinguish a late write of the writer
+    /// from a write that the reader should not make.
     ///
     /// # Errors
     /// `SessionLost` if the lock was lost meanwhile. `Denied` or `TooLarge` from the backend.
@@ -243,16 +245,17 @@ impl WriteGuard {
         self.0.downgrade().await.map(ReadGuard)
     }
 
-    /// Releases the lock, and returns once other callers can have it. End the guarded work first.
+    /// Releases the lock, and returns once other callers can acquire it. Stop the protected work
+    /// first.
     ///
     /// The release survives a broken connection. The coordinator retries it until it succeeds or
     /// the session ends, which frees the lock too.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// If the future is dropped, the release goes on in the background.
+    /// If the future is dropped, the release continues in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())

@@ -49,9 +49,9 @@ use crate::session::{Grant, Shared};
 ///   release.
 ///
 /// # Not promised
-/// The semaphore is not re-entrant: a task that holds permits and asks for more can wait for
-/// itself, for ever. Ask for all permits in one call. All users of a name have to agree on the
-/// number of permits. To change it, first let all users release their permits.
+/// The semaphore is not re-entrant: a task that holds permits and asks for more can deadlock. Ask
+/// for all permits in one call. All users of a name have to agree on the number of permits. To
+/// change it, first let all users release their permits.
 #[derive(Clone)]
 pub struct Semaphore {
     handle: Handle,
@@ -59,7 +59,7 @@ pub struct Semaphore {
 }
 
 impl Semaphore {
-    /// The most permits that a semaphore can have: 1,000,000.
+    /// The maximum number of permits of a semaphore: 1,000,000.
     pub const MAX_PERMITS: u32 = 1_000_000;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name, permits: u32) -> Result<Self, Error> {
@@ -93,8 +93,8 @@ impl Semaphore {
         self.permits
     }
 
-    /// Waits for one permit without a time limit. The wait outlasts outages of the backend and
-    /// losses of the session.
+    /// Waits for one permit without a time limit. The wait continues through outages of the backend
+    /// and losses of the session.
     ///
     /// # Errors
     /// `TypeMismatch` if the name is used with another number of permits, or as another kind of
@@ -123,8 +123,8 @@ impl Semaphore {
     /// Waits for one permit, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
-    /// Otherwise as [`acquire`](Self::acquire).
+    /// `Timeout` if the timeout elapses. The call then holds nothing and leaves nothing in the
+    /// queue. Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -135,8 +135,8 @@ impl Semaphore {
     /// Waits for `weight` permits, all at once, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout` if the time is up. The call then holds nothing and leaves nothing in the queue.
-    /// Otherwise as [`acquire_many`](Self::acquire_many).
+    /// `Timeout` if the timeout elapses. The call then holds nothing and leaves nothing in the
+    /// queue. Otherwise as [`acquire_many`](Self::acquire_many).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -151,8 +151,9 @@ impl Semaphore {
 
     /// Takes one permit if one is free and no caller waits. Otherwise returns `None` at once.
     ///
-    /// A try that fails is in the queue for a moment, so two simultaneous tries for the last permit
-    /// can both fail. If this process is still releasing permits, the try waits for that release.
+    /// A failed attempt is briefly in the queue, so two simultaneous attempts to take the last
+    /// permit can both fail. If this process is still releasing permits, the call waits for that
+    /// release.
     ///
     /// # Errors
     /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.
@@ -164,8 +165,8 @@ impl Semaphore {
         self.try_acquire_many(1).await
     }
 
-    /// Takes `weight` permits if as many are free and no caller waits. Otherwise returns `None` at
-    /// once.
+    /// Takes `weight` permits if that many are free and no caller waits. Otherwise returns `None`
+    /// at once.
     ///
     /// # Errors
     /// `InvalidInput` if `weight` is 0 or exceeds the number of permits. Otherwise as
@@ -200,7 +201,7 @@ impl fmt::Debug for Semaphore {
 
 /// Held permits of a semaphore. The guard derefs to [`Grant`].
 ///
-/// Any task can own and release the guard. Dropping it gives the permits back in the background, so
+/// Any task can own and release the guard. Dropping it releases the permits in the background, so
 /// the release may still be under way when the next line runs.
 #[must_use = "dropping the guard gives the permits back"]
 pub struct SemaphoreGuard(Held);
@@ -218,17 +219,17 @@ impl SemaphoreGuard {
         self.0.grant().clone()
     }
 
-    /// Gives the permits back, and returns once other callers can have them. End the guarded work
-    /// first.
+    /// Releases the permits, and returns once other callers can acquire them. Stop the protected
+    /// work first.
     ///
     /// The release survives a broken connection. The coordinator retries it until it succeeds or
     /// the session ends, which frees the permits too.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// If the future is dropped, the release goes on in the background.
+    /// If the future is dropped, the release continues in the background.
     pub async fn release(self) -> Result<(), Error> {
         self.0.release().await;
         Ok(())

@@ -69,7 +69,7 @@ pub(super) enum Request {
     Cancel { waiter: u64 },
     /// Release `entry`, and answer `caller` when other processes can have its share.
     Release { entry: u64, caller: Option<u64> },
-    /// The session ran out before the grant of `entry` reached `waiter`, which goes on waiting.
+    /// The session ran out before the grant of `entry` reached `waiter`, which keeps waiting.
     Undelivered { entry: u64, waiter: u64, share: Share, patience: Patience },
     /// Turn the writer of `entry` into a reader, and answer `caller` then.
     Downgrade { entry: u64, caller: u64 },
@@ -549,7 +549,7 @@ impl State {
             _ if planted(Bug::ForeignViewDecides) => {
                 return defects::trust_foreign_listing(&mut self.entries, &self.pending, id, listed);
             }
-            // The entry is gone, so the listing proves nothing (R9). `advance` queues anew.
+            // The entry is gone, so the listing proves nothing (R9). `advance` queues again.
             _ => return self.discard(id),
         }
         let find = |entry: &QueueEntry| {
@@ -626,7 +626,7 @@ impl State {
     }
 
     fn on_undelivered(&mut self, id: u64, waiter: Waiter, out: &mut Outputs) {
-        // An unknown entry is of an earlier session, and says nothing about the present one.
+        // An unknown entry is of an earlier session, and says nothing about the current one.
         if let Some(entry) = self.entries.get_mut(id) {
             entry.leave(None);
             self.session.mark_expired();

@@ -7,7 +7,7 @@
 //! leads. A member that joins later either fails that guard, or has got nothing yet and begins with
 //! an empty store. Earlier releases write the same entries, so this holds for them too.
 //!
-//! Tokens go on growing without the plan entry. The number of a step is at most the revision of its
+//! Tokens keep growing without the plan entry. The number of a step is at most the revision of its
 //! commit, and the next assignor counts from the revision of its own election.
 
 use std::collections::BTreeSet;

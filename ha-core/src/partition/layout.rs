@@ -149,7 +149,7 @@ impl Layouts {
         Self { feed: Feed::new(layouts) }
     }
 
-    /// Returns the present layout at the first call, and later waits for one that differs. Returns
+    /// Returns the current layout at the first call, and later waits for one that differs. Returns
     /// `None` once the coordinator is shut down.
     ///
     /// # Cancel safety

@@ -1,8 +1,8 @@
 //! Partitions: a fixed number of pieces of work, shared among the members of a group.
 //!
 //! Each partition has at most one owner. One elected member, the *assignor*, moves partitions to
-//! where a [planner] wants them. A live owner stops a partition before the next one starts it, and
-//! owners go on while there is no assignor. Begin with [`Partitions`].
+//! the members that a [planner] chooses. A live owner stops a partition before the next one starts
+//! it, and owners go on while there is no assignor. Start with [`Partitions`].
 
 // The assignor and the owners communicate only through the store. The assignor writes one record
 // for each member, and each member answers in its acknowledgement.
@@ -59,8 +59,8 @@ use owner::{OwnerState, Request};
 use planner::{Planner, Sticky};
 use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
 
-/// Shares a fixed number of partitions (sensors, shards, tenants) among the members of a group.
-/// Each partition runs on one member at a time.
+/// Distributes a fixed number of partitions (sensors, shards, tenants) among the members of a
+/// group. Each partition runs on one member at a time.
 ///
 /// Get one from [`Coordinator::partitions`](crate::Coordinator::partitions). It is cheap to clone,
 /// and each handle has its own options. Use the same options on all members, because those of the
@@ -104,9 +104,9 @@ use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
 /// * A partition that cannot be placed is reported, and does not keep others from being placed.
 ///
 /// # Not promised
-/// The [fence](crate::Grant::fence) of a partition's grant holds as long as this incarnation of the
-/// member. It refuses a member that has lost its session, but not one that has lost one of its
-/// partitions. Where that matters, pass the token to the resource.
+/// The [fence](crate::Grant::fence) of a partition's grant holds for as long as this incarnation of
+/// the member exists. It rejects a member that has lost its session, but not one that has lost one
+/// of its partitions. Where that matters, pass the token to the resource.
 #[derive(Clone)]
 #[must_use = "partitions are owned by `run`, `each` or `join`"]
 pub struct Partitions {
@@ -126,7 +126,7 @@ pub struct Partitions {
 }
 
 impl Partitions {
-    /// The most partitions of one group.
+    /// The maximum number of partitions in one group.
     pub const MAX_COUNT: u32 = MAX_PARTITIONS;
     /// The default time that a revoked partition has to stop: see [`drain`](Self::drain).
     pub const DRAIN: Duration = Duration::from_secs(10);
@@ -187,7 +187,7 @@ impl Partitions {
     ///
     /// The first pause is about `after`, which counts as at least 10 ms and at most a day. It
     /// doubles with each restart of that partition, up to a minute or `after`, whichever is longer.
-    /// Work that has lasted that long begins with the first pause again.
+    /// The pause is reset once the work has run for that long.
     ///
     /// After the pause the grant ends, and the next call gets a larger token. So tasks that the
     /// work has spawned are [cancelled](crate::Grant::cancellation) first. A revocation cuts the
@@ -199,23 +199,23 @@ impl Partitions {
         self
     }
 
-    /// Declares that each resource which the partitions write to refuses a token below one that it
-    /// has seen: see [`FencingGate`](crate::FencingGate). [`Force`](DrainPolicy::Force) requires
-    /// this.
+    /// Declares that each resource that the partitions write to rejects a token lower than one it
+    /// has already seen: see [`FencingGate`](crate::FencingGate). [`Force`](DrainPolicy::Force)
+    /// requires this.
     pub fn fenced(mut self) -> Self {
         self.fenced = true;
         self
     }
 
     /// Lets this member join with fewer partitions than there are, to [lower the
-    /// count](crate::guide::partitions#changing-the-count). The other partitions end when the last
+    /// count](crate::guide::partitions). The other partitions end when the last
     /// member that knows them has left.
     pub fn shrinking(mut self) -> Self {
         self.shrinks = true;
         self
     }
 
-    /// Keeps the partitions of a member for its node, for `span` after the member is gone.
+    /// Reserves the partitions of a member for its node for `span` after the member is gone.
     ///
     /// If the node restarts in that time, no partition moves. The trade-off: the partitions of a
     /// dead node have no owner for that long. Each assignor counts from the moment at which it
@@ -258,7 +258,7 @@ impl Partitions {
     }
 
     /// Joins the group, and returns the stream of the partitions that this process owns. The
-    /// process stays a member, also in new sessions, until the stream is left or dropped.
+    /// process stays a member, across sessions, until the stream is left or dropped.
     ///
     /// Most services call [`run`](Self::run) or [`each`](Self::each) instead. A process joins only
     /// once at a time.
@@ -291,8 +291,8 @@ impl Partitions {
     /// Announces that this process is about to restart. Once it is gone, its partitions wait for
     /// its node for the time `within`.
     ///
-    /// This returns when the assignor has stored the announcement; shut down after that. It serves
-    /// callers of [`run`](Self::run) and [`each`](Self::each). Others can call
+    /// This returns when the assignor has stored the announcement; shut down after that. It is
+    /// meant for callers of [`run`](Self::run) and [`each`](Self::each). Others can call
     /// [`Ownership::announce_restart`].
     ///
     /// # Guarantees
@@ -450,8 +450,8 @@ pub enum DrainPolicy {
     /// The member loses all of its partitions of this name: its grants end at once, and it joins
     /// again. The partitions move once the member has seen the eviction or has lost its session.
     Evict,
-    /// The partition moves at once, also if its owner goes on. This is only for [fenced
-    /// resources](Partitions::fenced), which refuse the smaller token of the old owner.
+    /// The partition moves at once, even if its owner goes on. This is only for
+    /// [fenced resources](Partitions::fenced), which refuse the smaller token of the old owner.
     Force,
 }
 

@@ -392,7 +392,7 @@ impl OwnerState {
         }
     }
 
-    /// Begins to act as the latest member entry, if that belongs to the present session.
+    /// Begins to act as the latest member entry, if that belongs to the current session.
     fn adopt_member(&mut self) {
         if let Some(session) = self.session.id()
             && self.member.is_none()
@@ -722,7 +722,7 @@ struct OwnRecord {
     /// The tokens of grants that the owner refuses, by partition. It asks for new ones.
     void: BTreeMap<u32, u64>,
     /// The tokens of grants that the service has dropped early, by partition. These partitions do
-    /// not run until they are granted anew.
+    /// not run until they are granted again.
     released: BTreeMap<u32, u64>,
 }
 

@@ -66,7 +66,7 @@ impl Ownership {
     }
 
     /// The membership of this process in the group, through which you can update its profile. It is
-    /// there until the process leaves.
+    /// available until the process leaves.
     #[must_use]
     pub fn membership(&self) -> Option<&Membership> {
         self.membership.as_ref()
@@ -104,7 +104,7 @@ impl Ownership {
     /// `Closed` after a shutdown.
     ///
     /// # Cancel safety
-    /// Leaving goes on in the background.
+    /// Leaving continues in the background.
     pub async fn leave(mut self) -> Result<(), Error> {
         self.engine.shared().refuse_fork("leave partitions", self.engine.name().as_str())?;
         let (caller, done) = self.engine.callers.waiting.register();

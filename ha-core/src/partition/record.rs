@@ -53,7 +53,7 @@ impl Keys {
 /// The value of the plan entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PlanRecord {
-    /// The number of the latest step, and the token of its grants. It grows with each step, also
+    /// The number of the latest step, and the token of its grants. It grows with each step, even
     /// after a rollback.
     pub(super) seq: u64,
     /// How many partitions there are.
@@ -201,7 +201,7 @@ pub(super) struct Ack {
     /// The count that the member has passed to `grow`. This field and the next are written last,
     /// because earlier releases do not read them.
     pub(super) grown: u32,
-    /// The member knows only `count` partitions, also if other members have grown them.
+    /// The member knows only `count` partitions, even if other members have grown them.
     pub(super) shrinks: bool,
 }
 

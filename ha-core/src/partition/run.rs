@@ -35,7 +35,7 @@ impl Partitions {
     /// [`Event::PartitionWorkEnded`]. With [`restart_work`](Self::restart_work), it is called again
     /// after a pause. Otherwise work that has returned keeps its grant, and is not called again
     /// until the partition has moved. After a panic the process then gives up all partitions, and
-    /// the panic goes on.
+    /// the panic is propagated.
     ///
     /// ```no_run
     /// # async fn example(node: ha_core::Coordinator) -> Result<(), ha_core::Error> {
@@ -74,7 +74,8 @@ impl Partitions {
     /// `on_revoked` when that partition is revoked or its grant is lost. The partition can move
     /// once the future of `on_revoked` has ended. This returns only with an error.
     ///
-    /// During a shutdown `on_revoked` can still lock, add items, use the store and take a rate.
+    /// During a shutdown `on_revoked` can still lock, add items, use the store and acquire from a
+    /// rate limit.
     ///
     /// # Errors
     /// Those of [`join`](Self::join). `Closed` after a shutdown, once all partitions are released.

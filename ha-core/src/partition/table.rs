@@ -164,7 +164,7 @@ impl Table {
         }
     }
 
-    /// The number of the next step. It never repeats, also if a rollback restores an older plan
+    /// The number of the next step. It never repeats, even if a rollback restores an older plan
     /// entry.
     pub(super) fn next_seq(&self) -> u64 {
         self.plan.seq.max(self.reached.as_u64()) + 1

@@ -1,6 +1,6 @@
-//! Rate limits for the whole platform: at most *n* uses in every span of time.
+//! Rate limits across all nodes: at most *n* uses in any time window.
 //!
-//! A [`RateLimit`] guards calls to an outside service. A work-set can have a
+//! A [`RateLimit`] limits calls to an external service. A work-set can have a
 //! [rate limit](crate::work_set::WorkSet::set_rate_limit) of its own. The
 //! [guide](crate::guide::limits) explains both.
 
@@ -32,7 +32,7 @@ use crate::spi::Txn;
 use crate::sync::lock;
 use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 
-/// Lets at most *n* uses begin in every sliding span of time, on all nodes together.
+/// Allows at most *n* uses to start in any sliding time window (the *span*), across all nodes.
 ///
 /// Cheap to clone. Get it from [`Coordinator::rate_limit`](crate::Coordinator::rate_limit).
 ///
@@ -52,18 +52,18 @@ use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 /// ```
 ///
 /// # Guarantees
-/// * No span of the rate's length has more uses than its count. No wall clock of a node takes part.
-/// * A use stops counting after its span, also if no process ran in the meantime.
+/// * No span contains more uses than the rate's count. The wall clocks of the nodes are not used.
+/// * A use stops counting after its span, even if no process ran in the meantime.
 /// * A use still counts after its process has died or shut down. A restart gives no new allowance.
-/// * The callers of one process are served in order. Waiting costs a write a minute.
+/// * The callers of one process are served in order. Waiting costs one write per minute.
 ///
 /// # Not promised
 /// * That the full rate is reached. If the store's clock cannot prove the age of a use, as after a
-///   failover, the use counts for up to one more span. [`shortage`](Self::shortage) says so.
+///   failover, the use counts for up to one more span. [`shortage`](Self::shortage) reports this.
 /// * The limit while the wall clock of a Redis, PostgreSQL or ZooKeeper server is stepped forward.
-///   The [guide](crate::guide::limits#the-stores-clock) has the details.
+///   The [guide](crate::guide::limits) has the details.
 /// * That a caller acts at once. A process that is frozen after `acquire` makes its call later.
-/// * A rollback of the store forgets the uses that it has lost.
+/// * The limit across a rollback of the store. Uses that the store has lost no longer count.
 #[derive(Clone)]
 #[must_use = "a rate limit does nothing until it is acquired"]
 pub struct RateLimit {
@@ -103,7 +103,7 @@ impl RateLimit {
     /// Like [`acquire`](Self::acquire), for a call that counts as several uses.
     ///
     /// # Errors
-    /// As [`acquire`](Self::acquire), and `InvalidInput` for none, or for more than the rate's
+    /// As [`acquire`](Self::acquire), and `InvalidInput` for zero uses, or for more than the rate's
     /// count.
     ///
     /// # Cancel safety
@@ -123,8 +123,8 @@ impl RateLimit {
         self.ask(1, false).await
     }
 
-    /// Says why the latest caller in this process found no room, and for how long. It is `None` if
-    /// that caller found room, or once the time has passed. It sends no request.
+    /// Returns why the latest caller in this process was limited, and for how long. Returns `None`
+    /// if that caller was not limited, or once the time has passed. It sends no request.
     ///
     /// Call it after a refusal or a timeout, for an error message or a `Retry-After` header.
     #[must_use]
@@ -134,13 +134,13 @@ impl RateLimit {
         (!remaining.is_zero()).then_some(Shortage { remaining, is_cautious })
     }
 
-    /// Forgets all uses, and so leaves nothing of this rate limit in the store.
+    /// Deletes all recorded uses, which removes this rate limit from the store.
     ///
     /// # Errors
     /// As [`Store::commit`](crate::store::Store::commit).
     ///
     /// # Cancel safety
-    /// The uses may or may not be forgotten.
+    /// The uses may or may not be deleted.
     pub async fn reset(&self) -> Result<(), Error> {
         let (shared, key) = (self.engine.shared(), key(self.engine.name()));
         let entries = Reading::begin(shared).all(key.collection()).await?;
@@ -195,7 +195,7 @@ fn key(name: &Name) -> Key {
     Collection::of("rate", &[name]).key(Name::internal("uses"))
 }
 
-/// Why a [`RateLimit`] has no room. Its text is a clause for an error message.
+/// Why a [`RateLimit`] has no capacity left. `Display` writes a clause for an error message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shortage {
     remaining: Duration,
@@ -203,14 +203,14 @@ pub struct Shortage {
 }
 
 impl Shortage {
-    /// The time until there is room, unless another caller takes it.
+    /// The time until there is capacity, unless another caller takes it.
     #[must_use]
     pub fn remaining(self) -> Duration {
         self.remaining
     }
 
-    /// Whether the uses in the way may be older than the store's clock can prove. The wait may then
-    /// be longer than the rate demands.
+    /// Whether the uses that fill the limit may be older than the store's clock can prove. The wait
+    /// may then be longer than the rate demands.
     #[must_use]
     pub fn is_cautious(self) -> bool {
         self.is_cautious

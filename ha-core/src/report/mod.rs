@@ -1,7 +1,7 @@
 //! The types that all reports for operators share.
 //!
 //! Each recipe has a `report.rs` that decodes its entries through a [`Reading`]. `crate::inspect`
-//! calls those, so the common types stand here, below the recipes.
+//! calls those, so the common types are here, below the recipes.
 
 mod problem;
 mod reading;

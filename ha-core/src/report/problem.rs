@@ -75,7 +75,8 @@ impl fmt::Display for Severity {
 /// Defines [`Cause`] from one table of names and severities.
 macro_rules! causes {
     ($($(#[$doc:meta])* $variant:ident = $name:literal, $severity:ident;)*) => {
-        /// What is wrong. Its text, such as `no-leader`, stands in JSON and in the labels of metrics.
+        /// What is wrong. Its text, such as `no-leader`, appears in JSON and in the labels of
+        /// metrics.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
         pub enum Cause {
@@ -106,13 +107,13 @@ macro_rules! causes {
 }
 
 causes! {
-    /// The leader has vanished, failed or been drained, and no node stands.
+    /// The leader has vanished, failed or been drained, and there is no candidate.
     NoLeader = "no-leader", Critical;
-    /// Candidates stand, and none leads.
+    /// There are candidates, but no leader.
     Electing = "electing", Warning;
     /// The last three leaders have failed or vanished within ten minutes.
     Unstable = "unstable", Warning;
-    /// The leader has resigned in good order, and no node stands.
+    /// The leader has resigned cleanly, and there is no candidate.
     Vacant = "vacant", Notice;
     /// The first waiter of a lock has waited for five minutes.
     LongWait = "long-wait", Warning;

@@ -18,7 +18,7 @@
 //! tasks at once. Waking another thread may preempt it, which costs more than the answer did. So it
 //! queues the wakers until it has nothing else to do. The first woken task wakes the rest, which
 //! mostly share its runtime, where a wake is cheap. This is safe because that help is optional: the
-//! I/O thread drains the queue itself, also when it ends.
+//! I/O thread drains the queue itself, even when it ends.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;

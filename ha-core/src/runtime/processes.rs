@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::contain::contain;
 
-/// The identity of a process, which lets a later process on the same machine tell whether it is
-/// gone. It is stored with the name of the node.
+/// The identity of a process, which lets a later process on the same machine determine whether it
+/// is gone. It is stored with the name of the node.
 ///
 /// An unknown field is `None`, and proves nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,7 +93,7 @@ pub trait Processes: Send + Sync + fmt::Debug + 'static {
     fn is_gone(&self, process: &Process) -> bool;
 
     /// The running process with this id in the caller's pid namespace. It is `None` if there is
-    /// none, or if it cannot be told from a later process with the same id.
+    /// none, or if it cannot be distinguished from a later process with the same id.
     fn find(&self, _pid: u32) -> Option<Process> {
         None
     }

@@ -1,4 +1,4 @@
-//! Sends single requests on the present session, for callers that need no state machine: the store,
+//! Sends single requests on the current session, for callers that need no state machine: the store,
 //! reports and operator commands.
 //!
 //! A commit runs on the coordinator's runtime, so it goes on when its caller is dropped (R5). Each

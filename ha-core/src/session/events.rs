@@ -39,23 +39,23 @@ pub enum Event {
         /// The backend's error, if there was one.
         cause: Option<String>,
     },
-    /// A renewal succeeded after all.
+    /// A renewal succeeded after a late or failed one.
     Recovered,
-    /// The session is lost, and every grant with it. The coordinator opens a new one by itself.
+    /// The session is lost, and every grant with it. The coordinator opens a new one automatically.
     SessionLost(LossReason),
-    /// Opening a session failed; it is tried again.
+    /// Opening a session failed. The coordinator retries.
     OpenFailed {
         /// The backend's error.
         cause: String,
     },
-    /// The store may have forgotten commits. Nothing is granted for `hold`.
+    /// The store may have lost commits. It grants nothing for the duration `hold`.
     Discontinuity {
         /// The store's generation, which grows with each rollback.
         generation: u64,
         /// How long new grants are held back.
         hold: Duration,
     },
-    /// This node was granted something.
+    /// This node has acquired a grant.
     Granted {
         /// The kind of recipe, such as `"election"`.
         kind: &'static str,
@@ -64,7 +64,7 @@ pub enum Event {
         /// The fencing token.
         token: Token,
     },
-    /// This node no longer holds something.
+    /// This node no longer holds a grant.
     Ended {
         /// The kind of recipe, such as `"election"`.
         kind: &'static str,
@@ -83,14 +83,14 @@ pub enum Event {
         /// Why its process is known to be dead, if it is.
         death: Option<Death>,
     },
-    /// This node is a member of a group from now on: for the first time, or again after a loss.
+    /// This node has joined a group, for the first time or after a loss.
     Joined {
         /// The name of the group.
         group: String,
         /// The incarnation, larger than all before it.
         incarnation: Token,
     },
-    /// This node is no longer a member of a group. It joins again by itself, unless it has left or
+    /// This node is no longer a member of a group. It rejoins automatically, unless it has left or
     /// shuts down.
     Left {
         /// The name of the group.
@@ -112,7 +112,7 @@ pub enum Event {
     Closed,
     /// An operator has [drained](crate::steer::Steering::drain) this node.
     Drained,
-    /// An operator has undone the drain.
+    /// An operator has undrained this node.
     Undrained,
     /// The work of a partition has panicked, or has returned although the partition was neither
     /// revoked nor lost. See [`restart_work`](crate::partition::Partitions::restart_work).
@@ -136,7 +136,7 @@ pub enum Event {
     },
 }
 
-/// A [`Stream`] of the events of one coordinator, from the call of `events()` on.
+/// A [`Stream`] of the events of one coordinator, starting at the call to `events()`.
 pub struct Events {
     feed: Feed<Event>,
 }
@@ -192,11 +192,12 @@ const WAITING_MAX: usize = 4_096;
 /// # Guarantees
 /// * It receives each [`Event`] in order, from the first session to [`Event::Closed`]. The calls
 ///   run one at a time on a thread of their own, so a slow observer delays nothing else.
-/// * While 4,096 events wait, further ones are dropped, and [`Event::Missed`] says how many.
+/// * While 4,096 events are queued, further ones are dropped, and [`Event::Missed`] reports how
+///   many.
 /// * A panic in it is logged, and it still receives the next event.
 ///
 /// # Not promised
-/// An event may come too late to prevent anything: work that has to end with a grant waits for
+/// An event may arrive too late to act on. Work that must stop with a grant should wait for
 /// [`Grant::lost`](crate::Grant::lost). A process that exits right after a shutdown may miss the
 /// last events.
 pub trait Observer: Send + Sync + 'static {

@@ -15,8 +15,8 @@ use crate::spi::{Guard, Revision, Stamp, Txn};
 use crate::sync::lock;
 use crate::token::Token;
 
-/// What you hold: leadership, a lock, a partition, a job. It has a fencing token, and tells you
-/// when it is lost.
+/// Something that this process holds: leadership, a lock, a partition, a job. It has a fencing
+/// token, and notifies you when it is lost.
 ///
 /// All guards deref to a `Grant`. Clone it for work that you spawn; a clone keeps nothing alive and
 /// releases nothing.
@@ -45,14 +45,14 @@ use crate::token::Token;
 ///
 /// # Guarantees
 /// * [`is_valid`](Self::is_valid) turns false, and [`lost`](Self::lost) and
-///   [`cancellation`](Self::cancellation) fire, before the backend may give the same thing to
-///   another holder, provided that the clocks of this machine and of the backend run at nearly the
-///   same rate. That holds also while the I/O thread is stuck.
+///   [`cancellation`](Self::cancellation) fire, before the backend can grant the same thing to
+///   another holder. This assumes that the clocks of this host and of the backend run at nearly the
+///   same rate. This is true even if the I/O thread is stuck.
 /// * Once lost it never becomes valid again.
 /// * Its [`token`](Self::token) is larger than that of every earlier holder of the same thing.
 ///
 /// # Not promised
-/// A process that is frozen between a check and an act can act after the loss. Let the resource
+/// A process that is paused between a check and an action can act after the loss. Let the resource
 /// check the token, or guard a write in the same store with [`fence`](Self::fence).
 #[derive(Clone)]
 pub struct Grant(Arc<Inner>);
@@ -69,7 +69,7 @@ struct Inner {
     end: Mutex<End>,
 }
 
-/// The one or two guards that hold in the store for as long as the grant does.
+/// The one or two preconditions that hold in the store for as long as the grant does.
 type Guards = (Guard, Option<Guard>);
 
 /// The end of a grant whose session lives on. One lock covers both fields, so a task that begins to
@@ -152,7 +152,7 @@ impl Grant {
         self.0.name.as_str()
     }
 
-    /// Whether the grant is valid at this very instant, by the local clock alone.
+    /// Whether the grant is valid right now, according to the local clock.
     #[must_use]
     pub fn is_valid(&self) -> bool {
         self.reason().is_none() && self.0.life.is_valid()
@@ -164,22 +164,22 @@ impl Grant {
         if self.reason().is_some() { Duration::ZERO } else { self.0.life.remaining() }
     }
 
-    /// When it ends without a further renewal; `None` once it is lost.
+    /// When the grant expires without a further renewal; `None` once it is lost.
     ///
-    /// On Linux the instant counts on `CLOCK_BOOTTIME`, so another process of the machine can keep
-    /// to it. Ask again after a while: each renewal moves it.
+    /// On Linux the instant counts on `CLOCK_BOOTTIME`, so another process on the same host can use
+    /// it as a deadline. Each renewal extends it, so call this again periodically.
     #[must_use]
     pub fn valid_until(&self) -> Option<Instant> {
         self.is_valid().then(|| self.0.life.valid_until())
     }
 
-    /// Until when no other holder can get it without a further renewal; `None` if one may have it
-    /// now.
+    /// The earliest instant at which another holder can get the grant, without a further renewal;
+    /// `None` if another holder may already have it.
     ///
     /// This is [`valid_until`](Self::valid_until), with one difference. A leadership, lock, slot or
     /// job that was lost to a hand-over, a request or a drain stays reserved while you keep its
-    /// guard, and renewals still move the instant. So work can take its time to end in good order.
-    /// The answer means nothing once the guard is dropped.
+    /// guard, and renewals still extend the instant, so work has time to finish cleanly. The result
+    /// is meaningless once the guard is dropped.
     #[must_use]
     pub fn reserved_until(&self) -> Option<Instant> {
         let waits_for_holder = match self.reason() {
@@ -192,7 +192,7 @@ impl Grant {
         (waits_for_holder && self.0.life.is_valid()).then(|| self.0.life.valid_until())
     }
 
-    /// How certain the grant is right now.
+    /// The current health of the grant.
     #[must_use]
     pub fn standing(&self) -> Standing {
         match self.loss() {
@@ -202,7 +202,7 @@ impl Grant {
     }
 
     /// Waits until a renewal is late, and returns how much longer the grant is valid; zero if it is
-    /// lost. A later successful renewal makes it healthy again by itself.
+    /// lost. A later successful renewal makes it healthy again.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
@@ -215,7 +215,7 @@ impl Grant {
         }
     }
 
-    /// Waits until the grant is lost, and says why.
+    /// Waits until the grant is lost, and returns the reason.
     ///
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
@@ -231,13 +231,14 @@ impl Grant {
         self.watch().child_token()
     }
 
-    /// Adds the guard that this grant is still held. The transaction then changes nothing once
-    /// another holder was granted the same thing, even if this process still believes in its grant.
+    /// Adds the precondition that this grant is still held. The transaction then changes nothing
+    /// once another holder was granted the same thing, even if this process still considers its
+    /// grant valid.
     ///
-    /// Commit it by [`store().commit(..)`](crate::store::Store::commit) of a coordinator of the
-    /// same namespace and store. The guard checks the entry behind the grant, which exists until
-    /// the release or the end of the session. So the fence can hold for a moment after a local
-    /// loss, but never once another holder has the grant.
+    /// Commit it with [`store().commit(..)`](crate::store::Store::commit) of a coordinator of the
+    /// same namespace and store. The precondition checks the entry behind the grant, which exists
+    /// until the release or the end of the session. So the fence can hold for a moment after a
+    /// local loss, but never once another holder has the grant.
     ///
     /// # Not promised
     /// The fence of a [partition](crate::partition::Partitions#not-promised) checks only its
@@ -247,7 +248,7 @@ impl Grant {
         other.into_iter().fold(txn.guard(guard), Txn::guard)
     }
 
-    /// The same guards, in a form that another process can be given as text.
+    /// The same preconditions, in a form that can be passed to another process as text.
     #[must_use]
     pub fn to_fence(&self) -> Fence {
         let (guard, other) = self.0.fence.clone();

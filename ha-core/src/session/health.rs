@@ -12,12 +12,12 @@ use crate::contain::contain;
 use crate::error::{Error, ErrorKind};
 use crate::runtime::{Instant, Runtime};
 
-/// A sign of life that a service has to give regularly to keep its grants.
+/// A liveness signal that a service must send regularly to keep its grants.
 ///
-/// Renewals run on a thread of their own, so a service that hangs would stay leader for ever. To
+/// Renewals run on a thread of their own, so a service that hangs would stay leader forever. To
 /// prevent that, give a heartbeat to a coordinator or to an election. Call [`feed`](Self::feed)
-/// from the work that matters, more often than the limit. When the limit passes, the node gives up
-/// leadership. The next call makes it a candidate again.
+/// from the work that matters, more often than the limit. When the limit is exceeded, the node
+/// gives up leadership. The next call makes it a candidate again.
 #[derive(Clone)]
 pub struct Heartbeat(Arc<Beat>);
 
@@ -29,8 +29,8 @@ struct Beat {
 }
 
 impl Heartbeat {
-    /// A heartbeat that has to be fed at least every `limit`. The time runs from when it is given
-    /// to a coordinator or a recipe.
+    /// A heartbeat that has to be fed at least every `limit`. The timer starts when the heartbeat
+    /// is passed to a coordinator or a recipe.
     ///
     /// # Errors
     /// `InvalidInput` for a limit below a millisecond or above a day.
@@ -49,11 +49,11 @@ impl Heartbeat {
     }
 
     /// A heartbeat that is fed whenever `check` returns true. A thread of its own calls it every
-    /// third of the limit; a check that hangs or keeps returning false lets the limit pass. A panic
-    /// counts as false. The thread ends when the heartbeat is no longer used.
+    /// third of the limit; a check that hangs or keeps returning false lets the heartbeat expire. A
+    /// panic counts as false. The thread ends when the heartbeat is no longer used.
     ///
     /// # Errors
-    /// As [`new`](Self::new); `Unavailable` when the operating system gives no thread.
+    /// As [`new`](Self::new); `Unavailable` when the operating system cannot start a thread.
     pub fn checked(limit: Duration, mut check: impl FnMut() -> bool + Send + 'static) -> Result<Self, Error> {
         let heartbeat = Self::new(limit)?;
         let beat: Weak<Beat> = Arc::downgrade(&heartbeat.0);
@@ -75,7 +75,7 @@ impl Heartbeat {
         Ok(heartbeat)
     }
 
-    /// Gives the sign of life. It is cheap, and any thread may call it.
+    /// Signals that the service is alive. This is cheap, and any thread may call it.
     pub fn feed(&self) {
         if let Some(runtime) = self.0.runtime.get() {
             self.0.last.fetch_max(runtime.now().nanos(), Ordering::AcqRel);

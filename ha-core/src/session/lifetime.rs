@@ -27,7 +27,7 @@ pub enum LossReason {
     SessionLost,
     /// The entry behind the grant was deleted by hand while the session lived.
     Removed,
-    /// The store forgot the grant, in a failover or by a restored backup.
+    /// The store lost the grant, in a failover or because a backup was restored.
     Forgotten,
     /// The holder released it, resigned, or dropped the guard.
     Released,

@@ -187,7 +187,7 @@ impl Registration {
         let slack = self.shared.capabilities().expiry_slack;
         let patience = Record::of(entry).unwrap_or_else(|| self.record.clone()).patience(slack);
         let mut until = self.now() + patience;
-        // The store ends no session during a hold, so the wait begins anew after it.
+        // The store ends no session during a hold, so the wait begins again after it.
         let hold = |until: Instant, lineage: Lineage| {
             lineage.hold_until().map_or(until, |hold| until.max(hold + patience))
         };

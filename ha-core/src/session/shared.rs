@@ -1,6 +1,6 @@
 //! The state that the supervisor, the engines and the handles of one coordinator share.
 //!
-//! [`Shared`] connects the floors without an import that goes up. The supervisor sends a [`Signal`]
+//! [`Shared`] connects the layers without an import that goes up. The supervisor sends a [`Signal`]
 //! to each [`Listener`], which is an engine. Engines send a [`Control`] message to the supervisor.
 
 use std::any::Any;
@@ -36,7 +36,7 @@ pub(crate) enum Signal {
     SessionUp { life: Arc<Lifetime>, lineage: Lineage },
     /// The session `epoch` is over.
     SessionDown { epoch: u64 },
-    /// The store may have forgotten commits.
+    /// The store may have lost commits.
     Rollback(Lineage),
     /// [`Shared::commands`] has changed.
     Commands,
@@ -46,7 +46,7 @@ pub(crate) enum Signal {
     Closing,
 }
 
-/// An engine, as this floor sees it.
+/// An engine, as this layer sees it.
 pub(crate) trait Listener: Send + Sync {
     fn signal(self: Arc<Self>, signal: Signal);
     fn is_idle(&self) -> bool;
@@ -521,7 +521,7 @@ impl Shared {
     }
 
     /// Handles the end of the supervisor, also a sudden one. Ends all grants and informs the
-    /// engines, so that no caller waits for ever and no engine keeps itself alive.
+    /// engines, so that no caller waits forever and no engine keeps itself alive.
     pub(crate) fn abandon(&self) {
         let life = self.life();
         if let Some(life) = life {

@@ -67,11 +67,11 @@ pub(crate) struct Supervisor {
     give_up: Instant,
     /// The caller of `connect`, until it has its answer.
     connected: Option<Done>,
-    /// Whether the engines may use the present session.
+    /// Whether the engines may use the current session.
     announced: bool,
     /// The generation of the store in which the latest registration began.
     registered_in: u64,
-    /// The sessions of this coordinator, the present one last.
+    /// The sessions of this coordinator, the current one last.
     sessions: Vec<SessionId>,
     closing: Option<Closing>,
     /// The I/O thread, if the coordinator has its own. It ends with the supervisor.
@@ -604,7 +604,7 @@ impl Supervisor {
 }
 
 impl Drop for Supervisor {
-    /// Ends all grants, also when the runtime is torn down. Nothing renews them any more.
+    /// Ends all grants, even when the runtime is torn down. Nothing renews them any more.
     fn drop(&mut self) {
         self.shared.abandon();
     }

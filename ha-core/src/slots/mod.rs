@@ -1,7 +1,7 @@
 //! Slots: each process holds one of *n* numbered things, with a token.
 //!
-//! Users reach [`Slots`] and [`Slot`] through `work_set`. `state` is the protocol, and says why it
-//! is safe. `driver` carries its results to the callers. `record` is the stored format, and
+//! Users reach [`Slots`] and [`Slot`] through `work_set`. `state` is the protocol, and explains why
+//! it is safe. `driver` carries its results to the callers. `record` is the stored format, and
 //! `report` reads it for operators.
 
 mod driver;
@@ -48,8 +48,8 @@ use state::{ACQUIRE, Request, State, Want};
 /// * A waiter sends no requests. A watch wakes it.
 ///
 /// # Not promised
-/// Waiters are served in no particular order. All processes must name the same number of slots. A
-/// process that names fewer uses only the first ones.
+/// Waiters are served in no particular order. All processes must pass the same number of slots. A
+/// process that passes fewer uses only the first ones.
 #[derive(Clone)]
 #[must_use = "a slot is held once it is acquired"]
 pub struct Slots {
@@ -59,7 +59,7 @@ pub struct Slots {
 }
 
 impl Slots {
-    /// The most slots of one name.
+    /// The maximum number of slots with one name.
     pub const MAX_COUNT: u32 = 1_000;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name, count: u32) -> Result<Self, Error> {
@@ -178,10 +178,10 @@ impl Slot {
     /// If the connection breaks, the release is retried until it is done or the session has ended.
     ///
     /// # Errors
-    /// None at present.
+    /// Currently never fails.
     ///
     /// # Cancel safety
-    /// The release goes on in the background.
+    /// The release continues in the background.
     pub async fn release(mut self) -> Result<(), Error> {
         if self.engine.shared().is_forked() {
             return Ok(());

@@ -62,7 +62,7 @@ pub struct SessionRequest {
     pub node: Name,
     /// How long the session outlives its last renewal; `None` for an observer.
     pub ttl: Option<Duration>,
-    /// The runtime for everything that the session does.
+    /// The runtime foreverything that the session does.
     pub runtime: Arc<dyn Runtime>,
     /// Another process on this machine that does the work under the grants of this session. If the
     /// backend ends the session of a dead process before its ttl, it must wait until this other

@@ -52,8 +52,8 @@ pub struct Capabilities {
     pub ttl_max: Duration,
     /// A ttl is rounded up to a multiple of this.
     pub ttl_step: Duration,
-    /// The share of the ttl, in thousandths, for which a renewal proves that the session lives. It
-    /// counts from just before the renewal was sent.
+    /// The fraction of the ttl, in thousandths, for which a renewal proves that the session lives.
+    /// It counts from just before the renewal was sent.
     ///
     /// It is 1,000 if the authority that expires sessions starts a new ttl with each renewal.
     pub validity_per_mille: u32,
@@ -86,7 +86,7 @@ pub struct Capabilities {
     ///
     /// The core then reuses the names of queue entries, although it marks them as
     /// [unique](super::Naming::Unique). It reuses a name only in the same session, and only after
-    /// the deletion is committed. Set this only if the backend tells incarnations apart by their
+    /// the deletion is committed. Set this only if the backend distinguishes incarnations by their
     /// revisions. It has no effect if sessions outlive a rollback.
     pub remembers_names: bool,
     /// Whether [`Session::end`](super::Session::end) works.

@@ -82,7 +82,7 @@ impl fmt::Display for SessionId {
 
 /// Whether the name of a created entry can ever be used again.
 ///
-/// Some servers, such as ZooKeeper, cannot tell two incarnations of one name apart. Their backend
+/// Some servers, such as ZooKeeper, cannot distinguish two incarnations of one name. Their backend
 /// adds a companion entry to each reusable name for that purpose. Unique names need none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]

@@ -44,7 +44,7 @@ pub struct Page {
 }
 
 impl Page {
-    /// The most entries that one page holds, also if a larger limit is asked for.
+    /// The most entries that one page holds, even if a larger limit is asked for.
     pub const MAX_LIMIT: usize = 1_000;
 
     /// A page of at most `limit` entries in `order`. The limit is clamped to 1 ..=
@@ -206,7 +206,7 @@ pub struct CollectionPage {
 }
 
 impl CollectionPage {
-    /// The most names that one page holds, also if a larger limit is asked for.
+    /// The maximum number of names that one page holds, even if a larger limit is asked for.
     pub const MAX_LIMIT: usize = 1_000;
 
     /// The first page of the segments that follow `prefix`. The prefix may be empty.
@@ -244,7 +244,7 @@ impl CollectionPage {
         self.after.as_ref()
     }
 
-    /// The most names that the answer may contain.
+    /// The maximum number of names that the answer may contain.
     #[must_use]
     pub fn limit(&self) -> usize {
         self.limit

@@ -101,7 +101,7 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     ///   nothing is ever applied.
     /// * Nothing is applied unless this session is alive. That includes persistent writes.
     /// * A transaction is not applied if it was [asked in](Txn::asked_in) an earlier generation
-    ///   than the present one, as far as the store itself can tell.
+    ///   than the current one, as far as the store itself can tell.
     /// * The backend resolves a lost reply itself. No copy of the request is applied twice, or
     ///   after this call has answered. [`CommitProtocol`](crate::backend::CommitProtocol) explains
     ///   how.

@@ -19,15 +19,16 @@ use crate::session::Kind;
 use crate::spi::{Entry, Stamp, Txn};
 use crate::visible::first_few;
 
-/// A service stands for its job again within a few round trips after each run. A deletion gives it
-/// this long.
+/// A service campaigns for its job again within a few round trips after each run. A deletion gives
+/// it this long.
 const STANDS_AGAIN: Duration = Duration::from_secs(1);
 
 impl Steering {
-    /// Asks for one run of a job now, besides those of its schedule. Done once a node has begun it.
+    /// Requests an immediate run of a job, in addition to its schedule. Done once a node has
+    /// started the run.
     ///
-    /// The run waits for one that goes on, and the times of the schedule stay as they are. Requests
-    /// that wait together share one run, also with a time that is due then.
+    /// The run waits for a run in progress, and the schedule does not change. Pending requests are
+    /// merged into one run, together with a scheduled run that is due then.
     ///
     /// Refused during a pause. After [`Answer::Unknown`] the request stays, until a node begins it
     /// or a pause withdraws it.
@@ -41,8 +42,8 @@ impl Steering {
         self.ask(Name::parse_user("job", job)?, Task::Job(JobTask::Run)).await
     }
 
-    /// Stops a job from beginning runs, and withdraws a request that waits. Done once a run that
-    /// had begun has ended too. After [`Answer::Unknown`] the pause stays.
+    /// Stops a job from beginning runs, and withdraws a pending request. Done once a run that had
+    /// begun has ended too. After [`Answer::Unknown`] the pause stays.
     ///
     /// # Errors
     /// As [all commands](Self#errors).
@@ -61,10 +62,10 @@ impl Steering {
         self.ask(Name::parse_user("job", job)?, Task::Job(JobTask::Resume)).await
     }
 
-    /// Deletes all that the store has of a job: its runs, its pause and a request that waits.
+    /// Deletes all stored data of a job: its runs, its pause and a pending request.
     ///
-    /// Refused while a node runs the job or stands for it. A node that asks for the job afterwards
-    /// finds a new one, which may run for the last time again.
+    /// Refused while a node runs the job or campaigns for it. A node that asks for the job
+    /// afterwards finds a new one, which may repeat the latest scheduled run.
     ///
     /// # Errors
     /// As [all commands](Self#errors).
@@ -188,7 +189,7 @@ impl Call<'_> {
             let nodes = first_few(&nodes);
             return Ok(Some(Refused(format!("job {name:?} is in use by {nodes}; stop it there first"))));
         }
-        // The last holder may still want the job, although it does not stand at this moment.
+        // The last holder may still want the job, although it is not campaigning at this moment.
         if let Some(Predecessor::Released { node } | Predecessor::Vanished { node }) = info.last_term
             && let Ok(last) = Name::parse(&node)
             && reading.process(&last).await?.is_some()

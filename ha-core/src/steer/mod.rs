@@ -1,6 +1,7 @@
-//! Steering a running platform: hand over, let go, drain, pause, and end a dead node.
+//! Operator commands for a running deployment: hand over, release, drain, pause, and end the
+//! session of a dead node.
 //!
-//! Begin with [`Steering`]. The guide has the [tasks of operators](crate::guide::steering).
+//! Start with [`Steering`]. The guide has the [tasks of operators](crate::guide::steering).
 
 // A command is an entry in the store. `call` is the operator's side: it writes the command and
 // polls for its effect. The node's side is `session::commands`.
@@ -27,7 +28,7 @@ use call::{Call, Task};
 /// The time beyond the timeout in which a command can still be withdrawn.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// Asks the nodes of a platform to hand over, let go, drain or pause, from any process.
+/// Asks the nodes of a deployment to hand over, release, drain or pause, from any process.
 ///
 /// Cheap to clone. Get one from [`Coordinator::steer`](crate::Coordinator::steer). An observer
 /// opens a session for each command, as a node named `operator-…`.
@@ -53,18 +54,18 @@ const GRACE: Duration = Duration::from_secs(5);
 /// # Guarantees
 /// * A command takes nothing by force. The holder sees [`lost`](crate::Grant::lost), and the next
 ///   holder begins only when the guard is dropped.
-/// * A command to hand over or to let go concerns one grant, never a later one.
-/// * Drains and pauses stay until they are undone, also when nodes restart.
+/// * A command to hand over or to release applies to one grant, never a later one.
+/// * Drains and pauses stay until they are undone, even when nodes restart.
 ///
 /// # Errors
-/// After an error no command was given. `InvalidInput` for a bad name; `Denied` without the right
-/// to write; `Unavailable` or `Recovering` while the store cannot take it; `Closed` after a
-/// shutdown.
+/// If a call returns an error, no command was issued. `InvalidInput` for an invalid name; `Denied`
+/// without the right to write; `Unavailable` or `Recovering` while the store cannot accept the
+/// command; `Closed` after a shutdown.
 ///
 /// # Cancel safety
-/// Dropping the future withdraws a command to hand over or to let go, unless the holder has
+/// Dropping the future withdraws a command to hand over or to release, unless the holder has
 /// accepted it. A drain or a pause that was stored stays. After a dropped future or an
-/// [`Answer::Unknown`], the write of a drain, a pause or their undoing can still be on its way. It
+/// [`Answer::Unknown`], the write that sets or clears a drain or a pause can still be in flight. It
 /// may take effect after your next call.
 #[derive(Clone, Debug)]
 #[must_use = "it does nothing until a command is given"]
@@ -80,7 +81,7 @@ pub struct Steering {
 #[non_exhaustive]
 #[serde(tag = "answer", content = "reason", rename_all = "kebab-case")]
 pub enum Answer {
-    /// The command has had its effect.
+    /// The command has taken effect.
     Done,
     /// The command has changed nothing, and never will. The text says why.
     Refused(String),
@@ -93,8 +94,8 @@ impl Steering {
         Self { shared: Arc::clone(shared), writer, timeout: Duration::from_secs(30), allows_absent: false }
     }
 
-    /// How long a command waits for the nodes. Default: 30 s, in which a dead node's session ends
-    /// too.
+    /// How long a command waits for the nodes. Default: 30 s, which also covers the expiry of a
+    /// dead node's session.
     ///
     /// A store that does not answer can add five seconds. An observer also takes the time to open
     /// and close its session.
@@ -102,7 +103,7 @@ impl Steering {
         Self { timeout, ..self }
     }
 
-    /// Also drains a node, or pauses a work-set, that is not there yet. By default such a name is
+    /// Also drains a node, or pauses a work-set, that does not exist yet. By default such a name is
     /// refused, because it is usually misspelt.
     pub fn even_if_absent(self) -> Self {
         Self { allows_absent: true, ..self }
@@ -110,9 +111,9 @@ impl Steering {
 
     /// Hands an election over to the node `to`, or to the next candidate. Done once that one leads.
     ///
-    /// Refused if no such candidate stands. Priorities still apply: a leader that may be
+    /// Refused if there is no such candidate. Priorities still apply: a leader that may be
     /// [preempted](crate::election::Election::preempt) soon hands back to a better candidate.
-    /// [`outranking`](crate::inspect::ElectionInfo::outranking) tells that beforehand.
+    /// [`outranking`](crate::inspect::ElectionInfo::outranking) shows this in advance.
     ///
     /// # Errors
     /// As [all commands](Self#errors).
@@ -121,10 +122,10 @@ impl Steering {
         self.ask(Name::parse_user("election", election)?, Task::HandOver { to }).await
     }
 
-    /// Asks the holder with `token` to let go of a lock, a slot, a job or a leadership. Done once
+    /// Asks the holder with `token` to release a lock, a slot, a job or a leadership. Done once
     /// others can have it. [`inspect`](crate::Coordinator::inspect) shows the token.
     ///
-    /// The holder is free to ask for the same thing again.
+    /// The holder may acquire the same thing again.
     ///
     /// # Errors
     /// As [all commands](Self#errors).
@@ -136,8 +137,8 @@ impl Steering {
     ///
     /// It gives up leaderships, jobs, slots and partitions, finishes its claimed items and the runs
     /// that it has begun, and gets none of these any more. Groups show it as drained. Done once all
-    /// that has happened.
-    /// Locks are not affected, because the work that is to end may need them.
+    /// that has happened. Locks are not affected, because the remaining work may need them to
+    /// finish.
     ///
     /// # Errors
     /// As [all commands](Self#errors).
@@ -175,12 +176,12 @@ impl Steering {
     /// Ends the session of a node that you know to be dead, so that others need not wait for its
     /// ttl.
     ///
-    /// Name the [`session`](crate::inspect::ProcessInfo::session) that you have seen dead. If the
+    /// Pass the [`session`](crate::inspect::ProcessInfo::session) that you know to be dead. If the
     /// node has started again meanwhile, the command is refused.
     ///
-    /// **This is trusted, not checked.** A node that is only frozen or cut off believes in its
-    /// grants until its own deadline, while others are granted the same. Only tokens keep them
-    /// apart then.
+    /// **The toolkit cannot check that the node is dead.** A node that is only frozen or
+    /// partitioned considers its grants valid until its own deadline, while other nodes acquire
+    /// them. Only tokens distinguish the holders then.
     ///
     /// # Errors
     /// As [all commands](Self#errors).

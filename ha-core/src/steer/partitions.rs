@@ -13,11 +13,11 @@ use crate::spi::Txn;
 use crate::visible::first_few;
 
 impl Steering {
-    /// Deletes partitions that have no member. Done once the store has no entry of them.
+    /// Deletes partitions that have no member. Done once the store has no entries for them.
     ///
     /// This also deletes their count, the statuses of their nodes, and what is
     /// [kept](crate::partition::Partitions::keep_for) for a node that restarts. The name can then
-    /// be used with any count, and tokens go on growing.
+    /// be used with any count, and tokens keep growing.
     ///
     /// Refused with the names of the members, if there are any. A dead node is a member until its
     /// session ends. The command waits for a member that is just joining or leaving.

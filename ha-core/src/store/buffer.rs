@@ -31,7 +31,7 @@ pub(super) struct Buffer {
 }
 
 impl Buffer {
-    /// Adds an event of the watch of the present session.
+    /// Adds an event of the watch of the current session.
     pub(super) fn push(&mut self, event: WatchEvent) {
         match event {
             WatchEvent::Interrupted => self.interrupt(),

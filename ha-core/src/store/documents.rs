@@ -68,10 +68,10 @@ impl<T: DeserializeOwned> Documents<T> {
         self.entries.get(name).await?.map(|entry| self.decode(&entry)).transpose()
     }
 
-    /// Follows one document: its present value, and then each change.
+    /// Follows one document: its current value, and then each change.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name.
+    /// `InvalidInput` for an invalid name.
     pub fn follow(&self, name: &str) -> Result<Follow<T>, Error> {
         Ok(Follow::new(self.clone(), self.entries.watch_entry(name)?))
     }
@@ -144,7 +144,7 @@ impl<T: Serialize + DeserializeOwned> Documents<T> {
     /// `Unknown`, the last change may have been applied once.
     ///
     /// # Cancel safety
-    /// The change under way may or may not be applied. No further one begins.
+    /// The change under way may or may not be applied. No further change is started.
     pub async fn modify(
         &self,
         name: &str,
@@ -202,7 +202,7 @@ impl<T> Document<T> {
         self.value
     }
 
-    /// The stamp of this state, for the next update and for guards.
+    /// The stamp of this state, for the next update and for preconditions.
     #[must_use]
     pub fn stamp(&self) -> &Stamp {
         &self.stamp

@@ -67,7 +67,7 @@ impl Entries {
     /// The key of the entry `name`, for a transaction.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name.
+    /// `InvalidInput` for an invalid name.
     pub fn key(&self, name: &str) -> Result<Key, Error> {
         Ok(self.collection.key(Name::parse(name)?))
     }
@@ -78,7 +78,7 @@ impl Entries {
     /// Those of [`list`](Self::list).
     ///
     /// # Errors
-    /// As [`list`](Self::list); `InvalidInput` for a bad name.
+    /// As [`list`](Self::list); `InvalidInput` for an invalid name.
     ///
     /// # Cancel safety
     /// Reads only.
@@ -110,7 +110,7 @@ impl Entries {
     /// Creates the entry `name`. The result is a conflict if it already exists.
     ///
     /// # Errors
-    /// As [`Store::commit`]; `InvalidInput` for a bad name.
+    /// As [`Store::commit`]; `InvalidInput` for an invalid name.
     ///
     /// # Cancel safety
     /// As [`Store::commit`]: the entry is created or not, and stays.
@@ -135,7 +135,7 @@ impl Entries {
     /// Deletes the incarnation of `stamp`, even if its value has changed. The result is a conflict
     /// if the entry was deleted since, even if it was created again.
     ///
-    /// To delete only the state that you have read, commit a transaction with the guard
+    /// To delete only the state that you have read, commit a transaction with the precondition
     /// [`unchanged`](Txn::unchanged).
     ///
     /// # Errors
@@ -160,7 +160,7 @@ impl Entries {
     /// Follows the entry `name`, which need not exist.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name.
+    /// `InvalidInput` for an invalid name.
     pub fn watch_entry(&self, name: &str) -> Result<Watch, Error> {
         Ok(Watch::open(self.store.client().shared(), WatchTarget::Entry(self.key(name)?)))
     }

@@ -33,8 +33,8 @@ use crate::view::View;
 /// ```
 ///
 /// # Guarantees
-/// The latest value always arrives. Values in between may be skipped. An outage of the store yields
-/// nothing, so it never looks like a deletion.
+/// The latest value always arrives. Intermediate values may be skipped. An outage of the store
+/// yields nothing, so it never looks like a deletion.
 pub struct Follow<T> {
     documents: Documents<T>,
     watch: Watch,

@@ -1,6 +1,7 @@
-//! A small store for the service's own data, with writes that a lock or leadership can guard.
+//! A small key-value store for the service's own data, with writes that a lock or leadership can
+//! fence.
 //!
-//! Use it for the few values that have to agree with the present leader or holder: a cursor, a
+//! Use it for the few values that have to agree with the current leader or holder: a cursor, a
 //! configuration, the name of the latest snapshot. It shares the store, the session and the
 //! transactions with the recipes. It is not a database.
 //!
@@ -32,8 +33,8 @@
 //! [`Stamp`] of the state that it replaces. A deletion needs a stamp of the incarnation that it
 //! deletes. If the condition fails, the result is a conflict, which changes nothing.
 //!
-//! [`Store::commit`] applies several writes and guards at one instant. Entries stay until they are
-//! deleted: they outlive the session, the process and the lock that guarded them.
+//! [`Store::commit`] applies several writes and preconditions atomically. Entries stay until they
+//! are deleted: they outlive the session, the process and the lock that guarded them.
 //!
 //! # What a failed write has done
 //!
@@ -45,8 +46,8 @@
 //! | any other | none | do not retry: it would fail again |
 //!
 //! `Unknown` is rare: the reply was lost, *and* the session ended before the backend could check. A
-//! write by stamp can always be checked afterwards, because a stamp never fits twice. If other
-//! processes may delete a created entry, put a mark of your own into its value.
+//! write by stamp can always be checked afterwards, because a stamp never matches twice. If other
+//! processes may delete a created entry, put a unique marker into its value.
 //!
 //! # What is not here
 //!
@@ -111,9 +112,9 @@ const LAYOUT: &str = "store";
 ///
 /// # Guarantees
 /// * The collections are separate from those of recipes and of other namespaces.
-/// * A write is applied at one instant, once or never, and the answer shows which. See
+/// * A write is applied atomically, at most once, and the result shows which. See
 ///   [what a failed write has done](self#what-a-failed-write-has-done).
-/// * A write behind a [`fence`](crate::Grant::fence) is refused once another process may hold the
+/// * A write with a [`fence`](crate::Grant::fence) is refused once another process may hold the
 ///   same thing.
 ///
 /// # Not promised
@@ -132,7 +133,7 @@ impl Store {
     /// The collection of this name. It need not exist: one that was never written is empty.
     ///
     /// # Errors
-    /// `InvalidInput` for a bad name.
+    /// `InvalidInput` for an invalid name.
     pub fn collection(&self, name: &str) -> Result<Entries, Error> {
         Ok(Entries::new(self.clone(), Name::parse_user("collection", name)?))
     }
@@ -145,15 +146,15 @@ impl Store {
         Ok(Documents::new(self.collection(name)?))
     }
 
-    /// Commits a transaction on the service's collections. The store applies all of it at one
-    /// instant at which all its guards hold, or none of it.
+    /// Commits a transaction on the service's collections. The store applies it atomically if all
+    /// its preconditions hold, and otherwise applies nothing.
     ///
-    /// Guards may name any key. [`fence`](crate::Grant::fence) adds a guard on the entry behind a
-    /// grant. A transaction without operations only checks its guards.
+    /// Preconditions may name any key. [`fence`](crate::Grant::fence) adds a precondition on the
+    /// entry behind a grant. A transaction without operations only checks its preconditions.
     ///
     /// # Guarantees
-    /// The transaction is applied once or never, even if requests or answers are lost. A conflict
-    /// names at least one key whose guard did not hold.
+    /// The transaction is applied at most once, even if requests or responses are lost. A conflict
+    /// names at least one key whose precondition did not hold.
     ///
     /// # Errors
     /// * `Unavailable` while the backend cannot be reached or there is no session.

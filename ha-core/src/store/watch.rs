@@ -31,7 +31,7 @@ use crate::time::Instant;
 ///   `Snapshot` instead of the changes.
 ///
 /// # Not promised
-/// States in between may be skipped, and a watch does not show why an entry vanished. An event
+/// Intermediate states may be skipped, and a watch does not show why an entry vanished. An event
 /// gives no right to act, so guard a write that depends on it with the entry's stamp.
 pub struct Watch {
     engine: Arc<Engine<State>>,

@@ -51,7 +51,7 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 /// A PostgreSQL database may also be named as libpq, JDBC and SQLAlchemy do: `host=h1 dbname=database`,
 /// `jdbc:postgresql://h1/database` or `postgresql+psycopg://h1/database`.
 ///
-/// In a user name, password, path or value, `%xx` stands for a byte of UTF-8. You must escape
+/// In a user name, password, path or value, `%xx` encodes a byte of UTF-8. You must escape
 /// `@ # ? % &` that way, and any `/` that is not a separator. A `+` is a plus sign, not a space.
 ///
 /// # Guarantees

@@ -33,7 +33,7 @@ pub struct Backlog {
     pub ready: u64,
     /// The items that wait for their start time or for a retry.
     pub delayed: u64,
-    /// The items that are ready or delayed, and that the report has not told apart.
+    /// The items that are ready or delayed, and that the report could not classify.
     ///
     /// It is 0 unless both kinds fill more than a thousand batches. A batch has up to a hundred
     /// items that were written together, with the same priority and the same time.
@@ -42,10 +42,10 @@ pub struct Backlog {
     pub claimed: u64,
     /// The dead letters.
     pub dead: u64,
-    /// Since when the oldest ready item is due, of any priority. An item that a worker has given
-    /// back counts from that moment.
+    /// When the oldest ready item of any priority became due. An item that a worker has given back
+    /// counts from that moment.
     pub since: Option<Timestamp>,
-    /// The living processes that claim items. Those that only add are not among them.
+    /// The live processes that claim items. Those that only add are not among them.
     pub workers: u64,
     /// Whether an operator has paused the work-set.
     pub paused: bool,

@@ -11,8 +11,8 @@ use crate::error::Error;
 use crate::names::Name;
 
 impl<T: Serialize> WorkSet<T> {
-    /// Puts `item` in the place of the item with its id, in one step. An item that runs is left
-    /// alone.
+    /// Atomically replaces the item that has the same id with `item`. A running item is not
+    /// changed.
     ///
     /// The new item has its own payload, headers, priority and time, and has never failed. With
     /// [`after`](Item::after) this debounces: the item runs once the calls have paused for that
@@ -20,14 +20,14 @@ impl<T: Serialize> WorkSet<T> {
     ///
     /// # Guarantees
     /// A worker gets the old item or the new one. After [`Replaced::Waiting`], no worker gets the
-    /// old one. Unlike [`add`](Self::add), this begins an item again that has ended.
+    /// old one. Unlike [`add`](Self::add), this restarts an item that has ended.
     ///
     /// # Errors
     /// As [`add_all`](Self::add_all). With effect [`Unknown`](crate::Effect::Unknown), the item may
     /// have been replaced, and may have run.
     ///
     /// # Cancel safety
-    /// The change goes on in the background.
+    /// The change continues in the background.
     pub async fn replace(&self, item: Item<T>) -> Result<Replaced, Error> {
         let (id, record) = item.to_record(self.engine.shared())?;
         Ok(match self.edit_one("replace item", id, Edit::Replace(record)).await? {
@@ -47,7 +47,7 @@ impl<T> WorkSet<T> {
     /// As [`redrive`](Self::redrive).
     ///
     /// # Cancel safety
-    /// The change goes on in the background.
+    /// The change continues in the background.
     pub async fn postpone(&self, id: &str, delay: Duration) -> Result<Postponed, Error> {
         let start = if delay.is_zero() { Start::Now } else { Start::After(delay) };
         let edit = Edit::Postpone { due: start.due(self.engine.shared().runtime().wall_clock()) };
@@ -58,7 +58,7 @@ impl<T> WorkSet<T> {
         })
     }
 
-    /// Ends an item that waits or runs, on any node. It is remembered as
+    /// Cancels a waiting or running item, on any node. It is remembered as
     /// [`Cancelled`](Status::Cancelled) for the [retention](Self::retention) of this handle.
     ///
     /// # Guarantees
@@ -72,7 +72,7 @@ impl<T> WorkSet<T> {
     /// As [`redrive`](Self::redrive).
     ///
     /// # Cancel safety
-    /// The change goes on in the background.
+    /// The change continues in the background.
     pub async fn cancel(&self, id: &str) -> Result<Cancelled, Error> {
         let edit = Edit::Cancel(self.policy.retention);
         Ok(match self.edit_one("cancel item", Name::parse(id)?, edit).await? {
@@ -89,12 +89,13 @@ impl<T> WorkSet<T> {
     /// # Errors
     /// * `Unavailable`, `Recovering`, `SessionLost`: try again. With effect
     ///   [`Unknown`](crate::Effect::Unknown), some items may have been redriven.
-    /// * `InvalidInput` for a bad id, `Unsupported` on an observer, and `Closed` after a shutdown.
+    /// * `InvalidInput` for an invalid id, `Unsupported` on an observer, and `Closed` after a
+    ///   shutdown.
     ///
     /// Without a session, the call waits for the next one.
     ///
     /// # Cancel safety
-    /// The change goes on in the background.
+    /// The change continues in the background.
     pub async fn redrive<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
         let found = self.edit("redrive items", parse(ids)?, Edit::Redrive).await?;
         Ok(found.iter().map(|status| matches!(status, Some(Status::Dead(_)))).collect())
@@ -110,7 +111,7 @@ impl<T> WorkSet<T> {
     /// As [`redrive`](Self::redrive).
     ///
     /// # Cancel safety
-    /// The change goes on in the background.
+    /// The change continues in the background.
     pub async fn remove<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Vec<bool>, Error> {
         Ok(self.edit("remove items", parse(ids)?, Edit::Remove).await?.iter().map(Option::is_some).collect())
     }

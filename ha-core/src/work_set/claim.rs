@@ -111,10 +111,10 @@ impl<T> Claim<T> {
     ///   shows it.
     /// * `TooLarge` or `InvalidInput` for a result that cannot be stored. Nothing was done.
     ///
-    /// After a shutdown the claim is [`Stale`](Settled::Stale), which is no error.
+    /// After a shutdown the claim is [`Stale`](Settled::Stale), which is not an error.
     ///
     /// # Cancel safety
-    /// The completion goes on in the background.
+    /// The completion continues in the background.
     pub async fn complete<R: Serialize + ?Sized>(&self, result: &R) -> Result<Settled, Error> {
         self.finish(result, Successors::default()).await
     }
@@ -123,10 +123,10 @@ impl<T> Claim<T> {
     ///
     /// A handler of [`run`](super::WorkSet::run) has
     /// [`add_on_completion`](super::Attempt::add_on_completion) for this. The guide shows
-    /// [chains, forks and joins](crate::guide::work_sets#adding-the-next-items).
+    /// [chains, forks and joins](crate::guide::work_sets).
     ///
     /// # Guarantees
-    /// The items are added if and only if this completion is applied, whatever crashes. As in
+    /// The items are added if and only if this completion is applied, regardless of crashes. As in
     /// [`add_all`](super::WorkSet::add_all), an item whose id exists is skipped.
     ///
     /// # Errors
@@ -138,7 +138,7 @@ impl<T> Claim<T> {
     /// * Either kind for an item that `add_all` would refuse.
     ///
     /// # Cancel safety
-    /// The completion goes on in the background, with the additions.
+    /// The completion continues in the background, with the additions.
     pub async fn complete_and_add<R: Serialize + ?Sized>(
         &self,
         result: &R,
@@ -153,22 +153,22 @@ impl<T> Claim<T> {
         self.finish(result, successors).await
     }
 
-    /// Records a failed attempt. The item comes again after its [back-off](super::Retry), or
-    /// becomes a dead letter after too many failures.
+    /// Records a failed attempt. The item is retried after its [back-off](super::Retry), or becomes
+    /// a dead letter after too many failures.
     ///
     /// `reason` is stored in its alternate form (`{:#}`), so an error of `anyhow` keeps its causes.
     ///
-    /// The grant ends at once. After a broken connection the request is repeated, until it is
-    /// applied or the session ends, and the claim with it.
+    /// The grant ends at once. After a broken connection the request is retried until it is applied
+    /// or the session ends, which also ends the claim.
     ///
     /// # Errors
     /// `SessionLost` or `Recovering` with effect [`Unknown`](crate::Effect::Unknown): the failure
-    /// may have been recorded. The item comes again in any case.
+    /// may have been recorded. The item is retried in any case.
     ///
-    /// After a shutdown the claim is [`Stale`](Settled::Stale), which is no error.
+    /// After a shutdown the claim is [`Stale`](Settled::Stale), which is not an error.
     ///
     /// # Cancel safety
-    /// The request goes on in the background.
+    /// The request continues in the background.
     pub async fn fail(self, reason: impl fmt::Display) -> Result<Settled, Error> {
         self.give_up("fail item", Verdict::Fail(shorten(&format!("{reason:#}")))).await
     }
@@ -184,7 +184,7 @@ impl<T> Claim<T> {
         self.give_up("bury item", Verdict::Bury(shorten(&format!("{reason:#}")))).await
     }
 
-    /// Has the item come again after `delay`, with this reason, without counting a failure.
+    /// Schedules the item for a retry after `delay`, with this reason, without counting a failure.
     ///
     /// # Errors
     /// As [`fail`](Self::fail).
@@ -207,7 +207,7 @@ impl<T> Claim<T> {
         self.give_up("release item", Verdict::Release).await
     }
 
-    /// Checks that the claim still stands, and sets its [deadline](super::WorkSet::deadline) to
+    /// Checks that the claim is still valid, and sets its [deadline](super::WorkSet::deadline) to
     /// `span` from now.
     ///
     /// # Errors
@@ -267,7 +267,7 @@ pub enum Settled {
     /// The claim had already ended, so nothing was changed. Its session was lost, its deadline has
     /// passed, or the item was cancelled or removed.
     ///
-    /// Without a session this is the answer at once, also for an item that was completed.
+    /// Without a session this is returned immediately, even for an item that was completed.
     /// [`get`](super::WorkSet::get) shows the item later.
     Stale,
     /// The claim had already ended, and another claim has completed the item with this result.
@@ -290,7 +290,7 @@ impl Recorded {
     /// Decodes the result.
     ///
     /// # Errors
-    /// `Corrupt` if it is no `R`.
+    /// `Corrupt` if it is not an `R`.
     pub fn decode<R: DeserializeOwned>(&self) -> Result<R, Error> {
         serde_json::from_slice(&self.0).map_err(|error| {
             Error::new(ErrorKind::Corrupt, "read result")
@@ -463,7 +463,7 @@ impl Drop for Ticket {
         if planted(Bug::DroppedClaimKept) {
             return self.end_grant();
         }
-        // A panic counts as a failure. Otherwise all workers would retry such an item for ever. The
+        // A panic counts as a failure. Otherwise all workers would retry such an item forever. The
         // other items of the batch are not to blame if the handler has not read them.
         if self.is_begun.load(Ordering::Relaxed) && std::thread::panicking() {
             self.settle_in_background(Verdict::Fail("its handler has panicked".to_owned()));

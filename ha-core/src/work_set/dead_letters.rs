@@ -23,7 +23,8 @@ use crate::report::{Paged, Reading};
 use crate::spi::{Entry, Page};
 use crate::time::Timestamp;
 
-/// Chooses among the dead letters of a work-set. A new filter chooses all, and each method narrows it.
+/// Selects among the dead letters of a work-set. A new filter selects all, and each method narrows
+/// it.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -66,37 +67,37 @@ struct Condition {
 }
 
 impl DeadLetterFilter {
-    /// Creates a filter that chooses all dead letters.
+    /// Creates a filter that selects all dead letters.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Chooses those whose whole reason matches `pattern`. `*` stands for any text and `?` for one
-    /// character. The letter case counts.
+    /// Selects dead letters whose whole reason matches `pattern`. `*` matches any text and `?`
+    /// matches one character. Matching is case-sensitive.
     pub fn reason(mut self, pattern: &str) -> Self {
         self.condition.pattern = Some(WildMatch::new(pattern));
         self
     }
 
-    /// Chooses those whose reason contains `text`, in any letter case.
+    /// Selects dead letters whose reason contains `text`, ignoring case.
     pub fn reason_contains(mut self, text: &str) -> Self {
         self.condition.text = Some(text.to_lowercase());
         self
     }
 
-    /// Chooses those that died at least `age` before the call.
+    /// Selects dead letters that died at least `age` before the call.
     pub fn older_than(mut self, age: Duration) -> Self {
         self.condition.older_than = Some(age);
         self
     }
 
-    /// Chooses those that died less than `age` before the call.
+    /// Selects dead letters that died less than `age` before the call.
     pub fn newer_than(mut self, age: Duration) -> Self {
         self.condition.newer_than = Some(age);
         self
     }
 
-    /// Chooses only among these ids.
+    /// Selects only among these ids.
     pub fn ids(mut self, ids: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.ids = Some(ids.into_iter().map(Into::into).collect());
         self
@@ -133,11 +134,11 @@ impl Selection {
     }
 }
 
-/// A page of the dead letters that a [`DeadLetterFilter`] chooses.
+/// A page of the dead letters that a [`DeadLetterFilter`] selects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct DeadLetters {
-    /// How many dead letters the filter chooses, on all pages together.
+    /// How many dead letters the filter selects, on all pages together.
     pub matching: u64,
     /// The items of this page, the newest first.
     pub items: Vec<ItemInfo>,
@@ -146,11 +147,11 @@ pub struct DeadLetters {
 }
 
 impl<T> WorkSet<T> {
-    /// [Redrives](Self::redrive) the dead letters that `filter` chooses, and returns their number.
+    /// [Redrives](Self::redrive) the dead letters that `filter` selects, and returns their number.
     ///
     /// # Guarantees
-    /// An item is changed only if it is a chosen dead letter at that instant. The call visits each
-    /// id once, so it ends although redriven items die again.
+    /// An item is changed only if it is a selected dead letter at that instant. The call visits
+    /// each id once, so it ends even if redriven items die again.
     ///
     /// # Errors
     /// As [`redrive`](Self::redrive). After an error, call it again for the rest.
@@ -161,11 +162,11 @@ impl<T> WorkSet<T> {
         self.edit_dead_letters("redrive items", filter, Edit::RedriveSelected).await
     }
 
-    /// Deletes the dead letters that `filter` chooses, and returns their number.
+    /// Deletes the dead letters that `filter` selects, and returns their number.
     ///
     /// # Guarantees
     /// As [`redrive_dead_letters`](Self::redrive_dead_letters). Unlike [`remove`](Self::remove), it
-    /// spares an item that another operator has redriven meanwhile.
+    /// skips an item that another operator has redriven meanwhile.
     ///
     /// # Errors
     /// As [`redrive`](Self::redrive). After an error, call it again for the rest.
@@ -204,7 +205,7 @@ impl<T> WorkSet<T> {
     }
 }
 
-/// Reads the newest `limit` dead letters that `filter` chooses behind the cursor `after`.
+/// Reads the newest `limit` dead letters that `filter` selects behind the cursor `after`.
 pub(crate) async fn read(
     reading: &Reading,
     name: &Name,

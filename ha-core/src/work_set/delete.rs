@@ -36,16 +36,16 @@ impl<T> WorkSet<T> {
     /// [`names`](crate::inspect::Inspector::names) can list it for another minute.
     ///
     /// # Guarantees
-    /// No item is lost that waits, runs or is a dead letter, also if it is added during the call.
+    /// No waiting item, running item or dead letter is lost, even if it is added during the call.
     ///
     /// # Errors
     /// * `InUse` if the work-set has such items or workers. A process is a worker until a moment
-    ///   after its [`run`](Self::run) ends. If it claims by hand, it stays one until it shuts
+    ///   after its [`run`](Self::run) ends. If it claims manually, it stays one until it shuts
     ///   down.
     /// * The errors of [`remove`](Self::remove). A part of the work-set may be deleted; try again.
     ///
     /// # Cancel safety
-    /// A part of the work-set may be deleted. The rest goes on working.
+    /// A part of the work-set may be deleted. The rest keeps working.
     pub async fn delete(&self) -> Result<bool, Error> {
         self.delete_by(Edit::RemoveDone).await
     }
@@ -88,7 +88,7 @@ impl<T> WorkSet<T> {
     async fn refuse_workers(&self, reading: &Reading, workers: &[Entry]) -> Result<(), Error> {
         let shared = self.engine.shared();
         let own = Client::of(shared).life(DELETE)?.session().id().clone();
-        // The entry of this process may be from earlier claims. Its callers show the present ones.
+        // The entry of this process may be from earlier claims. Its callers show the current ones.
         let mut nodes =
             BTreeSet::from_iter(self.engine.callers.is_working().then(|| shared.identity().node.to_string()));
         for entry in workers.iter().filter(|entry| Worker::decode(entry.value()).is_some_and(|it| it.claims))

@@ -14,7 +14,7 @@ use bytes::Bytes;
 
 use crate::error::{Error, ErrorKind};
 
-/// Texts that travel with an item beside its payload, such as the context of a trace.
+/// Strings that are stored with an item in addition to its payload, such as the context of a trace.
 pub type Headers = BTreeMap<String, String>;
 
 /// The largest size of the headers of an item, in bytes of JSON.

@@ -42,7 +42,7 @@ pub enum AttemptEnd {
     Postponed,
     /// The worker died, or did not settle the claim in time.
     Abandoned,
-    /// A later release has recorded the attempt.
+    /// A later release recorded an outcome that this release does not know.
     #[serde(other)]
     Unknown,
 }

@@ -75,8 +75,8 @@ impl<T> Item<T> {
         self
     }
 
-    /// Sets a header: a text that each attempt gets beside the payload, such as the context of a
-    /// [trace](crate::guide::workers#traces). Names are compared byte by byte.
+    /// Sets a header: a string that each attempt receives along with the payload, such as the
+    /// context of a [trace](crate::guide::workers). Names are compared byte by byte.
     pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
         self.headers.insert(name.into(), value.into());
         self
@@ -234,7 +234,7 @@ impl<T: DeserializeOwned> Seen<T> {
     /// Decodes the payload. Returns `None` once the item is done.
     ///
     /// # Errors
-    /// `Corrupt` if the payload is no `T`.
+    /// `Corrupt` if the payload is not a `T`.
     pub fn payload(&self) -> Result<Option<T>, Error> {
         if matches!(self.record.stage, Stage::Done { .. }) {
             return Ok(None);
@@ -258,9 +258,9 @@ impl<T> fmt::Debug for Seen<T> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Stats {
-    /// The items that can be claimed, now or once they are due. With delayed items this is no
-    /// measure of a backlog: [`Inspector::items`](crate::inspect::Inspector::items) tells the two
-    /// apart.
+    /// The items that can be claimed, now or once they are due. With delayed items this does not
+    /// measure the backlog: [`Inspector::items`](crate::inspect::Inspector::items) distinguishes
+    /// the two.
     pub ready: u64,
     /// The items that workers hold.
     pub claimed: u64,

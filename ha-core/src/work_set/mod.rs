@@ -86,13 +86,14 @@ use options::Policy;
 use record::{Keys, Record, Stage};
 use state::{Ending, Request, State, Successors, Verdict, Want};
 
-/// Completes each job once, by the worker that claims it first, with retries and dead letters.
+/// A work queue with retries and dead letters. Each item is completed once, by the worker that
+/// claims it first.
 ///
-/// A worker calls [`run`](Self::run) with its handler, or claims by hand as below.
+/// A worker calls [`run`](Self::run) with its handler, or claims items manually as below.
 ///
 /// Get one from [`Coordinator::work_set`](crate::Coordinator::work_set). It is cheap to clone, and
 /// each handle has its own options. An item follows the options of the handle that claims it, so a
-/// handle that only adds needs none.
+/// handle that only adds items needs no options.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -116,9 +117,9 @@ use state::{Ending, Request, State, Successors, Verdict, Want};
 ///
 /// # Guarantees
 /// * An item is completed once: of all attempts, one is [`Applied`](Settled::Applied). The item
-///   stays done for the [`Retention`], also when it is added again, unless it is
+///   stays done for the [`Retention`], even when it is added again, unless it is
 ///   [replaced](Self::replace).
-/// * An item has at most one valid claim, unless it was removed or cancelled, and then begun again.
+/// * An item has at most one valid claim, unless it was removed or cancelled, and then added again.
 ///   Each claim has a larger token than all earlier claims of the item.
 /// * Only the latest claim of an item can change it. On an earlier claim, `complete`, `fail`,
 ///   `release` and `extend` report that, and change nothing.
@@ -132,7 +133,7 @@ use state::{Ending, Request, State, Successors, Verdict, Want};
 /// * That an item is *worked on* once. A worker can die after its work and before the completion.
 ///   Let the effects of the work check the [token](crate::Grant::token), or guard them with
 ///   [`fence`](crate::Grant::fence).
-/// * The exact order of age. Each worker begins with a different share of the oldest items, and
+/// * The exact order of age. Each worker begins with a different subset of the oldest items, and
 ///   ages come from the clocks of the processes that add them.
 pub struct WorkSet<T> {
     engine: Arc<Engine<State>>,
@@ -148,7 +149,7 @@ impl<T> WorkSet<T> {
     /// The largest size of the headers of an item, in bytes of JSON.
     pub const HEADER_BYTES: usize = headers::HEADER_BYTES;
 
-    /// The most items that [one completion adds](Claim::complete_and_add).
+    /// The maximum number of items that [one completion adds](Claim::complete_and_add).
     pub const NEXT_ITEMS: usize = Successors::ITEMS_MAX;
 
     /// The largest size of the payloads and headers of those items together, in bytes of JSON. Headers
@@ -173,7 +174,7 @@ impl<T> WorkSet<T> {
     ///
     /// The retention is stored with each item that this handle claims and completes, so no other
     /// handle shortens it. Processes that add or complete items delete the expired ones, about a
-    /// minute late. A work-set in which nothing happens deletes nothing.
+    /// minute late. An idle work-set deletes nothing.
     #[must_use]
     pub fn retention(mut self, retention: Retention) -> Self {
         self.policy.retention = retention;
@@ -185,7 +186,7 @@ impl<T> WorkSet<T> {
     ///
     /// This is for handlers that hang while their process lives. At the deadline the grant is lost,
     /// and the process itself gives the item back. In [`run`](Self::run) that is a failure, so the
-    /// item comes again after its [back-off](Retry). A claim that was taken by hand counts as
+    /// item is retried after its [back-off](Retry). A claim that was taken manually counts as
     /// abandoned instead, and its item is ready at once.
     #[must_use]
     pub fn deadline(mut self, span: Duration) -> Self {
@@ -193,10 +194,11 @@ impl<T> WorkSet<T> {
         self
     }
 
-    /// Lets [`run`](Self::run) claim up to `items` more than it has free handlers. Default: 0.
+    /// Lets [`run`](Self::run) claim up to `items` more items than it has free handlers. Default:
+    /// 0.
     ///
-    /// Use it for handlers that take less time than a request to the store. It costs some order and
-    /// some fairness: see [Prefetching](crate::guide::workers#prefetching).
+    /// Use it for handlers that take less time than a request to the store. It weakens ordering and
+    /// fairness: see [Prefetching](crate::guide::workers).
     #[must_use]
     pub fn prefetch(mut self, items: usize) -> Self {
         self.policy.prefetch = items;
@@ -237,25 +239,25 @@ impl<T: Serialize> WorkSet<T> {
     }
 
     /// Adds items in as few requests as possible, and returns for each whether it is new. Of
-    /// several items with one id, the first counts.
+    /// several items with one id, the first is added.
     ///
     /// # Guarantees
-    /// An item does not begin again if its id exists in any state, or was done within the
+    /// An item is not added again if its id exists in any state, or was done within the
     /// [`Retention`]. If the store fails over during the call, an item that this call has added may
     /// be reported as known.
     ///
     /// # Errors
     /// * `TooLarge` for a payload above [`PAYLOAD_BYTES`](Self::PAYLOAD_BYTES) or headers above
-    ///   [`HEADER_BYTES`](Self::HEADER_BYTES), and `InvalidInput` for a bad id or a payload without
-    ///   a JSON form. Nothing was added.
-    /// * `Unavailable`, `Recovering`, `SessionLost`: add the items again, which adds none twice.
-    ///   With effect [`Unknown`](crate::Effect::Unknown), some may have been added.
+    ///   [`HEADER_BYTES`](Self::HEADER_BYTES), and `InvalidInput` for an invalid id or a payload
+    ///   without a JSON form. Nothing was added.
+    /// * `Unavailable`, `Recovering`, `SessionLost`: add the items again, which creates no
+    ///   duplicates. With effect [`Unknown`](crate::Effect::Unknown), some may have been added.
     /// * `Unsupported` on an observer, and `Closed` after a shutdown.
     ///
     /// Without a session, the call waits for the next one.
     ///
     /// # Cancel safety
-    /// The addition goes on in the background.
+    /// The addition continues in the background.
     pub async fn add_all(&self, items: impl IntoIterator<Item = Item<T>>) -> Result<Vec<Added>, Error> {
         let records = items.into_iter().map(|item| item.to_record(self.engine.shared()));
         let records = records.collect::<Result<Vec<_>, _>>()?;
@@ -289,7 +291,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// The result can be shorter than `limit` though more items are ready; then ask again. That
     /// happens if the rest does not fit into the request, or if another worker is about to take it.
-    /// A call takes one [suspect](crate::guide::work_sets#items-that-kill-their-worker) at most.
+    /// A call takes one [suspect](crate::guide::work_sets) at most.
     ///
     /// # Errors
     /// * `Unavailable`, or `Recovering` while the store holds back grants. Nothing was claimed.
@@ -307,7 +309,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// # Guarantees
     /// At most one claim of an item is valid, and each has a larger [`Token`](crate::Token) than
-    /// the earlier ones. An item whose payload is no `T` becomes a dead letter with that reason,
+    /// the earlier ones. An item whose payload is not a `T` becomes a dead letter with that reason,
     /// and is not claimed again.
     ///
     /// # Errors
@@ -376,7 +378,7 @@ impl<T> WorkSet<T> {
     /// another coordinator gets `InvalidInput`.
     ///
     /// # Cancel safety
-    /// The completions go on in the background.
+    /// The completions continue in the background.
     pub async fn complete_all<'a, R: Serialize + 'a>(
         &self,
         done: impl IntoIterator<Item = (&'a Claim<T>, R)>,
@@ -456,7 +458,7 @@ impl<T> WorkSet<T> {
     ///
     /// # Errors
     /// * `Unavailable` while the backend cannot be reached, or there is no session.
-    /// * `InvalidInput` for a bad id, and `Closed` after a shutdown.
+    /// * `InvalidInput` for an invalid id, and `Closed` after a shutdown.
     ///
     /// # Cancel safety
     /// It only reads.
@@ -504,7 +506,7 @@ impl<T> WorkSet<T> {
     /// Returns `None` if there is no such item: it was never added, was removed, or has expired.
     ///
     /// # Errors
-    /// `Closed` after a shutdown, and the lasting errors of [`get`](Self::get). The call waits
+    /// `Closed` after a shutdown, and the permanent errors of [`get`](Self::get). The call waits
     /// through transient ones.
     ///
     /// # Cancel safety
@@ -531,8 +533,8 @@ impl<T> WorkSet<T> {
     /// Waits until every item is done or a dead letter.
     ///
     /// # Errors
-    /// `Closed` after a shutdown, and the lasting errors of [`stats`](Self::stats). The call waits
-    /// through transient ones.
+    /// `Closed` after a shutdown, and the permanent errors of [`stats`](Self::stats). The call
+    /// waits through transient ones.
     ///
     /// # Cancel safety
     /// It only reads.
@@ -553,7 +555,7 @@ impl<T> WorkSet<T> {
         Err(closed("wait for work-set", self.name()))
     }
 
-    /// Lists up to `limit` dead letters in the order of their ids, beginning behind `after`.
+    /// Lists up to `limit` dead letters in the order of their ids, starting after the id `after`.
     /// [`Inspector::dead_letters`](crate::inspect::Inspector::dead_letters) filters them, and lists
     /// the newest first.
     ///

@@ -11,12 +11,12 @@ pub struct Retry {
     /// An item becomes a dead letter after this many failures. At least 1.
     pub max_failures: u32,
     /// An item becomes a dead letter after this many abandoned claims, because it may be what kills
-    /// its workers. A claim is abandoned if its worker dies, or if it was taken by hand and misses
+    /// its workers. A claim is abandoned if its worker dies, or if it was taken manually and misses
     /// its deadline. At least 1.
     ///
     /// After half as many, each process runs the items of dead workers
-    /// [one at a time](crate::guide::work_sets#items-that-kill-their-worker). So only the guilty
-    /// item becomes a dead letter.
+    /// [one at a time](crate::guide::work_sets). So only the item that
+    /// kills workers becomes a dead letter.
     pub max_abandons: u32,
     /// How long an item waits after its first failure. The wait doubles with each failure. It
     /// varies by a quarter from item to item, so items that fail together do not come back
@@ -79,7 +79,7 @@ impl Retry {
     }
 }
 
-/// How long a done item is remembered. Until then, adding its id again does not begin it again.
+/// How long a done item is remembered. Until then, adding its id again has no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Retention {

@@ -12,7 +12,7 @@ use crate::report::Reading;
 use crate::session::Client;
 use crate::spi::{Entry, Txn};
 
-/// The settings of a work-set for the whole platform. Each is off by default.
+/// The settings of a work-set that apply to all nodes. Each is off by default.
 ///
 /// They are stored as this JSON object, in which a missing field is off.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,7 +85,7 @@ impl<T> WorkSet<T> {
         self.set("limit work-set", "rate_limit", rate.map(|rate| rate.to_string().into())).await
     }
 
-    /// Has each dead letter deleted `time` after it became one, also those that exist already. With
+    /// Deletes each dead letter `time` after it became one, including existing dead letters. With
     /// `None` they stay until they are redriven or removed.
     ///
     /// The workers delete them, by their wall clocks. The id can then be added again.

@@ -22,7 +22,7 @@ use crate::session::{Grant, LossReason};
 
 /// Hands out claims one by one: see [`WorkSet::stream`].
 ///
-/// As a [`Stream`] it ends after an error. A stream that was polled goes on waiting for items, and
+/// As a [`Stream`] it ends after an error. A stream that was polled keeps waiting for items, and
 /// holds those that arrive until it is polled again or dropped.
 #[must_use = "items are claimed by `next`"]
 pub struct Claims<T> {
@@ -60,7 +60,8 @@ impl<T: DeserializeOwned> Claims<T> {
 
     /// Returns the next claim. Waits while the limit is reached, and while no item is ready.
     ///
-    /// A lost claim does not count, so a handler that hangs beyond its deadline keeps no item out.
+    /// A lost claim does not count, so a handler that hangs beyond its deadline does not block
+    /// other items.
     ///
     /// # Errors
     /// As [`WorkSet::next`].
@@ -73,7 +74,7 @@ impl<T: DeserializeOwned> Claims<T> {
         poll_fn(|cx| waiting.0.poll_claim(cx)).await
     }
 
-    /// Turns this into a [`Stream`] that is only that.
+    /// Converts this into a plain [`Stream`].
     pub fn into_stream(self) -> impl Stream<Item = Result<InFlight<T>, Error>> {
         self
     }
@@ -179,7 +180,7 @@ impl<T> InFlight<T> {
     /// As [`Claim::fail`].
     ///
     /// # Cancel safety
-    /// The request goes on in the background.
+    /// The request continues in the background.
     pub async fn fail(self, reason: impl fmt::Display) -> Result<Settled, Error> {
         self.into_claim().fail(reason).await
     }
@@ -190,7 +191,7 @@ impl<T> InFlight<T> {
     /// As [`Claim::fail`].
     ///
     /// # Cancel safety
-    /// The request goes on in the background.
+    /// The request continues in the background.
     pub async fn bury(self, reason: impl fmt::Display) -> Result<Settled, Error> {
         self.into_claim().bury(reason).await
     }
@@ -201,7 +202,7 @@ impl<T> InFlight<T> {
     /// As [`Claim::fail`].
     ///
     /// # Cancel safety
-    /// The request goes on in the background.
+    /// The request continues in the background.
     pub async fn retry_after(self, delay: Duration, reason: impl fmt::Display) -> Result<Settled, Error> {
         self.into_claim().retry_after(delay, reason).await
     }
@@ -212,7 +213,7 @@ impl<T> InFlight<T> {
     /// As [`Claim::fail`].
     ///
     /// # Cancel safety
-    /// The request goes on in the background.
+    /// The request continues in the background.
     pub async fn release(self) -> Result<Settled, Error> {
         self.into_claim().release().await
     }

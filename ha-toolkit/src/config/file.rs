@@ -1,7 +1,7 @@
 //! Reading a [`Config`] from a file, in whatever format the service has.
 //!
-//! Each error names its field, also in formats that tell no line. Texts are read by the same functions
-//! as those of variables.
+//! Each error names its field, also in formats that report no line number. Texts are read by the
+//! same functions as those of variables.
 
 use std::fmt;
 
@@ -77,7 +77,7 @@ impl<'de> Visitor<'de> for Fields {
     }
 }
 
-/// What stands in the place of a value.
+/// What was found in place of a value.
 enum Said {
     Nothing,
     Text(String),

@@ -5,11 +5,11 @@ use ha_core::{Error, ErrorKind};
 use super::{Config, SETTINGS, SWITCH};
 
 impl Config {
-    /// Lets flags replace what was set before, and returns the arguments that are not meant for it.
+    /// Overrides the settings with command-line flags, and returns the remaining arguments.
     ///
     /// Each field has a flag, such as `--url URL` or `--connect-timeout=5s`. The password has none,
-    /// because every user of a machine can read command lines. All that follows `--` is returned.
-    /// `--exclusive-identity` stands alone, and `--exclusive-identity=false` undoes it.
+    /// because every user of a machine can read command lines. Everything after `--` is returned.
+    /// `--exclusive-identity` needs no value, and `--exclusive-identity=false` undoes it.
     ///
     /// ```
     /// # fn main() -> Result<(), ha::Error> {

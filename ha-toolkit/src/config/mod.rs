@@ -21,27 +21,28 @@ pub use crate::backends::open;
 
 use crate::builder::{Builder, builder};
 
-/// Where the store is and who this node is, as a deployment says it: in a file, in the environment, or in both.
+/// The URL of the store and the identity of this node, read from a file, the environment, or both.
 ///
 /// | field | variable | |
 /// |---|---|---|
 /// | `url` | `HA_URL` | where the store is, such as `etcd://10.0.0.1,10.0.0.2`; there is no default, so that no service runs on a weaker store by mistake |
-/// | `namespace` | `HA_NAMESPACE` | keeps platforms in one store apart |
+/// | `namespace` | `HA_NAMESPACE` | separates deployments that use the same store |
 /// | `node` | `HA_NODE` | the stable name of this node, the same after a restart |
 /// | `ttl` | `HA_TTL` | how long others wait for this node after it died, such as `10s` or `500ms` |
-/// | `password` | `HA_PASSWORD` | for the user that the url names, so that the url can stand in a file that others may read |
-/// | `password_file` | `HA_PASSWORD_FILE` | a file that holds the password and nothing else, such as a secret of Docker or Kubernetes; of the two variables `HA_PASSWORD` counts |
-/// | `connect_timeout` | `HA_CONNECT_TIMEOUT` | how long to go on trying when the store cannot be reached |
-/// | `capabilities` | `HA_CAPABILITIES` | what this node can do, for elections that require it: a list, or a text with commas |
-/// | `require` | `HA_REQUIRE` | `threads`, `processes` or `hosts`: refuses a store whose grants hold between fewer parties |
-/// | `exclusive_identity` | `HA_EXCLUSIVE_IDENTITY` | `true` ends the session of the last process with this name at once, as a restarted container needs it. If that process still lives, both hold the same grants for up to a ttl: see [`CoordinatorBuilder::exclusive_identity`] |
+/// | `password` | `HA_PASSWORD` | the password of the user in the url, so that the url can be kept in a file that others may read |
+/// | `password_file` | `HA_PASSWORD_FILE` | a file that holds the password and nothing else, such as a secret of Docker or Kubernetes; `HA_PASSWORD` takes precedence over `HA_PASSWORD_FILE` |
+/// | `connect_timeout` | `HA_CONNECT_TIMEOUT` | how long to keep retrying when the store cannot be reached |
+/// | `capabilities` | `HA_CAPABILITIES` | the capabilities of this node, for elections that require them: a list, or a comma-separated string |
+/// | `require` | `HA_REQUIRE` | `threads`, `processes` or `hosts`: rejects a store with a narrower scope |
+/// | `exclusive_identity` | `HA_EXCLUSIVE_IDENTITY` | `true` ends the session of the last process with this name at once, as a restarted container requires. If that process is still alive, both hold the same grants for up to a ttl: see [`CoordinatorBuilder::exclusive_identity`] |
 ///
-/// What is left out has the default of [`CoordinatorBuilder`]. Unknown fields of a file are refused. It can be read, not written,
-/// and its `Debug` shows neither the password nor one in the url.
+/// Omitted settings have the defaults of [`CoordinatorBuilder`]. Unknown fields in a file are
+/// rejected. A `Config` can be deserialized but not serialized. Its `Debug` output shows neither
+/// the password nor a password in the url.
 ///
-/// Settings are read as people and tools leave them, by the rules of [`setting`]: a line break, blanks or
-/// quotes around a name or the url do not count, and of a password one final line break does not. A name
-/// that needs them is given in code, to the [builder](crate::builder()).
+/// Values are normalized by the rules of [`setting`]. Line breaks, spaces and quotes around a name
+/// or the url are ignored, as is one trailing line break in a password. To use a name that contains
+/// them, pass it to the [builder](crate::builder()) in code.
 ///
 /// ```
 /// # #[tokio::main]
@@ -56,23 +57,23 @@ use crate::builder::{Builder, builder};
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Config {
-    /// Where the store is.
+    /// The URL of the store.
     pub url: Option<StoreUrl>,
-    /// Keeps platforms in one store apart.
+    /// Separates deployments that use the same store.
     pub namespace: Option<String>,
     /// The stable name of this node.
     pub node: Option<String>,
     /// How long others wait for this node's grants after it died.
     pub ttl: Option<Duration>,
-    /// For the user that the url names.
+    /// The password of the user in the url.
     pub password: Option<Secret>,
-    /// Where the password stands, if not here. Read when the coordinator connects.
+    /// A file that contains the password. It is read when the coordinator connects.
     pub password_file: Option<PathBuf>,
-    /// How long to go on trying when the store cannot be reached.
+    /// How long to keep retrying when the store cannot be reached.
     pub connect_timeout: Option<Duration>,
-    /// What this node can do.
+    /// The capabilities of this node.
     pub capabilities: Vec<String>,
-    /// Between whom grants have to hold.
+    /// The scope that the backend must have.
     pub require: Option<Scope>,
     /// Whether a supervisor makes sure that no other live process has the name of this node.
     pub exclusive_identity: bool,
@@ -111,7 +112,7 @@ impl Config {
         SETTINGS.into_iter().map(|(_, variable)| variable)
     }
 
-    /// Reads the environment alone.
+    /// Reads the settings from the environment only.
     ///
     /// # Errors
     /// As [`with_env`](Self::with_env).
@@ -119,10 +120,11 @@ impl Config {
         Self::default().with_env()
     }
 
-    /// Lets the environment replace what was set before.
+    /// Overrides the settings with those from the environment.
     ///
     /// # Errors
-    /// `InvalidInput`, naming the variable, for one that is set and cannot be used: empty, not UTF-8, no url, no duration, no name.
+    /// `InvalidInput` for a variable that is set but empty, not UTF-8, or not a valid url, duration
+    /// or name. The error names the variable.
     pub fn with_env(self) -> Result<Self, Error> {
         self.with_variables(|variable| match std::env::var(variable) {
             Ok(value) => Ok(Some(value)),
@@ -131,7 +133,8 @@ impl Config {
         })
     }
 
-    /// The same with variables from elsewhere; `None` for one that is not set.
+    /// Like [`with_env`](Self::with_env), but gets the variables from `read`, which returns `None`
+    /// for a variable that is not set.
     ///
     /// # Errors
     /// As [`with_env`](Self::with_env), and those of `read`.
@@ -180,7 +183,8 @@ impl Config {
     /// A builder with these settings, and the url to [connect to](Builder::connect_to), for a service that adds settings of its own.
     ///
     /// # Errors
-    /// `InvalidInput` when there is no url, a password that it cannot take, or a password file that cannot be read.
+    /// `InvalidInput` when there is no url, a password that the url does not accept, or a password
+    /// file that cannot be read.
     pub fn into_builder(self) -> Result<(Builder, StoreUrl), Error> {
         let Some(url) = self.url else {
             return Err(Error::new(ErrorKind::InvalidInput, "connect").because(

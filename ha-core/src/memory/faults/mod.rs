@@ -238,7 +238,7 @@ impl Faults {
         self.store.with(|state, _| state.named(namespace).map_or_else(Copy::default, Namespace::snapshot))
     }
 
-    /// [Forgets](Self::forget) everything since [`record`](Self::record), in every namespace.
+    /// [Rolls back](Self::forget) everything since [`record`](Self::record), in every namespace.
     pub fn rewind(&self, hold: Duration) {
         self.store.with(|state, wakes| {
             let until = state.faults.now() + hold;

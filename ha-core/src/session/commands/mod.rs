@@ -25,7 +25,7 @@ use crate::sync::lock;
 /// The drains and pauses that concern this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Commands {
-    /// Whether the watch of the present session has delivered its first snapshot.
+    /// Whether the watch of the current session has delivered its first snapshot.
     pub(crate) are_current: bool,
     pub(crate) is_drained: bool,
     paused: BTreeSet<String>,

@@ -39,7 +39,7 @@ use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Keys, Record};
 
-/// A search reads lists of about this many items at most. Each search reads them anew, while other
+/// A search reads lists of about this many items at most. Each search reads them again, while other
 /// workers take them.
 const WINDOW_ITEMS: usize = 12_800;
 /// Beside other workers, a new caller uses the lists of the last search for this long. That saves a

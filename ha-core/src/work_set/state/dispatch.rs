@@ -242,7 +242,7 @@ impl Dispatch {
         }
     }
 
-    /// A dispatcher watches anew after a rollback, and an idle worker gets up.
+    /// A dispatcher watches again after a rollback, and an idle worker gets up.
     pub(super) fn on_rollback(&mut self, out: &mut Outputs) {
         if let Sleep::Asleep(entry) = &self.sleep {
             self.sleep = Sleep::InDoubt(entry.clone());

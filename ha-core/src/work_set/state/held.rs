@@ -172,7 +172,7 @@ impl Holdings {
     }
 
     /// Ends the claims of items that this process has just claimed again. Those items were removed
-    /// and added anew. A request can write an item only once, so one claim of it is kept.
+    /// and added again. A request can write an item only once, so one claim of it is kept.
     pub(super) fn lose_older<'a>(&mut self, ids: impl Iterator<Item = &'a Name>, out: &mut Outputs) {
         if self.claims.is_empty() {
             return;

@@ -11,7 +11,7 @@
 //!
 //! With the capability `settles_with_takes`, the transaction may also settle claims. Both halves
 //! change the worker's tally, and a transaction writes an entry only once. So the take writes the
-//! sum, also if it finds no item.
+//! sum, even if it finds no item.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

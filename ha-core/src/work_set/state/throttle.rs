@@ -76,7 +76,7 @@ impl Throttle {
         }
     }
 
-    /// Has the next search read the counts anew.
+    /// Has the next search read the counts again.
     pub(super) fn restart(&mut self) {
         (self.claimed, self.wait, self.must_save) = (None, Wait::No, false);
     }

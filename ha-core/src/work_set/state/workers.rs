@@ -165,7 +165,7 @@ impl Workers {
     /// The first time after `now` that a worker has announced, in milliseconds.
     ///
     /// Until then that worker announces no later item. So a waiting worker has to read `later` at
-    /// that time, also if the announced item was changed or removed.
+    /// that time, even if the announced item was changed or removed.
     pub(super) fn next_announced(&self, now: u64) -> Option<u64> {
         let workers = self.view.entries().filter_map(|entry| Worker::decode(entry.value()));
         workers.map(|worker| worker.due).filter(|due| *due > now).min()

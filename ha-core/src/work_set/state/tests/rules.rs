@@ -248,7 +248,7 @@ fn an_addition_that_is_under_way_at_a_shutdown_gets_its_result() {
     assert_eq!(scene.processes[0].answers.get(&2), Some(&None), "it is added");
     scene.call(0, 4, add(4));
     assert_eq!(answer(&scene, 4), Some(ErrorKind::Closed));
-    // The session ends, and no caller waits for ever.
+    // The session ends, and no caller waits forever.
     scene.lose(0);
     let extend =
         |caller| Request::Extend { caller, claims: vec![(99, item())], span: Duration::from_secs(1) };
