@@ -244,7 +244,7 @@ impl fmt::Debug for Error {
         }
         let mut told = self.to_string();
         if self.effect() == Effect::Unknown {
-            told.push_str("; it may have been done nevertheless");
+            told.push_str("; it may still have been applied");
         }
         let mut cause = std::error::Error::source(self);
         while let Some(error) = cause {
@@ -309,7 +309,7 @@ mod tests {
         assert_eq!(
             format!("{error:?}"),
             "cannot open a session: backend unavailable, connection refused; \
-             it may have been done nevertheless; caused by: cannot reach 10.0.0.1: backend unavailable"
+             it may still have been applied; caused by: cannot reach 10.0.0.1: backend unavailable"
         );
         assert!(format!("{error:#?}").contains("kind: Unavailable"), "the alternate format shows the fields");
     }

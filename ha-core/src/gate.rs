@@ -148,7 +148,7 @@ impl StaleToken {
 
 impl fmt::Display for StaleToken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "token {} is stale: a holder with {} was here before", self.token, self.highest)
+        write!(f, "token {} is stale: a holder with {} was already accepted", self.token, self.highest)
     }
 }
 

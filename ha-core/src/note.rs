@@ -16,7 +16,7 @@ impl Note {
     pub(crate) fn parse(text: &str) -> Result<Self, Error> {
         if text.len() > BYTES_MAX {
             return Err(Error::new(ErrorKind::TooLarge, "set note")
-                .because(format_args!("it has {} bytes, at most {BYTES_MAX} are taken", text.len())));
+                .because(format_args!("it has {} bytes, at most {BYTES_MAX} are allowed", text.len())));
         }
         Ok(Self((!text.is_empty()).then(|| text.into())))
     }

@@ -113,7 +113,7 @@ fn times(number: &str, length: u128) -> Result<u128, &'static str> {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
     let is_number = |digits: &str| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     if !is_number(whole) || !is_number(fraction) {
-        return Err("its number is none, such as 10 or 1.5");
+        return Err("it needs a valid number, such as 10 or 1.5");
     }
     // Further digits are less than a nanosecond.
     let fraction = &fraction[..fraction.len().min(15)];
@@ -211,9 +211,9 @@ mod tests {
             ("10 years", "unit is none of"),
             ("30s1m", "in order"),
             ("1s1s", "in order"),
-            ("1.2.3s", "its number is none"),
-            (".5s", "its number is none"),
-            ("1.s", "its number is none"),
+            ("1.2.3s", "it needs a valid number"),
+            (".5s", "it needs a valid number"),
+            ("1.s", "it needs a valid number"),
             ("99999999999999999999s", "too large"),
             ("18446744073709551615h", "500 years"),
             ("١s", "a number with its unit"),

@@ -92,5 +92,5 @@ fn poll_once<F: Future>(future: F) -> Poll<F::Output> {
 
 fn terminated() -> Error {
     Error::new(ErrorKind::Closed, "connect")
-        .because("this process has got SIGTERM or SIGINT; it holds nothing, and can exit")
+        .because("this process has received SIGTERM or SIGINT; it holds nothing, and can exit")
 }

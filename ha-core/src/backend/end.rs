@@ -34,7 +34,7 @@ impl fmt::Display for EndReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Closed => "the session was closed",
-            Self::Lost => "the session ran out, was ended from elsewhere, or the store has forgotten it",
+            Self::Lost => "the session ran out, was ended from elsewhere, or the store has lost it",
             Self::RolledBack => "the store went back to an older state",
             Self::Other(reason) => reason,
         })

@@ -69,7 +69,7 @@ impl RollbackState {
         log::error!(
             known = self.revision,
             revision,
-            "the store went back: was it restored from a backup, or built anew? all grants are given up, \
+            "the store went back: was it restored from a backup, or rebuilt? all grants are given up, \
              and new ones are held back; raise the base of the tokens, or restore with a higher revision"
         );
         self.barrier = self.barrier.max(self.revision);

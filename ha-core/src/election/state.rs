@@ -856,7 +856,7 @@ impl State {
         if planted(Bug::UnwantedLeadershipKept) {
             return defects::never_resign(self, term);
         }
-        let ending = Ending::new(TermEnd::Resigned, "it no longer stood when it was elected");
+        let ending = Ending::new(TermEnd::Resigned, "it was no longer a candidate when it was elected");
         self.lead = Lead::Resigning { term, scope: Resignation::Whole, is_sent: false, caller: None, ending };
     }
 
@@ -1037,7 +1037,7 @@ impl State {
         let is_target =
             |entry: &&Entry| decode::<CandidateRecord>(entry).is_ok_and(|it| it.node == target.as_str());
         let reason = match listing.entries().iter().find(is_target) {
-            None => "no such node stands as a candidate; nothing was changed",
+            None => "no such node is a candidate; nothing was changed",
             Some(_) if self.leadership() != Some(leadership) => {
                 "this node has lost that leadership meanwhile"
             }

@@ -102,9 +102,7 @@ fn doubt(fields: &[&str]) -> Option<&'static str> {
     let (time, date) = split(fields);
     let step = |field: &str| field.strip_prefix("*/")?.parse::<u32>().ok();
     if time.iter().rev().zip([24, 60, 60]).any(|(field, span)| step(field) > Some(span)) {
-        return Some(
-            "a step begins anew in each minute, hour or day, so this one is too long; use an interval",
-        );
+        return Some("a step restarts in each minute, hour or day, so this one is too long; use an interval");
     }
     if let [day, _, weekday, ..] = date
         && [(day, weekday), (weekday, day)]

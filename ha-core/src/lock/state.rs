@@ -433,7 +433,7 @@ impl State {
     fn send_creations(&mut self, context: &Context<'_>, out: &mut Outputs) {
         if self.session.is_on_hold() && !self.waiters.is_empty() {
             let error = Error::new(ErrorKind::Recovering, self.kind.acquire()).on(&self.queue).because(
-                "the store may have forgotten a holder, so it grants nothing until its hold is over; \
+                "the store may have lost a grant, so it grants nothing until its hold is over; \
                  try again later",
             );
             self.waiters.reject_tries(&error, out);

@@ -108,7 +108,7 @@ impl Namespace {
             && txn.is_granting()
         {
             return Err(Error::new(ErrorKind::Recovering, "commit")
-                .because("the store may have forgotten grants and holds back new ones; try again later")
+                .because("the store may have lost grants and holds back new ones; try again later")
                 .with_until(until));
         }
         let taken = txn.choice().map_or_else(Vec::new, |take| take.plan(self));

@@ -126,7 +126,9 @@ pub(crate) fn read_clock<D: Driver>(
         let reading = async {
             let _permit = life.throttle().pass(false).await?;
             let reading = life.session().clock().await;
-            reading.inspect_err(|error| log::debug!(%error, "a rate goes without the store's clock")).ok()
+            reading
+                .inspect_err(|error| log::debug!(%error, "a rate limit continues without the store's clock"))
+                .ok()
         };
         let reading = within(&**reader.shared().runtime(), PATIENCE, reading).await.flatten();
         reader.request(answer(reading));

@@ -250,7 +250,7 @@ impl Rate {
     pub fn new(count: u32, span: Duration) -> Result<Self, Error> {
         let refuse = |reason| Error::new(ErrorKind::InvalidInput, "use rate").because(reason);
         if count == 0 {
-            return Err(refuse("a count of zero would allow nothing for ever; use at least 1"));
+            return Err(refuse("a count of zero would never allow a use; use at least 1"));
         }
         if span.is_zero() || span > Self::MAX_SPAN {
             return Err(refuse("its span must be more than zero, and at most 366 days"));

@@ -78,7 +78,7 @@ impl Reading {
         let Some(asked) = page.clone() else { return Ok(None) };
         if !self.shared().capabilities().lists_collections {
             return Err(Error::new(ErrorKind::Unsupported, "list names")
-                .because("this backend cannot tell which collections there are; look at things by name"));
+                .because("this backend cannot list collections; inspect each recipe by name"));
         }
         let names = self.client.collections(asked.clone()).await?;
         self.revision.fetch_max(names.revision().as_u64(), Ordering::Relaxed);

@@ -256,7 +256,7 @@ impl fmt::Display for Death {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::ProcessGone => "its process is gone",
-            Self::MachineRestarted => "its machine was started anew",
+            Self::MachineRestarted => "its host was rebooted",
             Self::Asserted => "the identity is asserted to be exclusive",
             Self::Own => "it is an earlier session of this coordinator",
         })

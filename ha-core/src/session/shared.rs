@@ -251,7 +251,7 @@ impl Shared {
         }
         Err(Error::new(ErrorKind::Closed, operation)
             .on(format_args!("\"{name}\""))
-            .because("this process was forked after its parent had connected; connect anew in this process"))
+            .because("this process was forked after its parent had connected; connect again in this process"))
     }
 
     // Engines -------------------------------------------------------------------------------------

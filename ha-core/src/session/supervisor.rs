@@ -433,7 +433,7 @@ impl Supervisor {
                         ?hold,
                         advice,
                         "connected; the store grants nothing yet, because it is used for the first time or \
-                         may have forgotten grants"
+                         may have lost grants"
                     );
                     self.announce(&keepalive.life);
                 }

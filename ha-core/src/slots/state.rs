@@ -263,7 +263,7 @@ impl State {
         if let Some(until) = self.session.hold_until() {
             let error = Error::new(ErrorKind::Recovering, ACQUIRE)
                 .on(format_args!("\"{}\" in session {session}", self.name))
-                .because("the store may have forgotten grants and holds back new ones; try again later")
+                .because("the store may have lost grants and holds back new ones; try again later")
                 .with_until(until);
             self.reject_non_waiting(&error, out);
         }

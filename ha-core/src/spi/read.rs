@@ -186,7 +186,7 @@ impl Cursor {
         if (1..=Self::MAX_BYTES).contains(&bytes.len()) {
             return Ok(Self(bytes));
         }
-        Err(Error::new(ErrorKind::InvalidInput, "go on with a listing")
+        Err(Error::new(ErrorKind::InvalidInput, "continue a listing")
             .because("the cursor does not come from a listing; start again from the first page"))
     }
 
@@ -260,7 +260,7 @@ impl CollectionPage {
     /// The answer of a backend that cannot list collections.
     pub(crate) fn unsupported(self) -> Error {
         Error::new(ErrorKind::Unsupported, "list collections")
-            .because("this backend cannot tell which collections there are; ask for each one by its name")
+            .because("this backend cannot list collections; ask for each one by its name")
     }
 }
 

@@ -84,8 +84,8 @@ impl<'a> Call<'a> {
         }
         let Some(next) = info.candidates.iter().find(|it| to.is_none_or(|to| to == it.node)) else {
             return Ok(Refused(match to {
-                Some(to) => format!("node {to:?} does not stand in {name:?}"),
-                None => format!("no other node stands in {name:?}"),
+                Some(to) => format!("node {to:?} is not a candidate in {name:?}"),
+                None => format!("no other node is a candidate in {name:?}"),
             }));
         };
         let command = self.command(Action::HandOver(next.node.clone()), Kind::Election, Some(&leader.node));
@@ -313,7 +313,7 @@ impl<'a> Call<'a> {
     async fn end(&self, session: SessionId) -> Result<Answer, Error> {
         let shared = self.client.shared();
         if self.name == shared.identity().node {
-            return Ok(Refused(format!("{:?} is this very process; shut it down instead", self.name)));
+            return Ok(Refused(format!("{:?} is this process; shut it down instead", self.name)));
         }
         let Some(process) = self.reading().process(&self.name).await? else {
             return Ok(self.not_there(Kind::Node));

@@ -277,7 +277,9 @@ impl Call<'_> {
     async fn refuse_old_release(&self) -> Result<Option<Answer>, Error> {
         let old = election::report::old_node(&self.reading(), Kind::Job, &self.name).await?;
         Ok(old.map(|node| {
-            Refused(format!("node {node:?} runs a release that knows no commands for jobs; update it first"))
+            Refused(format!(
+                "node {node:?} runs a release that does not support commands for jobs; update it first"
+            ))
         }))
     }
 }

@@ -116,11 +116,9 @@ fn behind_scheme(scheme: Scheme, rule: &'static Rule, rest: &str) -> Result<Stor
     };
     let (authority, path) = split_authority(rule, place)?;
     if authority.ends_with(':') && path.starts_with("//") {
-        return Err(
-            "there is a second `://`: the scheme stands once, in front of all hosts, and in a password \
+        return Err("there is a second `://`: the scheme appears once, before all hosts, and in a password \
              `/` is written %2F"
-                .into(),
-        );
+            .into());
     }
     check_blanks(path)?;
     check_blanks(query.unwrap_or_default())?;
@@ -159,7 +157,7 @@ fn lift_credentials(url: &mut StoreUrl) -> Result<(), String> {
             url.password.replace(Secret::new(value)).is_some()
         };
         if is_twice {
-            return Err(format!("the {key} stands in front of the hosts, and is an option too"));
+            return Err(format!("the {key} is given both before the hosts and as an option"));
         }
     }
     Ok(())
@@ -239,7 +237,7 @@ fn parse_hosts(rule: &Rule, text: &str) -> Result<Vec<Host>, String> {
 fn parse_path(rule: &Rule, text: &str) -> Result<String, String> {
     let is_host = |part: &str| part.split('/').next().is_some_and(|host| host.contains(':'));
     if rule.path == PathKind::Chroot && text.split(',').skip(1).any(is_host) {
-        return Err("there is a host behind the chroot, which stands once, behind the last host".into());
+        return Err("there is a host after the chroot, which must appear once, after the last host".into());
     }
     let path = decode("the path", text)?;
     if path.contains(char::is_control) {
@@ -248,7 +246,7 @@ fn parse_path(rule: &Rule, text: &str) -> Result<String, String> {
     let inner = path.strip_prefix('/').unwrap_or(&path);
     match rule.path {
         PathKind::Nothing | PathKind::Any if inner.is_empty() => Ok(String::new()),
-        PathKind::Nothing => Err("nothing stands behind the hosts but options".into()),
+        PathKind::Nothing => Err("only options may follow the hosts".into()),
         PathKind::Name if path.len() > Name::MAX_BYTES => {
             Err(format!("a name has at most {} bytes", Name::MAX_BYTES))
         }
@@ -301,9 +299,9 @@ fn database(inner: &str) -> Result<String, String> {
     }
     let digits = inner.bytes().all(|byte| byte.is_ascii_digit());
     let number: Option<u16> = if digits { inner.parse().ok() } else { None };
-    number.map(|number| number.to_string()).ok_or_else(|| {
-        "behind the host stands the number of a database; in a password `/` is written %2F".into()
-    })
+    number
+        .map(|number| number.to_string())
+        .ok_or_else(|| "only a database number may follow the host; in a password `/` is written %2F".into())
 }
 
 fn parse_options(rule: &Rule, query: &str) -> Result<Vec<(String, String)>, String> {
@@ -323,7 +321,7 @@ fn parse_options(rule: &Rule, query: &str) -> Result<Vec<(String, String)>, Stri
             return Err(format!("option {at} is there a second time"));
         }
         if matches!(key, "password" | "user" | "username") && rule.authority != Authority::Libpq {
-            return Err(format!("option {at} is a credential, which stands in front of the hosts"));
+            return Err(format!("option {at} is a credential, which belongs before the hosts"));
         }
         options.push((key.to_owned(), decode(&format!("the value of option {at}"), value)?));
     }
@@ -359,7 +357,7 @@ impl Host {
         if let Some(bracketed) = text.strip_prefix('[') {
             let (address, rest) = bracketed.split_once(']').ok_or("has a `[` without a `]`")?;
             let address: Ipv6Addr =
-                address.parse().map_err(|_bad| "has something in brackets that is no IPv6 address")?;
+                address.parse().map_err(|_bad| "has something in brackets that is not an IPv6 address")?;
             let port = match rest.strip_prefix(':') {
                 Some(port) => Some(parse_port(port)?),
                 None if rest.is_empty() => None,
@@ -368,7 +366,7 @@ impl Host {
             return Ok(Self { name: address.to_string(), port });
         }
         if text.matches(':').count() > 1 {
-            return Err("has more than one colon; an IPv6 address stands in brackets, such as [::1]:2379");
+            return Err("has more than one colon; write an IPv6 address in brackets, such as [::1]:2379");
         }
         let (name, port) = match text.split_once(':') {
             Some((name, port)) => (name, Some(parse_port(port)?)),
@@ -410,7 +408,7 @@ impl Host {
 fn parse_port(text: &str) -> Result<u16, &'static str> {
     let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let port = if digits { text.parse().ok() } else { None };
-    port.filter(|port| *port > 0).ok_or("has a port that is no number from 1 to 65535")
+    port.filter(|port| *port > 0).ok_or("has a port that is not a number from 1 to 65535")
 }
 
 fn check_name(name: &str) -> Result<(), &'static str> {
@@ -429,7 +427,7 @@ fn check_name(name: &str) -> Result<(), &'static str> {
     }
     let numeric = name.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     if numeric && name.parse::<Ipv4Addr>().is_err() {
-        return Err("looks like an IPv4 address and is none");
+        return Err("is not a valid IPv4 address");
     }
     Ok(())
 }

@@ -69,7 +69,7 @@ fn of_keywords(text: &str) -> Result<Option<String>, &'static str> {
             rest.split_once('=').ok_or("a word has no `=`; quote a value with spaces: 'a b'")?;
         let key = key.trim_end().to_ascii_lowercase();
         if !key.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_') {
-            return Err("a word is no keyword; quote a value with spaces: 'a b'");
+            return Err("a word is not a keyword; quote a value with spaces: 'a b'");
         }
         let (value, behind) = keyword_value(behind.trim_start())?;
         // Errors show hosts and databases, so a password must not end up in one of them.

@@ -252,7 +252,7 @@ impl Position {
         cursor.split_once('/').and_then(parse).ok_or_else(|| {
             Error::new(ErrorKind::InvalidInput, "list dead letters after")
                 .on(format_args!("{cursor:?}"))
-                .because("that is no cursor; pass the `next` of the previous page")
+                .because("that is not a valid cursor; pass the `next` of the previous page")
         })
     }
 }

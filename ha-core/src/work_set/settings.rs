@@ -34,7 +34,7 @@ impl Settings {
             Error::new(ErrorKind::Corrupt, "read settings")
                 .on(entry.key())
                 .because(
-                    "they are not the settings of a work-set, so no worker claims; set or lift each anew",
+                    "they are not the settings of a work-set, so no worker claims; set or clear each one again",
                 )
                 .with_source(error)
         })

@@ -49,7 +49,11 @@ impl<'de> Visitor<'de> for Fields {
             let said = map.next_value_seed(Field(field)).map_err(|error| {
                 // The message of a format shows the value.
                 let is_secret = field == "password";
-                named(if is_secret { "it is no text; write it in quotes".into() } else { error.to_string() })
+                named(if is_secret {
+                    "it is not a string; write it in quotes".into()
+                } else {
+                    error.to_string()
+                })
             })?;
             match said {
                 Said::Nothing if field == "namespace" => {

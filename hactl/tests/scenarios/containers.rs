@@ -53,7 +53,7 @@ fn a_service_that_is_process_1_loses_no_sigterm_while_it_connects(site: &Site) {
     let end = |name: &str, mut service: Running| {
         send(first_process(&service), Signal::TERM);
         site.write(name, "");
-        (service.code(site), site.read(&format!("{name}.log")).contains("has got SIGTERM"))
+        (service.code(site), site.read(&format!("{name}.log")).contains("has received SIGTERM"))
     };
     let (proxy, url) = site.proxy();
     proxy.hold(ha_conformance::servers::Direction::ToServer);

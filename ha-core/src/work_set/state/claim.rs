@@ -251,7 +251,7 @@ impl Claimer {
             let reason = "there is no session now; one is being opened, try again later";
             self.refuse_non_blocking(&core.error("claim items", ErrorKind::Unavailable, reason), out);
         } else if let Some(until) = core.session.hold_until() {
-            let reason = "the store may have forgotten grants and holds back new ones; try again later";
+            let reason = "the store may have lost grants and holds back new ones; try again later";
             let error = core.error("claim items", ErrorKind::Recovering, reason).with_until(until);
             self.refuse_non_blocking(&error, out);
         } else if core.restraint == Restraint::Stopped {

@@ -116,7 +116,7 @@ async fn a_wish_that_cannot_be_fulfilled_is_refused_and_writes_nothing(cx: Conte
     let earlier = a.election("e").unwrap().campaign().await.unwrap().token();
     let leading = a.election("e").unwrap().campaign().await.unwrap();
     let (steering, before) = (b.steer(), counts.commits());
-    assert_answer(steering.hand_over("e", Some("b")).await, "refused", "\"b\" does not stand");
+    assert_answer(steering.hand_over("e", Some("b")).await, "refused", "\"b\" is not a candidate");
     assert_answer(steering.hand_over("e", None).await, "refused", "no other node");
     assert_answer(steering.hand_over("x", None).await, "refused", "not there");
     assert_answer(steering.let_go(Kind::Election, "e", earlier).await, "refused", "no holder");
@@ -124,7 +124,7 @@ async fn a_wish_that_cannot_be_fulfilled_is_refused_and_writes_nothing(cx: Conte
     assert_answer(steering.undrain("x").await, "refused", "not there");
     assert_answer(steering.pause("x").await, "refused", "not there");
     assert_answer(steering.end_dead_node("x", "0").await, "refused", "not there");
-    assert_answer(steering.end_dead_node("b", "0").await, "refused", "this very process");
+    assert_answer(steering.end_dead_node("b", "0").await, "refused", "is this process");
     assert_answer(steering.end_dead_node("a", "earlier").await, "refused", "another session");
     assert_eq!((counts.commits(), leading.is_valid()), (before, true));
 }
@@ -248,6 +248,6 @@ async fn a_node_pays_one_watch_and_a_backend_that_can_do_less_says_so(cx: Contex
         "refused",
         "cannot end sessions",
     );
-    assert_answer(a.steer().drain("b").await, "unknown", "cannot tell which collections");
+    assert_answer(a.steer().drain("b").await, "unknown", "cannot list collections");
     assert!(b.health().drained);
 }
