@@ -93,11 +93,12 @@ fn read(text: &str) -> Option<Fence> {
     let byte = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
     let bytes: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
     let mut from = Reader::new(&bytes);
-    let guards: Vec<Guard> = (0..from.number()?).map(|_| read_guard(&mut from)).collect::<Option<_>>()?;
+    let guards: Vec<Guard> =
+        (0..from.number()?).map(|_| read_precondition(&mut from)).collect::<Option<_>>()?;
     (from.is_empty() && !guards.is_empty()).then_some(Fence(guards))
 }
 
-fn read_guard(from: &mut Reader<'_>) -> Option<Guard> {
+fn read_precondition(from: &mut Reader<'_>) -> Option<Guard> {
     let (is_of_state, count) = (from.number()? != 0, from.number()?);
     let mut text = || std::str::from_utf8(from.bytes()?).ok();
     let segments: Vec<&str> = (0..count).map(|_| text()).collect::<Option<_>>()?;

@@ -27,7 +27,7 @@ use crate::token::Token;
 use crate::view::View;
 use crate::visible::Visible;
 
-/// The slot of the only watch.
+/// The id of the only watch.
 const LEADER: u8 = 0;
 
 /// Follows which node leads an election. Get one from
@@ -200,7 +200,7 @@ impl Machine for State {
     fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Seen>>) {
         match input {
             Input::SessionUp { .. } => {
-                out.push(Output::Watch { slot: LEADER, target: WatchTarget::Entry(self.key.clone()) });
+                out.push(Output::Watch { watch_id: LEADER, target: WatchTarget::Entry(self.key.clone()) });
             }
             Input::SessionDown => self.view.reset(),
             Input::Watched { event, .. } => {

@@ -49,9 +49,9 @@ const PREEMPT_AFTER: Duration = Duration::from_millis(500);
 const BACK_OFF: Duration = Duration::from_millis(50);
 /// The page size of a scan. A process rarely has more candidates, restored ones included.
 const SCAN_LIMIT: usize = 16;
-/// The slot of the watch on the record.
+/// The id of the watch on the record.
 const RECORD: u8 = 0;
-/// The slot of the watch on the candidates.
+/// The id of the watch on the candidates.
 const CANDIDATES: u8 = 1;
 
 /// The operation that errors of a transfer name.
@@ -285,11 +285,11 @@ impl Watches {
             return;
         }
         *self = Self { are_open: are_wanted, ..Self::default() };
-        for (slot, collection) in [(RECORD, &keys.record), (CANDIDATES, &keys.candidates)] {
+        for (watch_id, collection) in [(RECORD, &keys.record), (CANDIDATES, &keys.candidates)] {
             out.push(if are_wanted {
-                Output::Watch { slot, target: WatchTarget::Collection(collection.clone()) }
+                Output::Watch { watch_id, target: WatchTarget::Collection(collection.clone()) }
             } else {
-                Output::Unwatch { slot }
+                Output::Unwatch { watch_id }
             });
         }
     }
@@ -346,7 +346,7 @@ impl Machine for State {
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, context.now, out),
             Input::Stale { tag } => self.on_stale(tag, out),
-            Input::Watched { slot: RECORD, event } => self.watches.record.apply(event),
+            Input::Watched { watch_id: RECORD, event } => self.watches.record.apply(event),
             Input::Watched { event, .. } => self.watches.candidates.apply(event),
             Input::Rollback { .. } => {
                 self.watches.forget();

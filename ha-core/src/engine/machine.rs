@@ -113,8 +113,8 @@ pub(crate) enum Input<R> {
     Listed { tag: u64, listing: Result<Listing, Error> },
     /// The answer to `tag` is from before a rollback, so it proves nothing.
     Stale { tag: u64 },
-    /// The watch in `slot` has an event.
-    Watched { slot: u8, event: WatchEvent },
+    /// The watch `watch_id` has an event.
+    Watched { watch_id: u8, event: WatchEvent },
     /// The store may have lost commits. The machine compares its state with the store at once, and
     /// then answers with [`Output::Reconciled`], even when it has no session. If the session ends
     /// before that, the engine answers for it.
@@ -134,10 +134,10 @@ pub(crate) enum Output<D> {
     Commit { tag: u64, txn: Txn },
     /// Read a page. The answer is `Listed` or `Stale`.
     List { tag: u64, collection: Collection, page: Page },
-    /// Start a watch in `slot`. It replaces the watch that was there.
-    Watch { slot: u8, target: WatchTarget },
-    /// Stop the watch in `slot`.
-    Unwatch { slot: u8 },
+    /// Start the watch `watch_id`. It replaces a watch with the same id.
+    Watch { watch_id: u8, target: WatchTarget },
+    /// Stop the watch `watch_id`.
+    Unwatch { watch_id: u8 },
     /// The machine has ended the grants that the rollback lost. Renewals may extend the others.
     Reconciled,
     /// Pass this to [`Driver::deliver`].

@@ -173,8 +173,8 @@ impl<D: Driver> Engine<D> {
             (Output::Reconciled, _) => self.shared.reconciled(self.id, lineage.generation()),
             (Output::Commit { tag, txn }, Some(life)) => self.commit(tag, txn.asked_in(lineage), life),
             (Output::List { tag, collection, page }, Some(life)) => self.list(tag, collection, page, life),
-            (Output::Watch { slot, target }, Some(life)) => self.watch(slot, target, life),
-            (Output::Unwatch { slot }, _) => self.unwatch(slot),
+            (Output::Watch { watch_id, target }, Some(life)) => self.watch(watch_id, target, life),
+            (Output::Unwatch { watch_id }, _) => self.unwatch(watch_id),
             // Without a session nothing can be sent. The machine starts again at `SessionUp`.
             (Output::Commit { .. } | Output::List { .. } | Output::Watch { .. }, None) => {}
         }
@@ -219,18 +219,18 @@ impl<D: Driver> Engine<D> {
         self.shared.runtime().spawn("list", Box::pin(task));
     }
 
-    fn watch(self: &Arc<Self>, slot: u8, target: WatchTarget, life: &Arc<Lifetime>) {
+    fn watch(self: &Arc<Self>, watch_id: u8, target: WatchTarget, life: &Arc<Lifetime>) {
         // This line shows an operator which entry a waiter or a candidate is blocked by.
         log::debug!(node = %Visible(&self.shared.identity().node), ?target, "waits for a change");
         let stop = CancellationToken::new();
-        let watch = {
+        let serial = {
             let mut cell = lock(&self.cell);
             cell.next_watch += 1;
-            let id = cell.next_watch;
-            if let Some(old) = cell.watches.insert(slot, Watch { id, stop: stop.clone() }) {
+            let serial = cell.next_watch;
+            if let Some(old) = cell.watches.insert(watch_id, Watch { serial, stop: stop.clone() }) {
                 old.stop.cancel();
             }
-            id
+            serial
         };
         let (epoch, session, engine) = (life.epoch(), Arc::clone(life.session()), Arc::downgrade(self));
         let task = async move {
@@ -249,7 +249,7 @@ impl<D: Driver> Engine<D> {
                 if let Some(lineage) = event.lineage() {
                     engine.shared.observe(lineage);
                 }
-                engine.feed(Item::Watched { epoch, slot, watch, event });
+                engine.feed(Item::Watched { epoch, watch_id, serial, event });
             }
         };
         self.shared.runtime().spawn("watch", Box::pin(task));
@@ -264,8 +264,8 @@ impl<D: Driver> Engine<D> {
         self.shared.control(Control::SessionLost { epoch });
     }
 
-    fn unwatch(&self, slot: u8) {
-        if let Some(watch) = lock(&self.cell).watches.remove(&slot) {
+    fn unwatch(&self, watch_id: u8) {
+        if let Some(watch) = lock(&self.cell).watches.remove(&watch_id) {
             watch.stop.cancel();
         }
     }
@@ -441,10 +441,12 @@ impl<D: Driver> Cell<D> {
                 let old = listing.as_ref().is_ok_and(|listing| self.is_stale(listing.lineage()));
                 Some(if old { Input::Stale { tag } } else { Input::Listed { tag, listing } })
             }
-            Item::Watched { epoch, slot, watch, event } if epoch == self.epoch && self.life.is_some() => {
-                let current = self.watches.get(&slot).is_some_and(|current| current.id == watch);
+            Item::Watched { epoch, watch_id, serial, event }
+                if epoch == self.epoch && self.life.is_some() =>
+            {
+                let current = self.watches.get(&watch_id).is_some_and(|current| current.serial == serial);
                 let old = event.lineage().is_some_and(|lineage| self.is_stale(lineage));
-                (current && !old).then_some(Input::Watched { slot, event })
+                (current && !old).then_some(Input::Watched { watch_id, event })
             }
             Item::Committed { .. } | Item::Listed { .. } | Item::Watched { .. } => None,
         }
@@ -526,7 +528,7 @@ enum Linger<D: Driver> {
 
 /// A watch that runs for the machine.
 struct Watch {
-    id: u64,
+    serial: u64,
     stop: CancellationToken,
 }
 
@@ -536,7 +538,7 @@ enum Item<R> {
     Request(R),
     Committed { epoch: u64, tag: u64, outcome: Result<Outcome, Error> },
     Listed { epoch: u64, tag: u64, listing: Result<Listing, Error> },
-    Watched { epoch: u64, slot: u8, watch: u64, event: WatchEvent },
+    Watched { epoch: u64, watch_id: u8, serial: u64, event: WatchEvent },
     Tick { armed: Instant },
 }
 

@@ -30,9 +30,9 @@ use crate::spi::{self, Entry, Revision, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::token::Token;
 
-/// The slot of the watch on the member entries.
+/// The id of the watch on the member entries.
 const MEMBERS: u8 = 0;
-/// The slot of the watch on the status entries, which operators write.
+/// The id of the watch on the status entries, which operators write.
 const STATUS: u8 = 1;
 /// For how many views the machine remembers the incarnation of a node that has left.
 const REMEMBERED_VIEWS: u64 = 1_000;
@@ -143,17 +143,17 @@ impl Machine for ViewState {
     fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
         match input {
             Input::SessionUp { .. } => {
-                for (slot, collection) in [(MEMBERS, &self.keys.members), (STATUS, &self.keys.status)] {
-                    out.push(Output::Watch { slot, target: WatchTarget::Collection(collection.clone()) });
+                for (watch_id, collection) in [(MEMBERS, &self.keys.members), (STATUS, &self.keys.status)] {
+                    out.push(Output::Watch { watch_id, target: WatchTarget::Collection(collection.clone()) });
                 }
             }
             Input::SessionDown => {
                 self.members.view.reset();
                 self.status.view.reset();
             }
-            Input::Watched { slot, event } => {
+            Input::Watched { watch_id, event } => {
                 self.has_gap |= matches!(event, WatchEvent::Snapshot { .. });
-                let source = if slot == MEMBERS { &mut self.members } else { &mut self.status };
+                let source = if watch_id == MEMBERS { &mut self.members } else { &mut self.status };
                 source.apply(event);
             }
             Input::Rollback { .. } => {

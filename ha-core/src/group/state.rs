@@ -41,7 +41,7 @@ use crate::view::View;
 const BACK_OFF: Duration = Duration::from_millis(50);
 /// The back-off after a failure that is likely to last.
 const LONG_BACK_OFF: Duration = Duration::from_secs(1);
-/// The slot of the only watch: on the own member entry, or on the id entry of a duplicate.
+/// The id of the only watch: on the own member entry, or on the id entry of a duplicate.
 const WATCH: u8 = 0;
 /// The page size of a scan. A process rarely has more entries in a group, restored ones included.
 const SCAN_LIMIT: usize = 16;
@@ -379,7 +379,7 @@ impl State {
         }
         self.send_scan(out);
         for stamp in self.orphans.take_unsent() {
-            let txn = self.guard_for_deleting(&stamp).delete(stamp.clone());
+            let txn = self.begin_deletion(&stamp).delete(stamp.clone());
             self.pending.commit(Purpose::DeleteOrphan(stamp), txn, out);
         }
         self.send_leave(out);
@@ -500,14 +500,14 @@ impl State {
         self.view.reset();
         self.watched = wanted.cloned();
         out.push(match &self.watched {
-            Some(key) => Output::Watch { slot: WATCH, target: WatchTarget::Entry(key.clone()) },
-            None => Output::Unwatch { slot: WATCH },
+            Some(key) => Output::Watch { watch_id: WATCH, target: WatchTarget::Entry(key.clone()) },
+            None => Output::Unwatch { watch_id: WATCH },
         });
     }
 
     /// Begins the transaction that deletes `member`. While the recipe on top may work as that
     /// member, its own entry has to exist. Otherwise other nodes would take its work at once.
-    fn guard_for_deleting(&self, member: &Stamp) -> Txn {
+    fn begin_deletion(&self, member: &Stamp) -> Txn {
         let is_acting = self.acting.iter().any(|acting| acting.is_same_incarnation(member));
         match self.keys.acts.as_ref().filter(|_| is_acting) {
             Some(acts) => Txn::new().present(acts.key(member.key().name().clone())),
@@ -519,7 +519,7 @@ impl State {
         let Own::Leaving { member, id, is_sent: is_sent @ false } = &mut self.own else { return };
         *is_sent = true;
         let (member, id) = (member.clone(), id.clone());
-        let txn = self.guard_for_deleting(&member).delete(member).delete(id);
+        let txn = self.begin_deletion(&member).delete(member).delete(id);
         self.pending.commit(Purpose::Leave, txn, out);
     }
 
@@ -656,7 +656,7 @@ impl State {
             }
             (Purpose::DeleteOrphan(stamp), _) if is_gone(stamp) => self.orphans.remove(stamp),
             (Purpose::Leave | Purpose::DeleteOrphan(_), _) => {
-                // The guard of `guard_for_deleting` failed. Retry at once if the work has ended.
+                // The precondition of `begin_deletion` failed. Retry at once if the work has ended.
                 self.undo(purpose);
                 if self.acting.is_empty() {
                     self.session.end_back_off();

@@ -405,15 +405,15 @@ type Answer = Result<Option<Held>, Error>;
 /// callers of its process.
 ///
 /// A dropped answer may release a lock, which sends a request. So no answer is dropped while the
-/// slots are locked.
+/// mailboxes are locked.
 #[derive(Default)]
 struct Inbox {
     last_caller: AtomicU64,
-    slots: Mutex<BTreeMap<u64, Slot>>,
+    mailboxes: Mutex<BTreeMap<u64, Mailbox>>,
 }
 
 /// The part of the inbox that belongs to one caller.
-struct Slot {
+struct Mailbox {
     /// `None` unless the caller waits to acquire the lock.
     patience: Option<Patience>,
     /// Whether the caller has yielded its thread to tasks that it woke.
@@ -434,7 +434,7 @@ struct Untaken {
 }
 
 impl Inbox {
-    /// Opens the slot of a new caller, and returns its number. Numbers grow.
+    /// Opens the mailbox of a new caller, and returns its number. Numbers grow.
     fn register(&self, patience: Option<Patience>) -> u64 {
         let caller = self.last_caller.fetch_add(1, Ordering::Relaxed) + 1;
         self.open(caller, patience);
@@ -442,14 +442,14 @@ impl Inbox {
     }
 
     fn open(&self, caller: u64, patience: Option<Patience>) {
-        lock(&self.slots)
-            .insert(caller, Slot { patience, has_yielded: false, content: Content::Empty(None) });
+        lock(&self.mailboxes)
+            .insert(caller, Mailbox { patience, has_yielded: false, content: Content::Empty(None) });
     }
 
-    /// Removes the slot of a caller that has stopped waiting. A grant in it releases itself.
+    /// Removes the mailbox of a caller that has stopped waiting. A grant in it releases itself.
     fn close(&self, caller: u64) {
-        let slot = lock(&self.slots).remove(&caller);
-        drop(slot);
+        let mailbox = lock(&self.mailboxes).remove(&caller);
+        drop(mailbox);
     }
 
     /// Answers `caller`. If it has stopped waiting, a grant in the answer releases itself.
@@ -457,20 +457,21 @@ impl Inbox {
         drop(self.put(caller, answer));
     }
 
-    /// Stores `answer` and wakes `caller`. Returns the answer if the caller has no slot.
+    /// Stores `answer` and wakes `caller`. Returns the answer if the caller has no mailbox.
     #[must_use = "dropping it may release a lock"]
     fn put(&self, caller: u64, answer: Answer) -> Option<Answer> {
-        let mut slots = lock(&self.slots);
-        let Some(slot) = slots.get_mut(&caller) else { return Some(answer) };
-        let before = std::mem::replace(&mut slot.content, Content::Answer(answer));
-        drop(slots);
+        let mut mailboxes = lock(&self.mailboxes);
+        let Some(mailbox) = mailboxes.get_mut(&caller) else { return Some(answer) };
+        let before = std::mem::replace(&mut mailbox.content, Content::Answer(answer));
+        drop(mailboxes);
         if let Content::Empty(Some(waker)) = before {
             wake(waker);
         }
         None
     }
 
-    /// Waits for the answer to `caller`, and closes its slot. Returns `None` if it has no slot.
+    /// Waits for the answer to `caller`, and closes its mailbox. Returns `None` if it has no
+    /// mailbox.
     async fn take(&self, caller: u64) -> Option<Answer> {
         poll_fn(|cx| self.poll_take(caller, cx)).await
     }
@@ -479,37 +480,38 @@ impl Inbox {
         // Without tokio's budget, a loop over an uncontended lock would never yield its thread.
         let budget = ready!(coop::poll_proceed(cx));
         // A task that wakes others has to yield, or it may delay them. So it does that only once.
-        let has_yielded = lock(&self.slots).get(&caller).is_none_or(|slot| slot.has_yielded);
+        let has_yielded = lock(&self.mailboxes).get(&caller).is_none_or(|mailbox| mailbox.has_yielded);
         let has_woken = !has_yielded && wake_others();
-        let mut slots = lock(&self.slots);
-        let Some(slot) = slots.get_mut(&caller) else { return Poll::Ready(None) };
-        if let Content::Empty(waker) = &mut slot.content {
+        let mut mailboxes = lock(&self.mailboxes);
+        let Some(mailbox) = mailboxes.get_mut(&caller) else { return Poll::Ready(None) };
+        if let Content::Empty(waker) = &mut mailbox.content {
             *waker = Some(cx.waker().clone());
             return Poll::Pending;
         }
         if has_woken {
-            slot.has_yielded = true;
-            drop(slots);
+            mailbox.has_yielded = true;
+            drop(mailboxes);
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
         budget.made_progress();
-        match slots.remove(&caller).map(|slot| slot.content) {
+        match mailboxes.remove(&caller).map(|mailbox| mailbox.content) {
             Some(Content::Answer(answer)) => Poll::Ready(Some(answer)),
             _ => Poll::Ready(None),
         }
     }
 
-    /// Takes the grant of `entry` back, if its waiter has not taken it yet. The slot stays open.
+    /// Takes the grant of `entry` back, if its waiter has not taken it yet. The mailbox stays open.
     fn take_back(&self, entry: u64) -> Option<Untaken> {
-        let mut slots = lock(&self.slots);
-        let (&waiter, slot) = slots.iter_mut().find(|(_, slot)| match &slot.content {
-            Content::Answer(Ok(Some(held))) => held.entry == entry && slot.patience.is_some(),
+        let mut mailboxes = lock(&self.mailboxes);
+        let (&waiter, mailbox) = mailboxes.iter_mut().find(|(_, mailbox)| match &mailbox.content {
+            Content::Answer(Ok(Some(held))) => held.entry == entry && mailbox.patience.is_some(),
             _ => false,
         })?;
-        let patience = slot.patience?;
-        // The answer has woken the waiter. Its next poll finds the slot empty, and leaves a waker.
-        let Content::Answer(Ok(Some(held))) = std::mem::replace(&mut slot.content, Content::Empty(None))
+        let patience = mailbox.patience?;
+        // The answer has woken the waiter. Its next poll finds the mailbox empty, and leaves a
+        // waker.
+        let Content::Answer(Ok(Some(held))) = std::mem::replace(&mut mailbox.content, Content::Empty(None))
         else {
             return None;
         };
@@ -565,11 +567,11 @@ mod tests {
                 done.send(()).unwrap();
             });
             while inbox
-                .slots
+                .mailboxes
                 .lock()
                 .unwrap()
                 .values()
-                .any(|slot| matches!(slot.content, Content::Empty(None)))
+                .any(|mailbox| matches!(mailbox.content, Content::Empty(None)))
             {
                 tokio::task::yield_now().await;
             }

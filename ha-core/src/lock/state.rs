@@ -176,7 +176,7 @@ impl Machine for State {
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, context.now, out),
             Input::Stale { tag } => self.on_stale(tag),
-            Input::Watched { slot, event } => self.on_watched(slot, &event, context.now, out),
+            Input::Watched { watch_id, event } => self.on_watched(watch_id, &event, context.now, out),
             Input::Rollback { .. } => self.on_rollback(out),
             Input::SessionDown => self.on_session_down(out),
             Input::Closing => self.reject_for_shutdown(out),
@@ -679,8 +679,8 @@ impl State {
         keys.into_iter().map(|key| self.handover.watch_target(key.clone())).collect()
     }
 
-    fn on_watched(&mut self, slot: u8, event: &WatchEvent, now: Instant, out: &mut Outputs) {
-        let Some(target) = self.watches.target(slot) else { return };
+    fn on_watched(&mut self, watch_id: u8, event: &WatchEvent, now: Instant, out: &mut Outputs) {
+        let Some(target) = self.watches.target(watch_id) else { return };
         let is_watched = |blocker: &Stamp| match target {
             WatchTarget::Entry(key) | WatchTarget::Touches(key) => blocker.key() == key,
             _ => self.entries.at(blocker.key()).is_none(),
@@ -695,7 +695,7 @@ impl State {
             self.on_blocker_changed(blocker, event, now);
         }
         // The next listing may be old and show such a blocker again. A new watch then reports it.
-        self.watches.stop(slot, out);
+        self.watches.stop(watch_id, out);
     }
 
     fn on_blocker_changed(&mut self, blocker: &Stamp, event: &WatchEvent, now: Instant) {
@@ -1252,7 +1252,7 @@ impl Waiter {
     }
 }
 
-/// The watches that run, each with its slot.
+/// The watches that run, each with its id.
 #[derive(Clone, Debug, Default)]
 struct Watches(Vec<(u8, WatchTarget)>);
 
@@ -1261,28 +1261,30 @@ impl Watches {
         self.0.is_empty()
     }
 
-    fn target(&self, slot: u8) -> Option<&WatchTarget> {
-        self.0.iter().find(|(other, _)| *other == slot).map(|(_, target)| target)
+    fn target(&self, watch_id: u8) -> Option<&WatchTarget> {
+        self.0.iter().find(|(other, _)| *other == watch_id).map(|(_, target)| target)
     }
 
     /// Stops and starts watches until exactly the `wanted` ones run.
     fn replace(&mut self, wanted: Vec<WatchTarget>, out: &mut Outputs) {
-        for (slot, _) in self.0.extract_if(.., |(_, target)| !wanted.contains(target)) {
-            out.push(Output::Unwatch { slot });
+        for (watch_id, _) in self.0.extract_if(.., |(_, target)| !wanted.contains(target)) {
+            out.push(Output::Unwatch { watch_id });
         }
         for target in wanted {
             if self.0.iter().any(|(_, other)| *other == target) {
                 continue;
             }
-            let Some(slot) = (0..=u8::MAX).find(|slot| self.target(*slot).is_none()) else { return };
-            self.0.push((slot, target.clone()));
-            out.push(Output::Watch { slot, target });
+            let Some(watch_id) = (0..=u8::MAX).find(|watch_id| self.target(*watch_id).is_none()) else {
+                return;
+            };
+            self.0.push((watch_id, target.clone()));
+            out.push(Output::Watch { watch_id, target });
         }
     }
 
-    fn stop(&mut self, slot: u8, out: &mut Outputs) {
-        self.0.retain(|(other, _)| *other != slot);
-        out.push(Output::Unwatch { slot });
+    fn stop(&mut self, watch_id: u8, out: &mut Outputs) {
+        self.0.retain(|(other, _)| *other != watch_id);
+        out.push(Output::Unwatch { watch_id });
     }
 
     /// Forgets the watches of a session that has ended.

@@ -112,7 +112,7 @@ impl Namespace {
                 .with_until(until));
         }
         let taken = txn.choice().map_or_else(Vec::new, |take| take.plan(self));
-        let failed = self.failed_guards(&txn, &taken);
+        let failed = self.failed_preconditions(&txn, &taken);
         if !failed.is_empty() {
             return Ok(Outcome::Conflict(Conflict::new(failed, self.lineage())));
         }
@@ -138,7 +138,7 @@ impl Namespace {
         Some(Listing::new(entries, false, self.revision(), self.lineage()))
     }
 
-    fn failed_guards<'a>(&'a self, txn: &'a Txn, taken: &'a [Operation]) -> Vec<Key> {
+    fn failed_preconditions<'a>(&'a self, txn: &'a Txn, taken: &'a [Operation]) -> Vec<Key> {
         let mut failed = Vec::new();
         let mut last_table: Option<(&Collection, Option<&Table>)> = None;
         // Cache the last table, because consecutive keys are mostly in the same collection.

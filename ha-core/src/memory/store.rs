@@ -130,15 +130,15 @@ pub(super) struct Wakes {
 }
 
 impl Wakes {
-    /// Wakes the task that waits in `slot`.
-    pub(super) fn wake(&mut self, slot: &mut Option<Waker>) {
-        self.wake.extend(slot.take());
+    /// Wakes the task that waits in `stored`.
+    pub(super) fn wake(&mut self, stored: &mut Option<Waker>) {
+        self.wake.extend(stored.take());
     }
 
-    /// Stores `waker` in `slot`.
-    pub(super) fn register(&mut self, slot: &mut Option<Waker>, waker: &Waker) {
-        if !slot.as_ref().is_some_and(|waiting| waiting.will_wake(waker)) {
-            self.discard.extend(slot.replace(waker.clone()));
+    /// Stores `waker` in `stored`.
+    pub(super) fn register(&mut self, stored: &mut Option<Waker>, waker: &Waker) {
+        if !stored.as_ref().is_some_and(|waiting| waiting.will_wake(waker)) {
+            self.discard.extend(stored.replace(waker.clone()));
         }
     }
 

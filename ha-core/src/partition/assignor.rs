@@ -26,7 +26,7 @@ use std::time::Duration;
 use super::DrainPolicy;
 use super::planner::{Plan, Problem, Seat};
 use super::record::{Ack, Budget, Keys, MAX_PARTITIONS, millis};
-use super::table::{Holder, Slot, Table, Write};
+use super::table::{Holder, Placement, Table, Write};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
 use crate::error::Error;
@@ -53,7 +53,7 @@ const PARTITION_BYTES: usize = 3;
 /// The allowance for the rest of a record.
 const RECORD_BYTES: usize = 512;
 
-/// The slots of the watches.
+/// The ids of the watches.
 const MEMBERS: u8 = 0;
 const STATUS: u8 = 1;
 const ACKS: u8 = 2;
@@ -168,7 +168,7 @@ impl Machine for Assignor {
                 self.pending.clear();
                 self.forget();
             }
-            Input::Watched { slot, event } => self.watches.on_event(slot, event),
+            Input::Watched { watch_id, event } => self.watches.on_event(watch_id, event),
             Input::Rollback { .. } => self.on_rollback(out),
             Input::SessionDown => self.on_session_down(),
             Input::SessionUp { .. } | Input::Tick => {}
@@ -505,22 +505,22 @@ impl Step<'_> {
     /// Decides whether `partition` moves now. `None` leaves it as it is.
     fn decide(&mut self, partition: u32) -> Option<Action> {
         let goal = self.goal(partition);
-        let Some(slot) = self.table.slot(partition) else {
+        let Some(placement) = self.table.placement(partition) else {
             let Goal::Member(member) = goal else { return None };
             // Otherwise the first member of a cold start would get all partitions.
             let has_enough_members = self.target.candidates.len() >= self.policy.min_members;
             return has_enough_members.then_some(Action::Grant(member));
         };
-        let (holder, state) = (&self.table.holders[slot.holder], &self.holders[slot.holder]);
+        let (holder, state) = (&self.table.holders[placement.holder], &self.holders[placement.holder]);
         let stays = matches!(&goal, Goal::Member(member) if *member == holder.member);
-        match (state.presence, slot.revoked_in) {
+        match (state.presence, placement.revoked_in) {
             // The partitions of a dead member wait for its restart, unless a member is to get them.
             (Presence::Gone, _) if goal == Goal::Unplaced && self.waits.is_kept(holder, self.now) => None,
             (Presence::Gone, _) => goal.into_move(),
 
             // The holder has the grant. If it refuses that as void, it gets a new one.
             (_, None) if stays => {
-                state.refuses(partition, slot).then(|| Action::Grant(holder.member.clone()))
+                state.refuses(partition, placement).then(|| Action::Grant(holder.member.clone()))
             }
             // The holder may be shutting down for a restart.
             (Presence::Partial, None) if holder.keep_ms > 0 => None,
@@ -530,7 +530,7 @@ impl Step<'_> {
             // The partition is revoked. A new grant follows once it stops or the plan changes back.
             (Presence::Here, Some(_)) if stays && !holder.evicted => goal.into_move(),
             (_, Some(step)) if state.has_stopped(partition, step) => goal.into_move(),
-            (_, Some(step)) => self.decide_unstopped(slot.holder, step, goal),
+            (_, Some(step)) => self.decide_unstopped(placement.holder, step, goal),
         }
     }
 
@@ -559,7 +559,8 @@ impl Step<'_> {
     /// Where the plan wants `partition`. A member with a full record gets no further partition.
     fn goal(&self, partition: u32) -> Goal {
         let Some(candidate) = self.target.owner_of(partition) else { return Goal::Unplaced };
-        let holder = self.table.slot(partition).map(|slot| &self.table.holders[slot.holder].member);
+        let holder =
+            self.table.placement(partition).map(|placement| &self.table.holders[placement.holder].member);
         match &candidate.member {
             Some(member) if holder == Some(member) || !self.full.contains(member) => {
                 Goal::Member(member.clone())
@@ -598,9 +599,9 @@ impl Step<'_> {
 
     /// Records that the step takes `partition` from a dead holder, or by force from a live one.
     fn note_departure(&mut self, partition: u32, receiver: Option<&Name>) {
-        let Some(slot) = self.table.slot(partition) else { return };
-        let (member, state) = (&self.table.holders[slot.holder].member, &self.holders[slot.holder]);
-        let has_stopped = slot.revoked_in.is_some_and(|step| state.has_stopped(partition, step));
+        let Some(placement) = self.table.placement(partition) else { return };
+        let (member, state) = (&self.table.holders[placement.holder].member, &self.holders[placement.holder]);
+        let has_stopped = placement.revoked_in.is_some_and(|step| state.has_stopped(partition, step));
         if state.presence == Presence::Gone {
             self.effects.dead.insert(member.clone());
         } else if !has_stopped && receiver != Some(member) {
@@ -863,16 +864,20 @@ fn seats_of_holders(table: &Table, candidates: &[Candidate]) -> Vec<Option<u32>>
 
 fn present_owners(table: &Table, holder_seats: &[Option<u32>]) -> Vec<Option<u32>> {
     if planted(Bug::OwnersForgotten) {
-        return vec![None; table.slots().len()];
+        return vec![None; table.placements().len()];
     }
-    table.slots().iter().map(|slot| slot.and_then(|slot| holder_seats[slot.holder])).collect()
+    table
+        .placements()
+        .iter()
+        .map(|placement| placement.and_then(|placement| holder_seats[placement.holder]))
+        .collect()
 }
 
 fn present_standbys(table: &Table, holder_seats: &[Option<u32>]) -> Vec<Vec<u32>> {
     if table.holders.iter().all(|holder| holder.standby.is_empty()) {
         return Vec::new();
     }
-    let mut standbys = vec![Vec::new(); table.slots().len()];
+    let mut standbys = vec![Vec::new(); table.placements().len()];
     for (holder, seat) in table.holders.iter().zip(holder_seats) {
         let Some(seat) = *seat else { continue };
         for partition in holder.standby.iter().filter(|partition| **partition < table.plan.count) {
@@ -929,9 +934,9 @@ impl HolderState {
         }
     }
 
-    /// Whether the holder has declared the grant in `slot` void.
-    fn refuses(&self, partition: u32, slot: Slot) -> bool {
-        self.ack.as_ref().is_some_and(|ack| ack.refuses(partition, slot.token))
+    /// Whether the holder has declared the grant in `placement` void.
+    fn refuses(&self, partition: u32, placement: Placement) -> bool {
+        self.ack.as_ref().is_some_and(|ack| ack.refuses(partition, placement.token))
     }
 }
 
@@ -955,11 +960,13 @@ impl Watches {
         }
         self.are_running = are_wanted;
         let Keys { members, status, acks, assigned, .. } = &self.keys;
-        for (slot, collection) in [(MEMBERS, members), (STATUS, status), (ACKS, acks), (RECORDS, assigned)] {
+        for (watch_id, collection) in
+            [(MEMBERS, members), (STATUS, status), (ACKS, acks), (RECORDS, assigned)]
+        {
             out.push(if are_wanted {
-                Output::Watch { slot, target: WatchTarget::Collection(collection.clone()) }
+                Output::Watch { watch_id, target: WatchTarget::Collection(collection.clone()) }
             } else {
-                Output::Unwatch { slot }
+                Output::Unwatch { watch_id }
             });
         }
         self.reset();
@@ -971,8 +978,8 @@ impl Watches {
         }
     }
 
-    fn on_event(&mut self, slot: u8, event: WatchEvent) {
-        match slot {
+    fn on_event(&mut self, watch_id: u8, event: WatchEvent) {
+        match watch_id {
             MEMBERS => self.members.apply(event),
             STATUS => self.status.apply(event),
             ACKS => self.acks.apply(event),
@@ -1056,9 +1063,9 @@ impl Waits {
                 self.gone.insert(member.clone(), before.gone.get(member).copied().unwrap_or(now));
             }
         }
-        for slot in table.slots().iter().flatten() {
-            let Some(step) = slot.revoked_in else { continue };
-            let key = (table.holders[slot.holder].member.clone(), step);
+        for placement in table.placements().iter().flatten() {
+            let Some(step) = placement.revoked_in else { continue };
+            let key = (table.holders[placement.holder].member.clone(), step);
             let since = before.draining.get(&key).copied().unwrap_or(now);
             self.draining.entry(key).or_insert(since);
         }

@@ -50,19 +50,20 @@ impl Survey {
             return Ok(Self::TokensAhead);
         }
         // During the hold after a rollback, a member that the store has forgotten may still work.
-        let mut guarded = Txn::new().granting().asked_in(lineage);
+        let mut preconditions = Txn::new().granting().asked_in(lineage);
         if !planted(Bug::DeletedUnguarded) {
-            guarded = guarded.absent(office.leader);
-            guarded = guarded
+            preconditions = preconditions.absent(office.leader);
+            preconditions = preconditions
                 .guard(as_read(keys.plan, plan.as_ref()))
                 .guard(as_read(office.tenure, tenure.as_ref()));
         }
-        // The guarded entries come first here, so that the last transaction deletes them together.
+        // The checked entries come first here, so that the last transaction deletes them together.
         let status = reading.all(&keys.status).await?;
         let entries: Vec<Entry> = plan.into_iter().chain(tenure).chain(status).chain(records).collect();
-        let room = reading.shared().capabilities().operations_max.saturating_sub(guarded.guards().len());
+        let room =
+            reading.shared().capabilities().operations_max.saturating_sub(preconditions.guards().len());
         let delete = |batch: &[Entry]| {
-            batch.iter().map(|entry| entry.stamp().clone()).fold(guarded.clone(), Txn::delete)
+            batch.iter().map(|entry| entry.stamp().clone()).fold(preconditions.clone(), Txn::delete)
         };
         let txns: Vec<Txn> = entries.chunks(room.max(2)).rev().map(delete).collect();
         Ok(if txns.is_empty() { Self::Absent } else { Self::Unused(txns) })

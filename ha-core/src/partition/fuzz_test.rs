@@ -87,7 +87,7 @@ fn a_plan_is_read_back_and_a_mutated_one_is_refused_or_has_a_larger_next_token()
         assert_eq!(decode_plan(&entry(bytes.clone())).unwrap(), plan);
         if let Ok(table) = Table::load(Some(&entry(random.mutate(&bytes))), &[], Revision::new(1)) {
             assert!(table.next_seq() > table.plan.seq);
-            assert_eq!(table.slots().len(), table.plan.count as usize);
+            assert_eq!(table.placements().len(), table.plan.count as usize);
         }
     });
 }

@@ -29,7 +29,7 @@ use crate::time::Instant;
 use crate::token::Token;
 use crate::view::View;
 
-/// The slots of the watches.
+/// The ids of the watches.
 const ASSIGNED: u8 = 0;
 const PLAN: u8 = 1;
 const MEMBERS: u8 = 2;
@@ -48,13 +48,13 @@ pub struct Owner {
 
 /// The partitions of one member.
 #[derive(Debug, PartialEq, Eq)]
-struct Share {
+struct Holding {
     node: String,
     address: Option<String>,
     record: Assigned,
 }
 
-impl Share {
+impl Holding {
     /// Returns `None` if the profile in `record` is unreadable.
     fn new(record: Assigned) -> Option<Self> {
         let member: MemberRecord = serde_json::from_slice(&record.profile).ok()?;
@@ -69,7 +69,7 @@ pub struct Layout {
     count: u32,
     moves: u64,
     base: u64,
-    shares: BTreeMap<Name, Arc<Share>>,
+    holdings: BTreeMap<Name, Arc<Holding>>,
 }
 
 impl Layout {
@@ -96,13 +96,13 @@ impl Layout {
     /// The node that owns `partition`, or that still drains it.
     #[must_use]
     pub fn owner_of(&self, partition: u32) -> Option<Owner> {
-        self.shares.values().find_map(|share| {
+        self.holdings.values().find_map(|holding| {
             let token =
-                share.record.token_of(partition).map(|token| Token::new(token.saturating_add(self.base)));
-            (token.is_some() || share.record.revokes(partition)).then(|| Owner {
-                node: share.node.clone(),
+                holding.record.token_of(partition).map(|token| Token::new(token.saturating_add(self.base)));
+            (token.is_some() || holding.record.revokes(partition)).then(|| Owner {
+                node: holding.node.clone(),
                 token,
-                address: share.address.clone(),
+                address: holding.address.clone(),
             })
         })
     }
@@ -111,9 +111,9 @@ impl Layout {
     #[must_use]
     pub fn counts(&self) -> BTreeMap<&str, usize> {
         let mut counts = BTreeMap::new();
-        for share in self.shares.values() {
-            let owned: usize = share.record.granted.iter().map(|granted| granted.set.len()).sum();
-            *counts.entry(share.node.as_str()).or_default() += owned;
+        for holding in self.holdings.values() {
+            let owned: usize = holding.record.granted.iter().map(|granted| granted.set.len()).sum();
+            *counts.entry(holding.node.as_str()).or_default() += owned;
         }
         counts
     }
@@ -122,7 +122,7 @@ impl Layout {
     #[must_use]
     pub fn unowned(&self) -> Vec<u32> {
         let mut owned = vec![false; self.count as usize];
-        for (partition, _) in self.shares.values().flat_map(|share| share.record.grants()) {
+        for (partition, _) in self.holdings.values().flat_map(|holding| holding.record.grants()) {
             if let Some(owned) = owned.get_mut(partition as usize) {
                 *owned = true;
             }
@@ -181,7 +181,7 @@ struct LayoutObserver {
     plan: View,
     members: View,
     /// The decoded records. A layout shares those that have not changed with the layout before it.
-    shares: BTreeMap<Name, Arc<Share>>,
+    holdings: BTreeMap<Name, Arc<Holding>>,
 }
 
 impl Machine for LayoutObserver {
@@ -192,20 +192,23 @@ impl Machine for LayoutObserver {
         match input {
             Input::SessionUp { .. } => {
                 let assigned = WatchTarget::Collection(self.keys.assigned.clone());
-                out.push(Output::Watch { slot: ASSIGNED, target: assigned });
-                out.push(Output::Watch { slot: PLAN, target: WatchTarget::Entry(self.keys.plan.clone()) });
+                out.push(Output::Watch { watch_id: ASSIGNED, target: assigned });
+                out.push(Output::Watch {
+                    watch_id: PLAN,
+                    target: WatchTarget::Entry(self.keys.plan.clone()),
+                });
                 let members = WatchTarget::Collection(self.keys.members.clone());
-                out.push(Output::Watch { slot: MEMBERS, target: members });
+                out.push(Output::Watch { watch_id: MEMBERS, target: members });
             }
-            Input::Watched { slot: MEMBERS, event } => {
+            Input::Watched { watch_id: MEMBERS, event } => {
                 let before = self.has_members();
                 self.members.apply(event);
                 if self.has_members() != before {
                     self.publish(out);
                 }
             }
-            Input::Watched { slot, event } => {
-                let view = if slot == PLAN { &mut self.plan } else { &mut self.assigned };
+            Input::Watched { watch_id, event } => {
+                let view = if watch_id == PLAN { &mut self.plan } else { &mut self.assigned };
                 view.apply(event);
                 self.publish(out);
             }
@@ -226,7 +229,7 @@ impl Machine for LayoutObserver {
     fn check_invariants(&self) {
         let is_shown = |member: &Name| self.assigned.get(&self.keys.assigned.key(member.clone())).is_some();
         invariant(
-            !self.is_known() || self.shares.keys().take(SAMPLE).all(is_shown),
+            !self.is_known() || self.holdings.keys().take(SAMPLE).all(is_shown),
             "a layout has only records that the watch shows",
         );
     }
@@ -247,7 +250,7 @@ impl LayoutObserver {
             assigned: View::default(),
             plan: View::default(),
             members: View::default(),
-            shares: BTreeMap::new(),
+            holdings: BTreeMap::new(),
         }
     }
 
@@ -274,32 +277,32 @@ impl LayoutObserver {
         self.decode_records();
         let plan =
             self.plan.get(&self.keys.plan).and_then(|entry| decode_plan(entry).ok()).unwrap_or_default();
-        if self.shares.values().any(|share| plan.seq < share.record.seq) {
+        if self.holdings.values().any(|holding| plan.seq < holding.record.seq) {
             // The step of that record also wrote the plan entry, whose watch has yet to show it.
             return;
         }
-        let shares = if self.has_members() == Some(true) { self.shares.clone() } else { BTreeMap::new() };
+        let holdings = if self.has_members() == Some(true) { self.holdings.clone() } else { BTreeMap::new() };
         out.push(Output::Deliver(Layout {
             number: 0,
             count: plan.count,
             moves: plan.moves,
             base: 0,
-            shares,
+            holdings,
         }));
     }
 
     /// Decodes the records of the view. The partitions of an unreadable one count as unowned.
     fn decode_records(&mut self) {
-        let (before, mut budget) = (std::mem::take(&mut self.shares), Budget::default());
+        let (before, mut budget) = (std::mem::take(&mut self.holdings), Budget::default());
         let decode = |entry: &Entry| {
             let (member, record) = (entry.key().name(), budget.assigned(entry).ok()?);
-            let share = match before.get(member) {
-                Some(share) if share.record == record => Arc::clone(share),
-                _ => Arc::new(Share::new(record)?),
+            let holding = match before.get(member) {
+                Some(holding) if holding.record == record => Arc::clone(holding),
+                _ => Arc::new(Holding::new(record)?),
             };
-            Some((member.clone(), share))
+            Some((member.clone(), holding))
         };
-        self.shares = self.assigned.entries().filter_map(decode).collect();
+        self.holdings = self.assigned.entries().filter_map(decode).collect();
     }
 }
 

@@ -38,9 +38,9 @@ use crate::view::View;
 
 /// The back-off after a failed request.
 const BACK_OFF: Duration = Duration::from_millis(50);
-/// The slot of the watch on the own record.
+/// The id of the watch on the own record.
 const RECORD: u8 = 0;
-/// The slot of the watch on the own acknowledgement.
+/// The id of the watch on the own acknowledgement.
 const ACK: u8 = 1;
 /// The page size of a scan. A process rarely has more acknowledgements, restored ones included. A
 /// full page causes another scan.
@@ -183,7 +183,7 @@ impl Machine for OwnerState {
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
             Input::Stale { tag } => self.on_stale(tag),
-            Input::Watched { slot: RECORD, event } => {
+            Input::Watched { watch_id: RECORD, event } => {
                 self.record_view.apply(event);
                 self.read_record_view(out);
             }
@@ -427,12 +427,12 @@ impl OwnerState {
         if wanted == self.watched.as_ref() {
             return;
         }
-        for (slot, collection) in [(RECORD, &self.keys.assigned), (ACK, &self.keys.acks)] {
+        for (watch_id, collection) in [(RECORD, &self.keys.assigned), (ACK, &self.keys.acks)] {
             out.push(match wanted {
                 Some(name) => {
-                    Output::Watch { slot, target: WatchTarget::Entry(collection.key(name.clone())) }
+                    Output::Watch { watch_id, target: WatchTarget::Entry(collection.key(name.clone())) }
                 }
-                None => Output::Unwatch { slot },
+                None => Output::Unwatch { watch_id },
             });
         }
         self.watched = wanted.cloned();

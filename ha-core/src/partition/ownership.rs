@@ -132,11 +132,11 @@ impl Stream for Ownership {
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<OwnedPartition>> {
         let engine = Arc::clone(&self.engine);
-        let slot = self.waiting.get_mut().unwrap_or_else(PoisonError::into_inner);
+        let stored = self.waiting.get_mut().unwrap_or_else(PoisonError::into_inner);
         let waiting =
-            slot.get_or_insert_with(|| Box::pin(async move { engine.callers.take(engine.shared()).await }));
+            stored.get_or_insert_with(|| Box::pin(async move { engine.callers.take(engine.shared()).await }));
         let taken = std::task::ready!(waiting.as_mut().poll(cx));
-        *slot = None;
+        *stored = None;
         Poll::Ready(taken)
     }
 }

@@ -18,7 +18,7 @@ use crate::spi::{Entry, Guard, Naming, Page, Revision, Stamp, Txn};
 
 /// The holder and the grant of one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Slot {
+pub(super) struct Placement {
     /// An index into [`Table::holders`].
     pub(super) holder: usize,
     /// The token of the grant. A record does not store that of a revoked partition, which loads as
@@ -56,8 +56,8 @@ pub(super) struct Table {
     reached: Revision,
     pub(super) holders: Vec<Holder>,
     by_member: BTreeMap<Name, usize>,
-    /// The slot of each partition; `None` for one without a holder.
-    slots: Vec<Option<Slot>>,
+    /// The placement of each partition; `None` for one without a holder.
+    placements: Vec<Option<Placement>>,
     /// The holders whose records the next step writes.
     touched: BTreeSet<usize>,
     /// The step changes the counts in the plan entry, so it is written even without a record.
@@ -71,7 +71,7 @@ impl Table {
         let record = plan.map(decode_plan).transpose()?.unwrap_or_default();
         let mut table = Self {
             plan_stamp: plan.map(|entry| entry.stamp().clone()),
-            slots: vec![None; record.count.min(MAX_PARTITIONS) as usize],
+            placements: vec![None; record.count.min(MAX_PARTITIONS) as usize],
             plan: record,
             reached,
             holders: Vec::new(),
@@ -89,28 +89,29 @@ impl Table {
             let holder = table.holder(entry.key().name());
             table.holders[holder].load(&record, entry.stamp().clone());
             for (partition, token) in record.grants() {
-                table.put(entry, partition, Slot { holder, token, revoked_in: None })?;
+                table.put(entry, partition, Placement { holder, token, revoked_in: None })?;
             }
             for Revoked { step, set } in &record.revoked {
-                let slot = Slot { holder, token: 0, revoked_in: Some(*step) };
-                set.iter().try_for_each(|at| table.put(entry, *at, slot))?;
+                let placement = Placement { holder, token: 0, revoked_in: Some(*step) };
+                set.iter().try_for_each(|at| table.put(entry, *at, placement))?;
             }
         }
         Ok(table)
     }
 
-    fn put(&mut self, entry: &Entry, partition: u32, slot: Slot) -> Result<(), Error> {
+    fn put(&mut self, entry: &Entry, partition: u32, placement: Placement) -> Result<(), Error> {
         let error = |reason: &str| {
             Error::new(ErrorKind::Corrupt, "read an entry of partitions").on(entry.key()).because(
                 format_args!("partition {partition} {reason}; assigning stops until this is repaired"),
             )
         };
-        let stored = self.slots.get_mut(partition as usize).ok_or_else(|| error("is beyond the count"))?;
+        let stored =
+            self.placements.get_mut(partition as usize).ok_or_else(|| error("is beyond the count"))?;
         if stored.is_some() {
             return Err(error("is in two records"));
         }
-        *stored = Some(slot);
-        self.holders[slot.holder].partitions.insert(partition);
+        *stored = Some(placement);
+        self.holders[placement.holder].partitions.insert(partition);
         Ok(())
     }
 
@@ -139,26 +140,30 @@ impl Table {
         self.holders.iter().filter_map(|holder| holder.stamp.as_ref())
     }
 
-    pub(super) fn slots(&self) -> &[Option<Slot>] {
-        &self.slots
+    pub(super) fn placements(&self) -> &[Option<Placement>] {
+        &self.placements
     }
 
-    pub(super) fn slot(&self, partition: u32) -> Option<Slot> {
-        self.slots[partition as usize]
+    pub(super) fn placement(&self, partition: u32) -> Option<Placement> {
+        self.placements[partition as usize]
     }
 
     pub(super) fn check_invariants(&self) {
-        invariant(self.slots.len() == self.plan.count as usize, "a table has one slot for each partition");
+        invariant(
+            self.placements.len() == self.plan.count as usize,
+            "a table has one placement for each partition",
+        );
         invariant(self.touched.is_empty(), "an assignor sends each record that it has changed");
-        for (partition, slot) in (0..).zip(&self.slots).take(SAMPLE) {
+        for (partition, placement) in (0..).zip(&self.placements).take(SAMPLE) {
             let holders = self.holders.iter().enumerate().take(SAMPLE);
             let mut listing = holders.filter(|(_, holder)| holder.partitions.contains(&partition));
             invariant(
-                listing.all(|(index, _)| slot.is_some_and(|slot| slot.holder == index)),
+                listing.all(|(index, _)| placement.is_some_and(|placement| placement.holder == index)),
                 "a partition is in at most one record",
             );
             invariant(
-                slot.is_none_or(|slot| self.holders[slot.holder].partitions.contains(&partition)),
+                placement
+                    .is_none_or(|placement| self.holders[placement.holder].partitions.contains(&partition)),
                 "a partition that has a holder is in the record of that holder",
             );
         }
@@ -190,7 +195,7 @@ impl Table {
         let count = count.min(MAX_PARTITIONS).max(held.map_or(0, |last| last + 1));
         if count != self.plan.count {
             self.plan.count = count;
-            self.slots.resize(count as usize, None);
+            self.placements.resize(count as usize, None);
             self.plan_changed = true;
         }
     }
@@ -203,7 +208,7 @@ impl Table {
 
     /// Gives `partition` to `holder` under a new token.
     pub(super) fn grant(&mut self, partition: u32, holder: usize) {
-        let before = self.slots[partition as usize].map(|slot| slot.holder);
+        let before = self.placements[partition as usize].map(|placement| placement.holder);
         self.free(partition);
         let moves = |before: usize| !self.holders[before].is_same_node(&self.holders[holder]);
         if before.is_some_and(|before| before != holder && moves(before)) {
@@ -211,23 +216,24 @@ impl Table {
         }
         self.touch(holder);
         self.holders[holder].partitions.insert(partition);
-        self.slots[partition as usize] = Some(Slot { holder, token: self.next_seq(), revoked_in: None });
+        self.placements[partition as usize] =
+            Some(Placement { holder, token: self.next_seq(), revoked_in: None });
     }
 
     /// Takes `partition` out of the record that has it.
     pub(super) fn free(&mut self, partition: u32) {
-        if let Some(slot) = self.slots[partition as usize].take() {
-            self.holders[slot.holder].partitions.remove(&partition);
-            self.touch(slot.holder);
+        if let Some(placement) = self.placements[partition as usize].take() {
+            self.holders[placement.holder].partitions.remove(&partition);
+            self.touch(placement.holder);
         }
     }
 
     /// Asks the holder of `partition` to stop it.
     pub(super) fn revoke(&mut self, partition: u32) {
         let seq = self.next_seq();
-        if let Some(slot) = &mut self.slots[partition as usize] {
-            slot.revoked_in = Some(seq);
-            let holder = slot.holder;
+        if let Some(placement) = &mut self.placements[partition as usize] {
+            placement.revoked_in = Some(seq);
+            let holder = placement.holder;
             self.touch(holder);
         }
     }
@@ -272,7 +278,7 @@ impl Table {
         let txn = Txn::new().granting();
         let txn = if planted(Bug::LeaderNotCompared) { txn } else { txn.guard(leader) };
         match &self.plan_stamp {
-            Some(stamp) if is_plan_unguarded() => {
+            Some(stamp) if is_plan_unchecked() => {
                 txn.read_back(stamp.key().collection().clone(), Page::by_name(1))
             }
             Some(stamp) => txn.update(stamp.clone(), encode_plan(&self.plan)),
@@ -284,9 +290,9 @@ impl Table {
         let mut granted: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
         let mut revoked: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
         for partition in &holder.partitions {
-            let Some(slot) = self.slots[*partition as usize] else { continue };
-            match slot.revoked_in {
-                None => granted.entry(slot.token).or_default().push(*partition),
+            let Some(placement) = self.placements[*partition as usize] else { continue };
+            match placement.revoked_in {
+                None => granted.entry(placement.token).or_default().push(*partition),
                 Some(step) => revoked.entry(step).or_default().push(*partition),
             }
         }
@@ -308,7 +314,7 @@ impl Table {
         self.reached = self.reached.max(revision);
         let mut stamps = stamps.into_iter();
         self.plan_stamp = match self.plan_stamp.take() {
-            Some(stamp) if is_plan_unguarded() => Some(stamp),
+            Some(stamp) if is_plan_unchecked() => Some(stamp),
             _ => stamps.next().flatten(),
         };
         for (holder, stamp) in holders.iter().zip(stamps) {
@@ -361,7 +367,7 @@ pub(super) struct WrittenRecord {
 }
 
 /// Whether a defect is planted whose steps neither compare nor write the plan entry.
-fn is_plan_unguarded() -> bool {
+fn is_plan_unchecked() -> bool {
     [Bug::LeaderNotCompared, Bug::LateStepAssumedLost, Bug::OldTableKept].into_iter().any(planted)
 }
 
@@ -411,7 +417,7 @@ mod tests {
     #[test]
     fn a_plan_that_was_deleted_has_as_many_partitions_as_the_records_name() {
         let table = Table::load(None, &[record("a-1", &[0], &[6])], Revision::new(70)).unwrap();
-        assert_eq!((table.slots().len(), table.next_seq()), (7, 71));
+        assert_eq!((table.placements().len(), table.next_seq()), (7, 71));
     }
 
     #[test]

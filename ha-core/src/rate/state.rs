@@ -29,7 +29,7 @@ pub(super) const ACQUIRE: &str = "acquire rate limit";
 const GRACE: Duration = Duration::from_millis(20);
 /// How long the machine sends nothing after a failed request.
 const BACK_OFF: Duration = Duration::from_millis(100);
-/// The slot of the watch on the ledger.
+/// The id of the watch on the ledger.
 const WATCH: u8 = 0;
 
 #[derive(Debug)]
@@ -311,9 +311,9 @@ impl State {
         if is_wanted && self.watch.is_none() {
             self.watch = Some(View::default());
             let target = WatchTarget::Collection(self.ledger.key().collection().clone());
-            out.push(Output::Watch { slot: WATCH, target });
+            out.push(Output::Watch { watch_id: WATCH, target });
         } else if !is_wanted && self.watch.take().is_some() {
-            out.push(Output::Unwatch { slot: WATCH });
+            out.push(Output::Unwatch { watch_id: WATCH });
         }
     }
 

@@ -30,11 +30,11 @@ impl<T> Feed<T> {
         if self.home.is_forked() {
             return Poll::Ready(None);
         }
-        let slot = self.stream.get_mut().unwrap_or_else(PoisonError::into_inner);
-        let Some(stream) = slot else { return Poll::Ready(None) };
+        let stored = self.stream.get_mut().unwrap_or_else(PoisonError::into_inner);
+        let Some(stream) = stored else { return Poll::Ready(None) };
         let item = std::task::ready!(Pin::new(stream).poll_next(cx));
         if item.is_none() {
-            *slot = None;
+            *stored = None;
         }
         Poll::Ready(item)
     }

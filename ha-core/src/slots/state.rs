@@ -32,7 +32,7 @@ use crate::view::View;
 
 /// The back-off after a failed commit.
 const BACK_OFF: Duration = Duration::from_millis(100);
-/// The slot of the only watch.
+/// The id of the only watch.
 const WATCH: u8 = 0;
 
 /// The operation that errors name.
@@ -290,9 +290,9 @@ impl State {
         self.is_watching = !self.is_watching;
         self.view.reset();
         out.push(if self.is_watching {
-            Output::Watch { slot: WATCH, target: WatchTarget::Collection(self.slots.clone()) }
+            Output::Watch { watch_id: WATCH, target: WatchTarget::Collection(self.slots.clone()) }
         } else {
-            Output::Unwatch { slot: WATCH }
+            Output::Unwatch { watch_id: WATCH }
         });
     }
 

@@ -100,7 +100,7 @@ impl Machine for State {
 
     fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
         match input {
-            Input::SessionUp { .. } => out.push(Output::Watch { slot: 0, target: self.0.clone() }),
+            Input::SessionUp { .. } => out.push(Output::Watch { watch_id: 0, target: self.0.clone() }),
             Input::SessionDown => out.push(Output::Deliver(Delivery::Interrupted)),
             Input::Watched { event, .. } => out.push(Output::Deliver(Delivery::Event(event))),
             Input::Rollback { .. } => {

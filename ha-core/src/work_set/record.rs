@@ -340,7 +340,7 @@ impl<'a> Letter<'a> {
 /// The value of a worker entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Worker {
-    /// Whether the worker claims items. Other workers then leave it a share.
+    /// Whether the worker claims items. Other workers then leave it some lists.
     pub(super) claims: bool,
     /// When an item is due that this worker has delayed; 0 for none. A change makes waiting workers
     /// read `later`.

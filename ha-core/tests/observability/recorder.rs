@@ -35,7 +35,7 @@ impl Recorded {
         names
     }
 
-    fn slot(&self, key: &Key) -> Arc<AtomicU64> {
+    fn cell(&self, key: &Key) -> Arc<AtomicU64> {
         let labels: Vec<(&str, &str)> = key.labels().map(|label| (label.key(), label.value())).collect();
         // The command of an observer has a session of its own.
         if labels[1].1.starts_with("operator-") {
@@ -65,14 +65,14 @@ impl Recorder for Recorded {
     fn describe_histogram(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
 
     fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
-        Counter::from_arc(self.slot(key))
+        Counter::from_arc(self.cell(key))
     }
 
     fn register_gauge(&self, key: &Key, _: &Metadata<'_>) -> Gauge {
-        Gauge::from_arc(self.slot(key))
+        Gauge::from_arc(self.cell(key))
     }
 
     fn register_histogram(&self, key: &Key, _: &Metadata<'_>) -> Histogram {
-        Histogram::from_arc(Arc::new(Values(self.slot(key))))
+        Histogram::from_arc(Arc::new(Values(self.cell(key))))
     }
 }

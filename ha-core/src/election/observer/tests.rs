@@ -41,7 +41,10 @@ impl Scene {
         };
         let entries = term.map(entry).into_iter().collect();
         let (revision, lineage) = (Revision::new(revision), Lineage::default());
-        self.feed(Input::Watched { slot: LEADER, event: WatchEvent::Snapshot { entries, revision, lineage } })
+        self.feed(Input::Watched {
+            watch_id: LEADER,
+            event: WatchEvent::Snapshot { entries, revision, lineage },
+        })
     }
 }
 
@@ -65,7 +68,7 @@ fn a_stale_view_takes_nobody_back_to_an_older_term() {
 fn an_interrupted_watch_knows_nothing() {
     let mut scene = Scene::new();
     scene.snapshot(Some(5), 5);
-    let interrupted = Input::Watched { slot: LEADER, event: WatchEvent::Interrupted };
+    let interrupted = Input::Watched { watch_id: LEADER, event: WatchEvent::Interrupted };
     assert_eq!(scene.feed(interrupted), [None]);
     assert_eq!(scene.snapshot(Some(5), 5), [Some(Some(5))]);
     assert_eq!(scene.feed(Input::SessionDown), [None]);

@@ -143,8 +143,8 @@ fn step<M: Machine>(
             Output::Deliver(delivery) => deliveries.push(delivery),
             Output::Commit { tag, txn } => out.push(Output::Commit { tag, txn }),
             Output::List { tag, collection, page } => out.push(Output::List { tag, collection, page }),
-            Output::Watch { slot, target } => out.push(Output::Watch { slot, target }),
-            Output::Unwatch { slot } => out.push(Output::Unwatch { slot }),
+            Output::Watch { watch_id, target } => out.push(Output::Watch { watch_id, target }),
+            Output::Unwatch { watch_id } => out.push(Output::Unwatch { watch_id }),
             Output::Reconciled => out.push(Output::Reconciled),
         }
     }
@@ -160,7 +160,7 @@ fn map_request<A, B>(input: Input<A>, map: impl FnOnce(A) -> B) -> Input<B> {
         Input::Committed { tag, outcome } => Input::Committed { tag, outcome },
         Input::Listed { tag, listing } => Input::Listed { tag, listing },
         Input::Stale { tag } => Input::Stale { tag },
-        Input::Watched { slot, event } => Input::Watched { slot, event },
+        Input::Watched { watch_id, event } => Input::Watched { watch_id, event },
         Input::Rollback { hold_until } => Input::Rollback { hold_until },
         Input::Tick => Input::Tick,
         Input::Closing => Input::Closing,

@@ -18,7 +18,7 @@ fn shown(key: Key, revision: u64, value: Bytes) -> WatchEvent {
     WatchEvent::Snapshot { entries, revision: Revision::new(revision), lineage: Lineage::default() }
 }
 
-fn feed(observer: &mut LayoutObserver, slot: u8, event: WatchEvent) -> Vec<Layout> {
+fn feed(observer: &mut LayoutObserver, watch_id: u8, event: WatchEvent) -> Vec<Layout> {
     let (numbers, mut out) = (AtomicU64::new(1), Vec::new());
     let context = Context {
         now: Instant::from_nanos(1),
@@ -26,7 +26,7 @@ fn feed(observer: &mut LayoutObserver, slot: u8, event: WatchEvent) -> Vec<Layou
         numbers: &numbers,
         ttl: None,
     };
-    observer.step(Input::Watched { slot, event }, &context, &mut out);
+    observer.step(Input::Watched { watch_id, event }, &context, &mut out);
     let layouts = out.into_iter().filter_map(|output| match output {
         Output::Deliver(layout) => Some(layout),
         _ => None,

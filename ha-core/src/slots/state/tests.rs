@@ -105,7 +105,7 @@ fn with_a_session() -> State {
 
 fn empty_snapshot() -> Input<Request> {
     let (revision, lineage) = (Revision::new(1), Lineage::default());
-    Input::Watched { slot: WATCH, event: WatchEvent::Snapshot { entries: Vec::new(), revision, lineage } }
+    Input::Watched { watch_id: WATCH, event: WatchEvent::Snapshot { entries: Vec::new(), revision, lineage } }
 }
 
 #[test]

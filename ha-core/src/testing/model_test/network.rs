@@ -41,7 +41,7 @@ impl Bounds {
     pub(crate) const ROLLBACK_AND_TIMEOUT: Self = Self { rollbacks: 1, ..Self::TIMEOUT };
 }
 
-/// `at` is a process, `nth` one of its requests, and `slot` one of its watches.
+/// `at` is a process, `nth` one of its requests, and `watch_id` one of its watches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum NetworkEvent {
     /// A request reaches the store, and its answer returns.
@@ -65,16 +65,16 @@ pub(crate) enum NetworkEvent {
     /// A watch reports the present state.
     Notify {
         at: usize,
-        slot: u8,
+        watch_id: u8,
     },
     /// The store sends that report, and it arrives later, with [`Self::Receive`].
     Send {
         at: usize,
-        slot: u8,
+        watch_id: u8,
     },
     Receive {
         at: usize,
-        slot: u8,
+        watch_id: u8,
     },
     /// A renewal reports a rollback.
     Renew {
@@ -140,12 +140,12 @@ impl<M: Hosted> Network<M> {
                     NetworkEvent::Serve { at, nth }
                 }
             }));
-            events.extend(process.unheard().map(|slot| NetworkEvent::Receive { at, slot }));
+            events.extend(process.unheard().map(|watch_id| NetworkEvent::Receive { at, watch_id }));
             if !store.is_alive(session) || !process.is_valid() {
                 events.push(NetworkEvent::NoticeLoss { at });
                 continue;
             }
-            events.extend(process.behind(store).map(|slot| NetworkEvent::Notify { at, slot }));
+            events.extend(process.behind(store).map(|watch_id| NetworkEvent::Notify { at, watch_id }));
             events.extend((!process.knows_generation(store)).then_some(NetworkEvent::Renew { at }));
         }
         events.extend((0..self.lost_sessions().len()).map(|nth| NetworkEvent::Expire { nth }));
@@ -162,8 +162,8 @@ impl<M: Hosted> Network<M> {
                     events.extend((left.refusals > 0).then_some(NetworkEvent::Refuse { at, nth }));
                     events.extend((left.delays > 0).then_some(NetworkEvent::Execute { at, nth }));
                 }
-                NetworkEvent::Notify { at, slot } if left.delays > 0 => {
-                    events.push(NetworkEvent::Send { at, slot });
+                NetworkEvent::Notify { at, watch_id } if left.delays > 0 => {
+                    events.push(NetworkEvent::Send { at, watch_id });
                 }
                 _ => {}
             }
@@ -196,15 +196,15 @@ impl<M: Hosted> Network<M> {
                 processes[at].requests[nth].refuse(Error::new(ErrorKind::Unavailable, "reach the store"));
                 processes[at].answer(nth);
             }
-            NetworkEvent::Notify { at, slot } => {
-                processes[at].overhear_in(slot, store);
-                processes[at].hear_in(slot);
+            NetworkEvent::Notify { at, watch_id } => {
+                processes[at].overhear_in(watch_id, store);
+                processes[at].hear_in(watch_id);
             }
-            NetworkEvent::Send { at, slot } => {
+            NetworkEvent::Send { at, watch_id } => {
                 self.left.delays -= 1;
-                processes[at].overhear_in(slot, store);
+                processes[at].overhear_in(watch_id, store);
             }
-            NetworkEvent::Receive { at, slot } => processes[at].hear_in(slot),
+            NetworkEvent::Receive { at, watch_id } => processes[at].hear_in(watch_id),
             NetworkEvent::Renew { at } => assert!(processes[at].renew(store)),
             NetworkEvent::Lose { at } => {
                 self.left.losses -= 1;

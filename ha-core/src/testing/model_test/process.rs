@@ -186,9 +186,9 @@ impl<M: Hosted> Process<M> {
         }
     }
 
-    /// Makes the watch in `slot` queue the changes since its last event.
-    pub(crate) fn overhear_in(&mut self, slot: u8, store: &Store) {
-        self.watches.get_mut(&slot).unwrap().queue_events(store, false);
+    /// Makes the watch `watch_id` queue the changes since its last event.
+    pub(crate) fn overhear_in(&mut self, watch_id: u8, store: &Store) {
+        self.watches.get_mut(&watch_id).unwrap().queue_events(store, false);
     }
 
     pub(crate) fn has_heard_all(&self) -> bool {
@@ -197,24 +197,24 @@ impl<M: Hosted> Process<M> {
 
     /// Delivers one queued watch event to the machine.
     pub(crate) fn hear(&mut self) {
-        let slot = self.unheard().next();
-        slot.into_iter().for_each(|slot| self.hear_in(slot));
+        let watch_id = self.unheard().next();
+        watch_id.into_iter().for_each(|watch_id| self.hear_in(watch_id));
     }
 
-    /// The slots of the watches that have queued events.
+    /// The ids of the watches that have queued events.
     pub(crate) fn unheard(&self) -> impl Iterator<Item = u8> {
-        self.watches.iter().filter(|(_, watch)| !watch.events.is_empty()).map(|(slot, _)| *slot)
+        self.watches.iter().filter(|(_, watch)| !watch.events.is_empty()).map(|(watch_id, _)| *watch_id)
     }
 
-    /// The slots of the watches that have no queued event, although the store has news for them.
+    /// The ids of the watches that have no queued event, although the store has news for them.
     pub(crate) fn behind(&self, store: &Store) -> impl Iterator<Item = u8> {
         let is_behind = |watch: &Watch| watch.events.is_empty() && watch.has_news(store);
-        self.watches.iter().filter(move |(_, watch)| is_behind(watch)).map(|(slot, _)| *slot)
+        self.watches.iter().filter(move |(_, watch)| is_behind(watch)).map(|(watch_id, _)| *watch_id)
     }
 
-    /// Delivers the oldest queued event of the watch in `slot`.
-    pub(crate) fn hear_in(&mut self, slot: u8) {
-        let event = self.watches.get_mut(&slot).unwrap().events.pop_front().unwrap();
+    /// Delivers the oldest queued event of the watch `watch_id`.
+    pub(crate) fn hear_in(&mut self, watch_id: u8) {
+        let event = self.watches.get_mut(&watch_id).unwrap().events.pop_front().unwrap();
         let lineage = match &event {
             WatchEvent::Snapshot { lineage, .. } | WatchEvent::Changed { lineage, .. } => Some(*lineage),
             WatchEvent::Discontinuity(lineage) => Some(*lineage),
@@ -224,8 +224,8 @@ impl<M: Hosted> Process<M> {
             self.observe(lineage);
         }
         let is_stale = lineage.is_some_and(|l| l.generation() < self.lineage.generation());
-        if !is_stale && self.watches.contains_key(&slot) {
-            self.feed(Input::Watched { slot, event });
+        if !is_stale && self.watches.contains_key(&watch_id) {
+            self.feed(Input::Watched { watch_id, event });
         }
     }
 
@@ -272,10 +272,10 @@ impl<M: Hosted> Process<M> {
             Output::List { tag, collection, page } => {
                 self.requests.push(Request::List { tag, collection, page, answer: None });
             }
-            Output::Watch { slot, target } => {
-                self.watches.insert(slot, Watch::new(target));
+            Output::Watch { watch_id, target } => {
+                self.watches.insert(watch_id, Watch::new(target));
             }
-            Output::Unwatch { slot } => drop(self.watches.remove(&slot)),
+            Output::Unwatch { watch_id } => drop(self.watches.remove(&watch_id)),
             Output::Reconciled => {
                 self.reconciling = false;
                 self.extend();

@@ -26,7 +26,7 @@ pub(super) struct Candidate {
     pub(super) due: u64,
     /// Since when its items can be claimed. This is their age.
     pub(super) since: u64,
-    /// Whether it is in the [share](super::shares) of this worker.
+    /// Whether this worker [prefers](super::affinity) it.
     pub(super) is_mine: bool,
     /// The size of the payloads of its items.
     pub(super) bytes: u64,

@@ -15,10 +15,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::affinity::{Affinity, HEAD_START, Sightings};
 use super::candidate::{Candidate, Demand, Plan, admits, choose, plan};
 use super::held::{ClaimList, Held};
 use super::settle::Settler;
-use super::shares::{HEAD_START, Share, Sightings};
 use super::sort::{self, Sorter, is_backlog};
 use super::take::Settling;
 use super::throttle::{Throttle, Toll};
@@ -609,9 +609,9 @@ impl Claimer {
         self.is_watching_ready = is_wanted;
         self.ready.reset();
         out.push(if is_wanted {
-            Output::Watch { slot: READY_WATCH, target: WatchTarget::Collection(core.keys.ready.clone()) }
+            Output::Watch { watch_id: READY_WATCH, target: WatchTarget::Collection(core.keys.ready.clone()) }
         } else {
-            Output::Unwatch { slot: READY_WATCH }
+            Output::Unwatch { watch_id: READY_WATCH }
         });
     }
 
@@ -629,7 +629,7 @@ impl Claimer {
         self.ready.entries()
     }
 
-    /// Searches at once if the watch shows a list of the own share, and soon if it shows another.
+    /// Searches at once if the watch shows a preferred list, and soon if it shows another.
     pub(super) fn pursue_ready_lists(&mut self, core: &Core, now: Instant) {
         let lists = self.ready.entries().map(|entry| entry.key().name());
         let mut lists = lists.filter(|list| core.held.admits_suspect() || !has_suspects(list)).peekable();
@@ -637,15 +637,15 @@ impl Claimer {
             self.search.head_start_ends = None;
             return;
         }
-        let share = Share::among_claimers(&core.workers);
-        if lists.any(|list| share.contains(list)) {
+        let affinity = Affinity::among_claimers(&core.workers);
+        if lists.any(|list| affinity.contains(list)) {
             self.search.supply = Supply::Changed;
         } else {
             not_after(&mut self.search.head_start_ends, now + HEAD_START);
         }
     }
 
-    /// Stops waiting for the lists of other shares, because dispatchers assign them.
+    /// Stops waiting for the lists that others prefer, because dispatchers assign them.
     pub(super) fn ignore_ready_lists(&mut self) {
         self.search.head_start_ends = None;
     }
@@ -667,7 +667,7 @@ struct Search {
     density: usize,
     /// When the first delayed item is due.
     next_due: Option<Instant>,
-    /// When other workers have had the time to take the lists of their shares.
+    /// When other workers have had the time to take their preferred lists.
     head_start_ends: Option<Instant>,
 }
 
@@ -718,12 +718,12 @@ impl Search {
     fn choose(&mut self, demand: Demand, core: &Core) -> Vec<Candidate> {
         self.candidates.retain(|list| demand.takes_suspect || !list.has_suspects());
         let chosen = choose(&mut self.candidates, demand.items, core.limits);
-        // By the next claim, other workers will have taken the lists of their shares.
+        // By the next claim, other workers will have taken their preferred lists.
         self.candidates.retain(|list| list.is_mine);
         chosen
     }
 
-    /// Reads enough lists for each worker to find some of its share.
+    /// Reads enough lists for each worker to find some that it prefers.
     fn request(&self, demand: Demand, core: &Core) -> Txn {
         let factor = match core.workers.claimers().count() {
             0 | 1 => 2,
@@ -749,10 +749,10 @@ impl Search {
         if let Some(due) = times.filter(|due| *due > now).min() {
             not_after(&mut self.next_due, context.now + Duration::from_millis(due - now));
         }
-        let share = Share::among_claimers(&core.workers);
-        let mut lists = self.merge(ready, later, &share, demand.takes_suspect, now);
+        let affinity = Affinity::among_claimers(&core.workers);
+        let mut lists = self.merge(ready, later, &affinity, demand.takes_suspect, now);
         self.sightings.adopt(&mut lists);
-        self.candidates = share.order(lists, demand.items).into();
+        self.candidates = affinity.order(lists, demand.items).into();
         self.answered_at = Some(context.now);
     }
 
@@ -761,13 +761,13 @@ impl Search {
         &mut self,
         ready: &Listing,
         later: &Listing,
-        share: &Share,
+        affinity: &Affinity,
         mut takes_suspect: bool,
         now: u64,
     ) -> Vec<Candidate> {
         let mut lists: Vec<_> =
-            ready.entries().iter().map(|entry| share.mark(Candidate::ready(entry))).collect();
-        let due = later.entries().iter().map(|entry| share.mark(Candidate::later(entry)));
+            ready.entries().iter().map(|entry| affinity.mark(Candidate::ready(entry))).collect();
+        let due = later.entries().iter().map(|entry| affinity.mark(Candidate::later(entry)));
         let due: Vec<_> = due.filter(|list| list.is_due(now)).collect();
         // Unread lists behind one page may rank before the end of the other page.
         let ends = [lists.last().filter(|_| ready.has_more()), due.last().filter(|_| is_backlog(later, now))];

@@ -51,7 +51,7 @@ impl Control {
         if !self.is_watched {
             self.is_watched = true;
             let target = WatchTarget::Collection(self.key.collection().clone());
-            out.push(Output::Watch { slot: CONTROL_WATCH, target });
+            out.push(Output::Watch { watch_id: CONTROL_WATCH, target });
         }
     }
 

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use super::shares::Share;
+use super::affinity::Affinity;
 use super::txn::{found_items, millis, read_items};
 use super::workers::OwnWrites;
 use super::{Core, Outputs, Purpose, Reply};
@@ -129,7 +129,7 @@ impl DeadRetention {
     /// The workers wake one after the other, so that the first does the work for all.
     fn rest(&mut self, span: Duration, core: &Core, now: Instant) {
         self.rests_until =
-            Some(now + span.clamp(REST_MIN, REST_MAX) + Share::among_claimers(&core.workers).turn());
+            Some(now + span.clamp(REST_MIN, REST_MAX) + Affinity::among_claimers(&core.workers).turn());
     }
 }
 

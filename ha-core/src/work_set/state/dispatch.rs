@@ -233,7 +233,7 @@ impl Dispatch {
         let rota = self.rota(core);
         let duty = self.duty.get_or_insert_with(|| {
             let target = WatchTarget::Collection(core.keys.idle.clone());
-            out.push(Output::Watch { slot: IDLE_WATCH, target });
+            out.push(Output::Watch { watch_id: IDLE_WATCH, target });
             Duty { later: Timer::Due, ..Duty::default() }
         });
         duty.later.tick(now);
@@ -252,13 +252,13 @@ impl Dispatch {
 
     fn end_duty(&mut self, out: &mut Outputs) {
         if self.duty.take().is_some() {
-            out.push(Output::Unwatch { slot: IDLE_WATCH });
+            out.push(Output::Unwatch { watch_id: IDLE_WATCH });
         }
     }
 
     fn end_sleep(&mut self, out: &mut Outputs) {
         if std::mem::take(&mut self.sleep).entry().is_some() {
-            out.push(Output::Unwatch { slot: OWN_IDLE_WATCH });
+            out.push(Output::Unwatch { watch_id: OWN_IDLE_WATCH });
         }
     }
 
@@ -393,7 +393,7 @@ impl Dispatch {
             (Step::FallAsleep, Reply::Committed(committed)) => {
                 if let Some(entry) = first_stamp(committed) {
                     let target = WatchTarget::Entry(entry.key().clone());
-                    out.push(Output::Watch { slot: OWN_IDLE_WATCH, target });
+                    out.push(Output::Watch { watch_id: OWN_IDLE_WATCH, target });
                     self.sleep = Sleep::Asleep(entry);
                 }
             }

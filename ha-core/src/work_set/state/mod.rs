@@ -43,13 +43,14 @@
 //! | [`dead_letters`] | deletes the dead letters of items that are not dead |
 //! | [`reconcile`] | checks the claims after a rollback |
 //! | [`sort`] | finds urgent items in a backlog of delayed ones, on behalf of `claim` |
-//! | [`dispatch`], [`shares`], [`take`] | speed only: few wake-ups, few conflicts, few requests |
+//! | [`dispatch`], [`affinity`], [`take`] | speed only: few wake-ups, few conflicts, few requests |
 //! | [`workers`], [`held`], [`control`] | in the core: the workers, the own claims, the settings |
 //! | [`txn`], [`candidate`] | helpers: build a transaction; choose the lists of a claim |
 //!
 //! A new part needs a field in [`State`], a variant of [`Purpose`] and a [`Turn`].
 
 mod add;
+mod affinity;
 mod cancel;
 mod candidate;
 mod claim;
@@ -65,7 +66,6 @@ mod reconcile;
 mod rescue;
 mod retention;
 mod settle;
-mod shares;
 mod sort;
 mod successors;
 mod take;
@@ -119,17 +119,17 @@ use crate::visible::Visible;
 /// [`Retry::wait`](super::Retry::wait).
 const REQUEST_BACK_OFF: Duration = Duration::from_millis(100);
 
-/// The slot of the watch on the entries of all workers.
+/// The id of the watch on the entries of all workers.
 const WORKERS_WATCH: u8 = 0;
-/// The slot of the watch on `ready`. It runs while a caller waits, or on behalf of idle workers.
+/// The id of the watch on `ready`. It runs while a caller waits, or on behalf of idle workers.
 const READY_WATCH: u8 = 1;
-/// The slot of a dispatcher's watch on the entries of the idle workers.
+/// The id of a dispatcher's watch on the entries of the idle workers.
 const IDLE_WATCH: u8 = 2;
-/// The slot of an idle worker's watch on its own entry in `idle`.
+/// The id of an idle worker's watch on its own entry in `idle`.
 const OWN_IDLE_WATCH: u8 = 3;
-/// The slot of a worker's watch on the settings and the cancellations.
+/// The id of a worker's watch on the settings and the cancellations.
 const CONTROL_WATCH: u8 = 4;
-/// The slot of the watch on the tallies. It runs while items wait for room under a limit.
+/// The id of the watch on the tallies. It runs while items wait for room under a limit.
 const TALLY_WATCH: u8 = 5;
 
 /// A call of a handle. The machine knows a claim by its number.
@@ -333,7 +333,7 @@ impl Machine for State {
                     self.on_reply(purpose, Reply::Stale, context, out);
                 }
             }
-            Input::Watched { slot, event } => self.on_watched(slot, event, context.now, out),
+            Input::Watched { watch_id, event } => self.on_watched(watch_id, event, context.now, out),
             Input::Rollback { .. } => self.on_rollback(out),
             Input::SessionUp { .. } if planted(Bug::DeadWorkersKept) => {}
             Input::SessionUp { .. } => self.rescuer.restart(),
@@ -527,9 +527,9 @@ impl State {
         }
     }
 
-    fn on_watched(&mut self, slot: u8, event: WatchEvent, now: Instant, out: &mut Outputs) {
+    fn on_watched(&mut self, watch_id: u8, event: WatchEvent, now: Instant, out: &mut Outputs) {
         let Self { core, claimer, dispatch, .. } = self;
-        match slot {
+        match watch_id {
             READY_WATCH => {
                 claimer.on_ready_changed(event);
                 dispatch.assign_ready_lists(core, claimer, now);

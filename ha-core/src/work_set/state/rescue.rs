@@ -13,9 +13,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use super::affinity::Affinity;
 use super::claim::Claimer;
 use super::held::{ClaimList, Holdings};
-use super::shares::Share;
 use super::txn::{Draft, Items, Position, found_items, millis, read_items};
 use super::workers::{OwnWrites, session_of};
 use super::{Core, Outputs, Purpose, Reply};
@@ -55,8 +55,8 @@ enum Phase {
     /// No worker has left since the last round.
     #[default]
     Rest,
-    /// Takes back the lists in the own share, so that the survivors do not all want the same list.
-    OwnShare,
+    /// Takes back the preferred lists, so that the survivors do not all want the same list.
+    Preferred,
     /// Takes back all lists that are still there. It repeats until it is complete.
     All,
     /// Takes over the tallies.
@@ -102,7 +102,7 @@ impl Rescuer {
     /// Begins a new round.
     pub(super) fn restart(&mut self) {
         let (round, includes_own) = (self.round + 1, self.includes_own);
-        *self = Self { round, phase: Phase::OwnShare, includes_own, ..Self::default() };
+        *self = Self { round, phase: Phase::Preferred, includes_own, ..Self::default() };
     }
 
     /// Begins a new round if an own claim list has come into doubt.
@@ -126,13 +126,13 @@ impl Rescuer {
 
     /// Whether the round may still make items ready.
     pub(super) fn may_find_claims(&self) -> bool {
-        matches!(self.phase, Phase::OwnShare | Phase::All)
+        matches!(self.phase, Phase::Preferred | Phase::All)
     }
 
     fn next_phase(&mut self, claimer: &mut Claimer) {
         let phase = match self.phase {
-            Phase::OwnShare | Phase::All if self.is_incomplete => Phase::All,
-            Phase::OwnShare | Phase::All => {
+            Phase::Preferred | Phase::All if self.is_incomplete => Phase::All,
+            Phase::Preferred | Phase::All => {
                 // Non-blocking callers have waited for this.
                 claimer.search_again();
                 Phase::Tallies
@@ -271,7 +271,8 @@ impl Rescuer {
                 self.cursor = Some(behind(&worker));
                 return;
             }
-            if self.phase == Phase::OwnShare && !is_own && !Share::among_all(&core.workers).contains(name) {
+            if self.phase == Phase::Preferred && !is_own && !Affinity::among_all(&core.workers).contains(name)
+            {
                 self.is_incomplete = true;
                 continue;
             }

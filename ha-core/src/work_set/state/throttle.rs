@@ -13,7 +13,7 @@
 
 use std::time::Duration;
 
-use super::shares::Share;
+use super::affinity::Affinity;
 use super::{Core, Delivery, Outputs, TALLY_WATCH};
 use crate::defects::{Bug, planted};
 use crate::engine::Output;
@@ -154,7 +154,7 @@ impl Throttle {
             None => {
                 (self.wait, self.tallies) = (Wait::ForRoom { turn: None }, Some(View::default()));
                 let target = WatchTarget::Collection(core.keys.tallies.clone());
-                out.push(Output::Watch { slot: TALLY_WATCH, target });
+                out.push(Output::Watch { watch_id: TALLY_WATCH, target });
             }
         }
         true
@@ -251,13 +251,14 @@ impl Throttle {
         let (Wait::ForRoom { turn }, Some(tallies)) = (&mut self.wait, &self.tallies) else { return };
         let most = core.control.settings().max_running.map_or(i64::MAX, i64::from);
         let has_room = self.has_news && Tally::sum(tallies.entries()).claimed < most;
-        *turn = has_room.then(|| turn.unwrap_or_else(|| now + Share::among_claimers(&core.workers).turn()));
+        *turn =
+            has_room.then(|| turn.unwrap_or_else(|| now + Affinity::among_claimers(&core.workers).turn()));
     }
 
     /// Stops the watch on the tallies, because no item waits for room.
     pub(super) fn unwatch(&mut self, out: &mut Outputs) {
         if self.tallies.take().is_some() {
-            out.push(Output::Unwatch { slot: TALLY_WATCH });
+            out.push(Output::Unwatch { watch_id: TALLY_WATCH });
         }
     }
 }

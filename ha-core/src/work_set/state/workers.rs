@@ -61,7 +61,7 @@ impl Workers {
 
     // This process --------------------------------------------------------------------------------
 
-    /// Builds the request that creates the worker entry. `claims` says whether it wants a share.
+    /// Builds the request that creates the worker entry. `claims` says whether it claims items.
     pub(super) fn join(&self, session: &SessionId, claims: bool, context: &Context<'_>) -> (Joining, Txn) {
         let name = unique_name(session, context);
         let record = Worker { claims, ..Worker::default() };
@@ -120,7 +120,7 @@ impl Workers {
         if !self.is_watched {
             self.is_watched = true;
             let target = WatchTarget::Collection(self.collection.clone());
-            out.push(Output::Watch { slot: WORKERS_WATCH, target });
+            out.push(Output::Watch { watch_id: WORKERS_WATCH, target });
         }
     }
 

@@ -29,7 +29,7 @@ fn whoever_applies_all_changes_has_the_view_whatever_happens() {
 
 fn random_step(client: &mut Client, random: &mut Random) {
     let node = ["a", "b", "c"][random.below(3)];
-    let slot = [MEMBERS, STATUS][random.below(2)];
+    let watch_id = [MEMBERS, STATUS][random.below(2)];
     match random.below(24) {
         0..=5 => {
             let entry = format!("{}", client.revision);
@@ -56,15 +56,15 @@ fn random_step(client: &mut Client, random: &mut Random) {
         13 | 14 => client.drain(node, random.one_in(2)),
         15..=20 => {
             // A watch that is new or interrupted sends a snapshot first.
-            let source = [&client.machine.members, &client.machine.status][usize::from(slot)];
+            let source = [&client.machine.members, &client.machine.status][usize::from(watch_id)];
             if source.is_running() {
-                client.send_changes(slot);
+                client.send_changes(watch_id);
             } else {
-                client.snapshot(slot);
+                client.snapshot(watch_id);
             }
         }
-        21 => client.interrupt(slot),
-        22 => client.snapshot(slot),
+        21 => client.interrupt(watch_id),
+        22 => client.snapshot(watch_id),
         _ => {
             client.feed(Input::SessionDown);
             client.open();

@@ -105,16 +105,16 @@ impl Client {
 
     // The store -----------------------------------------------------------------------------------
 
-    fn put(&mut self, slot: u8, key: Key, created: Option<u64>, value: Bytes) {
+    fn put(&mut self, watch_id: u8, key: Key, created: Option<u64>, value: Bytes) {
         self.revision += 1;
         let (created, modified) = (created.unwrap_or(self.revision), Revision::new(self.revision));
         let stamp = Stamp::new(key.clone(), Revision::new(created), modified, Bytes::new());
-        self.tables[usize::from(slot)].insert(key, Entry::new(stamp, value, None));
+        self.tables[usize::from(watch_id)].insert(key, Entry::new(stamp, value, None));
     }
 
-    fn remove(&mut self, slot: u8, key: &Key) {
+    fn remove(&mut self, watch_id: u8, key: &Key) {
         self.revision += 1;
-        self.tables[usize::from(slot)].remove(key);
+        self.tables[usize::from(watch_id)].remove(key);
     }
 
     /// Creates or updates the member entry `entry` of `node`.
@@ -140,13 +140,13 @@ impl Client {
 
     // The watches ---------------------------------------------------------------------------------
 
-    fn snapshot(&mut self, slot: u8) {
-        let at = usize::from(slot);
+    fn snapshot(&mut self, watch_id: u8) {
+        let at = usize::from(watch_id);
         self.shown[at] = self.tables[at].clone();
         let entries = self.shown[at].values().cloned().collect();
         let revision = Revision::new(self.revision);
         let event = WatchEvent::Snapshot { entries, revision, lineage: Lineage::default() };
-        self.feed(Input::Watched { slot, event });
+        self.feed(Input::Watched { watch_id, event });
     }
 
     fn snapshots(&mut self) {
@@ -155,8 +155,8 @@ impl Client {
     }
 
     /// Sends all changes since the last event of the watch, as one event.
-    fn send_changes(&mut self, slot: u8) {
-        let at = usize::from(slot);
+    fn send_changes(&mut self, watch_id: u8) {
+        let at = usize::from(watch_id);
         let (shown, table) = (self.shown[at].clone(), self.tables[at].clone());
         let gone = shown.iter().filter(|(key, _)| !table.contains_key(*key));
         let gone = gone.map(|(_, entry)| Change::Removed(entry.stamp().clone()));
@@ -166,11 +166,11 @@ impl Client {
         self.shown[at] = table;
         let revision = Revision::new(self.revision);
         let event = WatchEvent::Changed { changes, revision, lineage: Lineage::default() };
-        self.feed(Input::Watched { slot, event });
+        self.feed(Input::Watched { watch_id, event });
     }
 
-    fn interrupt(&mut self, slot: u8) {
-        self.feed(Input::Watched { slot, event: WatchEvent::Interrupted });
+    fn interrupt(&mut self, watch_id: u8) {
+        self.feed(Input::Watched { watch_id, event: WatchEvent::Interrupted });
     }
 
     /// The view that follows from the events so far.

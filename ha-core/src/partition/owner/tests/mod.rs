@@ -143,14 +143,14 @@ impl Bench {
         self.revision += 1;
         let (entries, revision) = (vec![self.entry(record)], Revision::new(self.revision));
         let event = WatchEvent::Snapshot { entries, revision, lineage: Lineage::default() };
-        self.feed(Input::Watched { slot: RECORD, event });
+        self.feed(Input::Watched { watch_id: RECORD, event });
     }
 
-    /// The watch in this slot shows that the entry is not there in a later state of the store.
-    fn see_nothing(&mut self, slot: u8, revision: u64) {
+    /// The watch with this id shows that the entry is not there in a later state of the store.
+    fn see_nothing(&mut self, watch_id: u8, revision: u64) {
         let (entries, revision) = (Vec::new(), Revision::new(revision));
         let event = WatchEvent::Snapshot { entries, revision, lineage: Lineage::default() };
-        self.feed(Input::Watched { slot, event });
+        self.feed(Input::Watched { watch_id, event });
     }
 
     fn stop(&mut self, partition: u32, token: u64) {

@@ -1,12 +1,12 @@
 //! Keeps workers out of each other's way. This exists only for speed.
 //!
 //! All workers read the same first lists. If all took the oldest one, most claims would fail. So a
-//! hash of its name puts each list into the *share* of one worker, and each worker begins with its
-//! own share. Without shares, every second claim of eight workers on ZooKeeper failed (measured
-//! when they were added).
+//! hash of its name gives each list an *affinity* to one worker, and each worker starts with the
+//! lists that it prefers. Without affinity, every second claim of eight workers on ZooKeeper
+//! failed.
 //!
-//! A share is only a preference. The store decides which worker gets an item, so workers need not
-//! agree on the shares.
+//! Affinity is only a preference. The store decides which worker gets an item, so workers need not
+//! agree on it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,32 +17,32 @@ use super::workers::Workers;
 use crate::names::Name;
 use crate::work_set::options::hash;
 
-/// How long a waiting worker leaves a new list to the worker whose share it is in.
+/// How long a waiting worker leaves a new list to the worker that prefers it.
 pub(super) const HEAD_START: Duration = Duration::from_millis(5);
 
 /// In a fleet of more workers than this, several have their turn at once.
 const TURNS: usize = 20;
 
-/// A worker adopts a list of another share when so many searches in a row have shown it. The other
+/// A worker adopts another worker's list when so many searches in a row have shown it. The other
 /// worker may be busy for hours, or may never claim again.
 const SIGHTINGS: u8 = 6;
 
-/// The share of this process.
-pub(super) struct Share {
+/// The lists that this process prefers.
+pub(super) struct Affinity {
     /// Its position among the workers that divide the lists.
     rank: usize,
     /// The number of those workers.
     of: usize,
 }
 
-impl Share {
-    /// The share of the open lists. They are divided among the workers that claim.
+impl Affinity {
+    /// The affinity for the open lists. They are divided among the workers that claim.
     pub(super) fn among_claimers(workers: &Workers) -> Self {
         let rank = workers.claimers().position(|name| Some(name) == workers.own_name());
         Self { rank: rank.unwrap_or(0), of: workers.claimers().count().max(1) }
     }
 
-    /// The share of the claim lists of dead workers. They are divided among all workers.
+    /// The affinity for the claim lists of dead workers. They are divided among all workers.
     pub(super) fn among_all(workers: &Workers) -> Self {
         let view = workers.view();
         let rank = view.entries().position(|entry| Some(entry.key().name()) == workers.own_name());
@@ -58,14 +58,15 @@ impl Share {
         hash(list.as_str().as_bytes(), 0) % self.of as u64 == self.rank as u64
     }
 
-    /// Notes in `list` whether it is in this share.
+    /// Notes in `list` whether this worker prefers it.
     pub(super) fn mark(&self, list: Candidate) -> Candidate {
         Candidate { is_mine: self.contains(list.name()), ..list }
     }
 
-    /// Orders the lists for this worker: by priority, and within a priority the own share first.
+    /// Orders the lists for this worker: by priority, and within a priority the preferred ones
+    /// first.
     ///
-    /// Lists of other shares follow only if the own ones offer fewer than `wanted` items. Each
+    /// Other lists follow only if the own ones offer fewer than `wanted` items. Each
     /// worker then begins at another one of them.
     pub(super) fn order(&self, mut lists: Vec<Candidate>, wanted: usize) -> Vec<Candidate> {
         let offers = |lists: &[Candidate]| lists.iter().map(Candidate::offers).sum::<usize>();
@@ -85,7 +86,7 @@ impl Share {
     }
 }
 
-/// How many searches in a row have shown each list of another share.
+/// How many searches in a row have shown each list that another worker prefers.
 #[derive(Debug, Default)]
 pub(super) struct Sightings(BTreeMap<Name, u8>);
 
@@ -103,7 +104,7 @@ impl Sightings {
 
 #[cfg(test)]
 mod tests {
-    use super::Share;
+    use super::Affinity;
     use crate::names::{Collection, Name};
     use crate::spi::{Revision, Stamp};
     use crate::work_set::state::candidate::{Candidate, choose};
@@ -123,7 +124,7 @@ mod tests {
     }
 
     fn chosen(rank: usize, of: usize, candidates: &[Candidate], wanted: usize) -> Vec<usize> {
-        let chosen = Share { rank, of }.order(candidates.to_vec(), wanted);
+        let chosen = Affinity { rank, of }.order(candidates.to_vec(), wanted);
         chosen.iter().map(|candidate| candidate.items).collect()
     }
 
@@ -136,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn workers_without_a_share_begin_at_different_lists() {
+    fn workers_without_preferred_lists_begin_at_different_lists() {
         let lists: Vec<Candidate> = (1..=8).map(|items| list(0, false, items)).collect();
         let begins: Vec<usize> = (0..4).map(|rank| chosen(rank, 4, &lists, 1)[0]).collect();
         assert_eq!(begins, [1, 3, 5, 7]);
