@@ -37,7 +37,7 @@
 //! * **A restored backup** is detected by its revision. The process gives up all grants, and
 //!   acquires no new ones until every holder that the store forgot has given up.
 //!
-//! The README lists the settings, the permissions that a user needs, and the defects of servers
+//! `docs/stores/etcd.md` lists the settings, the permissions that a user needs, and the defects of servers
 //! that the backend works around.
 
 // The layers, lowest first. A module imports only modules that come before it in this list.

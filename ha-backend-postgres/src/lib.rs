@@ -38,7 +38,7 @@
 //! * **Each call detects a server that may have lost data**: one that was restarted, promoted or
 //!   restored. The server then grants nothing until every lost grant has expired for its holder.
 //!
-//! The README of this crate has the options, and what each kind of replication promises.
+//! `docs/stores/postgres.md` has the options, and what each kind of replication promises.
 
 // The modules are layers. Each imports only from the lines above its own:
 //

@@ -45,10 +45,10 @@ pub(crate) struct Failure {
 type KnownError = (&'static str, FailureKind, &'static str);
 
 const PRIMARY: &str = "the url has to name the primary; if it is being replaced, try again";
-const RIGHTS: &str = "look at the user, the password, and the rights (ACL) in the readme of the backend";
+const RIGHTS: &str =
+    "check the user, the password, and the permissions (ACL) that the manual lists for Redis";
 const KEYS: &str = "another program or another release uses these keys; choose another prefix";
-const SERVICE: &str =
-    "the readme of the backend says which servers and managed services have all that is needed";
+const SERVICE: &str = "the manual lists the Redis servers and managed services that are supported";
 const DATABASE: &str = "choose another database in the url, such as redis://host/0";
 const TOO_MANY_CLIENTS: &str = "raise its maxclients, or close connections of others; it is tried again";
 
@@ -304,9 +304,9 @@ mod tests {
             (
                 "ERR This Redis command is not allowed from script script: 0a",
                 ErrorKind::Unsupported,
-                "readme",
+                "manual",
             ),
-            ("ERR unknown command 'INFO', with args beginning with:", ErrorKind::Unsupported, "readme"),
+            ("ERR unknown command 'INFO', with args beginning with:", ErrorKind::Unsupported, "manual"),
             ("MISCONF Redis is configured to save", ErrorKind::Unavailable, "stop-writes-on-bgsave-error"),
         ] {
             let error = Failure::of_reply(text).into_error("commit");

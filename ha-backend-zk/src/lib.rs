@@ -41,7 +41,7 @@
 //! | `zookeeper-client` | a transport on that crate, for URLs with `client=zookeeper-client` |
 //! | `kerberos` | `auth=kerberos` on that transport; its build needs GSSAPI and libclang |
 //!
-//! The README of the crate compares the transports. It also lists the settings, the stored layout,
+//! `docs/stores/zookeeper.md` compares the transports. It also lists the settings, the stored layout,
 //! and the defects of servers that the backend works around.
 
 // The layers, from the bottom. A module imports only from the lines above its own:

@@ -20,7 +20,7 @@
 //! # }
 //! ```
 //!
-//! `hactl console` serves the same page by itself. The README of this crate is the manual.
+//! `hactl console` serves the same page by itself. The manual has more, in `docs/operating/console.md`.
 
 // The way of a change from the store to the screen:
 //
@@ -51,8 +51,3 @@ mod tracking;
 
 pub use console::Console;
 pub use login::Login;
-
-/// Compiles the example of the README.
-#[cfg(doctest)]
-#[doc = include_str!("../README.md")]
-struct Readme;

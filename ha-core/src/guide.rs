@@ -1,90 +1,35 @@
-//! What to know before relying on this: in the order in which questions come up.
+//! Links to the manual, which has a tutorial, a guide for each task, and pages for operators.
 //!
-//! * [`choosing`]: which recipe, which way of using it, which store.
-//! * [`guarantees`]: what is promised, each promise with a number and a test.
-//! * [`timing`]: what a ttl means, what it costs, and how long things take.
-//! * [`fencing`]: keeping a holder that was replaced from doing harm, in the store and outside.
-//! * [`failure_modes`]: what happens when a process, a network or a store fails, and what your code
-//!   has to do.
-//! * [`your_code`]: where the toolkit calls your code, and what it costs if that blocks or panics.
-//! * [`members`]: names and restarts, groups, draining.
-//! * [`partitions`]: owning pieces of work, planners, restarts, and what happens when an owner does
-//!   not let go.
-//! * [`work_sets`]: items that are done once each, retries, dead letters; one configuration for
-//!   each process.
-//! * [`workers`]: a handler for each item; replacing, cancelling and awaiting one; traces.
-//! * [`limits`]: at most *n* at once, or in a span of time, on all nodes together.
-//! * [`jobs`]: work at fixed times, cron expressions, changes of the clocks, missed times.
-//! * [`operating`]: configuration, probes, events, metrics, spans, and what to alert on.
-//! * [`problems`]: every way in which a platform fails to do its work; the terms of an election.
-//! * [`steering`]: seeing who holds what; handing over, draining, pausing.
-//! * [`defaults`]: every default with its reason.
-//! * [`writing_a_backend`]: for a store that is not there yet.
+//! The manual is the folder `docs` of the repository. `cargo xtask manual` builds it as a book.
 
-pub mod choosing {
-    #![doc = include_str!("guide/choosing.md")]
+/// Declares a module for each page. Only the published API docs have an address to link to.
+macro_rules! pages {
+    ($($module:ident: $title:literal in $page:literal,)*) => {$(
+        #[cfg_attr(docsrs, doc = concat!("[", $title, "](", env!("CARGO_PKG_REPOSITORY"), "/blob/HEAD/", $page, ")"))]
+        #[cfg_attr(not(docsrs), doc = $title)]
+        #[doc = concat!("is a page of the manual: `", $page, "` in the repository.")]
+        pub mod $module {}
+    )*};
 }
 
-pub mod guarantees {
-    #![doc = include_str!("guide/guarantees.md")]
-}
-
-pub mod timing {
-    #![doc = include_str!("guide/timing.md")]
-}
-
-pub mod fencing {
-    #![doc = include_str!("guide/fencing.md")]
-}
-
-pub mod failure_modes {
-    #![doc = include_str!("guide/failure_modes.md")]
-}
-
-pub mod your_code {
-    #![doc = include_str!("guide/your_code.md")]
-}
-
-pub mod operating {
-    #![doc = include_str!("guide/operating.md")]
-}
-
-pub mod steering {
-    #![doc = include_str!("guide/steering.md")]
-}
-
-pub mod members {
-    #![doc = include_str!("guide/members.md")]
-}
-
-pub mod partitions {
-    #![doc = include_str!("guide/partitions.md")]
-}
-
-pub mod work_sets {
-    #![doc = include_str!("guide/work_sets.md")]
-}
-
-pub mod workers {
-    #![doc = include_str!("guide/workers.md")]
-}
-
-pub mod limits {
-    #![doc = include_str!("guide/limits.md")]
-}
-
-pub mod jobs {
-    #![doc = include_str!("guide/jobs.md")]
-}
-
-pub mod problems {
-    #![doc = include_str!("guide/problems.md")]
-}
-
-pub mod defaults {
-    #![doc = include_str!("guide/defaults.md")]
-}
-
-pub mod writing_a_backend {
-    #![doc = include_str!("guide/writing_a_backend.md")]
+pages! {
+    tutorial: "The tutorial" in "docs/tutorial.md",
+    promises: "Promises" in "docs/promises.md",
+    choosing: "Choosing a recipe and a store" in "docs/guides/choosing.md",
+    guarantees: "Guarantees" in "docs/reference/guarantees.md",
+    timing: "Configuration and timing" in "docs/operating/configuration.md",
+    fencing: "Fencing" in "docs/guides/fencing.md",
+    failure_modes: "Failure modes" in "docs/operating/failure-modes.md",
+    your_code: "Your code" in "docs/guides/your-code.md",
+    operating: "Monitoring" in "docs/operating/monitoring.md",
+    steering: "Inspecting and steering" in "docs/operating/steering.md",
+    members: "Groups" in "docs/guides/groups.md",
+    partitions: "Partitions" in "docs/guides/partitions.md",
+    work_sets: "Work-sets" in "docs/guides/work-sets.md",
+    workers: "Work-sets" in "docs/guides/work-sets.md",
+    limits: "Limits" in "docs/guides/limits.md",
+    jobs: "Jobs" in "docs/guides/jobs.md",
+    problems: "Monitoring" in "docs/operating/monitoring.md",
+    defaults: "Defaults" in "docs/reference/defaults.md",
+    writing_a_backend: "Writing a backend" in "docs/writing-a-backend.md",
 }

@@ -1,4 +1,4 @@
-"""Takes this driver and tooz's own through the same outages, and prints the table of from-tooz.md.
+"""Takes this driver and tooz's own through the same outages, and prints the figures for the manual.
 
 `cargo xtask bench python outages` runs this. Each row has its own servers, and each driver its
 default options.

@@ -1,4 +1,4 @@
-"""The programs of the pages in `docs` run as they are written, under real servers."""
+"""The programs of the manual run as they are written, under real servers."""
 
 import contextlib
 import json
@@ -33,8 +33,10 @@ app = get_wsgi_application()
 """
 
 
-def write_files(page, folder):
-    text = (PACKAGE / "docs" / page).read_text().replace('every="1m"', "every=0.2")
+def write_files(heading, folder):
+    guides = PACKAGE.parent / "docs/guides"
+    pages = (guides / "python-web.md").read_text() + (guides / "testing.md").read_text()
+    text = pages.split(f"\n## {heading}")[1].split("\n## ")[0].replace('every="1m"', "every=0.2")
     for name, program in re.findall(r"```python\n# (\S+)\n(.*?)```", text, re.DOTALL):
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(program)
@@ -69,7 +71,7 @@ def serving(cluster, folder, *arguments):
 
 
 def test_the_service_for_fastapi(redis, tmp_path):
-    write_files("fastapi.md", tmp_path)
+    write_files("FastAPI", tmp_path)
     with serving(redis, tmp_path, "uvicorn", "app:app", "--fd={fd}") as (_, call):
         mail = f"/mails/{uuid.uuid4()}"
         assert [call("PUT", f"{mail}?to=ops") for _ in range(2)] == [True, False]
@@ -87,7 +89,7 @@ if IS_FULL:
 
 @pytest.mark.parametrize("setup", SETUPS)
 def test_the_workers_of_gunicorn_run_each_time_once_also_through_a_reload(redis, tmp_path, setup):
-    write_files("gunicorn.md", tmp_path)
+    write_files("Flask", tmp_path)
     (tmp_path / "site_.py").write_text(DJANGO)
     options = ["--bind=fd://{fd}", "--workers=2", *setup.split()]
     # Later releases would open a socket in the home directory.
@@ -124,7 +126,7 @@ connection_created.connect(lambda connection, **_: opened.append(connection), we
 call_command("mailer")
 print(len(opened), sum(it.connection is not None for it in opened))
 """
-    write_files("gunicorn.md", tmp_path / "shop")
+    write_files("Flask", tmp_path / "shop")
     mails = local.open().work_set("mails")
     mails.add_all(map(hatk.Item, range(100)))
     with python("-c", script, env=environment(local), cwd=tmp_path) as worker:
@@ -135,5 +137,5 @@ print(len(opened), sum(it.connection is not None for it in opened))
 
 
 def test_the_tests_for_pytest(tmp_path):
-    write_files("pytest.md", tmp_path)
+    write_files("pytest", tmp_path)
     assert "3 passed" in output_of("-m", "pytest", "-p", "no:cacheprovider", cwd=tmp_path)

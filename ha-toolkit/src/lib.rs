@@ -95,8 +95,3 @@ pub use ha_core::{
     CoordinatorBuilder, Death, Entered, Events, Host, Observer, OverrunPolicy, Scheme, Secret, StaleToken,
     Standing, StoreUrl, Timestamp, Ttl,
 };
-
-/// Runs the examples of the README.
-#[cfg(doctest)]
-#[doc = include_str!("../README.md")]
-struct Readme;

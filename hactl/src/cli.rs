@@ -156,11 +156,38 @@ impl Command {
 
 #[cfg(test)]
 mod tests {
+    use std::path::{Path, PathBuf};
+
     use super::*;
 
     #[test]
     fn the_flags_do_not_contradict_each_other() {
         Cli::command().debug_assert();
+    }
+
+    fn pages(folder: &Path) -> Vec<PathBuf> {
+        let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+        let files = paths.flat_map(|path| if path.is_dir() { pages(&path) } else { vec![path] });
+        files.filter(|path| path.extension().is_some_and(|it| it == "md")).collect()
+    }
+
+    #[test]
+    fn each_command_of_the_manual_is_understood() {
+        let (root, mut count) = (Path::new(env!("CARGO_MANIFEST_DIR")).join(".."), 0);
+        for page in pages(&root.join("docs")).into_iter().chain([root.join("README.md")]) {
+            let text = std::fs::read_to_string(&page).unwrap().replace("\\\n", " ");
+            let blocks = text.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
+            let lines = blocks.flat_map(str::lines).map(|line| line.trim().trim_start_matches("bin/"));
+            for line in lines.filter(|line| line.starts_with("hactl ")) {
+                let words = shlex::split(line).unwrap_or_else(|| panic!("{line}"));
+                let words = words.into_iter().take_while(|word| !word.starts_with(['|', '&', '>', '<']));
+                if let Err(error) = Cli::try_parse_from(words) {
+                    panic!("{}: {line}\n{error}", page.display());
+                }
+                count += 1;
+            }
+        }
+        assert!(count > 50, "only {count} commands were found");
     }
 }
 

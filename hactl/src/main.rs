@@ -1,4 +1,4 @@
-//! High availability for programs that cannot link a library. `README.md` is the manual.
+//! High availability for programs that cannot link a library. See `docs/guides/commands.md`.
 //!
 //! | folder | what it does |
 //! |---|---|

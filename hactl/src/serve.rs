@@ -467,7 +467,7 @@ mod tests {
 
     #[test]
     fn the_file_of_the_manual_is_understood() {
-        let manual = include_str!("../README.md");
+        let manual = include_str!("../../docs/operating/serve.md");
         let text = manual.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
         let file: File = toml::from_str(text).unwrap();
         assert!(!file.run.is_empty() && !file.render.is_empty());

@@ -136,12 +136,6 @@ impl Figure {
     }
 }
 
-/// Whether `value` meets a `target` such as `>= 2`.
-pub(crate) fn meets(value: f64, target: &str) -> bool {
-    let parsed = target.split_once(' ').and_then(|(operator, it)| Operator::parse(operator).zip(number(it)));
-    parsed.is_some_and(|(operator, target)| operator.holds(value, target))
-}
-
 impl Operator {
     fn parse(text: &str) -> Option<Self> {
         match text {

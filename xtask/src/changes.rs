@@ -53,6 +53,9 @@ impl<'a> Changes<'a> {
             let includers: Vec<&Path> = includers.map(|(_, includer)| includer.as_path()).collect();
             if has_extension(file, "md") {
                 includers.iter().for_each(|includer| changes.add_page(packages, includer));
+                if file.starts_with("docs") || file == Path::new("README.md") {
+                    changes.programs.insert(workspace.program("manual_samples")?);
+                }
             } else if has_extension(file, "rs") || includers.is_empty() {
                 changes.add_code(packages, file);
             } else {
@@ -212,9 +215,9 @@ mod tests {
 
     #[test]
     fn a_page_needs_only_the_checks_that_read_it() {
-        assert_eq!(checks("docs/simulation.md"), "lints: tidy\ntests: none");
-        assert_eq!(checks("README.md"), "lints: doc, tidy\ntests: the docs of ha-toolkit");
-        assert_eq!(checks("hactl/README.md"), "lints: tidy\ntests: hactl");
+        assert_eq!(checks("CHANGELOG.md"), "lints: tidy\ntests: none");
+        assert_eq!(checks("README.md"), "lints: tidy\ntests: manual_samples");
+        assert_eq!(checks("docs/operating/serve.md"), "lints: tidy\ntests: hactl, manual_samples");
     }
 
     #[test]

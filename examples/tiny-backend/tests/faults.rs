@@ -70,7 +70,7 @@ fn the_guide_quotes_this_code() {
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     let read = |path: &str| std::fs::read_to_string(folder.join(path)).unwrap();
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let guide = read("../../ha-core/src/guide/writing_a_backend.md");
+    let guide = read("../../docs/writing-a-backend.md");
     let quotes: Vec<&str> = guide.split("```rs\n// ").skip(1).collect();
     assert!(quotes.len() >= 5);
     for quote in quotes {

@@ -133,7 +133,7 @@ fn foreign() {
     assert_eq!(fs::read_dir(target.path()).unwrap().count(), 0);
 }
 
-/// The folder and the file are made as the README says.
+/// The folder and the file are made as the manual says.
 fn shared() {
     const MAKE: &str =
         "chown :70000 \"$1\" && chmod 2770 \"$1\" && install -g 70000 -m 660 /dev/null \"$1/ha.db\"";

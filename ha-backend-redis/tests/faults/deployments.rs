@@ -1,5 +1,5 @@
-//! What each deployment gives while something breaks: every cell of the table in the README of this
-//! crate is a test, also where two hold the same thing.
+//! What each deployment gives while something breaks: every cell of the table in the manual is a
+//! test, also where two hold the same thing.
 //!
 //! In each of them one process holds a lock, and another one waits for it. The holder hears only
 //! what the old primary says, or nothing at all; the other one is well. So the next grant comes as
@@ -28,7 +28,7 @@ enum Setup {
     Cluster,
 }
 
-/// The setups, as the README calls them.
+/// The setups, as the manual calls them.
 const SETUPS: [(Setup, &str); 5] = [
     (Setup::One, "one server"),
     (Setup::Unacknowledged, "sentinels, `acks=0`"),
@@ -125,8 +125,8 @@ pub(crate) fn cells() -> impl Iterator<Item = Cell> {
     SETUPS.into_iter().flat_map(move |(setup, _)| of_setup(setup))
 }
 
-/// The table in the README is the one that is tested here.
-pub(crate) fn the_readme_says_so() {
+/// The table in the manual is the one that is tested here.
+pub(crate) fn the_manual_says_so() {
     let line = |cells: Vec<&str>| format!("| {} |\n", cells.join(" | "));
     let heads = COLUMNS.iter().map(|column| column.says);
     let mut table = line(["the primary…"].into_iter().chain(heads).collect());
@@ -138,7 +138,10 @@ pub(crate) fn the_readme_says_so() {
         };
         table.push_str(&line([name].into_iter().chain(COLUMNS.iter().map(cell)).collect()));
     }
-    assert!(include_str!("../../README.md").contains(&table), "the README lacks this table:\n{table}");
+    assert!(
+        include_str!("../../../docs/stores/redis.md").contains(&table),
+        "the manual lacks this table:\n{table}"
+    );
 }
 
 impl Cell {

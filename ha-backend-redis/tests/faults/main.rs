@@ -51,9 +51,9 @@ fn main() -> ExitCode {
     }
     let cells = deployments::cells().filter(|cell| !is_short || cell.is_of_a_common_setup());
     let cells = cells.map(|cell| trial(cell.name(), &PROGRAMS, move || cell.test()));
-    let readme = Trial::test("deployments::the_readme_says_what_is_tested", || {
-        deployments::the_readme_says_so();
+    let manual = Trial::test("deployments::the_manual_says_what_is_tested", || {
+        deployments::the_manual_says_so();
         Ok(())
     });
-    run_trials(THREADS, cells.chain(plain).chain([readme]).collect())
+    run_trials(THREADS, cells.chain(plain).chain([manual]).collect())
 }

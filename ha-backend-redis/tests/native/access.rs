@@ -13,7 +13,7 @@ use ha_core::work_set::Item;
 use ha_core::{Coordinator, Error, ErrorKind, StoreUrl};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("access", testbed::run:
-    the_rights_that_the_readme_names_are_enough_and_a_wrong_password_is_a_clear_error,
+    the_rights_that_the_manual_names_are_enough_and_a_wrong_password_is_a_clear_error,
     a_right_that_is_missing_is_named_at_once_and_one_that_is_taken_away_hides_no_commit,
     the_same_rights_are_enough_in_a_cluster,
     a_server_is_reached_through_a_socket_of_its_machine,
@@ -45,16 +45,17 @@ async fn serve(url: &str) {
     }
 }
 
-/// Makes the user of this name as the README tells an administrator to.
+/// Makes the user of this name as the manual tells an administrator to.
 fn make_user(name: &str, servers: &[Member]) {
-    let (_, permissions) = include_str!("../../README.md").split_once("## Permissions").unwrap();
+    let (_, permissions) =
+        include_str!("../../../docs/stores/redis.md").split_once("## Permissions").unwrap();
     let (commands, _) = permissions.split_once("```text").unwrap().1.split_once("```").unwrap();
     let mut users = commands.split("ACL SETUSER").map(|user| user.split_whitespace().collect::<Vec<_>>());
     let user = users.find(|user| user.first() == Some(&name)).unwrap();
     servers.iter().for_each(|server| drop(server.tell(&[&["ACL", "SETUSER"], &user[..]].concat())));
 }
 
-async fn the_rights_that_the_readme_names_are_enough_and_a_wrong_password_is_a_clear_error() {
+async fn the_rights_that_the_manual_names_are_enough_and_a_wrong_password_is_a_clear_error() {
     let redis = need(Redis::builder().replicas(1).sentinels(1).start());
     make_user("app", redis.servers());
     make_user("watch", redis.sentinels());

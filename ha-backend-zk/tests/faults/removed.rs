@@ -103,7 +103,7 @@ fn record() {
         let node = node(&zookeeper, "node").await;
         let election = node.election("e").unwrap();
         let leading = election.campaign().await.unwrap();
-        // As the README says: an entry together with its companion.
+        // As the manual says: an entry together with its companion.
         let records = below(&zookeeper, "e/election.e.record").await;
         let entry = records.iter().find(|path| path.ends_with("leader")).unwrap();
         let shown = shell(&zookeeper, &["get", entry]);

@@ -86,7 +86,7 @@ impl<T> Attempt<T> {
     }
 
     /// The span in which the handler's future runs. It is not yet entered when the handler is
-    /// called, so the handler can still [give it a parent](crate::guide::workers#traces).
+    /// called, so the handler can still [give it a parent](crate::guide::workers).
     #[must_use]
     pub fn span(&self) -> &Span {
         &self.span
@@ -103,7 +103,7 @@ impl<T> Attempt<T> {
     ///
     /// Several calls add up, and a [delay](Item::after) counts from its call.
     /// See [`Claim::complete_and_add`](super::Claim::complete_and_add) for
-    /// the guarantee, and the guide for [an example](crate::guide::work_sets#adding-the-next-items).
+    /// the guarantee, and the guide for [an example](crate::guide::work_sets).
     ///
     /// # Errors
     /// `TooLarge` or `InvalidInput`, as in `complete_and_add`. `Closed` once the handler has ended.

@@ -1,6 +1,6 @@
 //! Whether a store, as it is set up, keeps the promises that depend on its settings.
 //!
-//! The table in the README, "Settings that the guarantees need", says the same in words.
+//! The table in `docs/promises.md`, "Settings that the guarantees need", says the same in words.
 
 use std::sync::Arc;
 

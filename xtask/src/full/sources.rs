@@ -13,8 +13,17 @@ use crate::packages::is_test_code;
 use crate::stage::{Stage, Tier};
 use crate::workspace::Workspace;
 
-/// Only `tidy` reads these, apart from the list of the API.
-const PROSE: [&str; 4] = ["CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "docs"];
+/// Only `tidy` and `manual` read these, apart from the list of the API. Tests read the other pages.
+const PROSE: [&str; 8] = [
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
+    "SECURITY.md",
+    "docs/adr",
+    "docs/architecture.md",
+    "docs/performance.md",
+    "docs/testing.md",
+    LISTING,
+];
 
 /// A hash of the names and contents of the files of `part`. It is the same on every machine.
 pub(super) fn hash(workspace: &Workspace, part: Stage) -> Result<String, Failure> {
@@ -30,7 +39,7 @@ pub(super) fn hash(workspace: &Workspace, part: Stage) -> Result<String, Failure
 
 fn files(workspace: &Workspace, part: Stage) -> Result<Vec<PathBuf>, Failure> {
     let mut files = workspace.files()?;
-    if part.name != "tidy" {
+    if !["tidy", "manual"].contains(&part.name) {
         let is_listing = |file: &Path| part.name == "api" && file == Path::new(LISTING);
         files.retain(|file| is_listing(file) || !PROSE.iter().any(|path| file.starts_with(path)));
     }

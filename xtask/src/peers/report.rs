@@ -7,7 +7,6 @@ use std::path::Path;
 
 use super::chart;
 use super::results::{Results, Row, Series, rounded};
-use crate::bench;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
@@ -15,7 +14,7 @@ const PAGE: &str = "docs/performance.md";
 const CHART: &str = "docs/performance.svg";
 const README: &str = "README.md";
 
-/// The parts that have targets, each with the heading of its rows.
+/// The parts of the table of speeds, each with the heading of its rows.
 const WORKS: [(&str, &str); 4] = [
     ("lock", "one lock and release, µs"),
     ("many", "64 locks at once, pairs a second"),
@@ -135,15 +134,5 @@ mod tests {
         let page = "a\n<!-- bench one -->\nold\n<!-- end -->\nb\n<!-- bench two -->\nkept\n<!-- end -->\n";
         assert_eq!(with_block(page, "one", "new\n").unwrap(), page.replace("old\n", "\nnew\n\n"));
         assert!(with_block(page, "three", "new\n").is_err());
-    }
-
-    #[test]
-    fn a_target_is_missed_if_one_run_misses_it() {
-        let table = |second_run: f64| {
-            let runs = WORKS.map(|(part, _)| line(part, &[6.0], &[2.0]) + &line(part, &[second_run], &[2.0]));
-            speed(&Results::parse(&runs.concat()).unwrap()).unwrap()
-        };
-        assert!(table(4.0).ends_with("| 3.00, 2.00 | ≥ 2 |\n"), "{}", table(4.0));
-        assert!(table(3.0).ends_with("| 3.00, 1.50 | ≥ 2, **missed** |\n"), "{}", table(3.0));
     }
 }

@@ -8,7 +8,7 @@ use crate::failure::Failure;
 const RUNS: usize = 3;
 const STORES: [(&str, &str); 3] = [("etcd", "etcd"), ("zk", "ZooKeeper"), ("redis", "Redis")];
 const LIBRARIES: [(&str, &str); 4] =
-    [("ours", "this toolkit"), ("go", "Go's concurrency"), ("curator", "Curator"), ("bullmq", "BullMQ")];
+    [("ours", "this toolkit"), ("go", "etcd's Go client"), ("curator", "Curator"), ("bullmq", "BullMQ")];
 
 #[derive(Debug)]
 pub(super) struct Results(Vec<Value>);
@@ -26,7 +26,6 @@ pub(super) struct Row {
 pub(super) struct Series {
     pub(super) library: String,
     /// Of our ratio to this library, such as `>= 2`.
-    pub(super) target: Option<String>,
     pub(super) runs: Vec<Vec<f64>>,
 }
 
@@ -70,7 +69,6 @@ impl Series {
         };
         Self {
             library: LIBRARIES.iter().find(|(it, _)| *it == name).map_or(name, |(_, title)| title).to_owned(),
-            target: latest["target"].as_str().map(str::to_owned),
             runs: runs.iter().filter_map(figures).collect(),
         }
     }

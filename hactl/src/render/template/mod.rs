@@ -195,7 +195,7 @@ fn advice(error: &Error, code: &str, run: &Run) -> Option<String> {
         | ErrorKind::UnknownMethod
         | ErrorKind::UnknownFunction => {
             let spelling = filters::spelling(if detail.is_empty() { code } else { detail });
-            spelling.unwrap_or("docs/render.md of hactl lists what a template knows").into()
+            spelling.unwrap_or("the manual lists what a template can use, in docs/guides/templates.md").into()
         }
         ErrorKind::OutOfFuel => format!("a template may take {FUEL} steps; look for a loop that is too long"),
         ErrorKind::TemplateNotFound => "its name is relative to the directory of the template".into(),

@@ -227,7 +227,7 @@ fn other_words_of_ansible_are_answered_with_ours() {
     assert_refused(&["1 | ansible.builtin.to_json"], "leave out the prefix");
     assert_refused(&["[].append(1)"], "namespace(");
     assert_refused(&["'%s' % 1"], "| format(");
-    assert_refused(&["1 | password_hash"], "render.md");
+    assert_refused(&["1 | password_hash"], "templates.md");
     assert_prints(&[
         ("dict({'a': 1}, **{'b': 2})", "{'a': 1, 'b': 2}"),
         ("[[1], [2]] | sum(start=[]) | list", "[1, 2]"),
@@ -269,7 +269,10 @@ fn a_quoted_text_is_one_word_for_a_shell() {
 
 #[test]
 fn no_template_of_the_manual_takes_an_address_for_directives() {
-    let pages = [include_str!("../../../docs/render.md"), include_str!("../../../docs/coming-from.md")];
+    let pages = [
+        include_str!("../../../../docs/guides/templates.md"),
+        include_str!("../../../../docs/guides/migrating.md"),
+    ];
     let blocks = pages.iter().flat_map(|page| page.split("```jinja\n").skip(1));
     let render = |text: &str, address: &str| {
         let member = json!({ "node": "a", "address": address, "weight": 1, "available": true });
