@@ -25,7 +25,7 @@ spec:
             - name: HA_NODE
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            # Read "Restarts" in docs/pods.md before you turn this on.
+            # Read "Restarts" in docs/operating/pods.md before you turn this on.
             - name: HA_EXCLUSIVE_IDENTITY
               value: "false"
           ports:

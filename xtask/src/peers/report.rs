@@ -111,7 +111,7 @@ fn headlines(results: &Results) -> Result<String, Failure> {
             row.peers.iter().map(|peer| format!("{}: {}", peer.library, figure(peer))).collect();
         lines.push(format!("{work}, on {} | **{}** | {}", row.store, figure(&row.ours), peers.join("; ")));
     }
-    Ok(table("work | this toolkit | on the same server", &lines))
+    Ok(table("work | this toolkit | other libraries, on the same server", &lines))
 }
 
 fn with_spread(series: &Series, scale: f64) -> String {
