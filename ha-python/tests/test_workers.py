@@ -185,7 +185,9 @@ async def test_a_hook_of_the_wrong_kind_or_one_that_hides_an_exit_ends_the_call(
 def test_only_the_attempt_that_succeeds_adds_the_next_items(local):
     def handler(attempt):
         if attempt.payload:
-            attempt.add_on_completion(hatk.Item(f"{attempt.id}/{side}", attempt.payload - 1) for side in "lr")
+            attempt.add_on_completion(
+                hatk.Item(f"{attempt.id}/{side}", attempt.payload - 1) for side in "lr"
+            )
         if attempt.id == "root/r":
             attempt.add_on_completion(map(hatk.Item, range(50)))
 

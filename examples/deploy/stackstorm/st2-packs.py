@@ -34,7 +34,7 @@ def status() -> Any:
 
 
 def box_of(node: Any) -> str:
-    return str(node["node"]).removesuffix("/rollout/packs")
+    return str(node["node"]).split("/")[0]
 
 
 def remotes() -> list[str]:

@@ -221,7 +221,7 @@ class Claim(Attempt[M]):
     def __init__(self, parent: Handle[M], guard: _native.Guard, facts: tuple[Any, ...]) -> None:
         super().__init__(parent, guard, facts, guard)
         self._is_settled = False
-        self._next: list[dict[str, object]] = []
+        self._successors: list[dict[str, object]] = []
 
     @waits
     async def complete(self, result: object = None) -> None:
@@ -242,10 +242,10 @@ class Claim(Attempt[M]):
     def _add_next(self, items: list[dict[str, object]]) -> None:
         if self._is_settled:
             raise RuntimeError(f"{self._subject} is settled; add the items before you complete it")
-        self._next += items
+        self._successors += items
 
     async def _complete(self, result: object) -> None:
-        await self._apply(self._guard.complete(to_json(result), self._next))
+        await self._apply(self._guard.complete(to_json(result), self._successors))
         self._is_settled = True
 
     async def _fail(self, failure: dict[str, object]) -> None:

@@ -139,13 +139,15 @@ class WorkSet(Handle[M]):
         that are still valid. A claim that adds items takes a request of its own.
         """
         texts = {claim: to_json(result) for claim, result in results.items()}
-        plain = [claim for claim in texts if not claim._next]
+        plain = [claim for claim in texts if not claim._successors]
         done = [(claim._guard, texts[claim]) for claim in plain]
         applied = dict(zip(plain, await self._call(self._set.complete_all(done))))
         for claim in plain:
             claim._is_settled |= applied[claim]
-        for claim in filter(lambda claim: claim._next, texts):
-            applied[claim] = await self._call(claim._guard.complete(texts[claim], claim._next))
+        for claim in filter(lambda claim: claim._successors, texts):
+            applied[claim] = await self._call(
+                claim._guard.complete(texts[claim], claim._successors)
+            )
             claim._is_settled |= applied[claim]
         return [applied[claim] for claim in texts]
 

@@ -99,7 +99,7 @@ fn start_packs(site: &Site, name: &str) -> Running {
     site.ok(&format!("chmod +x {name}/st2-packs"));
     let running = site.start(name, &format!("hactl serve --config {name}/st2.toml"));
     let follows =
-        || text(&site.run("hactl --json rollout status packs").stdout).contains(&format!("{name}/rollout"));
+        || text(&site.run("hactl --json rollout status packs").stdout).contains(&format!("{name}/serve"));
     site.wait("the box follows the roll-out", follows);
     running
 }
