@@ -126,7 +126,6 @@ fn table(heading: &str, lines: &[String]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::results::tests::line;
     use super::*;
 
     #[test]
