@@ -353,7 +353,13 @@ impl Deployment {
         };
         let ends = self.database.read(sql!("SELECT seq FROM events WHERE kind = 'execution'")).await.unwrap();
         for (by, count) in [("request-", rows), ("chat-", ends.len())] {
-            until(by, async || (told(by) == count).then_some(())).await;
+            // The bot takes one event at a time, so it can be far behind after many faults.
+            while told(by) < count {
+                let seen = told(by).min(count - 1);
+                let what = format!("more than {seen} of {count} posts {by}…");
+                until(&what, async || (told(by) > seen).then_some(())).await;
+            }
+            assert_eq!(told(by), count, "{by}");
         }
         let ticks = sql!("SELECT id, token FROM triggers WHERE kind = 'timer.second' ORDER BY seq");
         assert_complete(&self.database.read(ticks).await.unwrap(), 1_000);

@@ -251,7 +251,8 @@ impl User {
             if self.kind == Kind::Upload {
                 self.check_upload(number, &answer).await;
             }
-            sleep(PAUSE).await;
+            // A run has four executions.
+            sleep(if self.kind == Kind::Workflow { PAUSE * 3 } else { PAUSE }).await;
         }
     }
 
