@@ -181,9 +181,10 @@ mod tests {
             for line in lines.filter(|line| line.starts_with("hactl ")) {
                 let words = shlex::split(line).unwrap_or_else(|| panic!("{line}"));
                 let words = words.into_iter().take_while(|word| !word.starts_with(['|', '&', '>', '<']));
-                if let Err(error) = Cli::try_parse_from(words) {
-                    panic!("{}: {line}\n{error}", page.display());
-                }
+                let error = Cli::try_parse_from(words).err().map(|error| error.to_string());
+                // The shell would replace a variable.
+                let error = error.filter(|error| !error.contains("invalid value '$"));
+                assert_eq!(error, None, "{}: {line}", page.display());
                 count += 1;
             }
         }
