@@ -382,7 +382,7 @@ fn a_node_that_never_reports_and_bad_input_are_said_clearly(site: &Site) {
         ("rollout back packs", 1, "no version of \"packs\" before 1 was complete"),
         ("rollout delete packs", 1, "stop all its nodes first"),
         ("install --rollout packs -- true", 2, "give --state FILE"),
-        ("install --rollout packs --state saved -- true", 2, "no file of a roll-out"),
+        ("install --rollout packs --state saved -- true", 2, "not the state file of a roll-out"),
         ("install --rollout other --state a.state -- true", 2, "belongs to roll-out \"packs\""),
         ("-c twice.toml serve --check", 2, "two tasks follow"),
     ] {

@@ -29,9 +29,11 @@ fn the_reference_deployment_leaves_out_a_member_without_a_good_address(site: &Si
     ];
     site.write("upstreams", include_str!("../../../examples/deploy/three-boxes/upstreams.conf.j2"));
     site.write("cluster", include_str!("../../../examples/deploy/three-boxes/cluster.json.j2"));
-    site.ok("hactl render upstreams:a.conf cluster:b.json --once");
+    site.ok("hactl render upstreams:a.conf cluster:b.json --once --min workflows=0 --min files=0");
     let upstream = |name| format!("upstream {name} {{\n  hash $client consistent;\n  server [::1]:80;\n}}\n");
-    assert_eq!(site.read("a.conf"), upstream("api") + &upstream("stream"));
+    let without_members = "upstream workflows {\n  hash $client consistent;\n  server 127.0.0.1:1 down;\n}\n\n\
+                           upstream files {\n  server 127.0.0.1:9104;\n}\n";
+    assert_eq!(site.read("a.conf"), upstream("api") + &upstream("stream") + without_members);
     assert!(site.read("b.json").contains(r#""peers": ["[::1]:80"],"#));
 
     site.write("t", "{{ members('api') | map(attribute='address') | join(',') }}");

@@ -119,8 +119,6 @@ counters! {
     PartitionsDeleted = "deletions of all partitions",
     /// An item was completed.
     Completed = "items completed",
-    /// A completion added the next items, or found them there.
-    Succeeded = "completions with successors",
     /// An item became a dead letter.
     DeadLetter = "dead letters",
     /// The dispatcher woke an idle worker by deleting its entry.
@@ -175,6 +173,8 @@ counters! {
     IoBlocked = "I/O threads blocked",
     /// Code of the service panicked when the toolkit called it.
     ServicePanicked = "panics of the service's code",
+    /// A completion added the next items, or found them there.
+    Succeeded = "completions with successors",
 }
 
 impl Counter {

@@ -17,7 +17,7 @@
 //! A node that does not lead answers 503. After a 503 the outcome is unknown, so send the request
 //! again. Without `remote` there is only one box, and nothing is copied.
 //!
-//! Each upload becomes a [blob](blobs) with a new name, so a late copy can overwrite nothing. The
+//! Each upload becomes a *blob* with a new name, so a late copy can overwrite nothing. The
 //! table `files` says which blob is current. The leader makes a blob current only after another
 //! box has it, so each current blob survives the loss of one box. A new leader first fences off its predecessor,
 //! then fetches all blobs that it lacks, and only then serves.
