@@ -17,6 +17,7 @@ use crate::workspace::Workspace;
 use crate::{command, conda, deb, hatk, wheel};
 
 const TOOLS: [&str; 3] = ["cargo-zigbuild==0.24.1", "ziglang==0.17.1", wheel::MATURIN];
+const ZIGBUILD: &str = "cargo-zigbuild";
 /// The oldest glibc that the packages run on: that of Debian 10 and RHEL 8.
 const GLIBC: &str = "2.28";
 /// Builds for a processor whose standard library the machine's Rust lacks.
@@ -126,7 +127,8 @@ impl<'a> Builder<'a> {
         tool.current_dir(self.workspace.root())
             .env("PATH", path)
             .env("CARGO_PROFILE_RELEASE_STRIP", "symbols");
-        tool.env("CARGO_TARGET_DIR", self.build_folder(processor));
+        // In one folder, each tool would invalidate what the other has compiled.
+        tool.env("CARGO_TARGET_DIR", self.build_folder(processor).join(name));
         Ok(tool)
     }
 
@@ -135,10 +137,10 @@ impl<'a> Builder<'a> {
     }
 
     fn hactl(&self, processor: Processor) -> Result<PathBuf, Failure> {
-        let mut build = self.tool("cargo-zigbuild", processor)?;
+        let mut build = self.tool(ZIGBUILD, processor)?;
         build.args(["zigbuild", "--locked", "--release", "--package", "hactl", "--target"]);
         command::run(build.arg(format!("{}.{GLIBC}", processor.target())))?;
-        Ok(self.build_folder(processor).join(processor.target()).join("release/hactl"))
+        Ok(self.build_folder(processor).join(ZIGBUILD).join(processor.target()).join("release/hactl"))
     }
 
     fn packages(&self, processor: Processor, native: &Path) -> Result<Packages, Failure> {

@@ -50,10 +50,11 @@ pub(super) fn binary_packages(
 }
 
 fn emulator(workspace: &Workspace, processor: Processor) -> Result<PathBuf, Failure> {
-    let (tools, name) = (workspace.target().join("tools"), format!("usr/bin/qemu-{}-static", processor.rust));
-    let package = tools.join("packages/qemu-user-static");
+    let (tools, name) = (workspace.target().join("tools"), format!("usr/bin/qemu-{}", processor.rust));
+    let package = tools.join("packages/qemu-user");
     if !package.join(&name).exists() {
-        Apt::of_releases(&["bookworm"], &tools)?.unpack(&package, &["qemu-user-static"], &[])?;
+        // It is linked statically. The QEMU of earlier releases lacks a `prctl` that `hactl` needs.
+        Apt::of_releases(&["trixie"], &tools)?.unpack(&package, &["qemu-user"], &[])?;
     }
     Ok(package.join(name))
 }
