@@ -12,9 +12,10 @@ dpkg-deb --field "$DEB" Depends >"$root/tmp/depends"
 
 if [ -n "${EMULATOR:-}" ]; then
     # The registration is private to this user namespace. It matches the ELF header of the processor.
+    # The flag P keeps the first argument, by which hactl recognizes its helper processes.
     mount -t binfmt_misc none "$root/proc"
     case $PROCESSOR in aarch64) machine='\xb7' ;; x86_64) machine='\x3e' ;; esac
-    printf '%s' ":qemu:M:18:$machine"'\x00'"::$EMULATOR:F" >"$root/proc/register"
+    printf '%s' ":qemu:M:18:$machine"'\x00'"::$EMULATOR:FP" >"$root/proc/register"
 fi
 mount -t proc proc "$root/proc"
 for device in null urandom; do
