@@ -21,7 +21,7 @@ SAMPLES = {
 RUN = """
 import os, sys, threading, hatk
 names = {"__name__": "__main__"}
-if "connect(" not in sys.argv[1]:
+if "hatk.connect(" not in sys.argv[1]:
     names.update(hatk=hatk, node=hatk.connect().__enter__())
 threading.Timer(1, os._exit, [0]).start()
 try:
