@@ -120,7 +120,7 @@ async fn engines_agree_on_a_database_of_an_older_release() {
     let site = Site::new(Folder::new("engines"), &store, &postgres.url, &tables).await;
     site.count("SELECT count(*) FROM rules").await;
     let older = Change::default().then(sql!("DROP FUNCTION raise_rules_version CASCADE"));
-    site.database.write(older.then(sql!("DROP TABLE rules_version"))).await.unwrap();
+    site.database.write(older.then(sql!("DROP TABLE rules_version, files"))).await.unwrap();
 
     // The first engine feeds the work-set, and its ttl is longer than the test may take.
     let (mut first, _api) = (site.launch("box-1", "rules", &["HA_TTL=5m"], &[]), site.start("box-1", "api"));

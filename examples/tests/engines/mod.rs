@@ -103,7 +103,10 @@ async fn engines_take_over_an_older_database_and_follow_an_older_api() {
     let site = Site::local(SERVING).await;
     site.count("SELECT count(*) FROM rules").await;
     let write = |input| OLDER_WRITE.replace("INPUT", input);
-    administer(&site, &format!("{STOP_THE_VERSION} DROP TABLE rules_version; {}", write("before")));
+    administer(
+        &site,
+        &format!("{STOP_THE_VERSION} DROP TABLE rules_version; DROP TABLE files; {}", write("before")),
+    );
     let _daemons = [site.start("box-1", "rules"), site.start("box-1", "api")];
     let (engine, api) = (site.address("box-1", "rules").await, site.address("box-1", "api").await);
     assert_eq!(site.triggered_input(&api).await, "before");
