@@ -2,6 +2,16 @@
 
 use std::sync::Arc;
 
+// The full backend is preferred where a build has both.
+#[cfg(all(feature = "etcd-lite", not(feature = "etcd")))]
+use ha_backend_etcd_lite as ha_backend_etcd;
+#[cfg(all(feature = "postgres-lite", not(feature = "postgres")))]
+use ha_backend_postgres_lite as ha_backend_postgres;
+#[cfg(all(feature = "redis-lite", not(feature = "redis")))]
+use ha_backend_redis_lite as ha_backend_redis;
+#[cfg(all(feature = "zk-lite", not(feature = "zk")))]
+use ha_backend_zk_lite as ha_backend_zk;
+
 use ha_core::memory::MemoryBackend;
 use ha_core::spi::Backend;
 use ha_core::{Error, ErrorKind, Scheme, StoreUrl};
@@ -27,7 +37,7 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let name = if url.path().is_empty() { DEFAULT_MEMORY } else { url.path() };
             Ok(Arc::new(MemoryBackend::named(name)?))
         }
-        #[cfg(feature = "etcd-lite")]
+        #[cfg(any(feature = "etcd", feature = "etcd-lite"))]
         Scheme::Etcd | Scheme::Etcds => {
             let config = ha_backend_etcd::EtcdConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_etcd::EtcdBackend::new(config)))
@@ -37,12 +47,12 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_local::LocalConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_local::LocalBackend::new(config)))
         }
-        #[cfg(feature = "postgres-lite")]
+        #[cfg(any(feature = "postgres", feature = "postgres-lite"))]
         Scheme::Postgres => {
             let config = ha_backend_postgres::PostgresConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_postgres::PostgresBackend::new(config)))
         }
-        #[cfg(feature = "redis-lite")]
+        #[cfg(any(feature = "redis", feature = "redis-lite"))]
         Scheme::Redis
         | Scheme::Rediss
         | Scheme::RedisSentinel
@@ -53,7 +63,7 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_redis::RedisConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_redis::RedisBackend::new(config)))
         }
-        #[cfg(feature = "zk-lite")]
+        #[cfg(any(feature = "zk", feature = "zk-lite"))]
         Scheme::Zk | Scheme::Zks => {
             let config = ha_backend_zk::ZkConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_zk::ZkBackend::new(config)))
@@ -98,7 +108,7 @@ mod tests {
     use super::open;
     use ha_core::{ErrorKind, StoreUrl};
 
-    #[cfg(not(feature = "etcd-lite"))]
+    #[cfg(not(any(feature = "etcd", feature = "etcd-lite")))]
     #[test]
     fn a_scheme_whose_feature_is_off_says_which_one_it_is() {
         for text in ["etcd://h", "etcds://user:trustno1@h"] {
@@ -121,7 +131,7 @@ mod tests {
         }
     }
 
-    #[cfg(not(feature = "redis-lite"))]
+    #[cfg(not(any(feature = "redis", feature = "redis-lite")))]
     #[test]
     fn a_redis_server_without_the_feature_says_which_one_it_is() {
         for text in [
@@ -203,7 +213,7 @@ mod tests {
         );
     }
 
-    #[cfg(not(feature = "zk-lite"))]
+    #[cfg(not(any(feature = "zk", feature = "zk-lite")))]
     #[test]
     fn zookeeper_without_its_feature_says_which_one_it_is() {
         for text in ["zk://h", "zks://user:trustno1@h"] {

@@ -7,6 +7,9 @@ use serde_json::Value;
 
 use crate::docs::FEATURES_WITH_TOOLS;
 
+/// Ends the name of a package that compiles the sources of another one. Only that one is checked.
+pub(crate) const LITE: &str = "-lite";
+
 #[derive(Debug)]
 pub(crate) struct Package {
     pub(crate) name: String,
@@ -73,9 +76,10 @@ impl Package {
             let of_kind = list(&package["dependencies"]).iter().filter(|it| (it["kind"] == "dev") == is_dev);
             of_kind.map(|it| text(&it["name"]).to_owned()).collect()
         };
-        let targets = list(&package["targets"]);
+        let name = text(&package["name"]).to_owned();
+        let targets = if name.ends_with(LITE) { &[] } else { list(&package["targets"]) };
         Self {
-            name: text(&package["name"]).to_owned(),
+            name,
             library: targets.iter().find(|it| it["kind"][0] == "lib").map(|it| text(&it["name"]).to_owned()),
             is_published: package["publish"].is_null(),
             features: package["features"].as_object().into_iter().flat_map(|it| it.keys().cloned()).collect(),

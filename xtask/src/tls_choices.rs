@@ -29,8 +29,10 @@ async fn main() -> Result<(), ha::Error> {
 /// Each feature of the service, and the crates that its build must not have.
 const CHOICES: [(&str, &[&str]); 3] =
     [("none", &["rustls", "ring", "aws-lc-sys", "cc"]), ("ring", &["aws-lc-sys"]), ("own", &["aws-lc-sys"])];
+const BACKENDS: [&str; 4] = ["etcd", "postgres", "redis", "zk"];
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
+    BACKENDS.iter().try_for_each(|store| keeps_tls_without_default_features(workspace, store))?;
     let folder = workspace.target().join("tls-choices");
     write_service(workspace, &folder).map_err(Failure::because("write the service"))?;
     let redis = Redis::start(workspace, &folder)?;
@@ -65,6 +67,17 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     }
     refuses(service(&encrypted).env("NO_PROVIDER", "1"), "rustls has no default provider")?;
     Ok(Verdict::Passed)
+}
+
+/// Released programs may name a backend with `default-features = false`.
+fn keeps_tls_without_default_features(workspace: &Workspace, store: &str) -> Result<(), Failure> {
+    let package = format!("ha-backend-{store}");
+    let mut tree =
+        workspace.cargo(["tree", "--edges=normal", "--no-default-features", "--package", &package]);
+    if !command::capture(&mut tree)?.contains("aws-lc-rs") {
+        return Err(Failure::new(format!("{package} has no TLS without its default features")));
+    }
+    Ok(())
 }
 
 fn write_service(workspace: &Workspace, folder: &Path) -> Result<(), Box<dyn std::error::Error>> {

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use crate::command;
 use crate::failure::Failure;
 use crate::manifest::Manifest;
-use crate::packages::{Kind, Package, Program};
+use crate::packages::{Kind, LITE, Package, Program};
 
 /// The workspace that xtask was started in.
 #[derive(Debug)]
@@ -58,12 +58,12 @@ impl Workspace {
         command
     }
 
-    /// `cargo` on all members, with a lock file that it may not change.
+    /// `cargo` on all members that have sources of their own, with a lock file that it may not change.
     ///
     /// The tests turn on every feature that needs no further tool.
     pub(crate) fn cargo_on_all(&self, subcommand: &[&str]) -> Command {
         let mut command = self.cargo(subcommand);
-        command.args(["--locked", "--workspace"]);
+        command.args(["--locked", "--workspace", &format!("--exclude=*{LITE}")]);
         command
     }
 
