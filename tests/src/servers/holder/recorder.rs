@@ -1,7 +1,7 @@
 //! Records the events of one process in a file, which outlives the process.
 
 use std::fs::File;
-use std::io::{self, BufReader, Write};
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
@@ -79,11 +79,10 @@ impl Recorder {
 /// If the file cannot be read or parsed.
 #[must_use]
 pub fn recorded(path: &Path) -> History {
-    let file = match File::open(path) {
-        Ok(file) => file,
-        Err(error) => panic!("open {}: {error}", path.display()),
-    };
-    match History::read_json_lines(BufReader::new(file)) {
+    let mut lines = std::fs::read(path).unwrap_or_else(|error| panic!("read {}: {error}", path.display()));
+    // A running holder may have written only a part of its last line.
+    lines.truncate(lines.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1));
+    match History::read_json_lines(&lines[..]) {
         Ok(history) => history,
         Err(error) => panic!("{}: {error}", path.display()),
     }
@@ -103,6 +102,7 @@ mod tests {
         for _ in 0..3 {
             recorders.iter().for_each(|recorder| recorder.record(Event::Started));
         }
+        File::options().append(true).open(&paths[0]).unwrap().write_all(b"{\"half of a rec").unwrap();
         let history = History::merge(paths.iter().map(|path| recorded(path)));
         let nodes: Vec<_> =
             history.records().iter().map(|record| (&*record.node, record.incarnation)).collect();
