@@ -244,6 +244,30 @@ defects! {
     // The assertions of the state machines.
     /// A machine keeps waiting for the answers of a session that has ended.
     PendingOutlivesSession,
+
+    // The compare-and-swap backend.
+    /// A session expires because its lease looks unchanged, without a swap of that version.
+    ExpiredWithoutMark,
+    /// A session whose lease was deleted expires at once.
+    MissingLeaseIsExpired,
+    /// A renewal does not read the state.
+    RenewalSkipsState,
+    /// A new history has no hold.
+    NewHistoryGrantsAtOnce,
+    /// A write without an answer counts as not applied once the state has moved on.
+    LostAnswerMeansNotApplied,
+}
+
+#[cfg(feature = "zoo")]
+impl Bug {
+    /// The defects of the compare-and-swap backend. Its scenarios catch them, not the simulator.
+    pub const OF_CAS: [Self; 5] = [
+        Self::ExpiredWithoutMark,
+        Self::MissingLeaseIsExpired,
+        Self::RenewalSkipsState,
+        Self::NewHistoryGrantsAtOnce,
+        Self::LostAnswerMeansNotApplied,
+    ];
 }
 
 #[cfg(not(feature = "zoo"))]

@@ -46,7 +46,7 @@
 //! | [`Error`], [`ErrorKind`], [`Effect`] | what went wrong, and whether it changed anything |
 //! | [`memory`] | the store in the memory of one process |
 //! | [`setting`] | how settings are read that people write |
-//! | [`backend`], [`spi`], [`runtime`], [`StoreUrl`] | for authors of backends |
+//! | [`cas`], [`backend`], [`spi`], [`runtime`], [`StoreUrl`] | for authors of backends |
 //!
 //! # Features
 //!
@@ -60,6 +60,7 @@
 
 // `docs/architecture.md` draws the layers of these modules. A module imports only lower layers.
 pub mod backend;
+pub mod cas;
 mod codec;
 mod contain;
 mod coordinator;

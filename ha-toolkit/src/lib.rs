@@ -49,6 +49,8 @@
 //! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`,
 //!   `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or later, or Valkey.
 //! * `postgres`: `postgres://user@h1,h2/database`, PostgreSQL 15 or later.
+//! * `kubernetes`: `kubernetes://`, the API server of the pod or of a kubeconfig. It is for programs
+//!   that use `kube` 4 and choose a version of `k8s-openapi`. All others use `kubernetes-standalone`.
 //! * `etcd-lite`, `zk-lite`, `redis-lite`, `postgres-lite`: the same stores without `aws-lc-rs`, and so
 //!   without TLS. `tls-ring` adds TLS with `ring`, and `tls-own-provider` with the default provider
 //!   that the service installs in `rustls`.
@@ -80,7 +82,7 @@ pub use ha_core::{
     LossReason, Token,
 };
 pub use ha_core::{
-    backend, election, group, inspect, job, lock, memory, partition, probe, rate, runtime, setting, spi,
+    backend, cas, election, group, inspect, job, lock, memory, partition, probe, rate, runtime, setting, spi,
     steer, store, work_set,
 };
 

@@ -11,11 +11,12 @@
 
 // A call enters at `session`, takes the lock of the `store`, and acts on one `namespace`. A
 // namespace keeps each collection in a `table`, its sessions in `expiry` and its watchers in
-// `watch`.
+// `watch`. `contents` has the rules of reads and transactions.
 //
 // Those files call a few hooks of `faults`, which tests use to delay requests and roll the store
 // back. Without the feature `test-util`, the empty hooks of `no_faults` take their place.
 
+mod contents;
 mod expiry;
 #[cfg(feature = "test-util")]
 mod faults;
@@ -35,10 +36,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
+pub(crate) use contents::Contents;
 #[cfg(feature = "test-util")]
 pub use faults::{Copy, Faults, RequestFault, Snapshot, Stats};
 #[cfg(not(feature = "test-util"))]
 use no_faults as faults;
+pub(crate) use table::Tables;
 
 use crate::error::{Error, ErrorKind};
 use crate::memory::session::MemorySession;

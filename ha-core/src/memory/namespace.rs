@@ -1,19 +1,19 @@
-//! One namespace: its entries, and how a transaction checks and changes them.
+//! One namespace: its entries, and how a transaction changes them.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
+use crate::memory::contents::Contents;
 use crate::memory::expiry::Sessions;
 use crate::memory::faults::Journal;
 use crate::memory::store::Wakes;
-use crate::memory::table::{Table, Tables};
+use crate::memory::table::Tables;
 use crate::memory::watch::{Watcher, WatcherId};
 use crate::runtime::Instant;
 use crate::spi::{
-    Change, Collection, CollectionNames, CollectionPage, Committed, Conflict, Entry, Guard, Key, Lineage,
-    Listing, Name, Operation, Outcome, Page, Reads, Revision, SessionId, Stamp, Take, Txn,
+    Change, Committed, Conflict, Entry, Key, Lineage, Operation, Outcome, Revision, SessionId, Stamp, Txn,
 };
 
 /// The entries, sessions and watchers of one namespace. The methods for sessions are in `expiry`,
@@ -78,22 +78,9 @@ impl Namespace {
         }
     }
 
-    /// The entry at `key`.
-    pub(super) fn entry(&self, key: &Key) -> Option<&Entry> {
-        self.tables.entry(key)
-    }
-
-    /// Reads a page.
-    pub(super) fn list(&self, collection: &Collection, page: &Page) -> Listing {
-        let (entries, more) =
-            self.tables.find(collection).map_or_else(Default::default, |table| table.page(page));
-        Listing::new(entries, more, self.revision(), self.lineage)
-    }
-
-    /// Finds collections.
-    pub(super) fn collections(&self, page: &CollectionPage) -> CollectionNames {
-        let found = self.tables.collections().filter_map(|collection| page.following(collection.segments()));
-        CollectionNames::choose(page, found.cloned(), self.revision(), self.lineage)
+    /// The entries at the present revision.
+    pub(super) fn contents(&self) -> Contents<'_> {
+        Contents { tables: &self.tables, revision: self.revision(), lineage: self.lineage }
     }
 
     /// Commits a valid transaction of a session that is alive.
@@ -103,16 +90,10 @@ impl Namespace {
         mut txn: Txn,
         wakes: &mut Wakes,
     ) -> Result<Outcome, Error> {
-        self.lineage().admit(&txn)?;
-        if let Some(until) = self.hold_until()
-            && txn.is_granting()
-        {
-            return Err(Error::new(ErrorKind::Recovering, "commit")
-                .because("the store may have lost grants and holds back new ones; try again later")
-                .with_until(until));
-        }
-        let taken = txn.choice().map_or_else(Vec::new, |take| take.plan(self));
-        let failed = self.failed_preconditions(&txn, &taken);
+        let contents = self.contents();
+        contents.admit(&txn)?;
+        let taken = txn.choice().map_or_else(Vec::new, |take| take.plan(&contents));
+        let failed = contents.failed_preconditions(&txn, &taken);
         if !failed.is_empty() {
             return Ok(Outcome::Conflict(Conflict::new(failed, self.lineage())));
         }
@@ -123,56 +104,8 @@ impl Namespace {
             Some(_) => self.begin_commit(),
         };
         let stamps = operations.map(|operation| self.apply(operation, revision, session, wakes)).collect();
-        let reads = txn.reads().iter().map(|read| self.list(&read.collection, &read.page));
-        let reads = reads.chain(txn.choice().and_then(|take| self.taken(take, &taken))).collect();
+        let reads = self.contents().read_back(&txn, &taken);
         Ok(Outcome::Committed(Committed::new(revision, stamps, reads, self.lineage()).with_taken(taken)))
-    }
-
-    /// Reads back the items that a take claimed, if it claimed any.
-    fn taken(&self, take: &Take, operations: &[Operation]) -> Option<Listing> {
-        let named = operations.iter().find_map(|operation| match operation {
-            Operation::Create { key, value, .. } if key == take.record() => Some(take.named(value)),
-            _ => None,
-        });
-        let entries = named?.iter().filter_map(|key| self.entry(key).cloned()).collect();
-        Some(Listing::new(entries, false, self.revision(), self.lineage()))
-    }
-
-    fn failed_preconditions<'a>(&'a self, txn: &'a Txn, taken: &'a [Operation]) -> Vec<Key> {
-        let mut failed = Vec::new();
-        let mut last_table: Option<(&Collection, Option<&Table>)> = None;
-        // Cache the last table, because consecutive keys are mostly in the same collection.
-        let mut entry = |key: &'a Key| {
-            let table = match last_table {
-                Some((collection, table)) if collection == key.collection() => table,
-                _ => self.tables.find(key.collection()),
-            };
-            last_table = Some((key.collection(), table));
-            table?.entry(key.name())
-        };
-        let mut check = |satisfied: bool, key: &Key| {
-            if !satisfied && !failed.contains(key) {
-                failed.push(key.clone());
-            }
-        };
-        for guard in txn.guards() {
-            match guard {
-                Guard::Absent(key) => check(entry(key).is_none(), key),
-                Guard::Present(key) => check(entry(key).is_some(), key),
-                Guard::Unchanged(stamp) => check(is_unchanged(entry(stamp.key()), stamp), stamp.key()),
-                Guard::Held(stamp) => check(is_held(entry(stamp.key()), stamp), stamp.key()),
-            }
-        }
-        for operation in txn.operations().iter().chain(taken) {
-            match operation {
-                Operation::Create { key, .. } => check(entry(key).is_none(), key),
-                Operation::Update { stamp, .. } => {
-                    check(is_unchanged(entry(stamp.key()), stamp), stamp.key())
-                }
-                Operation::Delete { stamp } => check(is_held(entry(stamp.key()), stamp), stamp.key()),
-            }
-        }
-        failed
     }
 
     fn apply(
@@ -246,23 +179,4 @@ impl Namespace {
             }
         }
     }
-}
-
-impl Reads for Namespace {
-    fn entry(&self, collection: &Collection, name: &Name) -> Option<&Entry> {
-        self.tables.find(collection)?.entry(name)
-    }
-
-    fn page(&self, collection: &Collection, page: &Page) -> Listing {
-        self.list(collection, page)
-    }
-}
-
-/// Whether the entry is the incarnation of `stamp`.
-pub(super) fn is_held(entry: Option<&Entry>, stamp: &Stamp) -> bool {
-    entry.is_some_and(|entry| entry.created() == stamp.created())
-}
-
-fn is_unchanged(entry: Option<&Entry>, stamp: &Stamp) -> bool {
-    is_held(entry, stamp) && entry.is_some_and(|entry| entry.stamp().modified() == stamp.modified())
 }

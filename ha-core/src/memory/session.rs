@@ -161,11 +161,11 @@ impl SessionInner {
     }
 
     pub(super) fn list(&self, collection: &Collection, page: &Page) -> Result<Listing, Error> {
-        self.alive(Request::List, |namespace, _| Ok(namespace.list(collection, page)))
+        self.alive(Request::List, |namespace, _| Ok(namespace.contents().list(collection, page)))
     }
 
     pub(super) fn collections(&self, page: &CollectionPage) -> Result<CollectionNames, Error> {
-        self.alive(Request::List, |namespace, _| Ok(namespace.collections(page)))
+        self.alive(Request::List, |namespace, _| Ok(namespace.contents().collections(page)))
     }
 
     /// The sessions of a store share the clock of their runtimes.

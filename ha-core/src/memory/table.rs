@@ -18,8 +18,8 @@ use crate::spi::{Collection, Entry, Key, Name, Order, Page, Revision, WatchTarge
 const UNUSED_MAX: usize = 256;
 
 /// The tables of a namespace.
-#[derive(Debug, Default)]
-pub(super) struct Tables {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tables {
     by_collection: HashMap<Collection, Table>,
     unused: usize,
 }
@@ -31,7 +31,7 @@ impl Tables {
     }
 
     /// The entry at `key`.
-    pub(super) fn entry(&self, key: &Key) -> Option<&Entry> {
+    pub(crate) fn entry(&self, key: &Key) -> Option<&Entry> {
         self.find(key.collection())?.entry(key.name())
     }
 
@@ -41,8 +41,14 @@ impl Tables {
         filled.map(|(collection, _)| collection)
     }
 
+    /// All entries, by collection and then by name.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = &Entry> {
+        let tables: BTreeMap<&Collection, &Table> = self.by_collection.iter().collect();
+        tables.into_values().flat_map(Table::entries)
+    }
+
     /// Inserts or replaces `entry`.
-    pub(super) fn insert(&mut self, entry: Entry) {
+    pub(crate) fn insert(&mut self, entry: Entry) {
         match self.by_collection.get_mut(entry.key().collection()) {
             Some(table) if !table.is_unused() => table.insert(entry),
             _ => self.reuse(&entry.key().collection().clone()).insert(entry),
@@ -50,14 +56,14 @@ impl Tables {
     }
 
     /// Replaces the value of an existing entry.
-    pub(super) fn update(&mut self, key: &Key, modified: Revision, value: Bytes) -> Option<Updated> {
+    pub(crate) fn update(&mut self, key: &Key, modified: Revision, value: Bytes) -> Option<Updated> {
         let table = self.by_collection.get_mut(key.collection())?;
         let before = table.entries.get_mut(key.name())?.update(modified, value);
         Some(Updated { before, is_watched: table.is_watched() })
     }
 
     /// Removes an entry.
-    pub(super) fn remove(&mut self, key: &Key) -> Option<Entry> {
+    pub(crate) fn remove(&mut self, key: &Key) -> Option<Entry> {
         let table = self.by_collection.get_mut(key.collection())?;
         let entry = table.remove(key.name())?;
         self.unused += usize::from(table.is_unused());
@@ -115,7 +121,7 @@ impl Tables {
 }
 
 /// The result of an update.
-pub(super) struct Updated {
+pub(crate) struct Updated {
     /// The old value.
     pub(super) before: Bytes,
     /// Whether the collection has any watcher.
@@ -123,7 +129,7 @@ pub(super) struct Updated {
 }
 
 /// One collection.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Table {
     /// A hash map, because a search in a large ordered map costs a dozen cache misses. The boxes
     /// keep the map small enough for the cache, and keep entries that were created together close

@@ -141,15 +141,7 @@ impl Namespace {
     }
 
     fn matching(&self, id: WatcherId) -> Vec<Entry> {
-        match self.watchers.get(&id).map(|watcher| &watcher.target) {
-            Some(WatchTarget::Entry(key) | WatchTarget::Touches(key)) => {
-                self.entry(key).cloned().into_iter().collect()
-            }
-            Some(WatchTarget::Collection(collection)) => {
-                self.tables.find(collection).map_or_else(Vec::new, |table| table.entries().cloned().collect())
-            }
-            None => Vec::new(),
-        }
+        self.watchers.get(&id).map_or_else(Vec::new, |watcher| self.contents().matching(&watcher.target))
     }
 }
 

@@ -28,6 +28,7 @@ pub enum Scope {
 ///
 /// **Failure behaviour** describes what happens when a process or a server fails:
 /// [`validity_per_mille`](Self::validity_per_mille), [`expiry_slack`](Self::expiry_slack),
+/// [`expiry_needs_session`](Self::expiry_needs_session),
 /// [`linearizable_reads`](Self::linearizable_reads),
 /// [`survives_failover`](Self::survives_failover),
 /// [`exclusive_in_failover`](Self::exclusive_in_failover),
@@ -59,6 +60,9 @@ pub struct Capabilities {
     pub validity_per_mille: u32,
     /// How much later than the ttl the backend may end the session of a dead process.
     pub expiry_slack: Duration,
+    /// Whether sessions expire only while another session is open. An observer then sees the entries of
+    /// dead processes until a process with a session has run for one ttl.
+    pub expiry_needs_session: bool,
     /// The most distinct entries that the guards and operations of one transaction may name.
     pub operations_max: usize,
     /// The longest value, in bytes. At least [`Capabilities::VALUE_BYTES`].
@@ -148,6 +152,7 @@ impl Capabilities {
             ttl_step: Duration::from_nanos(1),
             validity_per_mille: 1_000,
             expiry_slack: Duration::from_secs(1),
+            expiry_needs_session: false,
             // A batch of a hundred entries, plus the records that go with it.
             operations_max: 120,
             value_bytes_max: Self::VALUE_BYTES,

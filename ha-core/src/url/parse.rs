@@ -93,6 +93,7 @@ fn usual_name(word: &str) -> Option<&'static str> {
         "zookeeper" => "it is zk://",
         "zookeepers" | "zk+tls" => "it is zks://",
         "sentinel" | "redis-sentinel" => "it is redis+sentinel://",
+        "k8s" | "kube" => "it is kubernetes://",
         "pg" | "pgsql" => "it is postgres://",
         "unix" => "a socket of Redis is redis+unix://",
         "file" | "sqlite" | "sqlite3" => "a file is local://",
@@ -170,6 +171,12 @@ fn split_authority<'a>(rule: &Rule, place: &'a str) -> Result<(&'a str, &'a str)
             return Err("a name does not begin with `/`".into());
         }
         return Ok(("", place));
+    }
+    if rule.has_only_options() {
+        return match place {
+            "" | "//" | "///" => Ok(("", "")),
+            _ => Err("it takes only options; the pod or a kubeconfig names the server".into()),
+        };
     }
     let place = place.strip_prefix("//").ok_or_else(|| format!("`{}:` is followed by `//`", rule.name))?;
     Ok(place.split_at(place.find('/').unwrap_or(place.len())))

@@ -42,6 +42,8 @@ pub enum Scheme {
     /// Any scheme that was [registered](crate::backend::register). Ask the URL for its name, port
     /// and TLS: see [`StoreUrl::scheme_name`](crate::StoreUrl::scheme_name).
     Custom,
+    /// `kubernetes:`, the API server of the pod's cluster or of a kubeconfig.
+    Kubernetes,
 }
 
 /// How many hosts a scheme accepts.
@@ -99,8 +101,14 @@ pub(super) struct Rule {
     pub(super) is_tls: bool,
 }
 
+impl Rule {
+    pub(super) fn has_only_options(&self) -> bool {
+        self.authority == Authority::Empty && self.path == PathKind::Nothing
+    }
+}
+
 impl Scheme {
-    pub(super) const ALL: [Self; 14] = [
+    pub(super) const ALL: [Self; 15] = [
         Self::Memory,
         Self::Local,
         Self::Etcd,
@@ -115,6 +123,7 @@ impl Scheme {
         Self::RedissCluster,
         Self::RedisUnix,
         Self::Postgres,
+        Self::Kubernetes,
     ];
 
     /// The scheme as it is written, without the colon.
@@ -164,6 +173,7 @@ impl Scheme {
             Self::RedissCluster => const { &tls(rule("rediss+cluster", Some(6379), Many, UserOrPassword, Nothing, "rediss+cluster://redis1:6379,redis2:6379")) },
             Self::RedisUnix => const { &rule("redis+unix", None, Empty, UserOrPassword, Socket, "redis+unix:///run/redis/redis.sock") },
             Self::Postgres => const { &rule("postgres", Some(5432), Libpq, UserOrPassword, Any, "postgres://user:password@db1:5432,db2/database") },
+            Self::Kubernetes => const { &rule("kubernetes", None, Empty, Never, Nothing, "kubernetes://?namespace=apps") },
             Self::Custom => const { &rule("custom", None, Many, UserOrPassword, Any, "custom://10.0.0.1") },
         }
     }
@@ -223,7 +233,8 @@ impl CustomScheme {
         if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(fits) {
             return refuse("a scheme begins with a-z, and goes on with a-z, 0-9, `+`, `-` and `.`");
         }
-        if Scheme::ALL.iter().any(|scheme| scheme.as_str() == unaliased(name)) {
+        // Released programs may register a backend of their own for Kubernetes.
+        if Scheme::ALL.iter().any(|it| *it != Scheme::Kubernetes && it.as_str() == unaliased(name)) {
             return refuse("it is built in; choose another name");
         }
         let mut rules = lock(&RULES);
@@ -243,6 +254,9 @@ pub(super) fn unaliased(word: &str) -> &str {
 /// Every scheme that the parser knows, the built-in ones first.
 pub(super) fn all_schemes() -> Vec<(Scheme, &'static Rule)> {
     let mut all = Vec::from(Scheme::ALL.map(|scheme| (scheme, scheme.rule())));
-    all.extend(lock(&RULES).iter().map(|rule| (Scheme::Custom, *rule)));
+    for rule in lock(&RULES).iter() {
+        all.retain(|(_, built_in)| built_in.name != rule.name);
+        all.push((Scheme::Custom, *rule));
+    }
     all
 }

@@ -75,6 +75,7 @@ const BAD_PATHS: &[(&str, &str)] = &[
     ("redis+sentinel://h", "name of the master is missing"),
     ("redis+sentinel://h/", "name of the master is missing"),
     ("redis+sentinel://h/a/b", "name of a master consists"),
+    ("kubernetes://apps", "it takes only options"),
     ("redis+cluster://h/0", "only options may follow the hosts"),
     ("redis+unix://run/redis.sock", "three slashes"),
     ("redis+unix:///run/", "absolute path"),

@@ -79,7 +79,7 @@ pub enum Defect {
 impl Defect {
     /// All defects.
     pub fn all() -> impl Iterator<Item = Self> {
-        let core = Bug::ALL.iter().copied().map(Self::Core);
+        let core = Bug::ALL.iter().copied().filter(|bug| !Bug::OF_CAS.contains(bug)).map(Self::Core);
         let store = StoreBug::ALL.iter().copied().map(Self::Store);
         core.chain(store).chain([Self::ClockStopsInSuspend])
     }

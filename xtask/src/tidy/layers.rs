@@ -14,7 +14,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("ground", "sync contain log defects visible time lineage error setting token names note json codec"),
     ("ground", "gate url tls runtime"),
     ("contract", "spi fence view"),
-    ("backend", "backend memory"),
+    ("backend", "backend memory cas"),
     ("session", "metrics session"),
     ("engine", "engine report"),
     ("recipes", "store lock election group partition slots rate work_set job"),

@@ -23,10 +23,11 @@ pub use stats::Stats;
 pub(super) use watches::{Disturbance, watch};
 
 use crate::memory::MemoryBackend;
+use crate::memory::contents::is_held;
 use crate::memory::expiry::{Row, Sessions};
 use crate::memory::faults::requests::{Cut, Node, Phases};
 use crate::memory::faults::stats::Counters;
-use crate::memory::namespace::{Namespace, is_held};
+use crate::memory::namespace::Namespace;
 use crate::memory::store::{State, Store, Wakes};
 use crate::runtime::{Instant, Runtime};
 use crate::spi::{Change, Collection, Entry, Key, Listing, Page, Revision, SessionId, Stamp};
@@ -299,7 +300,7 @@ impl State {
 impl Namespace {
     /// Deletes the entry at `key`, in a commit without a session.
     fn delete(&mut self, key: &Key, wakes: &mut Wakes) -> bool {
-        if self.entry(key).is_none() {
+        if self.tables.entry(key).is_none() {
             return false;
         }
         self.begin_commit();
@@ -308,7 +309,7 @@ impl Namespace {
 
     /// Deletes those of `stamps` that still exist, in one commit without a session.
     fn delete_incarnations(&mut self, stamps: &[Stamp], wakes: &mut Wakes) {
-        let is_live = |stamp: &&Stamp| is_held(self.entry(stamp.key()), stamp);
+        let is_live = |stamp: &&Stamp| is_held(self.tables.entry(stamp.key()), stamp);
         let live: Vec<&Stamp> = stamps.iter().filter(is_live).collect();
         if !live.is_empty() {
             self.begin_commit();

@@ -1,0 +1,100 @@
+//! The limits that protect the store: the bytes written per second, and the size of the state.
+//!
+//! The write rate is a leaky bucket that all nodes share. Its level, the *debt*, is stored in the
+//! state. A writer adds the size of its write, and subtracts what the rate has paid off since it first
+//! saw the state that it replaces. That needs no common clock, and a new process gets no fresh burst.
+
+use std::time::Duration;
+
+use super::CasSettings;
+use super::format::overhead;
+use super::replica::Snapshot;
+use crate::error::{Error, ErrorKind};
+use crate::memory::Tables;
+use crate::runtime::Instant;
+use crate::spi::{Operation, Txn};
+
+/// What a store keeps with each version beside its content.
+const METADATA_BYTES: usize = 1_024;
+
+/// An update that grows the state by no more than this is bookkeeping, such as a release notice.
+const BOOKKEEPING_BYTES: usize = 1_024;
+
+impl CasSettings {
+    /// The debt after `bytes` have replaced `base`.
+    pub(super) fn debt_after(&self, base: &Snapshot, bytes: usize, now: Instant) -> u64 {
+        self.debt(base, now) + (bytes + METADATA_BYTES) as u64
+    }
+
+    /// How long a write has to wait for the budget.
+    pub(super) fn wait(&self, base: &Snapshot, now: Instant) -> Duration {
+        self.time_for(self.debt(base, now).saturating_sub(self.write_burst))
+    }
+
+    /// The time in which the rate pays for `bytes`.
+    pub(super) fn time_for(&self, bytes: u64) -> Duration {
+        Duration::from_micros(bytes.saturating_mul(1_000_000) / self.write_rate.max(1))
+    }
+
+    fn debt(&self, base: &Snapshot, now: Instant) -> u64 {
+        let paid = now.saturating_since(base.seen_at).as_micros() * u128::from(self.write_rate) / 1_000_000;
+        base.state.debt.saturating_sub(paid.try_into().unwrap_or(u64::MAX))
+    }
+
+    pub(super) fn over_budget(&self, operation: &'static str, bytes: usize) -> Error {
+        Error::new(ErrorKind::Unavailable, operation).because(format_args!(
+            "the namespace has used up its write budget of {} KiB per second, and each commit rewrites its \
+             {} KiB; commit less often, or store less",
+            self.write_rate >> 10,
+            bytes >> 10,
+        ))
+    }
+
+    /// Refuses a transaction that would grow a state of `bytes` by `growth` beyond its limit.
+    ///
+    /// Additions have a lower limit than grants and releases. So a queue that has filled the state can
+    /// still be worked off, and stops no election.
+    pub(super) fn admit_growth(&self, txn: &Txn, bytes: usize, growth: usize) -> Result<(), Error> {
+        let has = |is_wanted: fn(&Operation) -> bool| txn.operations().iter().any(is_wanted);
+        let is_addition = !txn.is_granting()
+            && !has(|operation| matches!(operation, Operation::Delete { .. }))
+            && (growth > BOOKKEEPING_BYTES || has(|operation| matches!(operation, Operation::Create { .. })));
+        let limit = if is_addition { self.bytes_max / 4 * 3 } else { self.bytes_max / 16 * 15 };
+        if growth == 0 || bytes + growth <= limit {
+            Ok(())
+        } else {
+            Err(self.full("commit", bytes + growth, limit))
+        }
+    }
+
+    /// Refuses a new session only beyond all other limits, so that an operator can still delete entries.
+    pub(super) fn admit_session(&self, operation: &'static str, bytes: usize) -> Result<(), Error> {
+        let limit = self.bytes_max / 64 * 63;
+        if bytes <= limit { Ok(()) } else { Err(self.full(operation, bytes, limit)) }
+    }
+
+    fn full(&self, operation: &'static str, bytes: usize, limit: usize) -> Error {
+        Error::new(ErrorKind::TooLarge, operation).because(format_args!(
+            "the namespace would have {} KiB, and its limit on {} is {} KiB; delete finished items and stored \
+             values, or use a store that is made for queues",
+            bytes.div_ceil(1_024),
+            self.backend,
+            limit >> 10,
+        ))
+    }
+}
+
+/// By how many bytes `operations` grow the state, at most.
+pub(super) fn growth(tables: &Tables, operations: &[&Operation]) -> usize {
+    let (mut added, mut removed) = (0, 0);
+    for operation in operations {
+        let stored = tables.entry(operation.key()).map_or(0, |entry| entry.value().len());
+        let (more, less) = match operation {
+            Operation::Create { key, value, .. } => (overhead(key) + value.len(), 0),
+            Operation::Update { value, .. } => (value.len(), stored),
+            Operation::Delete { stamp } => (0, stored + stamp.key().name().as_str().len()),
+        };
+        (added, removed) = (added + more, removed + less);
+    }
+    added.saturating_sub(removed)
+}

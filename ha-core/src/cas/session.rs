@@ -1,0 +1,227 @@
+//! A session: opening it, the calls of the contract, and closing it.
+
+use std::future::Future;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio_util::sync::CancellationToken;
+
+use super::client::Client;
+use super::expiry::{Expiry, delete_lease};
+use super::format::millis;
+use super::lease::Lease;
+use super::replica::Replica;
+use super::state::{Row, State};
+use super::writer::Queue;
+use super::{CasBackend, watch};
+use crate::backend::{CheckedSession, EndReason, Retry, SessionContext, SessionProtocol};
+use crate::error::{Error, ErrorKind};
+use crate::runtime::{Backoff, within};
+use crate::spi::{
+    Capabilities, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
+    SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+};
+
+const OPEN: &str = "open a session";
+const END: &str = "end the session";
+
+#[derive(Debug)]
+struct CasSession {
+    replica: Arc<Replica>,
+    capabilities: Capabilities,
+    lease: Lease,
+    queue: Queue,
+    /// Whether the caller has got the session. If not, nothing else would delete its lease soon.
+    is_open: AtomicBool,
+    dropped: CancellationToken,
+}
+
+pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Result<Arc<dyn Session>, Error> {
+    let (runtime, settings) = (&request.runtime, backend.settings.clone());
+    let id =
+        SessionId::parse(&format!("{:016x}{:08x}", runtime.random(), runtime.wall_clock().subsec_nanos()))?;
+    let ttl = request.ttl.map(|ttl| Duration::from_millis(millis(ttl)));
+    let context = SessionContext::new(id, ttl, Arc::clone(runtime)).with_attempt_timeout(settings.timeout);
+    let objects = backend.store.connect(request).await?;
+    let client = Client { objects, runtime: Arc::clone(runtime), timeout: settings.timeout };
+    let history = backend.histories.of(&request.namespace);
+    let first = retried(&context, request, || history.open(&client, &settings, ttl)).await?;
+
+    let replica = Arc::new(Replica::new(context, client, settings, history, first));
+    let (expiry, dropped) = (Arc::new(Expiry::default()), CancellationToken::new());
+    let session = Arc::new(CasSession {
+        capabilities: backend.capabilities.clone(),
+        lease: Lease::new(&replica, &request.node),
+        queue: Queue::start(&replica, &expiry, dropped.clone()),
+        is_open: AtomicBool::new(false),
+        dropped,
+        replica,
+    });
+    let checked = CheckedSession::new(Arc::clone(&session));
+    session.spawn("follow-state", |replica| async move { replica.follow().await });
+    if let Some(ttl) = ttl {
+        if let Err(error) = session.join(request, ttl).await {
+            // The runtime may stop before `dropped` has deleted it.
+            drop(session.replica.client.delete_lease(session.context().id()).await);
+            return Err(error);
+        }
+        session.spawn("expire-sessions", |replica| async move {
+            tokio::join!(biased; expiry.follow(&replica), expiry.run(&replica));
+        });
+    }
+    session.is_open.store(true, Ordering::Release);
+    Ok(Arc::new(checked))
+}
+
+/// Repeats a step of the opening while the store is unavailable.
+async fn retried<T, F: Future<Output = Result<T, Error>>>(
+    context: &SessionContext,
+    request: &SessionRequest,
+    step: impl Fn() -> F,
+) -> Result<T, Error> {
+    let mut retry = Retry::new(context, OPEN);
+    loop {
+        match step().await {
+            Ok(done) => return Ok(done),
+            Err(error) => {
+                let error = of_opening(&error);
+                request.attempt_failed(error.duplicate());
+                retry.if_unavailable(error).await?;
+            }
+        }
+    }
+}
+
+/// Names the opening as the operation that failed, and keeps the request in the reason.
+fn of_opening(error: &Error) -> Error {
+    let error = error.duplicate();
+    if error.operation() == OPEN {
+        return error;
+    }
+    let request = format!("{} {}", error.operation(), error.subject());
+    Error::new(error.kind(), OPEN).because(format_args!("cannot {}: {}", request.trim_end(), error.reason()))
+}
+
+impl CasSession {
+    /// Creates the lease, and then adds the session to the state. In that order, a session without a
+    /// lease has lost it for good.
+    async fn join(&self, request: &SessionRequest, ttl: Duration) -> Result<(), Error> {
+        let Replica { context, client, settings, .. } = &*self.replica;
+        let latest = self.replica.latest();
+        settings.admit_session(OPEN, latest.bytes)?;
+        // Processes that restart in a loop keep to the write rate too.
+        client.sleep(settings.wait(&latest, context.now())).await;
+        let add = |state: &mut State| {
+            let is_new = state.writes_of(context.id()).is_none();
+            is_new && state.sessions.insert(context.id().clone(), Row { ttl, writes: 0 }).is_none()
+        };
+        let joined = async {
+            retried(context, request, || self.lease.write(&self.replica)).await?;
+            retried(context, request, || self.replica.edit(OPEN, add)).await?;
+            let is_member = self.replica.latest().state.sessions.contains_key(context.id());
+            if is_member { context.end().check(OPEN) } else { Err(EndReason::Lost.error(OPEN)) }
+        };
+        // Another attempt gets another id, and can succeed.
+        joined.await.map_err(|error| match error.kind() {
+            ErrorKind::SessionLost => Error::new(ErrorKind::Unavailable, OPEN).because(error.reason()),
+            _ => error,
+        })
+    }
+
+    /// Runs a task until the session ends or is dropped.
+    fn spawn<F: Future<Output = ()> + Send + 'static>(
+        &self,
+        name: &'static str,
+        task: impl FnOnce(Arc<Replica>) -> F,
+    ) {
+        let (replica, dropped) = (Arc::clone(&self.replica), self.dropped.clone());
+        let task = task(Arc::clone(&replica));
+        self.replica.context.spawn(name, async move {
+            tokio::select! {
+                biased;
+                () = dropped.cancelled() => {}
+                () = replica.context.end().begun() => {}
+                () = task => {}
+            }
+        });
+    }
+}
+
+/// Removes this session from the state, and deletes its lease.
+async fn leave(replica: &Replica) {
+    let (context, mut backoff) = (&replica.context, Backoff::urgent());
+    while !replica.is_over() && replica.edit(END, |state| state.end_session(context.id())).await.is_err() {
+        backoff.wait(&**context.runtime()).await;
+    }
+    // A lease that stays is deleted by another session.
+    drop(replica.client.delete_lease(context.id()).await);
+}
+
+impl SessionProtocol for CasSession {
+    fn context(&self) -> &SessionContext {
+        &self.replica.context
+    }
+
+    fn capabilities(&self) -> &Capabilities {
+        &self.capabilities
+    }
+
+    async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
+        self.lease.renew(&self.replica).await
+    }
+
+    async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
+        self.queue.commit(txn).await
+    }
+
+    async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
+        let latest =
+            if page.is_relaxed() { self.replica.latest() } else { self.replica.fresh("list").await? };
+        Ok(latest.state.contents(self.replica.lineage()).list(collection, &page))
+    }
+
+    async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
+        let latest = self.replica.fresh("list collections").await?;
+        Ok(latest.state.contents(self.replica.lineage()).collections(&page))
+    }
+
+    fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
+        watch::open(&self.replica, target)
+    }
+
+    async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
+        let own = self.context().id();
+        let end = |state: &mut State| state.sessions.contains_key(own) && state.end_session(other);
+        let mut retry = Retry::new(self.context(), END);
+        while let Err(error) = self.replica.edit(END, end).await {
+            retry.if_unavailable(error).await?;
+        }
+        if self.replica.latest().state.sessions.contains_key(other) {
+            return self.check(END);
+        }
+        delete_lease(&self.replica, other.clone());
+        if other == own { Ok(()) } else { self.check(END) }
+    }
+
+    async fn close(self: &Arc<Self>) -> Result<(), Error> {
+        self.replica.begin_end(EndReason::Closed);
+        let Some(ttl) = self.context().ttl() else { return Ok(()) };
+        let replica = Arc::clone(&self.replica);
+        let limit = ttl.max(replica.settings.timeout * 3);
+        let closing = async move {
+            within(&**replica.context.runtime(), limit, leave(&replica)).await;
+            replica.is_over()
+        };
+        self.context().close_with(closing).await
+    }
+
+    fn dropped(self: &Arc<Self>) {
+        self.dropped.cancel();
+        // Nothing follows the store any more, so the watches would be silently stale.
+        self.replica.with_view(|view, _| view.watchers.end(None));
+        if self.context().ttl().is_some() && !self.is_open.load(Ordering::Acquire) {
+            delete_lease(&self.replica, self.context().id().clone());
+        }
+    }
+}

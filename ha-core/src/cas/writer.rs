@@ -1,0 +1,333 @@
+//! Commits the transactions of a session, in batches, with one swap under way.
+//!
+//! Each batch raises the number of writes in the row of its session. After any answer but success the
+//! writer reads the state:
+//!
+//! * If the version is unchanged, a copy may still arrive. It sends the same swap again, and the store
+//!   applies at most one of them.
+//! * Otherwise no copy can be applied any more, and the number tells whether one was.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::{mpsc, oneshot};
+use tokio_util::sync::CancellationToken;
+
+use super::budget::growth;
+use super::expiry::Expiry;
+use super::replica::{Replica, Snapshot, contended};
+use super::state::State;
+use crate::backend::EndReason;
+use crate::defects::{Bug, planted};
+use crate::error::{Effect, Error, ErrorKind};
+use crate::runtime::{Backoff, Instant, within};
+use crate::spi::{Committed, Conflict, Lineage, Operation, Outcome, Txn};
+
+const COMMIT: &str = "commit";
+
+/// The most transactions in one swap. Each lost race computes all of them again.
+const BATCH_MAX: usize = 256;
+
+/// After so many writes in a row the writer pauses. It knows each new version first, so no other node
+/// could win a race against it.
+const STREAK_MAX: u32 = 8;
+
+type Answer = Result<Outcome, Error>;
+
+/// The end of the queue at which transactions are submitted.
+#[derive(Clone, Debug)]
+pub(super) struct Queue {
+    replica: Arc<Replica>,
+    jobs: mpsc::UnboundedSender<Job>,
+}
+
+#[derive(Debug)]
+struct Job {
+    txn: Txn,
+    deadline: Instant,
+    reply: oneshot::Sender<Answer>,
+}
+
+impl Queue {
+    /// Starts the writer. It ends with the last clone of the queue, and stops resolving a lost answer
+    /// once the session is `dropped`.
+    pub(super) fn start(replica: &Arc<Replica>, expiry: &Arc<Expiry>, dropped: CancellationToken) -> Self {
+        let (jobs, queue) = mpsc::unbounded_channel();
+        let (shared, expiry) = (Arc::clone(replica), Arc::clone(expiry));
+        let writer = Writer { replica: shared, expiry, dropped, jobs: Vec::new(), losses: 0, streak: 0 };
+        replica.context.spawn("cas-writer", writer.run(queue));
+        Self { replica: Arc::clone(replica), jobs }
+    }
+
+    /// See [`Session::commit`](crate::spi::Session::commit).
+    pub(super) async fn commit(&self, txn: Txn) -> Answer {
+        let is_owned = |operation: &Operation| matches!(operation, Operation::Create { owned: true, .. });
+        let creates_owned = txn.operations().iter().map(is_owned).collect();
+        let mut pending = Pending { queue: self, creates_owned, answer: Some(self.submit(txn)) };
+        let answer = match &mut pending.answer {
+            Some(answer) => answer.await.ok(),
+            None => None,
+        };
+        pending.answer = None;
+        // The writer only vanishes with its runtime.
+        answer.unwrap_or_else(|| Err(EndReason::Closed.error(COMMIT).with_effect(Effect::Unknown)))
+    }
+
+    fn submit(&self, txn: Txn) -> oneshot::Receiver<Answer> {
+        let (reply, answer) = oneshot::channel();
+        // Without a writer the job is dropped, which the receiver reports.
+        drop(self.jobs.send(Job { txn, deadline: self.replica.context.give_up_at(), reply }));
+        answer
+    }
+
+    /// Deletes the session-owned entries of a commit whose caller has left.
+    async fn undo(self, answer: oneshot::Receiver<Answer>, creates_owned: Vec<bool>) {
+        let Ok(Ok(Outcome::Committed(committed))) = answer.await else { return };
+        let created =
+            committed.stamps.into_iter().zip(creates_owned).filter_map(|(it, owned)| it.filter(|_| owned));
+        for stamp in created {
+            let delete = || async {
+                self.submit(Txn::new().delete(stamp.clone())).await.map_or(Ok(()), |it| it.map(drop))
+            };
+            // The end of the session deletes the entry too.
+            self.replica.context.persist("undo a dropped commit", delete).await.ok();
+        }
+    }
+}
+
+/// A commit whose caller has not got the answer yet.
+struct Pending<'a> {
+    queue: &'a Queue,
+    creates_owned: Vec<bool>,
+    answer: Option<oneshot::Receiver<Answer>>,
+}
+
+impl Drop for Pending<'_> {
+    fn drop(&mut self) {
+        if let Some(answer) = self.answer.take() {
+            let undo = self.queue.clone().undo(answer, std::mem::take(&mut self.creates_owned));
+            self.queue.replica.context.spawn("dropped-commit", undo);
+        }
+    }
+}
+
+struct Writer {
+    replica: Arc<Replica>,
+    expiry: Arc<Expiry>,
+    dropped: CancellationToken,
+    /// The batch. Between two rounds no copy of it is under way.
+    jobs: Vec<Job>,
+    /// How many races it has lost in a row.
+    losses: u32,
+    /// How many races it has won in a row, each just after the one before.
+    streak: u32,
+}
+
+/// The result of a batch on one state.
+struct Plan {
+    base: Arc<Snapshot>,
+    next: State,
+    /// The size of `next`, at most.
+    bytes: usize,
+    answers: Vec<Answer>,
+}
+
+/// What became of a swap.
+enum Fate {
+    Applied,
+    /// Another write was first.
+    Superseded,
+    /// The store refused the only copy.
+    Refused(Error),
+    /// The session has ended, and the store no longer knows.
+    Unknown,
+}
+
+impl Writer {
+    async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
+        while !self.jobs.is_empty() || queue.recv_many(&mut self.jobs, BATCH_MAX).await > 0 {
+            let room = BATCH_MAX - self.jobs.len();
+            self.jobs.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(room));
+            if let Err(error) = self.round().await {
+                self.fail(|_| Some(error.duplicate()));
+            }
+        }
+    }
+
+    /// Tries the batch once. Jobs that get no answer stay for the next round.
+    async fn round(&mut self) -> Result<(), Error> {
+        let replica = Arc::clone(&self.replica);
+        let mut plan = self.plan(replica.latest())?;
+        if plan.writes_nothing() {
+            // No swap would confirm that the replica was up to date.
+            plan = self.plan(replica.fresh(COMMIT).await?)?;
+            if plan.writes_nothing() {
+                self.answer(plan.answers);
+                return Ok(());
+            }
+        }
+        if !self.wait_for_budget(&plan).await {
+            return Ok(());
+        }
+        let sent = replica.context.now();
+        plan.next.debt = replica.settings.debt_after(&plan.base, plan.bytes, sent);
+        let fate = self.send(&plan.base, &mut plan.next).await;
+        let round_trip = replica.context.now().saturating_since(sent);
+        match fate {
+            Fate::Applied => {
+                self.answer(plan.answers);
+                let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
+                self.streak = if is_back_to_back && self.losses == 0 { self.streak + 1 } else { 0 };
+                self.losses = 0;
+                if self.streak == STREAK_MAX {
+                    self.streak = 0;
+                    replica.client.sleep((round_trip * 3).min(Duration::from_millis(250))).await;
+                }
+            }
+            Fate::Superseded => {
+                replica.context.end().check(COMMIT)?;
+                self.fail_overdue(|| contended(COMMIT));
+                replica.back_off(self.losses, round_trip).await;
+                self.losses += 1;
+            }
+            Fate::Refused(error) => return Err(error),
+            Fate::Unknown => self.fail(|job| {
+                let effect = if job.txn.writes_persistent() { Effect::Unknown } else { Effect::NotApplied };
+                Some(EndReason::Lost.error(COMMIT).with_effect(effect))
+            }),
+        }
+        Ok(())
+    }
+
+    fn plan(&self, base: Arc<Snapshot>) -> Result<Plan, Error> {
+        // `base` may be the state in which the session has ended.
+        self.replica.context.end().check(COMMIT)?;
+        let lineage = self.replica.lineage();
+        let mut plan = Plan { next: base.state.clone(), bytes: base.bytes, base, answers: Vec::new() };
+        // A busy writer would otherwise win every race against the node that ends these sessions.
+        let expired = self.expiry.expired();
+        if expired.contains(self.replica.context.id()) {
+            self.replica.begin_end(EndReason::Lost);
+            return Err(EndReason::Lost.error(COMMIT));
+        }
+        expired.iter().for_each(|session| _ = plan.next.end_session(session));
+        for job in &self.jobs {
+            let answer = plan.commit(&self.replica, &job.txn, lineage);
+            plan.answers.push(answer);
+        }
+        Ok(plan)
+    }
+
+    /// Returns whether the plan may be sent. If not, it has waited for a while, and the plan is stale.
+    async fn wait_for_budget(&mut self, plan: &Plan) -> bool {
+        let replica = Arc::clone(&self.replica);
+        let changed = replica.changed();
+        let wait = replica.settings.wait(&plan.base, replica.context.now());
+        if wait.is_zero() {
+            return true;
+        }
+        if Arc::ptr_eq(&replica.latest(), &plan.base) {
+            // The first of the waiting nodes writes, and the others see that before they try.
+            let wait = wait + replica.client.jitter(replica.settings.time_for(plan.bytes as u64));
+            within(&**replica.context.runtime(), wait.min(replica.settings.timeout), changed).await;
+        }
+        if !replica.settings.wait(&replica.latest(), replica.context.now()).is_zero() {
+            self.fail_overdue(|| replica.settings.over_budget(COMMIT, plan.bytes));
+        }
+        false
+    }
+
+    /// Swaps `next` in, and returns only when no copy of that request can be applied any more.
+    async fn send(&self, base: &Snapshot, next: &mut State) -> Fate {
+        let Replica { context, .. } = &*self.replica;
+        let Some(row) = next.sessions.get_mut(context.id()) else { return Fate::Superseded };
+        row.writes += 1;
+        let number = row.writes;
+        let (mut backoff, mut is_first, mut was_unanswered) = (Backoff::urgent(), true, false);
+        while !self.dropped.is_cancelled() || is_first {
+            match self.replica.swap(base, next).await {
+                Ok(true) => return self.resolved(Fate::Applied, was_unanswered),
+                // A proxy may have sent it twice, and passed on the second answer.
+                Ok(false) => {}
+                Err(error) if is_first && error.kind() != ErrorKind::Unavailable => {
+                    return Fate::Refused(error);
+                }
+                Err(_) => was_unanswered = true,
+            }
+            is_first = false;
+            if self.replica.latest().version == base.version {
+                // After a failure the next copy and its read decide.
+                drop(self.replica.refresh().await);
+            }
+            let (is_over, latest) = (self.replica.is_over(), self.replica.latest());
+            if latest.version != base.version {
+                let fate = match latest.state.writes_of(context.id()) {
+                    Some(_) if planted(Bug::LostAnswerMeansNotApplied) => Fate::Superseded,
+                    Some(writes) if writes == number => Fate::Applied,
+                    Some(_) => Fate::Superseded,
+                    None => return Fate::Unknown,
+                };
+                return self.resolved(fate, was_unanswered);
+            }
+            if is_over {
+                break;
+            }
+            backoff.wait(&**context.runtime()).await;
+        }
+        Fate::Unknown
+    }
+
+    fn resolved(&self, fate: Fate, was_unanswered: bool) -> Fate {
+        if was_unanswered {
+            self.replica.context.note_doubt();
+        }
+        fate
+    }
+
+    fn answer(&mut self, answers: Vec<Answer>) {
+        for (job, answer) in self.jobs.drain(..).zip(answers) {
+            // The receiver is gone only with its runtime.
+            drop(job.reply.send(answer));
+        }
+    }
+
+    fn fail_overdue(&mut self, error: impl Fn() -> Error) {
+        let now = self.replica.context.now();
+        self.fail(|job| (job.deadline <= now).then(&error));
+    }
+
+    /// Answers the jobs for which `error` returns one.
+    fn fail(&mut self, error: impl Fn(&Job) -> Option<Error>) {
+        for job in std::mem::take(&mut self.jobs) {
+            match error(&job) {
+                Some(error) => drop(job.reply.send(Err(error))),
+                None => self.jobs.push(job),
+            }
+        }
+    }
+}
+
+impl Plan {
+    fn writes_nothing(&self) -> bool {
+        self.next.revision == self.base.state.revision
+    }
+
+    /// Applies `txn` by the rules of the memory backend, within the size limits.
+    fn commit(&mut self, replica: &Replica, txn: &Txn, lineage: Lineage) -> Answer {
+        let contents = self.next.contents(lineage);
+        contents.admit(txn)?;
+        let taken = txn.choice().map_or_else(Vec::new, |take| take.plan(&contents));
+        let failed = contents.failed_preconditions(txn, &taken);
+        if !failed.is_empty() {
+            return Ok(Outcome::Conflict(Conflict::new(failed, lineage)));
+        }
+        let operations: Vec<&Operation> = txn.operations().iter().chain(&taken).collect();
+        let growth = growth(&self.next.tables, &operations);
+        replica.settings.admit_growth(txn, self.bytes, growth)?;
+        self.bytes += growth;
+        let stamps = self.next.apply(replica.context.id(), &operations);
+        let contents = self.next.contents(lineage);
+        let reads = contents.read_back(txn, &taken);
+        Ok(Outcome::Committed(Committed::new(contents.revision, stamps, reads, lineage).with_taken(taken)))
+    }
+}
