@@ -42,6 +42,11 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_etcd::EtcdConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_etcd::EtcdBackend::new(config)))
         }
+        #[cfg(feature = "kubernetes")]
+        Scheme::Kubernetes => {
+            let config = ha_backend_kubernetes::KubernetesConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_kubernetes::KubernetesBackend::new(config)))
+        }
         #[cfg(feature = "local")]
         Scheme::Local => {
             let config = ha_backend_local::LocalConfig::from_url(url)?;
@@ -79,6 +84,10 @@ fn missing(scheme: Scheme) -> String {
         Scheme::Etcd | Scheme::Etcds => {
             format!("{scheme}: needs the feature `etcd` of ha-toolkit; build with it")
         }
+        Scheme::Kubernetes => format!(
+            "{scheme}: needs the feature `kubernetes` of hactl or hatk, or `kubernetes-standalone` of \
+             ha-toolkit; build with it"
+        ),
         Scheme::Local => {
             format!("{scheme}: needs the feature `local` of ha-toolkit; build with it")
         }

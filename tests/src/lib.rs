@@ -92,6 +92,7 @@
 //! | to | use |
 //! |---|---|
 //! | run the suite | [`Harness`], [`Store`], [`run`], [`run_short`], [`judge`] |
+//! | test an adapter of `ha_core::cas` | `cas`, with the feature `servers` |
 //! | inject faults | [`Faults`], [`Fault`], [`FaultInjector`] |
 //! | find or write a case | [`cases`], [`Context`], [`verbs`], [`mirror`], [`kinds`], [`batches`] |
 //! | show that a case can fail | [`mutants`]: backends with one defect each |
@@ -106,6 +107,8 @@
 
 // Unit tests compile the crate a second time. They leave out the large modules, which the programs
 // in `tests/` check.
+#[cfg(all(feature = "servers", not(test)))]
+pub mod cas;
 mod case;
 #[cfg_attr(test, path = "runner/sample_cases.rs")]
 pub mod cases;

@@ -50,17 +50,38 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
     if forgets_ttls(&settings) {
         settings.config.ttl = Some(wanted.max(OWN_TTL));
     }
+    let is_verified = check_rights(&settings, &mut findings).await;
     match settings.connect(&Role::passing("hactl")).await {
         Ok(node) => {
             let ttl = wanted.min(node.granted_ttl().unwrap_or(wanted));
             let operator = Operator { settings, node };
             examine(&operator, &options, ttl, &mut findings).await;
-            kept = guarantees(&operator).await;
+            kept = guarantees(&operator, is_verified).await;
             settings::leave(&operator.node).await;
+        }
+        // Those errors name their remedy, and no password or host is in the URL.
+        Err(error) if scheme(&settings) == Some(Scheme::Kubernetes) => {
+            findings.push(("store", Err(error.into())))
         }
         Err(error) => findings.push(("store", Err(advise(error)))),
     }
     report(findings, &kept, as_json)
+}
+
+/// On Kubernetes, adds the findings about the rights. Returns whether its server is verified.
+async fn check_rights(settings: &Settings, findings: &mut Findings) -> Option<bool> {
+    #[cfg(feature = "kubernetes")]
+    if let Some(found) = super::rights::examine(settings).await {
+        findings
+            .extend(super::rights::findings(&found).into_iter().map(|it| ("rights", it.map(Passed::Fine))));
+        return found.is_verified;
+    }
+    _ = (settings, findings);
+    None
+}
+
+fn scheme(settings: &Settings) -> Option<Scheme> {
+    settings.config.url.as_ref().map(ha::StoreUrl::scheme)
 }
 
 fn can_be_set(vip: &Vip) -> Result<Passed> {
@@ -75,8 +96,7 @@ fn can_be_set(vip: &Vip) -> Result<Passed> {
 /// Redis and PostgreSQL remember the longest ttl of any session, and hold back grants for so long
 /// after a restart.
 fn forgets_ttls(settings: &Settings) -> bool {
-    let scheme = settings.config.url.as_ref().map(ha::StoreUrl::scheme);
-    matches!(scheme, Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))
+    matches!(scheme(settings), Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))
 }
 
 /// Prints the findings, and fails as the first check has that failed. A promise fails nothing.
@@ -156,9 +176,10 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
 }
 
 /// Says which promises the store meets.
-async fn guarantees(operator: &Operator) -> Vec<Promise> {
+async fn guarantees(operator: &Operator, is_verified: Option<bool>) -> Vec<Promise> {
     let Ok((_, url)) = operator.settings.config.clone().into_builder() else { return Vec::new() };
-    let servers = promises::ask_servers(&url, operator.node.runtime()).await;
+    let mut servers = promises::ask_servers(&url, operator.node.runtime()).await;
+    servers.is_verified = servers.is_verified.or(is_verified);
     vec![
         promises::one_holder(&url, operator.node.capabilities(), servers),
         promises::verified_server(&url, servers),

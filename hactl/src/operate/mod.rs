@@ -10,6 +10,8 @@ mod postgres_schema;
 mod problems;
 mod promises;
 mod rate;
+#[cfg(feature = "kubernetes")]
+mod rights;
 mod rollout;
 mod status;
 mod steer;

@@ -24,9 +24,10 @@ pub(super) struct Promise {
 pub(super) struct Servers {
     /// Of ZooKeeper.
     can_lose_data: Option<bool>,
-    /// Of PostgreSQL, as are the rest.
+    /// Of PostgreSQL.
     is_replicated: Option<bool>,
-    is_verified: Option<bool>,
+    /// Of PostgreSQL and Kubernetes.
+    pub(super) is_verified: Option<bool>,
 }
 
 pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Servers {
@@ -78,6 +79,9 @@ pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: S
             Some(false),
             "two can hold a lock after the server comes back empty; remove first_use=grant from the URL",
         ),
+        Scheme::Kubernetes => {
+            (Some(true), "one holder, also while an API server fails or the state is deleted")
+        }
         _ => (Some(true), "one holder, also while the primary is replaced or comes back empty"),
     };
     Promise { promise: "one-holder", met, finding }
@@ -109,6 +113,12 @@ pub(super) fn verified_server(url: &StoreUrl, servers: Servers) -> Promise {
         Scheme::Postgres => match servers.is_verified {
             Some(true) => (Some(true), "sslmode=verify-full, or a socket of this machine, proves the server"),
             met => (met, "only sslmode=verify-full proves the server; add it to the URL, with sslrootcert"),
+        },
+        Scheme::Kubernetes => match servers.is_verified {
+            Some(true) => (Some(true), "TLS verifies the certificate of the API server"),
+            met => {
+                (met, "only https without insecure-skip-tls-verify proves the server; check the kubeconfig")
+            }
         },
         Scheme::RedissSentinel | Scheme::RedissCluster if !names_its_servers => (
             Some(false),

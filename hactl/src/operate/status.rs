@@ -186,6 +186,9 @@ async fn check(operator: &Operator, options: &Options, threshold: Threshold) -> 
 }
 
 pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
+    if operator.node.capabilities().expiry_needs_session {
+        tracing::warn!("on this store, a dead node stays listed until another node has run for one ttl");
+    }
     if let Some(threshold) = options.check {
         return check(operator, options, threshold).await;
     }

@@ -16,22 +16,22 @@ const YIELDS: usize = 4;
 
 /// The lasting faults of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct LinkState {
+pub(crate) struct LinkState {
     pub(super) requests_stop: bool,
-    pub(super) replies_stop: bool,
+    pub(crate) replies_stop: bool,
     pub(super) renewals_fail: bool,
     pub(super) always_yields: bool,
-    pub(super) delay: Duration,
+    pub(crate) delay: Duration,
     /// How often the watches of the node were interrupted.
     pub(super) interruptions: u64,
 }
 
 impl LinkState {
-    pub(super) fn cut(&mut self) {
+    pub(crate) fn cut(&mut self) {
         (self.requests_stop, self.replies_stop) = (true, true);
     }
 
-    pub(super) fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         (self.requests_stop, self.replies_stop, self.renewals_fail) = (false, false, false);
         self.delay = Duration::ZERO;
     }
@@ -39,19 +39,19 @@ impl LinkState {
 
 /// The link of one node.
 #[derive(Debug)]
-pub(super) struct Link {
+pub(crate) struct Link {
     timeout: Duration,
     state: watch::Sender<LinkState>,
     commits: Mutex<VecDeque<CommitFault>>,
 }
 
 impl Link {
-    pub(super) fn new(timeout: Duration) -> Self {
+    pub(crate) fn new(timeout: Duration) -> Self {
         Self { timeout, state: watch::Sender::default(), commits: Mutex::default() }
     }
 
     /// Changes the faults. The change also affects requests in flight.
-    pub(super) fn change(&self, change: impl FnOnce(&mut LinkState)) {
+    pub(crate) fn change(&self, change: impl FnOnce(&mut LinkState)) {
         self.state.send_modify(change);
     }
 
@@ -84,7 +84,7 @@ impl Link {
 
     /// Sends a request other than a commit, and waits for its reply. If the reply times out, the
     /// request has still taken effect.
-    pub(super) async fn call<T>(
+    pub(crate) async fn call<T>(
         &self,
         runtime: &dyn Runtime,
         operation: &'static str,
@@ -111,7 +111,7 @@ impl Link {
     }
 
     /// Waits without a timeout until a reply gets through.
-    pub(super) async fn pass_reply(&self, runtime: &dyn Runtime) {
+    pub(crate) async fn pass_reply(&self, runtime: &dyn Runtime) {
         self.until(|state| !state.replies_stop).await;
         self.delay(runtime).await;
     }

@@ -20,6 +20,8 @@ use async_trait::async_trait;
 use ha_core::spi::{Key, Name, SessionId};
 
 pub use injector::{FaultInjector, Ways};
+#[cfg(feature = "servers")]
+pub(crate) use link::Link;
 
 /// Injects faults into a store, or into the links between its nodes and it.
 ///

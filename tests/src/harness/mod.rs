@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use ha_core::spi::{Backend, Name};
 
+use crate::case::Case;
 use crate::faults::Faults;
 
 pub use memory::MemoryHarness;
@@ -40,6 +41,13 @@ pub trait Harness: Send + Sync + fmt::Debug + 'static {
     /// How long one case may take before it counts as failed.
     fn bound(&self) -> Duration {
         self.ttl() * 40 + Duration::from_secs(20)
+    }
+
+    /// Names the documented limit of the store that `case` exceeds, if there is one. The case then
+    /// shows as ignored with that reason.
+    fn exceeded_limit(&self, case: &Case) -> Option<String> {
+        _ = case;
+        None
     }
 }
 

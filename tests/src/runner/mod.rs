@@ -85,7 +85,9 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, igno
     };
     let backend = store.connect_straight(&name("judge"));
     let faults = store.faults();
-    let unmet = |case: &Case| case.unmet(backend.capabilities(), faults.as_deref());
+    let unmet = |case: &Case| {
+        case.unmet(backend.capabilities(), faults.as_deref()).or_else(|| harness.exceeded_limit(case))
+    };
     let reasons: Vec<String> =
         cases::all().filter_map(|case| Some(format!("{}: {}", case.name, unmet(case)?))).collect();
     let pinned = Trial::test("suite::the_number_of_ignored_cases_is_the_expected_one", move || {
@@ -135,7 +137,8 @@ fn judge_in_turn(
 #[cfg_attr(not(debug_assertions), inline)]
 fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: bool) -> Vec<Trial> {
     let without: Arc<dyn Harness> = Arc::new(WithoutTakes(Arc::clone(harness)));
-    let of_work_sets = |case: &&Case| takes && case.name.starts_with("work_set");
+    let of_work_sets =
+        |case: &&Case| takes && case.name.starts_with("work_set") && harness.exceeded_limit(case).is_none();
     let trial = |case: &'static Case| {
         let (harness, pace) = (Arc::clone(&without), Arc::clone(pace));
         let name = format!("{}_without_takes", case.name);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::case::Case;
 use crate::harness::{Harness, Missing, Store};
 
 /// The environment variable with the factor, from 1 to [`TIMES_MAX`].
@@ -55,6 +56,10 @@ impl Harness for Patient {
 
     fn bound(&self) -> Duration {
         self.harness.bound() * self.times
+    }
+
+    fn exceeded_limit(&self, case: &Case) -> Option<String> {
+        self.harness.exceeded_limit(case)
     }
 }
 

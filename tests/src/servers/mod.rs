@@ -9,6 +9,7 @@
 //! |---|---|
 //! | **Starting servers** | |
 //! | [`etcd`], [`postgres`], [`redis`], [`zookeeper`] | one server or a cluster |
+//! | [`consul`], [`kubernetes`] | one server |
 //! | [`Program`] | finds the binary of a server, or explains how to get it |
 //! | [`Process`], [`Host`] | a child process to kill or freeze; a server that restarts with its data |
 //! | [`Folder`], [`Address`], [`Authority`] | a temporary folder, a loopback address, certificates |
@@ -26,10 +27,12 @@
 
 pub mod administrator;
 pub mod broken;
+pub mod consul;
 pub mod dropping;
 pub mod etcd;
 mod gateway;
 pub mod holder;
+pub mod kubernetes;
 mod launch;
 pub mod postgres;
 mod proxy;

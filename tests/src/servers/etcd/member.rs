@@ -93,7 +93,7 @@ impl fmt::Debug for Member {
 }
 
 /// Sends `GET path` over HTTP/1.0, and returns the body if the status is 200.
-fn http_get(address: SocketAddr, path: &str) -> io::Result<String> {
+pub(in crate::servers) fn http_get(address: SocketAddr, path: &str) -> io::Result<String> {
     let mut connection = TcpStream::connect_timeout(&address, PATIENCE)?;
     connection.set_read_timeout(Some(PATIENCE))?;
     connection.write_all(format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n").as_bytes())?;

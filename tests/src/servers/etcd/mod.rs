@@ -19,6 +19,7 @@ mod member;
 
 pub use builder::EtcdBuilder;
 pub use member::Member;
+pub(super) use member::http_get;
 
 use super::launch::host;
 use super::{Folder, Program};

@@ -1,0 +1,31 @@
+//! The Kubernetes backend of HA Toolkit: every recipe on the API server that a cluster already has.
+//!
+//! Most services turn on the feature `kubernetes` of `ha-toolkit`, and connect to `kubernetes://`.
+//! Use this crate directly to pass a [`kube::Client`] of your own:
+//!
+//! ```no_run
+//! use std::sync::Arc;
+//! use ha_backend_kubernetes::{KubernetesBackend, KubernetesConfig};
+//! use ha_core::Coordinator;
+//!
+//! # async fn run(client: kube::Client) -> Result<(), ha_core::Error> {
+//! let backend = KubernetesBackend::new(KubernetesConfig::new().client(client));
+//! let node = Coordinator::builder(Arc::new(backend)).namespace("platform").node("pod-1").connect().await?;
+//! node.election("controller")?.run(|grant| async move { println!("term {}", grant.token()) }).await
+//! # }
+//! ```
+//!
+//! It is an adapter of [`ha_core::cas`]. The state of a namespace is one ConfigMap, and each session
+//! has a Lease. Every commit rewrites that ConfigMap, so this is no store for a busy queue.
+//! `docs/stores/kubernetes.md` has the Role, the options and the limits.
+
+mod backend;
+mod config;
+mod error;
+mod names;
+mod objects;
+mod rights;
+
+pub use backend::KubernetesBackend;
+pub use config::KubernetesConfig;
+pub use rights::{Examination, Right};

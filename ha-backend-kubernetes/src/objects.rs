@@ -1,0 +1,248 @@
+//! The adapter: the state is a ConfigMap, and the lease of a session is a Lease.
+//!
+//! A swap is a merge patch that names the uid and the resource version. An update would be simpler, but
+//! it drops the labels and owners that Helm or an operator have added, and it can create a deleted Lease
+//! again. No read names a resource version, since that would allow an answer from a stale cache.
+
+use std::fmt;
+use std::future::ready;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use ha_core::cas::{CasStore, Object, ObjectId, Objects, Update, Updates, Version, Watched};
+use ha_core::spi::{SessionId, SessionRequest};
+use ha_core::{Error, ErrorKind};
+use k8s_openapi::ByteString;
+use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{
+    DeleteParams, ListParams, ObjectMeta, Patch, PatchParams, PostParams, WatchEvent, WatchParams,
+};
+use kube::{Api, Resource};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::names::{self, LEASE_KEY, OWNER_LABEL, STATE_KEY};
+use crate::{KubernetesConfig, Right, error};
+
+/// The name under which `managedFields` lists our writes.
+const MANAGER: &str = "ha-toolkit";
+
+#[async_trait]
+impl CasStore for KubernetesConfig {
+    async fn connect(&self, request: &SessionRequest) -> Result<Arc<dyn Objects>, Error> {
+        let connection = self.connection().await?;
+        let place =
+            Place { namespace: connection.namespace, config_map: names::config_map(&request.namespace) };
+        let spec = LeaseSpec {
+            holder_identity: Some(request.node.to_string()),
+            lease_duration_seconds: request
+                .ttl
+                .and_then(|ttl| ttl.as_millis().div_ceil(1_000).try_into().ok()),
+            ..LeaseSpec::default()
+        };
+        let maps = Api::namespaced(connection.client.clone(), &place.namespace);
+        let leases = Api::namespaced(connection.client, &place.namespace);
+        Ok(Arc::new(KubernetesObjects { maps, leases, place, spec }))
+    }
+}
+
+#[derive(Debug)]
+struct KubernetesObjects {
+    maps: Api<ConfigMap>,
+    leases: Api<Lease>,
+    place: Place,
+    /// What `kubectl get leases` shows of this session. Nothing reads it.
+    spec: LeaseSpec,
+}
+
+#[async_trait]
+impl Objects for KubernetesObjects {
+    async fn read(&self, id: &ObjectId) -> Result<Option<Object>, Error> {
+        match id {
+            ObjectId::State => self.place.read(&self.maps, id).await,
+            ObjectId::Lease(_) => self.place.read(&self.leases, id).await,
+        }
+    }
+
+    async fn version(&self, id: &ObjectId) -> Result<Option<Version>, Error> {
+        if *id != ObjectId::State {
+            return Ok(self.read(id).await?.map(|lease| lease.version));
+        }
+        let found = self.maps.get_metadata_opt(&self.place.config_map).await;
+        Ok(found.map_err(self.place.failed::<ConfigMap>("get"))?.map(|found| version(&found.metadata)))
+    }
+
+    async fn swap(
+        &self,
+        id: &ObjectId,
+        expected: Option<&Version>,
+        content: Bytes,
+    ) -> Result<Option<Version>, Error> {
+        let mut metadata = ObjectMeta {
+            name: Some(self.place.name(id)),
+            uid: expected.map(|version| version.incarnation.clone()),
+            resource_version: expected.map(|version| version.change.clone()),
+            ..ObjectMeta::default()
+        };
+        if *id == ObjectId::State {
+            let binary_data = Some([(STATE_KEY.to_owned(), ByteString(content.into()))].into());
+            return self
+                .place
+                .write(&self.maps, &ConfigMap { metadata, binary_data, ..ConfigMap::default() })
+                .await;
+        }
+        metadata.labels = Some([(OWNER_LABEL.to_owned(), self.place.config_map.clone())].into());
+        metadata.annotations =
+            Some([(LEASE_KEY.to_owned(), String::from_utf8_lossy(&content).into_owned())].into());
+        let spec = expected.is_none().then(|| self.spec.clone());
+        self.place.write(&self.leases, &Lease { metadata, spec }).await
+    }
+
+    async fn delete_lease(&self, session: &SessionId) -> Result<(), Error> {
+        match self
+            .leases
+            .delete(&names::lease(&self.place.config_map, session), &DeleteParams::default())
+            .await
+        {
+            Err(error) if error::status(&error) != Some(404) => {
+                Err(self.place.failed::<Lease>("delete")(error))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    async fn leases(&self) -> Result<Vec<Object>, Error> {
+        let listed = self.leases.list(&ListParams::default().labels(&self.place.selector())).await;
+        let leases = listed.map_err(self.place.failed::<Lease>("list"))?;
+        Ok(leases.into_iter().filter_map(|lease| self.place.object(lease)).collect())
+    }
+
+    async fn watch(&self, watched: Watched) -> Result<Updates, Error> {
+        let (place, all) = (&self.place, WatchParams::default().disable_bookmarks());
+        match watched {
+            Watched::State => {
+                place.watch(&self.maps, all.fields(&format!("metadata.name={}", place.config_map))).await
+            }
+            Watched::Leases => place.watch(&self.leases, all.labels(&place.selector())).await,
+        }
+    }
+}
+
+/// What differs between a ConfigMap and a Lease.
+trait Kind:
+    Resource<DynamicType = ()> + Clone + fmt::Debug + Serialize + DeserializeOwned + Send + Sync + 'static
+{
+    fn right(verb: &'static str, place: &Place) -> Right;
+
+    /// It is `None` for an object that is not ours.
+    fn id(&self, place: &Place) -> Option<ObjectId>;
+
+    fn into_content(self) -> Vec<u8>;
+}
+
+impl Kind for ConfigMap {
+    fn right(verb: &'static str, place: &Place) -> Right {
+        Right::on_config_map(verb, &place.config_map)
+    }
+
+    fn id(&self, _: &Place) -> Option<ObjectId> {
+        Some(ObjectId::State)
+    }
+
+    fn into_content(self) -> Vec<u8> {
+        self.binary_data.and_then(|mut data| data.remove(STATE_KEY)).unwrap_or_default().0
+    }
+}
+
+impl Kind for Lease {
+    fn right(verb: &'static str, _: &Place) -> Right {
+        Right::on_leases(verb)
+    }
+
+    fn id(&self, place: &Place) -> Option<ObjectId> {
+        names::session(&place.config_map, self.metadata.name.as_deref()?).map(ObjectId::Lease)
+    }
+
+    fn into_content(self) -> Vec<u8> {
+        self.metadata.annotations.and_then(|mut all| all.remove(LEASE_KEY)).unwrap_or_default().into()
+    }
+}
+
+/// Where the objects of one namespace of the toolkit are.
+#[derive(Clone, Debug)]
+struct Place {
+    namespace: String,
+    config_map: String,
+}
+
+impl Place {
+    async fn read<K: Kind>(&self, api: &Api<K>, id: &ObjectId) -> Result<Option<Object>, Error> {
+        let found = api.get_opt(&self.name(id)).await.map_err(self.failed::<K>("get"))?;
+        Ok(found.and_then(|found| self.object(found)))
+    }
+
+    /// Patches the version that `object` names, or else creates it.
+    async fn write<K: Kind>(&self, api: &Api<K>, object: &K) -> Result<Option<Version>, Error> {
+        let (name, field_manager) =
+            (object.meta().name.as_deref().unwrap_or_default(), Some(MANAGER.to_owned()));
+        if object.meta().uid.is_none() {
+            return match api.create(&PostParams { field_manager, ..PostParams::default() }, object).await {
+                Ok(created) => Ok(Some(version(created.meta()))),
+                Err(error) if error::status(&error) == Some(409) => Ok(None),
+                Err(error) => Err(self.failed::<K>("create")(error)),
+            };
+        }
+        let params = PatchParams { field_manager, ..PatchParams::default() };
+        match api.patch_metadata(name, &params, &Patch::Merge(object)).await {
+            Ok(patched) => Ok(Some(version(&patched.metadata))),
+            Err(error) if matches!(error::status(&error), Some(404 | 409)) => Ok(None),
+            Err(error) => Err(self.failed::<K>("patch")(error)),
+        }
+    }
+
+    async fn watch<K: Kind>(&self, api: &Api<K>, params: WatchParams) -> Result<Updates, Error> {
+        // Without a version, the watch begins with the objects that exist.
+        let events = api.watch(&params, "").await.map_err(self.failed::<K>("watch"))?;
+        let (place, for_errors) = (self.clone(), self.clone());
+        let events = events.map_err(move |error| for_errors.failed::<K>("watch")(error));
+        Ok(Box::pin(events.try_filter_map(move |event| {
+            ready(match event {
+                WatchEvent::Added(it) | WatchEvent::Modified(it) => Ok(place.object(it).map(Update::Written)),
+                WatchEvent::Deleted(it) => Ok(it.id(&place).map(Update::Deleted)),
+                WatchEvent::Bookmark(_) => Ok(None),
+                WatchEvent::Error(status) => {
+                    Err(Error::new(ErrorKind::Unavailable, "watch").because(status.message))
+                }
+            })
+        })))
+    }
+
+    fn object<K: Kind>(&self, found: K) -> Option<Object> {
+        Some(Object::new(found.id(self)?, version(found.meta()), found.into_content()))
+    }
+
+    fn name(&self, id: &ObjectId) -> String {
+        match id {
+            ObjectId::State => self.config_map.clone(),
+            ObjectId::Lease(session) => names::lease(&self.config_map, session),
+        }
+    }
+
+    fn selector(&self) -> String {
+        format!("{OWNER_LABEL}={}", self.config_map)
+    }
+
+    fn failed<K: Kind>(&self, verb: &'static str) -> impl FnOnce(kube::Error) -> Error {
+        move |cause| error::of_request(&K::right(verb, self), &self.namespace, cause)
+    }
+}
+
+fn version(metadata: &ObjectMeta) -> Version {
+    Version::new(
+        metadata.uid.as_deref().unwrap_or_default(),
+        metadata.resource_version.as_deref().unwrap_or_default(),
+    )
+}

@@ -1,0 +1,38 @@
+//! The adapter on a real API server.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use ha_backend_kubernetes::{KubernetesBackend, KubernetesConfig};
+use ha_conformance::cas::CasSetup;
+use ha_conformance::servers::kubernetes::Kubernetes;
+use ha_core::cas::{CasSettings, CasStore};
+use ha_core::spi::Name;
+
+#[derive(Debug)]
+pub(crate) struct Setup(pub(crate) Arc<Kubernetes>);
+
+impl Setup {
+    fn config(&self) -> KubernetesConfig {
+        KubernetesConfig::new().kubeconfig(self.0.administrator())
+    }
+}
+
+#[async_trait]
+impl CasSetup for Setup {
+    fn store(&self) -> Arc<dyn CasStore> {
+        Arc::new(self.config())
+    }
+
+    fn settings(&self) -> CasSettings {
+        self.config().settings()
+    }
+
+    async fn delete_state(&self, namespace: &Name) {
+        let name = KubernetesBackend::new(self.config()).examine(namespace).await.unwrap().config_map;
+        let cluster = Arc::clone(&self.0);
+        tokio::task::spawn_blocking(move || cluster.kubectl(&format!("delete configmap {name}")))
+            .await
+            .unwrap();
+    }
+}

@@ -1,0 +1,213 @@
+//! Faults between the backend and its adapter. The requests that pass reach the real store.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use futures_util::{StreamExt, stream};
+use ha_core::backend::lock;
+use ha_core::cas::{CasBackend, CasSettings, CasStore, Object, ObjectId, Objects, Updates, Version, Watched};
+use ha_core::runtime::Runtime;
+use ha_core::spi::{Backend, Name, SessionId, SessionRequest};
+use ha_core::{Error, ErrorKind};
+use tokio::sync::oneshot;
+
+use super::CasSetup;
+use crate::faults::{CommitFault, Link};
+
+const REQUEST: &str = "send a request";
+
+/// What one swap of the state meets.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum SwapFault {
+    Commit(CommitFault),
+    /// The sender hears of a failure at once, and the request arrives after this time.
+    LateCopy(Duration),
+    /// A proxy sends the request twice, and returns the second answer.
+    Twice,
+}
+
+impl From<CommitFault> for SwapFault {
+    fn from(fault: CommitFault) -> Self {
+        Self::Commit(fault)
+    }
+}
+
+/// The nodes of one test, and their links to the store. Clones share them.
+#[derive(Clone, Debug)]
+pub(super) struct Network {
+    setup: Arc<dyn CasSetup>,
+    pub(super) settings: CasSettings,
+    nodes: Arc<Mutex<BTreeMap<Name, Arc<Node>>>>,
+}
+
+/// The faults of one node.
+#[derive(Debug)]
+pub(super) struct Node {
+    pub(super) link: Link,
+    /// Its new watches report nothing.
+    pub(super) has_frozen_watches: AtomicBool,
+    swaps: Mutex<VecDeque<SwapFault>>,
+    namespaces: Mutex<BTreeSet<Name>>,
+    bytes_written: AtomicU64,
+}
+
+impl Network {
+    pub(super) fn new(setup: &Arc<dyn CasSetup>) -> Self {
+        let mut settings = setup.settings();
+        // Each case has a new namespace.
+        settings.trusts_first_use = true;
+        Self { setup: Arc::clone(setup), settings, nodes: Arc::default() }
+    }
+
+    pub(super) fn node(&self, name: &Name) -> Arc<Node> {
+        let new = || Node {
+            link: Link::new(self.settings.timeout),
+            has_frozen_watches: AtomicBool::new(false),
+            swaps: Mutex::default(),
+            namespaces: Mutex::default(),
+            bytes_written: AtomicU64::new(0),
+        };
+        Arc::clone(lock(&self.nodes).entry(name.clone()).or_insert_with(|| Arc::new(new())))
+    }
+
+    /// Builds a backend, as a new process of the node would.
+    pub(super) fn backend(&self, name: &Name) -> Arc<dyn Backend> {
+        let store = FaultyStore { store: self.setup.store(), node: self.node(name) };
+        Arc::new(CasBackend::new(Arc::new(store), self.settings.clone()))
+    }
+
+    pub(super) fn namespaces(&self) -> BTreeSet<Name> {
+        lock(&self.nodes).values().flat_map(|node| lock(&node.namespaces).clone()).collect()
+    }
+
+    /// The bytes of all versions of the state that the store has confirmed.
+    pub(super) fn bytes_written(&self) -> u64 {
+        lock(&self.nodes).values().map(|node| node.bytes_written.load(Ordering::Relaxed)).sum()
+    }
+}
+
+impl Node {
+    /// Sets the faults of the next swaps of the state, one for each.
+    pub(super) fn script(&self, swaps: impl Iterator<Item = SwapFault>) {
+        *lock(&self.swaps) = swaps.collect();
+    }
+}
+
+#[derive(Debug)]
+struct FaultyStore {
+    store: Arc<dyn CasStore>,
+    node: Arc<Node>,
+}
+
+#[async_trait]
+impl CasStore for FaultyStore {
+    async fn connect(&self, request: &SessionRequest) -> Result<Arc<dyn Objects>, Error> {
+        lock(&self.node.namespaces).insert(request.namespace.clone());
+        let (objects, runtime) = (self.store.connect(request).await?, Arc::clone(&request.runtime));
+        Ok(Arc::new(FaultyObjects { objects, node: Arc::clone(&self.node), runtime }))
+    }
+}
+
+#[derive(Debug)]
+struct FaultyObjects {
+    objects: Arc<dyn Objects>,
+    node: Arc<Node>,
+    runtime: Arc<dyn Runtime>,
+}
+
+type Swapped = Result<Option<Version>, Error>;
+
+impl FaultyObjects {
+    async fn call<T>(&self, request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        self.node.link.call(&*self.runtime, REQUEST, request).await
+    }
+
+    /// Swaps the state after `delay`, even if the sender has left.
+    fn send(
+        &self,
+        expected: Option<&Version>,
+        content: Bytes,
+        delay: Duration,
+    ) -> oneshot::Receiver<Swapped> {
+        let (objects, node, expected) =
+            (Arc::clone(&self.objects), Arc::clone(&self.node), expected.cloned());
+        let (arrival, (reply, answer)) =
+            (self.runtime.sleep_until(self.runtime.now() + delay), oneshot::channel());
+        let request = async move {
+            if !delay.is_zero() {
+                arrival.await;
+            }
+            let bytes = content.len() as u64;
+            let swapped = objects.swap(&ObjectId::State, expected.as_ref(), content).await;
+            node.bytes_written
+                .fetch_add(bytes * u64::from(matches!(swapped, Ok(Some(_)))), Ordering::Relaxed);
+            drop(reply.send(swapped));
+        };
+        self.runtime.spawn("swap", Box::pin(request));
+        answer
+    }
+
+    async fn swap_state(&self, expected: Option<&Version>, content: Bytes) -> Swapped {
+        let lost = || Err(Error::new(ErrorKind::Unavailable, REQUEST).because("an injected fault"));
+        let send = async |delay| self.send(expected, content.clone(), delay).await.unwrap_or_else(|_| lost());
+        let fault = lock(&self.node.swaps).pop_front();
+        match fault.unwrap_or(SwapFault::Commit(CommitFault::Pass)) {
+            SwapFault::Commit(CommitFault::Pass) => send(Duration::ZERO).await,
+            SwapFault::Commit(CommitFault::Delay(delay)) => send(delay).await,
+            SwapFault::Commit(CommitFault::LoseRequest) => lost(),
+            SwapFault::Commit(CommitFault::LoseReply) => send(Duration::ZERO).await.and(lost()),
+            SwapFault::LateCopy(delay) => {
+                drop(self.send(expected, content.clone(), delay));
+                lost()
+            }
+            SwapFault::Twice => {
+                send(Duration::ZERO).await?;
+                send(Duration::ZERO).await
+            }
+        }
+    }
+}
+
+#[async_trait]
+impl Objects for FaultyObjects {
+    async fn read(&self, id: &ObjectId) -> Result<Option<Object>, Error> {
+        self.call(self.objects.read(id)).await
+    }
+
+    async fn version(&self, id: &ObjectId) -> Result<Option<Version>, Error> {
+        self.call(self.objects.version(id)).await
+    }
+
+    async fn swap(&self, id: &ObjectId, expected: Option<&Version>, content: Bytes) -> Swapped {
+        match id {
+            ObjectId::State => self.call(self.swap_state(expected, content)).await,
+            ObjectId::Lease(_) => self.call(self.objects.swap(id, expected, content)).await,
+        }
+    }
+
+    async fn delete_lease(&self, session: &SessionId) -> Result<(), Error> {
+        self.call(self.objects.delete_lease(session)).await
+    }
+
+    async fn leases(&self) -> Result<Vec<Object>, Error> {
+        self.call(self.objects.leases()).await
+    }
+
+    async fn watch(&self, watched: Watched) -> Result<Updates, Error> {
+        if self.node.has_frozen_watches.load(Ordering::Relaxed) {
+            return Ok(Box::pin(stream::pending()));
+        }
+        let (node, runtime) = (Arc::clone(&self.node), Arc::clone(&self.runtime));
+        Ok(Box::pin(self.call(self.objects.watch(watched)).await?.then(move |update| {
+            let (node, runtime) = (Arc::clone(&node), Arc::clone(&runtime));
+            async move {
+                node.link.pass_reply(&*runtime).await;
+                update
+            }
+        })))
+    }
+}

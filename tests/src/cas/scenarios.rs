@@ -1,0 +1,440 @@
+//! What a store that compares and swaps can do to the backend, beyond the cases of the suite.
+//!
+//! Each scenario has a namespace and a thread of its own. All its nodes run on that thread, so a
+//! defect that is planted there affects no other scenario.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::StreamExt;
+use futures_util::future::{LocalBoxFuture, join_all};
+use ha_core::cas::{ObjectId, Objects, Update, Watched};
+use ha_core::defects::Bug;
+use ha_core::lock::MutexGuard;
+use ha_core::runtime::{Runtime, TokioRuntime};
+use ha_core::spi::{Collection, Key, Name, Session, SessionId, SessionRequest, Txn};
+use ha_core::work_set::Item;
+use ha_core::{Coordinator, ErrorKind, Event};
+use libtest_mimic::Trial;
+use tokio::time::{sleep, timeout};
+
+use super::CasSetup;
+use super::faults::{Network, SwapFault};
+use crate::faults::CommitFault;
+use crate::fixtures::verbs::{Verbs, refused};
+use crate::fixtures::{Stopwatch, name};
+use crate::harness::Missing;
+use crate::random::Random;
+use crate::servers::testbed::{LONG, run_on_one_thread};
+use crate::servers::{need, trial};
+
+const TTL: Duration = Duration::from_secs(3);
+
+/// With this variable, the scenario of the budget runs for so many seconds, with the real budget.
+const SOAK: &str = "HA_SOAK_SECONDS";
+
+type Scenario = fn(Scene) -> LocalBoxFuture<'static, ()>;
+
+macro_rules! scenarios {
+    ($($name:ident $(catches $bug:ident)?,)*) => {
+        &[$((stringify!($name), |scene| Box::pin($name(scene)), &[$(Bug::$bug)?])),*]
+    };
+}
+
+/// Each scenario, and the planted defect that it must catch.
+const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
+    the_adapter_swaps_only_the_expected_version,
+    a_counter_equals_the_acknowledged_commits catches LostAnswerMeansNotApplied,
+    a_renewing_holder_stays_despite_frozen_watches catches ExpiredWithoutMark,
+    a_killed_holder_is_replaced_after_its_ttl_beside_busy_writers,
+    a_deleted_lease_gives_no_overlap catches MissingLeaseIsExpired,
+    a_late_renewal_does_not_revive_a_deleted_lease,
+    a_deleted_state_ends_a_holder_with_frozen_watches catches RenewalSkipsState,
+    a_reimported_state_waits_for_a_holder_that_is_cut_off catches NewHistoryGrantsAtOnce,
+    an_overwritten_state_is_a_discontinuity,
+    the_first_use_waits_one_ttl,
+    a_change_of_metadata_costs_no_commit,
+    no_lease_stays_behind,
+    twenty_writers_keep_to_the_budget_and_their_sessions,
+    a_full_state_refuses_only_additions,
+};
+
+/// The scenarios on `setup`, for [`run_trials`](crate::servers::run_trials). With the feature `sim`
+/// some run a second time, and must catch a planted defect.
+#[must_use]
+pub fn scenarios(setup: &Result<Arc<dyn CasSetup>, Missing>) -> Vec<Trial> {
+    let mut trials = Vec::new();
+    for (title, scenario, bugs) in SCENARIOS {
+        let found = setup.clone();
+        let run = move || run_on_one_thread(async { scenario(Scene::new(need(found.clone()))).await });
+        let (title, is_soak) = (format!("scenarios::{title}"), std::env::var_os(SOAK).is_some());
+        #[cfg(feature = "sim")]
+        trials.extend(bugs.iter().map(|bug| catches(*bug, setup.clone(), run.clone())));
+        _ = bugs;
+        let once = run.clone();
+        let soak = move || {
+            once();
+            Ok(())
+        };
+        // A soak lasts longer than a `trial` may.
+        trials.push(if is_soak { Trial::test(title, soak) } else { trial(title, &[], run) });
+    }
+    trials
+}
+
+#[cfg(feature = "sim")]
+fn catches(
+    bug: Bug,
+    setup: Result<Arc<dyn CasSetup>, Missing>,
+    run: impl FnOnce() + Send + 'static,
+) -> Trial {
+    trial(format!("defects::{bug:?}"), &[], move || {
+        need(setup);
+        ha_core::defects::plant(Some(bug));
+        let failure = crate::servers::broken::failure_of(run);
+        assert!(failure.contains("unsafe:"), "the scenario failed for another reason: {failure}");
+    })
+}
+
+struct Scene {
+    setup: Arc<dyn CasSetup>,
+    network: Network,
+    namespace: Name,
+    runtime: Arc<dyn Runtime>,
+}
+
+impl Scene {
+    fn new(setup: Arc<dyn CasSetup>) -> Self {
+        let runtime = Arc::new(TokioRuntime::current().unwrap());
+        let namespace = name(&format!("scenario-{:x}", runtime.random()));
+        Self { network: Network::new(&setup), setup, namespace, runtime }
+    }
+
+    fn request(&self, node: &str) -> SessionRequest {
+        SessionRequest::observer(self.namespace.clone(), name(node), Arc::clone(&self.runtime))
+    }
+
+    /// The adapter itself, for an administrator.
+    async fn objects(&self) -> Arc<dyn Objects> {
+        self.setup.store().connect(&self.request("administrator")).await.unwrap()
+    }
+
+    async fn session(&self, node: &str, ttl: Duration) -> Arc<dyn Session> {
+        self.network.backend(&name(node)).open_session(self.request(node).with_ttl(ttl)).await.unwrap()
+    }
+
+    async fn node(&self, node: &str, ttl: Duration) -> Coordinator {
+        let builder =
+            Coordinator::builder(self.network.backend(&name(node))).runtime(Arc::clone(&self.runtime));
+        builder
+            .namespace(self.namespace.as_str())
+            .node(node)
+            .ttl(ttl)
+            .connect_timeout(LONG)
+            .connect()
+            .await
+            .unwrap()
+    }
+
+    /// Connects the node "holder", which takes the lock.
+    async fn holder(&self, ttl: Duration) -> (Coordinator, MutexGuard) {
+        let holder = self.node("holder", ttl).await;
+        let held = holder.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+        (holder, held)
+    }
+
+    fn freeze_watches(&self, node: &str) {
+        self.network.node(&name(node)).has_frozen_watches.store(true, Ordering::Relaxed);
+    }
+
+    fn cut(&self, node: &str) {
+        self.network.node(&name(node)).link.change(|state| state.cut());
+    }
+
+    async fn state(&self) -> ha_core::cas::Object {
+        self.objects().await.read(&ObjectId::State).await.unwrap().unwrap()
+    }
+}
+
+fn key(text: &str) -> Key {
+    Collection::parse(&["c"]).unwrap().key(name(text))
+}
+
+/// Lets `rival` take the lock, and checks that `held` has ended before.
+async fn take_over(rival: &Coordinator, held: &MutexGuard) {
+    let taken = rival.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+    assert!(!held.is_valid(), "unsafe: two nodes hold the lock");
+    assert!(taken.token() > held.token(), "unsafe: token {} follows {}", taken.token(), held.token());
+}
+
+async fn until(what: &str, condition: impl AsyncFn() -> bool) {
+    let watch = Stopwatch::start();
+    while !condition().await {
+        assert!(watch.elapsed() < LONG, "waited {LONG:?} until {what}");
+        sleep(Duration::from_millis(20)).await;
+    }
+}
+
+async fn the_adapter_swaps_only_the_expected_version(scene: Scene) {
+    let (objects, session) = (scene.objects().await, SessionId::parse("0123abcd").unwrap());
+    for (id, watched) in
+        [(ObjectId::State, Watched::State), (ObjectId::Lease(session.clone()), Watched::Leases)]
+    {
+        let swap =
+            async |expected, text: &'static str| objects.swap(&id, expected, text.into()).await.unwrap();
+        assert_eq!(objects.version(&id).await.unwrap(), None);
+        let first = swap(None, "1").await.unwrap();
+        let second = swap(Some(&first), "2").await.unwrap();
+        assert!(second != first && second.incarnation == first.incarnation, "{first:?}, then {second:?}");
+        assert_eq!((swap(None, "3").await, swap(Some(&first), "3").await), (None, None));
+
+        let read = objects.read(&id).await.unwrap().unwrap();
+        assert_eq!((&read.id, &read.version, &read.content[..]), (&id, &second, &b"2"[..]));
+        assert_eq!(objects.version(&id).await.unwrap().as_ref(), Some(&second));
+        assert_eq!(objects.leases().await.unwrap().contains(&read), watched == Watched::Leases);
+        let mut updates = objects.watch(watched).await.unwrap();
+        let mut sees = async |update: Update| {
+            while timeout(LONG, updates.next()).await.unwrap().unwrap().unwrap() != update {}
+        };
+        sees(Update::Written(read)).await;
+
+        match watched {
+            Watched::State => scene.setup.delete_state(&scene.namespace).await,
+            Watched::Leases => objects.delete_lease(&session).await.unwrap(),
+        }
+        sees(Update::Deleted(id.clone())).await;
+        assert_eq!((swap(Some(&second), "4").await, objects.read(&id).await.unwrap()), (None, None));
+        assert_ne!(swap(None, "5").await.unwrap().incarnation, first.incarnation);
+        assert_eq!(swap(Some(&second), "6").await, None);
+    }
+}
+
+async fn a_counter_equals_the_acknowledged_commits(scene: Scene) {
+    let reader = scene.session("reader", LONG * 5).await;
+    reader.put(&key("counter"), "").await;
+    let count = async |seed: u64| {
+        let (node, mut random) = (format!("node-{seed}"), Random::new(seed));
+        let session = scene.session(&node, LONG * 5).await;
+        let fault = |_| match random.below(6) {
+            0 => CommitFault::LoseRequest.into(),
+            1 => CommitFault::LoseReply.into(),
+            2 => SwapFault::LateCopy(Duration::from_millis(random.below(100))),
+            3 => SwapFault::Twice,
+            _ => CommitFault::Pass.into(),
+        };
+        scene.network.node(&name(&node)).script((0..1_000).map(fault));
+        let mut acknowledged = 0;
+        while acknowledged < 25 {
+            // The length of the value is the counter.
+            let entry = session.read(&key("counter")).await.unwrap();
+            let increment = Txn::new().update(entry.stamp().clone(), vec![0; entry.value().len() + 1]);
+            match session.commit(increment).await {
+                Ok(outcome) => acknowledged += usize::from(outcome.is_committed()),
+                Err(error) => assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}"),
+            }
+        }
+        session.doubts()
+    };
+    let doubts: u64 = join_all((0..4).map(count)).await.into_iter().sum();
+    sleep(Duration::from_millis(300)).await;
+    let counter = reader.read(&key("counter")).await.unwrap().value().len();
+    assert_eq!(counter, 100, "unsafe: 100 commits were acknowledged");
+    assert!(doubts > 0, "no answer was lost");
+}
+
+async fn a_renewing_holder_stays_despite_frozen_watches(scene: Scene) {
+    let (_holder, held) = scene.holder(TTL).await;
+    scene.freeze_watches("rival");
+    let rival = scene.node("rival", TTL).await;
+    let taken = rival.mutex("m").unwrap().acquire_timeout(TTL * 5 / 2).await;
+    assert!(taken.is_err() && held.is_valid(), "unsafe: a holder that renews was ended");
+    // Expiry still works without watches.
+    scene.cut("holder");
+    take_over(&rival, &held).await;
+}
+
+async fn a_killed_holder_is_replaced_after_its_ttl_beside_busy_writers(scene: Scene) {
+    let witness = scene.session("witness", LONG * 5).await;
+    let write = async |number: usize| {
+        let session = scene.session(&format!("writer-{number}"), LONG * 5).await;
+        let mut stamp = session.put(&key(&number.to_string()), "").await;
+        loop {
+            if let Ok(outcome) = session.commit(Txn::new().update(stamp.clone(), "")).await {
+                stamp = crate::verbs::only_stamp(outcome.committed().unwrap());
+            }
+        }
+    };
+    let kill = async {
+        let holder = scene.session("holder", TTL).await;
+        holder.own(&key("held"), "").await;
+        let sent = Stopwatch::start();
+        holder.renew().await.unwrap();
+        let answered = Stopwatch::start();
+        drop(holder);
+        until("its entry is gone", async || witness.read(&key("held")).await.is_none()).await;
+        assert!(sent.elapsed() >= TTL, "unsafe: gone after {:?}", sent.elapsed());
+        assert!(answered.elapsed() <= TTL + Duration::from_secs(2), "gone after {:?}", answered.elapsed());
+    };
+    tokio::select! {
+        biased;
+        () = kill => {}
+        _ = join_all((0..5).map(write)) => {}
+    }
+}
+
+async fn a_deleted_lease_gives_no_overlap(scene: Scene) {
+    let (_holder, held) = scene.holder(TTL * 2).await;
+    let objects = scene.objects().await;
+    let ObjectId::Lease(session) = objects.leases().await.unwrap().remove(0).id else { unreachable!() };
+    let rival = scene.node("rival", TTL).await;
+    scene.cut("holder");
+    objects.delete_lease(&session).await.unwrap();
+    take_over(&rival, &held).await;
+}
+
+async fn a_late_renewal_does_not_revive_a_deleted_lease(scene: Scene) {
+    let objects = scene.objects().await;
+    for is_restored in [false, true] {
+        let session = scene.session("holder", LONG).await;
+        let id = ObjectId::Lease(session.id().clone());
+        let backup = objects.read(&id).await.unwrap().unwrap().content;
+        objects.delete_lease(session.id()).await.unwrap();
+        let version = if is_restored { objects.swap(&id, None, backup).await.unwrap() } else { None };
+        refused(session.renew().await, ErrorKind::SessionLost);
+        assert_eq!(objects.version(&id).await.unwrap(), version);
+    }
+}
+
+async fn a_deleted_state_ends_a_holder_with_frozen_watches(scene: Scene) {
+    scene.freeze_watches("holder");
+    let (_holder, held) = scene.holder(TTL).await;
+    scene.setup.delete_state(&scene.namespace).await;
+    take_over(&scene.node("rival", TTL).await, &held).await;
+}
+
+/// Only the lease of the holder tells the rival of the longer ttl.
+async fn a_reimported_state_waits_for_a_holder_that_is_cut_off(scene: Scene) {
+    let writer = scene.session("writer", TTL).await;
+    writer.put(&key("kept"), "value").await;
+    writer.close().await.unwrap();
+    let backup = scene.state().await.content;
+    let (_holder, held) = scene.holder(TTL * 3).await;
+    scene.cut("holder");
+    scene.setup.delete_state(&scene.namespace).await;
+    scene.objects().await.swap(&ObjectId::State, None, backup).await.unwrap().unwrap();
+    take_over(&scene.node("rival", TTL).await, &held).await;
+    assert_eq!(scene.session("reader", TTL).await.read(&key("kept")).await.unwrap().value(), "value");
+}
+
+async fn an_overwritten_state_is_a_discontinuity(scene: Scene) {
+    let (holder, rival) = (scene.node("holder", TTL).await, scene.node("rival", TTL).await);
+    let (backup, events) = (scene.state().await.content, [holder.events(), rival.events()]);
+    let held = holder.mutex("m").unwrap().acquire().await.unwrap();
+    assert!(rival.mutex("m").unwrap().try_acquire().await.unwrap().is_none());
+    let (objects, restore) = (scene.objects().await, async || scene.state().await.version);
+    while objects.swap(&ObjectId::State, Some(&restore().await), backup.clone()).await.unwrap().is_none() {}
+    take_over(&rival, &held).await;
+    for mut events in events {
+        while !matches!(timeout(LONG, events.next()).await.unwrap().unwrap(), Event::Discontinuity { .. }) {}
+    }
+}
+
+async fn the_first_use_waits_one_ttl(mut scene: Scene) {
+    scene.network.settings.trusts_first_use = false;
+    let begun = Stopwatch::start();
+    let _holder = scene.holder(TTL).await;
+    assert!(begun.elapsed() >= TTL, "unsafe: granted after {:?}", begun.elapsed());
+    scene.session("later", TTL).await.own(&key("at once"), "").await;
+}
+
+/// An administrator who adds a label gives the objects new versions with the same content.
+async fn a_change_of_metadata_costs_no_commit(scene: Scene) {
+    let (session, objects) = (scene.session("node", LONG).await, scene.objects().await);
+    for id in [ObjectId::State, ObjectId::Lease(session.id().clone())] {
+        // A store may ignore a write of the same content, so the lease gets a space.
+        let object = objects.read(&id).await.unwrap().unwrap();
+        let space: &[u8] = if id == ObjectId::State { b"" } else { b" " };
+        let content = Bytes::from([&object.content, space].concat());
+        objects.swap(&id, Some(&object.version), content).await.unwrap().unwrap();
+    }
+    session.renew().await.unwrap();
+    session.own(&key("owned"), "").await;
+}
+
+async fn no_lease_stays_behind(scene: Scene) {
+    let (objects, witness) = (scene.objects().await, scene.session("witness", LONG * 5).await);
+    drop(scene.session("killed", TTL).await);
+    scene.session("closed", LONG).await.close().await.unwrap();
+    let never_joined = ObjectId::Lease(SessionId::parse("0123abcd").unwrap());
+    objects.swap(&never_joined, None, r#"{"ttl_ms":1000}"#.into()).await.unwrap().unwrap();
+    until("one lease is left", async || objects.leases().await.unwrap().len() == 1).await;
+    witness.close().await.unwrap();
+    assert_eq!(objects.leases().await.unwrap(), []);
+}
+
+async fn twenty_writers_keep_to_the_budget_and_their_sessions(mut scene: Scene) {
+    let soak = std::env::var(SOAK).ok().map(|seconds| Duration::from_secs(seconds.parse().unwrap()));
+    if soak.is_none() {
+        scene.network.settings.write_burst = 512 << 10;
+    }
+    let (begun, mut writers) = (Stopwatch::start(), Vec::new());
+    for number in 0..20 {
+        let node = scene.node(&format!("writer-{number}"), TTL * 5).await;
+        writers.push((node.mutex(&number.to_string()).unwrap().acquire().await.unwrap(), node));
+    }
+    let end = begun.elapsed() + soak.unwrap_or(TTL * 2);
+    let write = async |(held, node): &(MutexGuard, Coordinator)| {
+        let (values, mut commits) = (node.store().documents("values").unwrap(), 0);
+        while begun.elapsed() < end {
+            match values.modify(node.node(), |_| format!("{commits:4000}")).await {
+                Ok(_) => commits += 1,
+                Err(error) => assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}"),
+            }
+        }
+        assert!(held.is_valid(), "{} has lost its session", node.node());
+        commits
+    };
+    let commits: Vec<u64> = join_all(writers.iter().map(write)).await;
+    let (written, settings) = (scene.network.bytes_written(), &scene.network.settings);
+    let allowed = settings.write_burst + settings.write_rate * begun.elapsed().as_millis() as u64 / 1_000;
+    eprintln!("wrote {written} of {allowed} bytes; the commits of each writer: {commits:?}");
+    assert!(written <= allowed + scene.state().await.content.len() as u64, "{written} of {allowed} bytes");
+    assert!(written > settings.write_burst, "the writers did not reach the budget: {written} bytes");
+}
+
+async fn a_full_state_refuses_only_additions(scene: Scene) {
+    let (holder, held) = scene.holder(TTL * 5).await;
+    let (killed, work) = (scene.session("killed", TTL).await, holder.work_set::<String>("work").unwrap());
+    killed.own(&key("killed"), "").await;
+    let mut added = 0;
+    for (count, bytes) in [(10, 4_000), (10, 100), (1, 100)] {
+        let refusal = loop {
+            let items = (added..added + count).map(|id| Item::new(id.to_string(), "x".repeat(bytes)));
+            match work.add_all(items).await {
+                Ok(_) => added += count,
+                Err(error) => break error,
+            }
+            drop(killed.renew().await);
+        };
+        assert_eq!(refusal.kind(), ErrorKind::TooLarge, "{refusal}");
+        assert!(refusal.to_string().contains("delete finished items"), "{refusal}");
+    }
+    drop(killed);
+    let reader = scene.session("reader", LONG * 5).await;
+    until("a dead session has expired", async || reader.read(&key("killed")).await.is_none()).await;
+    held.release().await.unwrap();
+    let newcomer = scene.node("newcomer", TTL * 5).await;
+    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.unwrap().unwrap();
+
+    // The queue can be worked off, and then takes items again.
+    let claims = work.claim(50).await.unwrap();
+    assert_eq!(claims.len(), 50);
+    work.complete_all(claims.iter().map(|claim| (claim, ())))
+        .await
+        .into_iter()
+        .for_each(|it| _ = it.unwrap());
+    work.remove(claims.iter().map(|claim| claim.id())).await.unwrap();
+    _ = work.add("again", &String::new()).await.unwrap();
+}
