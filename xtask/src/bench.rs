@@ -16,8 +16,17 @@ use crate::{command, console, hatk, peers};
 const FEATURES: &str =
     "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// These would turn on more features.
-const WITHOUT_BENCHMARKS: [&str; 6] =
-    ["ha-console", "ha-examples", "ha-postgres", "ha-python", "hactl", "xtask"];
+const WITHOUT_BENCHMARKS: [&str; 9] = [
+    "*-kubernetes",
+    "*-lite",
+    "ha-backend-consul",
+    "ha-console",
+    "ha-examples",
+    "ha-postgres",
+    "ha-python",
+    "hactl",
+    "xtask",
+];
 
 /// The benchmark that is written in Python.
 const PYTHON: &str = "python";
@@ -48,6 +57,9 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
             let mut cargo = named(workspace, name);
             if *name == "peers" {
                 cargo.env("HA_BENCH_PEERS", peers::prepare(workspace, parts)?);
+                cargo.args(
+                    peers::has_kubernetes(parts).then_some("--features=ha-toolkit/kubernetes-standalone"),
+                );
             }
             figures.extend(measure(cargo.arg("--").args(parts))?);
         }

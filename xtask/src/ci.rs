@@ -25,7 +25,8 @@ const FIRST: &[Stage] = &[
     Stage::new("javascript", |workspace, _| javascript::run(workspace)).beside_others(),
     Stage::new("fuzz", soak::fuzz_stage).beside_others(),
     Stage::new("sim", sim::stage).beside_others(),
-    Stage::new("setup", |workspace, _| setup::run(workspace)).only_in(Ci),
+    Stage::new("servers", |workspace, _| setup::run(workspace)).only_in(Ci),
+    Stage::new("setup", |workspace, _| setup::what_can_be_had(workspace)).only_in(Full),
     Stage::new("alerts", |workspace, _| alerts::run(workspace)),
     Stage::new("console-browser", console::stage),
 ];
@@ -33,6 +34,7 @@ const FIRST: &[Stage] = &[
 const LAST: &[Stage] = &[
     Stage::new("hatk", hatk::stage),
     Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in(Full),
+    Stage::new("kubernetes-docs", |workspace, _| docs::test_kubernetes(workspace)).only_in(Full),
     Stage::new("model", |workspace, _| model::stage(workspace)).only_in(Full),
     Stage::new("pythons", |workspace, _| hatk::pythons_stage(workspace)).only_in(Full),
     Stage::new("wheel-release", |workspace, _| wheel::from_wheel(workspace)).only_in(Full),
@@ -116,7 +118,7 @@ mod tests {
         let (names, tier) = chosen(&["--full"]);
         let left_out: Vec<&str> =
             stages().iter().map(|it| it.name).filter(|it| !names.contains(it)).collect();
-        assert_eq!((left_out, tier), (vec!["build", "setup"], Full));
+        assert_eq!((left_out, tier), (vec!["build", "servers"], Full));
     }
 
     #[test]

@@ -4,19 +4,21 @@
 use std::collections::BTreeSet;
 
 use crate::failure::Failure;
+use crate::packages::LITE;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
 use crate::{command, licences};
 
 /// A backend's business; the core is used without any of them.
 const CLIENT_LIBRARIES: &[&str] =
-    &["etcd-client", "prost", "redis", "rusqlite", "tokio-postgres", "tonic", "zookeeper-client"];
+    &["etcd-client", "kube", "prost", "redis", "rusqlite", "tokio-postgres", "tonic", "zookeeper-client"];
 
 /// Their build scripts need `protoc`, or the headers of Kerberos.
 const NEED_TOOLS: &[&str] = &["libgssapi-sys", "prost-build"];
 
-/// The features that `transport` and `kerberos` have their own checks for.
-const TRANSPORT_FEATURES: &[&str] = &["etcd-client", "kerberos", "zookeeper-client"];
+/// The features that have checks of their own, as those for the packages `-lite` do.
+const TRANSPORT_FEATURES: &[&str] =
+    &["etcd-client", "kerberos", "kubernetes", "kubernetes-standalone", "standalone", "zookeeper-client"];
 
 /// With both in one binary rustls cannot choose, and panics when the first configuration is built.
 const TLS_PROVIDERS: &[&str] = &["aws-lc-rs", "ring"];
@@ -43,6 +45,11 @@ fn one_build(workspace: &Workspace) -> Result<(), Failure> {
     let format = ["--workspace", "--format", "{p} {f}"];
     let plain = command::capture(workspace.cargo(["tree", "--locked", "--prefix", "none"]).args(format))?;
     no_further_tool(&packages(&plain))?;
+    if packages(&command::capture(&mut workspace.cargo_on_all(&["tree", "--prefix", "none"]))?)
+        .contains("kube")
+    {
+        return Err(Failure::new("plain `cargo test` builds `kube`; `cargo tree -i kube` shows why"));
+    }
     match features_of_members(&tree(workspace, &format)?).difference(&features_of_members(&plain)).next() {
         None => Ok(()),
         Some((member, feature)) => Err(Failure::new(format!(
@@ -58,7 +65,11 @@ fn features_of_members(tree: &str) -> BTreeSet<(&str, &str)> {
     });
     let features =
         members.flat_map(|(name, features)| features.split(',').map(move |feature| (name, feature)));
-    features.filter(|(_, feature)| !feature.is_empty() && !TRANSPORT_FEATURES.contains(feature)).collect()
+    features
+        .filter(|(_, feature)| {
+            !feature.is_empty() && !feature.ends_with(LITE) && !TRANSPORT_FEATURES.contains(feature)
+        })
+        .collect()
 }
 
 fn no_further_tool(plain: &BTreeSet<&str>) -> Result<(), Failure> {

@@ -10,9 +10,15 @@ use crate::workspace::Workspace;
 pub(crate) const FEATURES_WITH_TOOLS: [&str; 2] = ["etcd-client", "kerberos"];
 
 pub(crate) fn build(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let mut doc = workspace.cargo_on_all(&["doc", "--no-deps", "--profile", "test"]);
+    let mut doc = workspace.cargo_with_kubernetes(&["doc", "--no-deps", "--profile", "test"]);
     // Docs are built without the dev-dependencies that turn these features on for tests.
     doc.args(workspace.packages()?.iter().flat_map(Package::feature_flags));
     command::run(doc.env("RUSTDOCFLAGS", "-D warnings"))?;
+    Ok(Verdict::Passed)
+}
+
+/// Compiles the samples in the docs of the Kubernetes backend, which `cargo xtask test` leaves out.
+pub(crate) fn test_kubernetes(workspace: &Workspace) -> Result<Verdict, Failure> {
+    command::run(workspace.cargo_with_kubernetes(&["test", "--doc"]).args(["--", "ha-backend-kubernetes"]))?;
     Ok(Verdict::Passed)
 }

@@ -3,7 +3,7 @@
 use crate::failure::Failure;
 use crate::packages::{Kind, Program};
 use crate::stage::Verdict;
-use crate::transport::Transport;
+use crate::transport::with_etcd_client;
 use crate::workspace::Workspace;
 use crate::{command, kerberos};
 
@@ -22,7 +22,7 @@ pub(crate) fn fmt(workspace: &Workspace) -> Result<Verdict, Failure> {
 
 pub(crate) fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
     for targets in all_targets(workspace)? {
-        let mut clippy = workspace.cargo_on_all(&["clippy", "--profile", "test"]);
+        let mut clippy = workspace.cargo_with_kubernetes(&["clippy", "--profile", "test"]);
         command::run(clippy.args(targets).args(["--", "-D", "warnings"]))?;
     }
     Ok(Verdict::Passed)
@@ -31,7 +31,9 @@ pub(crate) fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
 /// The same, and the code that only the feature `etcd-client` compiles. It needs `protoc`.
 pub(crate) fn clippy_with_etcd_client(workspace: &Workspace) -> Result<Verdict, Failure> {
     clippy(workspace)?;
-    let mut clippy = Transport::EtcdClient.cargo(workspace, &["clippy", "--profile", "test"])?;
+    // With the same other features, most dependencies are checked once.
+    let mut clippy =
+        with_etcd_client(workspace, workspace.cargo_with_kubernetes(&["clippy", "--profile", "test"]))?;
     command::run(clippy.args(["--lib", "--test", "etcd_faults", "--", "-D", "warnings"]))?;
     Ok(Verdict::Passed)
 }

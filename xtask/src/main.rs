@@ -110,6 +110,7 @@ cargo xtask <command>
   soak deployment     kills, freezes and cuts off a box of the reference deployment in 30 rounds; needs root
   soak failover       breaks the primary of ha-postgres in 50 rounds; needs root for its network namespaces
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
+  soak kubernetes     lets twenty writers exhaust the write budget on an API server for ten minutes
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   soak postgres       runs locks and items beside an open or hung transaction, a full queue of NOTIFY, and 200 nodes
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more

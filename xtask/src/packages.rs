@@ -65,7 +65,8 @@ impl Package {
             let is_quick = target["test"] == true;
             let kind = match text(&target["kind"][0]) {
                 "test" => Kind::Integration,
-                "lib" => Kind::Library,
+                // All tests of the Kubernetes backend are integration tests.
+                "lib" if target["name"] != "ha_backend_kubernetes" => Kind::Library,
                 "bin" if is_quick => Kind::Binary,
                 _ => return None,
             };

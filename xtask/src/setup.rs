@@ -208,8 +208,8 @@ const SERVERS: &[Tool] = &[
     },
 ];
 
-/// What only the full check of PostgreSQL starts.
-const AROUND_POSTGRES: &[Tool] = &[
+/// What only the full check starts.
+const ONLY_IN_FULL: &[Tool] = &[
     Tool {
         name: "pgbouncer",
         package: "pgbouncer",
@@ -235,12 +235,45 @@ const AROUND_POSTGRES: &[Tool] = &[
         program: Program::Conda { prefix: "usr/lib/postgresql/18", file: "bin/postgres" },
         version: &["--version"],
     },
+    Tool {
+        name: "kube-apiserver",
+        package: "kubernetes-server=1.34",
+        libraries: &[],
+        releases: &[],
+        program: Program::Conda { prefix: "usr", file: "bin/kube-apiserver" },
+        version: &["--version"],
+    },
+    Tool {
+        name: "kubectl",
+        package: "kubernetes-client=1.34",
+        libraries: &[],
+        releases: &[],
+        program: Program::Conda { prefix: "usr", file: "bin/kubectl" },
+        version: &["version", "--client"],
+    },
+    Tool {
+        name: "consul",
+        package: "consul=1.7",
+        libraries: &[],
+        releases: &[],
+        program: Program::Conda { prefix: "usr", file: "bin/consul" },
+        version: &["version"],
+    },
 ];
 
-/// Unpacks what `run` does, and also PgBouncer, `pg_restore` and the newest PostgreSQL.
+/// Like [`everything`], but without `micromamba` it leaves out what only the full check starts.
+pub(crate) fn what_can_be_had(workspace: &Workspace) -> Result<Verdict, Failure> {
+    if command::succeeds(Command::new("micromamba").arg("--version")) {
+        return everything(workspace).map(|()| Verdict::Passed);
+    }
+    println!("without micromamba, the servers that only `ci --full` starts are left out");
+    run(workspace)
+}
+
+/// Unpacks what `run` does, and also what only the full check starts.
 pub(crate) fn everything(workspace: &Workspace) -> Result<(), Failure> {
     run(workspace)?;
-    fetch(workspace, &AROUND_POSTGRES.iter().map(|tool| tool.name).collect::<Vec<_>>())
+    fetch(workspace, &ONLY_IN_FULL.iter().map(|tool| tool.name).collect::<Vec<_>>())
 }
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
@@ -340,7 +373,7 @@ pub(crate) fn nginx(workspace: &Workspace) -> Result<PathBuf, Failure> {
 
 impl Tool {
     fn named(name: &str) -> Result<&'static Self, Failure> {
-        let tool = SERVERS.iter().chain(AROUND_POSTGRES).find(|tool| tool.name == name);
+        let tool = SERVERS.iter().chain(ONLY_IN_FULL).find(|tool| tool.name == name);
         tool.ok_or_else(|| Failure::new(format!("unknown tool `{name}`")))
     }
 

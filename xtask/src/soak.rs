@@ -54,13 +54,14 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
         "deployment" => ("etcd_deployment", &[("HA_SOAK_ROUNDS", "30")], &[]),
         "failover" => ("postgres_failover", &[("HA_SOAK_ROUNDS", "50")], &[]),
         "hactl" => ("hactl_scenarios", &[("HA_SOAK", "1")], &[]),
+        "kubernetes" => ("kubernetes_faults", &[("HA_SOAK_SECONDS", "600")], &["twenty_writers"]),
         "local" => ("local_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
         "postgres" => ("postgres_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
         _ => return Err(Failure::new(format!("unknown soak `{name}`; `cargo xtask help` lists them"))),
     };
     match name {
         "local" => {}
-        "postgres" => setup::everything(workspace)?,
+        "kubernetes" | "postgres" => setup::everything(workspace)?,
         _ => _ = setup::run(workspace)?,
     }
     suite::soak(workspace, program, variables, arguments)

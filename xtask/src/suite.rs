@@ -9,7 +9,7 @@ use crate::failure::Failure;
 use crate::outcome::Outcome;
 use crate::packages::Program;
 use crate::stage::{Tier, Verdict};
-use crate::transport::Transport::{self, EtcdClient, ZookeeperClient};
+use crate::transport::Transport::{self, EtcdClient, Kube, ZookeeperClient};
 use crate::workspace::Workspace;
 use crate::{command, executables, second_try, setup};
 
@@ -211,6 +211,17 @@ pub(crate) const SUITES: &[Suite] = &[
         ]],
     ),
     suite("postgres-failover", &[&[all("ha_postgres"), short("postgres_failover")]]),
+    suite("cas", &[&[with_takes("cas_memory")], &[all("cas_scenarios")]]),
+    suite("kubernetes-suite", &[&[only_in_full("kubernetes_conformance").on(Kube)]]),
+    suite(
+        "kubernetes-faults",
+        &[&[
+            only_in_full("kubernetes_faults").on(Kube),
+            only_in_full("kubernetes_controller").on(Kube),
+            only_in_full("kubernetes_hactl").on(Kube),
+        ]],
+    ),
+    suite("consul", &[&[only_in_full("consul_conformance"), only_in_full("consul_faults")]]),
     suite("burst", &[&[only_in_full("burst")]]),
 ];
 
@@ -308,7 +319,7 @@ impl Run {
 
 /// Builds the programs that `suites` run in this tier.
 pub(crate) fn build(workspace: &Workspace, suites: &[Suite], tier: Tier) -> Result<(), Failure> {
-    for build in [Transport::Default, EtcdClient] {
+    for build in [Transport::Default, EtcdClient, Kube] {
         let runs =
             suites.iter().flat_map(|suite| suite.runs(tier)).filter(|run| run.transport.build() == build);
         let names = runs.flat_map(|run| with_its_binaries(run.program));
@@ -335,8 +346,9 @@ pub(crate) fn soak(
     arguments: &[&str],
 ) -> Result<(), Failure> {
     let programs = with_its_binaries(program).into_iter().map(|name| workspace.program(name));
-    executables::build(workspace, &programs.collect::<Result<Vec<_>, _>>()?)?;
-    let mut soak = executables::command(workspace, workspace.program(program)?)?;
+    let build = if program.starts_with("kubernetes") { Kube } else { Transport::Default };
+    executables::build_on(build, workspace, &programs.collect::<Result<Vec<_>, _>>()?)?;
+    let mut soak = executables::command_on(build, workspace, workspace.program(program)?)?;
     command::run(soak.args(arguments).envs([ALL, ("HA_TEST_REQUIRE", "1")]).envs(variables.iter().copied()))
 }
 

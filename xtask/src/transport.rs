@@ -15,29 +15,29 @@ pub(crate) enum Transport {
     EtcdClient,
     /// The default build has it, and the URL asks for it.
     ZookeeperClient,
+    /// The crate `kube`, which the default build leaves out.
+    Kube,
 }
 
 impl Transport {
     /// The transport whose build has this one.
     pub(crate) fn build(self) -> Self {
-        if self == Self::EtcdClient { self } else { Self::Default }
+        if self == Self::ZookeeperClient { Self::Default } else { self }
     }
 
     /// `cargo` on all members, with the features and the tools of this transport.
     pub(crate) fn cargo(self, workspace: &Workspace, subcommand: &[&str]) -> Result<Command, Failure> {
-        let mut cargo = workspace.cargo_on_all(subcommand);
-        if self == Self::EtcdClient {
-            cargo
-                .args(["--features", "ha-backend-etcd/etcd-client"])
-                .env("PROTOC", setup::protoc(workspace)?);
+        match self {
+            Self::Default | Self::ZookeeperClient => Ok(workspace.cargo_on_all(subcommand)),
+            Self::EtcdClient => with_etcd_client(workspace, workspace.cargo_on_all(subcommand)),
+            Self::Kube => Ok(workspace.cargo_with_kubernetes(subcommand)),
         }
-        Ok(cargo)
     }
 
     /// What follows the command of a program in the log.
     pub(crate) fn remark(self) -> &'static str {
         match self {
-            Self::Default => "",
+            Self::Default | Self::Kube => "",
             Self::EtcdClient => "  # on etcd-client",
             Self::ZookeeperClient => "  # on zookeeper-client",
         }
@@ -47,4 +47,10 @@ impl Transport {
     pub(crate) fn variable(self) -> Option<(&'static str, &'static str)> {
         (self == Self::ZookeeperClient).then_some(("HA_TEST_ZK_CLIENT", "zookeeper-client"))
     }
+}
+
+/// Adds the feature `etcd-client` and its `protoc` to a command of cargo.
+pub(crate) fn with_etcd_client(workspace: &Workspace, mut cargo: Command) -> Result<Command, Failure> {
+    cargo.args(["--features", "ha-backend-etcd/etcd-client"]).env("PROTOC", setup::protoc(workspace)?);
+    Ok(cargo)
 }

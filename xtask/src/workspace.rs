@@ -58,12 +58,23 @@ impl Workspace {
         command
     }
 
-    /// `cargo` on all members that have sources of their own, with a lock file that it may not change.
+    /// `cargo` on the default members, with a lock file that it may not change.
     ///
     /// The tests turn on every feature that needs no further tool.
     pub(crate) fn cargo_on_all(&self, subcommand: &[&str]) -> Command {
         let mut command = self.cargo(subcommand);
-        command.args(["--locked", "--workspace", &format!("--exclude=*{LITE}")]);
+        command.arg("--locked");
+        command
+    }
+
+    /// The same with the members and features that need `kube`, which takes minutes to build.
+    pub(crate) fn cargo_with_kubernetes(&self, subcommand: &[&str]) -> Command {
+        let mut command = self.cargo_on_all(subcommand);
+        command.args([
+            "--workspace",
+            &format!("--exclude=*{LITE}"),
+            "--features=hactl/kubernetes,ha-python/kubernetes",
+        ]);
         command
     }
 

@@ -41,6 +41,7 @@ pub(crate) enum Library {
     BullMq,
     Apalis,
     Graphile,
+    KubeLeaderElection,
 }
 
 impl Library {
@@ -57,16 +58,21 @@ impl Library {
             Self::Rslock => "rslock",
             Self::BullMq => "bullmq",
             Self::Apalis => "apalis",
+            Self::KubeLeaderElection => "kube-leader-election",
         }
     }
 
     /// The address of a server, as this library writes it.
-    fn address(self, Endpoint { store, address }: Endpoint) -> String {
+    fn address(self, Endpoint { store, address, kubeconfig }: Endpoint<'_>) -> String {
         match (self, store) {
             (Self::Ours, Store::Etcd) => format!("etcd://{address}"),
             (Self::Ours, Store::ZooKeeper) => format!("zk://{address}"),
             // Otherwise the first grants of a new namespace wait for one ttl.
             (Self::Ours, Store::Redis) => format!("redis://{address}?first_use=grant"),
+            (Self::Ours, Store::Kubernetes) => {
+                format!("kubernetes://?first_use=grant&kubeconfig={}", kubeconfig.display())
+            }
+            (_, Store::Kubernetes) => kubeconfig.display().to_string(),
             (Self::Tooz, Store::Etcd) => format!("etcd3+http://{address}?api_version=v3"),
             (Self::Tooz, Store::ZooKeeper) => format!("zookeeper://{address}"),
             (_, Store::Redis) => format!("redis://{address}"),
@@ -92,7 +98,7 @@ pub(crate) struct Process {
 
 impl Process {
     /// Starts the process, and waits until it has connected.
-    pub(crate) fn start(library: Library, endpoint: Endpoint, ttl: Duration) -> Result<Self, Failure> {
+    pub(crate) fn start(library: Library, endpoint: Endpoint<'_>, ttl: Duration) -> Result<Self, Failure> {
         let mut program = if matches!(library, Library::Ours | Library::OursPlain) {
             let mut program = Command::new(std::env::current_exe()?);
             let prefetches = library == Library::Ours && endpoint.store == Store::Postgres;

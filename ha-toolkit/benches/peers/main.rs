@@ -79,6 +79,10 @@ fn measure_locks(store: Store, parts: &[&str]) -> Result<(), Failure> {
     }
     let server = Server::start(store)?;
     let mut processes = start(store.lock_libraries(), &server)?;
+    // The peer there only elects a leader.
+    if store == Store::Kubernetes {
+        return if parts.contains(&"stop") { takeover::after_stop(&server, processes) } else { Ok(()) };
+    }
     processes.iter_mut().try_for_each(speed::warm_up)?;
     if parts.contains(&"lock") {
         speed::compare(Work::Lock, store, &mut processes)?;

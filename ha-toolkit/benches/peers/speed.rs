@@ -45,7 +45,9 @@ impl Work {
             (Self::Contended, Store::Etcd) => Some((Library::Go, ">= 12")),
             (Self::Contended, Store::ZooKeeper) => Some((Library::Curator, ">= 2")),
             (Self::Items, Store::Redis) => Some((Library::BullMq, ">= 5")),
-            (Self::Many | Self::Contended, Store::Redis) | (Self::Items, _) | (_, Store::Postgres) => None,
+            (Self::Many | Self::Contended, Store::Redis)
+            | (Self::Items, _)
+            | (_, Store::Postgres | Store::Kubernetes) => None,
         }
     }
 

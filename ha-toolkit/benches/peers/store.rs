@@ -1,10 +1,12 @@
 //! The stores, the libraries that lock on each, and their servers.
 
 use std::net::SocketAddr;
+use std::path::Path;
 
 use ha_conformance::Missing;
 use ha_conformance::figures::{Failure, failed};
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
@@ -17,10 +19,12 @@ pub(crate) enum Store {
     ZooKeeper,
     Redis,
     Postgres,
+    Kubernetes,
 }
 
 impl Store {
-    pub(crate) const ALL: [Self; 4] = [Self::Etcd, Self::ZooKeeper, Self::Redis, Self::Postgres];
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Etcd, Self::ZooKeeper, Self::Redis, Self::Kubernetes, Self::Postgres];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -28,6 +32,7 @@ impl Store {
             Self::ZooKeeper => "zk",
             Self::Redis => "redis",
             Self::Postgres => "postgres",
+            Self::Kubernetes => "kubernetes",
         }
     }
 
@@ -38,15 +43,18 @@ impl Store {
             Self::ZooKeeper => &[Library::Ours, Library::Curator, Library::Tooz],
             Self::Redis => &[Library::Ours, Library::Rslock, Library::RedisPy, Library::Tooz],
             Self::Postgres => &[],
+            Self::Kubernetes => &[Library::Ours, Library::KubeLeaderElection],
         }
     }
 }
 
 /// Where clients find a server.
 #[derive(Clone, Copy)]
-pub(crate) struct Endpoint {
+pub(crate) struct Endpoint<'a> {
     pub(crate) store: Store,
     pub(crate) address: SocketAddr,
+    /// It is empty for the other stores.
+    pub(crate) kubeconfig: &'a Path,
 }
 
 /// One server, which runs until this is dropped. Only PostgreSQL has its data on a disk.
@@ -55,6 +63,7 @@ pub(crate) enum Server {
     ZooKeeper(ZooKeeper),
     Redis(Redis),
     Postgres(Postgres),
+    Kubernetes(Box<Kubernetes>),
 }
 
 impl Server {
@@ -64,18 +73,22 @@ impl Server {
             Store::ZooKeeper => ZooKeeper::builder().start().map(Self::ZooKeeper),
             Store::Redis => Redis::builder().without_persistence().start().map(Self::Redis),
             Store::Postgres => Postgres::start_on_disk(Postgres::OLDEST).map(Self::Postgres),
+            Store::Kubernetes => Kubernetes::start().map(Box::new).map(Self::Kubernetes),
         };
         started.map_err(|missing| missing.to_string().into())
     }
 
-    pub(crate) fn endpoint(&self) -> Endpoint {
+    pub(crate) fn endpoint(&self) -> Endpoint<'_> {
         let (store, address) = match self {
             Self::Etcd(etcd) => (Store::Etcd, etcd.member(0).client_address()),
             Self::ZooKeeper(zookeeper) => (Store::ZooKeeper, zookeeper.member(0).client_address()),
             Self::Redis(redis) => (Store::Redis, redis.server(0).address()),
             Self::Postgres(postgres) => (Store::Postgres, postgres.address()),
+            Self::Kubernetes(cluster) => (Store::Kubernetes, cluster.address()),
         };
-        Endpoint { store, address }
+        let kubeconfig =
+            if let Self::Kubernetes(cluster) = self { cluster.administrator() } else { Path::new("") };
+        Endpoint { store, address, kubeconfig }
     }
 
     pub(crate) fn process_id(&self) -> Result<u32, Failure> {
@@ -83,6 +96,7 @@ impl Server {
             Self::Etcd(etcd) => etcd.member(0).process_id(),
             Self::ZooKeeper(zookeeper) => zookeeper.member(0).process_id(),
             Self::Redis(redis) => redis.server(0).process_id(),
+            Self::Kubernetes(cluster) => cluster.server().process_id(),
             // It has a process for each connection.
             Self::Postgres(_) => None,
         };

@@ -24,13 +24,14 @@ const POLLING: Duration = Duration::from_millis(100);
 /// The holder releases its lock and closes its client, as a service does on `SIGTERM`.
 pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(), Failure> {
     let libraries: Vec<Library> = processes.iter().map(|process| process.library).collect();
-    let mut contenders = Vec::new();
+    let (store, mut contenders) = (server.endpoint().store, Vec::new());
+    let polling = if store == Store::Kubernetes { TTL / 3 } else { POLLING };
     for mut holder in processes {
         let mut waiter = Process::start(holder.library, server.endpoint(), TTL)?;
         holder.order("acquire stopped")?;
         contenders.push(Contender::new(holder.library.name(), move |round| {
             waiter.send("acquire stopped")?;
-            thread::sleep(QUEUEING + share(POLLING, round));
+            thread::sleep(QUEUEING + share(polling, round));
             let stopped = Instant::now();
             holder.send("stop")?;
             waiter.wait()?;
@@ -42,7 +43,7 @@ pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(),
         }));
     }
     let figures = libraries.into_iter().zip(take_turns("stop", &mut contenders)?).collect();
-    let row = Row { part: "stop", store: server.endpoint().store, targets: Vec::new(), figures };
+    let row = Row { part: "stop", store, targets: vec![(Library::KubeLeaderElection, "<= 0.1")], figures };
     row.print("ms");
     row.save()
 }
@@ -51,13 +52,15 @@ pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(),
 pub(crate) fn after_kill(stores: &[Store]) -> Result<(), Failure> {
     let servers = stores.iter().map(|store| Server::start(*store)).collect::<Result<Vec<_>, _>>()?;
     thread::scope(|scope| {
-        let begin = |endpoint: Endpoint| -> Vec<_> {
+        let begin = |index: usize| -> Vec<_> {
+            let endpoint = servers[index].endpoint();
             let libraries = endpoint.store.lock_libraries().iter().copied();
             libraries.map(|library| (library, scope.spawn(move || kill_holders(library, endpoint)))).collect()
         };
-        let running: Vec<_> = servers.iter().map(Server::endpoint).map(begin).collect();
+        let running: Vec<_> = (0..servers.len()).map(begin).collect();
         for (store, threads) in stores.iter().zip(running) {
-            let mut row = Row { part: "kill", store: *store, targets: Vec::new(), figures: Vec::new() };
+            let targets = vec![(Library::KubeLeaderElection, "<= 1")];
+            let mut row = Row { part: "kill", store: *store, targets, figures: Vec::new() };
             for (library, thread) in threads {
                 let figures = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
                 row.figures.push((library, figures));
@@ -69,7 +72,7 @@ pub(crate) fn after_kill(stores: &[Store]) -> Result<(), Failure> {
     })
 }
 
-fn kill_holders(library: Library, endpoint: Endpoint) -> Result<Vec<f64>, Failure> {
+fn kill_holders(library: Library, endpoint: Endpoint<'_>) -> Result<Vec<f64>, Failure> {
     let start = || Process::start(library, endpoint, SHORT_TTL);
     let (mut holder, mut figures) = (start()?, Vec::new());
     holder.order("acquire killed")?;

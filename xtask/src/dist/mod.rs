@@ -17,6 +17,8 @@ use crate::workspace::Workspace;
 use crate::{command, conda, deb, hatk, wheel};
 
 const TOOLS: [&str; 3] = ["cargo-zigbuild==0.24.1", "ziglang==0.17.1", wheel::MATURIN];
+/// What the packages have beyond the default features.
+const FEATURES: &str = "--features=kubernetes";
 const ZIGBUILD: &str = "cargo-zigbuild";
 /// The oldest glibc that the packages run on: that of Debian 10 and RHEL 8.
 const GLIBC: &str = "2.28";
@@ -138,7 +140,7 @@ impl<'a> Builder<'a> {
 
     fn hactl(&self, processor: Processor) -> Result<PathBuf, Failure> {
         let mut build = self.tool(ZIGBUILD, processor)?;
-        build.args(["zigbuild", "--locked", "--release", "--package", "hactl", "--target"]);
+        build.args(["zigbuild", "--locked", "--release", "--package", "hactl", FEATURES, "--target"]);
         command::run(build.arg(format!("{}.{GLIBC}", processor.target())))?;
         Ok(self.build_folder(processor).join(ZIGBUILD).join(processor.target()).join("release/hactl"))
     }
@@ -157,6 +159,7 @@ impl<'a> Builder<'a> {
         maturin.args([
             "build",
             "--release",
+            FEATURES,
             "--zig",
             "--compatibility",
             &policy,

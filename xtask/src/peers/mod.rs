@@ -21,6 +21,8 @@ use crate::{command, hatk, javascript, setup};
 
 const SOURCES: &str = "ha-toolkit/benches/peers/libraries";
 
+const STORES: [&str; 5] = ["etcd", "zk", "redis", "postgres", "kubernetes"];
+
 pub(crate) const NPM: [&str; 3] = ["bullmq@6.9.0", "graphile-worker@0.17.3", "ioredis@6.2.0"];
 /// The requirements of the tests of `hatk` pin these, and all that they depend on.
 const PYPI: [&str; 4] = ["etcd3gw", "kazoo", "redis", "tooz"];
@@ -80,18 +82,30 @@ fn folder(workspace: &Workspace) -> PathBuf {
 /// Gets the servers and the peers ready for the benchmark's `words`. Returns the folder for
 /// `HA_BENCH_PEERS`.
 pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, Failure> {
-    setup::fetch(workspace, &["postgres-15"])?;
     let peers = Peers { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) };
-    let names_other_store = words.iter().any(|word| ["etcd", "redis", "zk"].contains(word));
-    if names_other_store || !words.contains(&"postgres") {
+    if has_kubernetes(words) {
+        setup::fetch(workspace, &["etcd-3.5", "kube-apiserver", "kubectl"])?;
+        peers.rust("kubernetes", &["kube-leader-election"])?;
+    }
+    let stores: Vec<&str> = STORES.into_iter().filter(|store| words.contains(store)).collect();
+    if stores == ["kubernetes"] {
+        return Ok(peers.folder);
+    }
+    setup::fetch(workspace, &["postgres-15"])?;
+    if stores != ["postgres"] {
         setup::fetch(workspace, &["etcd-3.5", "redis-server", "zookeeper"])?;
         peers.go()?;
         peers.java().map_err(Failure::because("build the peer in Java, which needs a JDK 17 or later"))?;
         peers.python()?;
     }
     peers.javascript()?;
-    peers.rust()?;
+    peers.rust("others", &["rslock", "apalis"])?;
     Ok(peers.folder)
+}
+
+/// Whether the benchmark's `words` name Kubernetes, or no store and so all.
+pub(crate) fn has_kubernetes(words: &[&str]) -> bool {
+    words.contains(&"kubernetes") || !STORES.iter().any(|store| words.contains(store))
 }
 
 struct Peers<'a> {
@@ -156,17 +170,21 @@ impl Peers<'_> {
         })
     }
 
-    fn rust(&self) -> Result<(), Failure> {
+    /// Builds the libraries `names`, which are behind `feature`.
+    fn rust(&self, feature: &str, names: &[&str]) -> Result<(), Failure> {
         let target = self.folder.join("rust");
         let cargo = |arguments: &[&str]| {
             let mut cargo = self.workspace.cargo(arguments);
             command::run(cargo.current_dir(self.sources.join("rust")).env("CARGO_TARGET_DIR", &target))
         };
         cargo(&["fmt", "--check"])?;
-        cargo(&["build", "--release", "--locked"])?;
-        cargo(&["clippy", "--release", "--locked", "--", "-D", "warnings"])?;
-        let program = target.join("release/rust-peers");
-        ["rslock", "apalis"].iter().try_for_each(|name| self.add_launcher(name, &[&program, name]))
+        cargo(&["build", "--release", "--locked", "--features", feature])?;
+        cargo(&["clippy", "--release", "--locked", "--features", feature, "--", "-D", "warnings"])?;
+        // The build with the other feature writes the same file.
+        let program = target.join(feature);
+        fs::copy(target.join("release/rust-peers"), &program)
+            .map_err(Failure::because(format!("write {}", program.display())))?;
+        names.iter().try_for_each(|name| self.add_launcher(name, &[&program, name]))
     }
 
     /// The launcher becomes the peer's process, so that the benchmark can count and kill it by id.
