@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use ha_core::backend::UrlOptions;
@@ -29,6 +30,10 @@ pub struct KubernetesConfig {
     context: Option<String>,
     namespace: Option<String>,
     settings: CasSettings,
+    /// The context and the namespace of the first session. Later ones keep them, so that
+    /// `kubectl config use-context` does not move a running service to another store.
+    first_context: OnceLock<Option<String>>,
+    first_namespace: OnceLock<String>,
 }
 
 /// A client, and what is known about it.
@@ -43,7 +48,16 @@ impl KubernetesConfig {
     /// The default settings, as for the URL `kubernetes://`.
     pub fn new() -> Self {
         let settings = CasSettings::new("kubernetes", BYTES_MAX);
-        Self { client: None, kubeconfig: None, context: None, namespace: None, settings }
+        let (first_context, first_namespace) = Default::default();
+        Self {
+            client: None,
+            kubeconfig: None,
+            context: None,
+            namespace: None,
+            settings,
+            first_context,
+            first_namespace,
+        }
     }
 
     /// Reads the settings from a URL such as `kubernetes://?namespace=apps`. Each option has a method
@@ -84,7 +98,7 @@ impl KubernetesConfig {
         Self { client: Some(client), ..self }
     }
 
-    /// Reads this kubeconfig, and no other. It is read again for each session.
+    /// Reads this kubeconfig, and no other. Each session reads its credentials again.
     pub fn kubeconfig(self, file: impl Into<PathBuf>) -> Self {
         Self { kubeconfig: Some(file.into()), ..self }
     }
@@ -142,7 +156,8 @@ impl KubernetesConfig {
                 (built.map_err(error::of_client)?, Some(is_verified))
             }
         };
-        let namespace = self.namespace.as_deref().unwrap_or(client.default_namespace()).trim().to_owned();
+        let default = self.first_namespace.get_or_init(|| client.default_namespace().to_owned());
+        let namespace = self.namespace.as_ref().unwrap_or(default).trim().to_owned();
         if !names::is_label(&namespace) {
             let error = Error::new(ErrorKind::InvalidInput, "use the Kubernetes namespace");
             return Err(error.on(format_args!("{namespace:?}")).because(names::LABEL));
@@ -152,13 +167,18 @@ impl KubernetesConfig {
 
     /// `Config::infer` would ignore a broken kubeconfig in a pod, and use the wrong cluster.
     async fn load(&self) -> Result<Config, Error> {
-        let options = KubeConfigOptions { context: self.context.clone(), ..KubeConfigOptions::default() };
         let is_named = self.kubeconfig.is_some()
             || self.context.is_some()
             || std::env::var_os("KUBECONFIG").is_some_and(|files| !files.is_empty());
         let read = self.kubeconfig.as_ref().map_or_else(Kubeconfig::read, Kubeconfig::read_from);
         let loaded = match read {
-            Ok(kubeconfig) => Config::from_custom_kubeconfig(kubeconfig, &options).await,
+            Ok(kubeconfig) => {
+                let first = self.first_context.get().unwrap_or(&kubeconfig.current_context).clone();
+                let context = self.context.clone().or(first.clone());
+                let options = KubeConfigOptions { context, ..KubeConfigOptions::default() };
+                let loaded = Config::from_custom_kubeconfig(kubeconfig, &options).await;
+                loaded.inspect(|_| drop(self.first_context.set(first)))
+            }
             Err(KubeconfigError::ReadConfig(..) | KubeconfigError::FindPath) if !is_named => {
                 return Config::incluster().map_err(|cause| {
                     Error::new(ErrorKind::InvalidInput, CONFIGURE).because(format_args!(

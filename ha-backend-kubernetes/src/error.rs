@@ -1,12 +1,29 @@
 //! Turns the errors of `kube` into those of the toolkit.
 
 use ha_core::{Error, ErrorKind};
+use kube::client::AuthError;
+use kube::core::Status;
 
 use crate::Right;
 
-/// The HTTP status, if the API server has answered.
-pub(crate) fn status(error: &kube::Error) -> Option<u16> {
-    if let kube::Error::Api(status) = error { Some(status.code) } else { None }
+/// Whether the API server itself says that a named object does not exist. A proxy, or a server that is
+/// starting, answers 404 for objects that do.
+pub(crate) fn is_absent(error: &kube::Error) -> bool {
+    let names_it = |status: &Status| status.details.as_ref().is_some_and(|details| !details.name.is_empty());
+    matches!(error, kube::Error::Api(status) if status.reason == "NotFound" && names_it(status))
+}
+
+/// Whether the object exists already, or has another version.
+pub(crate) fn is_conflict(error: &kube::Error) -> bool {
+    matches!(error, kube::Error::Api(status) if status.code == 409)
+}
+
+/// Turns the answer for an absent object into `None`. Unlike `Api::get_opt`, it trusts no other 404.
+pub(crate) fn if_present<T>(answer: Result<T, kube::Error>) -> Result<Option<T>, kube::Error> {
+    match answer {
+        Err(error) if is_absent(&error) => Ok(None),
+        answer => answer.map(Some),
+    }
 }
 
 /// The error of a request that needed `right` in the Kubernetes `namespace`.
@@ -17,9 +34,11 @@ pub(crate) fn of_request(right: &Right, namespace: &str, error: kube::Error) -> 
             right.name.as_ref().map(|name| format!("{name:?} ")).unwrap_or_default()
         ))
     };
+    let lacks_namespace = is_absent(&error);
     let status = match error {
         kube::Error::Api(status) => status,
-        kube::Error::Auth(_) => return of_client(error),
+        kube::Error::Auth(_) => return no_credentials(),
+        kube::Error::Service(cause) if cause.is::<AuthError>() => return no_credentials(),
         error => {
             return failed(ErrorKind::Unavailable)
                 .because("no answer from the API server")
@@ -35,7 +54,7 @@ pub(crate) fn of_request(right: &Right, namespace: &str, error: kube::Error) -> 
             failed(ErrorKind::Denied).because(format_args!("{message}; add this rule to its Role: {right}"))
         }
         403 => failed(ErrorKind::Denied).because(message),
-        404 => failed(ErrorKind::InvalidInput)
+        404 if lacks_namespace => failed(ErrorKind::InvalidInput)
             .because(format_args!("{message}; create it, or name another with ?namespace= in the url")),
         413 => failed(ErrorKind::TooLarge).because(message),
         400 | 422 => failed(ErrorKind::Denied).because(format_args!("the API server rejects it: {message}")),
@@ -45,14 +64,18 @@ pub(crate) fn of_request(right: &Right, namespace: &str, error: kube::Error) -> 
     }
 }
 
-/// The error of building a client, or of renewing its credentials. No request was sent.
+/// The cause is left out, because it shows the environment and the output of a login plugin.
+fn no_credentials() -> Error {
+    Error::new(ErrorKind::Denied, "log in to Kubernetes")
+        .because("the token file or the login plugin gives no credentials; `kubectl auth whoami` shows why")
+}
+
+/// The error of building a client.
 pub(crate) fn of_client(error: kube::Error) -> Error {
     let failed = |kind| Error::new(kind, "set up the Kubernetes client");
-    // These errors show the environment and the output of a login plugin, or the password of a proxy.
     match error {
-        kube::Error::Auth(_) => failed(ErrorKind::Denied).because(
-            "the token file or the login plugin gives no credentials; `kubectl auth whoami` shows why",
-        ),
+        kube::Error::Auth(_) => no_credentials(),
+        // These show the password of the proxy.
         kube::Error::ProxyProtocolDisabled { .. } | kube::Error::ProxyProtocolUnsupported { .. } => {
             failed(ErrorKind::Unsupported)
                 .because("only HTTP proxies are supported; check proxy-url and HTTPS_PROXY")

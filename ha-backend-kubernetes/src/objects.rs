@@ -71,7 +71,7 @@ impl Objects for KubernetesObjects {
         if *id != ObjectId::State {
             return Ok(self.read(id).await?.map(|lease| lease.version));
         }
-        let found = self.maps.get_metadata_opt(&self.place.config_map).await;
+        let found = error::if_present(self.maps.get_metadata(&self.place.config_map).await);
         Ok(found.map_err(self.place.failed::<ConfigMap>("get"))?.map(|found| version(&found.metadata)))
     }
 
@@ -107,9 +107,7 @@ impl Objects for KubernetesObjects {
             .delete(&names::lease(&self.place.config_map, session), &DeleteParams::default())
             .await
         {
-            Err(error) if error::status(&error) != Some(404) => {
-                Err(self.place.failed::<Lease>("delete")(error))
-            }
+            Err(error) if !error::is_absent(&error) => Err(self.place.failed::<Lease>("delete")(error)),
             _ => Ok(()),
         }
     }
@@ -180,7 +178,7 @@ struct Place {
 
 impl Place {
     async fn read<K: Kind>(&self, api: &Api<K>, id: &ObjectId) -> Result<Option<Object>, Error> {
-        let found = api.get_opt(&self.name(id)).await.map_err(self.failed::<K>("get"))?;
+        let found = error::if_present(api.get(&self.name(id)).await).map_err(self.failed::<K>("get"))?;
         Ok(found.and_then(|found| self.object(found)))
     }
 
@@ -191,14 +189,14 @@ impl Place {
         if object.meta().uid.is_none() {
             return match api.create(&PostParams { field_manager, ..PostParams::default() }, object).await {
                 Ok(created) => Ok(Some(version(created.meta()))),
-                Err(error) if error::status(&error) == Some(409) => Ok(None),
+                Err(error) if error::is_conflict(&error) => Ok(None),
                 Err(error) => Err(self.failed::<K>("create")(error)),
             };
         }
         let params = PatchParams { field_manager, ..PatchParams::default() };
         match api.patch_metadata(name, &params, &Patch::Merge(object)).await {
             Ok(patched) => Ok(Some(version(&patched.metadata))),
-            Err(error) if matches!(error::status(&error), Some(404 | 409)) => Ok(None),
+            Err(error) if error::is_conflict(&error) || error::is_absent(&error) => Ok(None),
             Err(error) => Err(self.failed::<K>("patch")(error)),
         }
     }

@@ -68,7 +68,8 @@ pub(crate) async fn examine(config: &KubernetesConfig, namespace: &Name) -> Resu
     let (connection, config_map) = (config.connection().await?, names::config_map(namespace));
     let ask = async {
         let maps: Api<ConfigMap> = Api::namespaced(connection.client.clone(), &connection.namespace);
-        let create = matches!(maps.get_metadata_opt(&config_map).await, Ok(None)).then_some("create");
+        let create =
+            matches!(error::if_present(maps.get_metadata(&config_map).await), Ok(None)).then_some("create");
         let on_state = ["get", "patch", "watch"].into_iter().chain(create);
         let on_leases = ["create", "get", "list", "watch", "patch", "delete"].map(Right::on_leases);
         let needed = on_state.map(|verb| Right::on_config_map(verb, &config_map)).chain(on_leases);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use ha_backend_kubernetes::{KubernetesBackend, KubernetesConfig};
+use ha_conformance::servers::Folder;
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed::{self, LONG};
 use ha_core::spi::Name;
@@ -14,6 +15,7 @@ use crate::{Shared, TTL, backend, fresh, node, url};
 pub(crate) const TESTS: &[Shared] = ha_conformance::tests!("objects":
     labels_and_other_keys_stay_and_cost_no_grant,
     each_namespace_has_a_fixed_name,
+    a_backend_stays_in_its_first_context_and_namespace,
     a_client_of_the_service_excludes_the_default_one,
     a_missing_namespace_or_an_edited_state_is_explained,
 );
@@ -76,4 +78,16 @@ fn a_missing_namespace_or_an_edited_state_is_explained(cluster: &Kubernetes) {
         "{apiVersion: v1, kind: ConfigMap, metadata: {name: ha-platform}, binaryData: {state: AQU=}}",
     );
     assert_eq!(refusal(&url).kind(), ErrorKind::Corrupt);
+}
+
+fn a_backend_stays_in_its_first_context_and_namespace(cluster: &Kubernetes) {
+    let (text, folder) =
+        (std::fs::read_to_string(cluster.administrator()).unwrap(), Folder::new("kubeconfig"));
+    let (file, name) = (folder.path().join("config"), Name::parse("platform").unwrap());
+    let backend = backend(&url(&file));
+    let switched = text.replace("current-context: test", "current-context: other");
+    for text in [&text, &switched.replace("namespace: default", "namespace: other")] {
+        std::fs::write(&file, text).unwrap();
+        assert_eq!(testbed::run(backend.examine(&name)).unwrap().namespace, "default");
+    }
 }

@@ -17,13 +17,17 @@ use crate::spi::{Operation, Txn};
 /// What a store keeps with each version beside its content.
 const METADATA_BYTES: usize = 1_024;
 
-/// An update that grows the state by no more than this is bookkeeping, such as a release notice.
-const BOOKKEEPING_BYTES: usize = 1_024;
+/// A transaction that grows the state by no more than this can be bookkeeping, such as a new term.
+const BOOKKEEPING_BYTES: usize = 2_048;
 
 impl CasSettings {
     /// The debt after `bytes` have replaced `base`.
+    ///
+    /// Only the ends of sessions can pass the burst by more than one write. That part is forgiven: a new
+    /// process cannot know how old the debt is, and would time out before it has waited for it.
     pub(super) fn debt_after(&self, base: &Snapshot, bytes: usize, now: Instant) -> u64 {
-        self.debt(base, now) + (bytes + METADATA_BYTES) as u64
+        let debt = self.debt(base, now) + (bytes + METADATA_BYTES) as u64;
+        debt.min(self.write_burst.saturating_add((self.bytes_max + METADATA_BYTES) as u64))
     }
 
     /// How long a write has to wait for the budget.
@@ -52,14 +56,32 @@ impl CasSettings {
 
     /// Refuses a transaction that would grow a state of `bytes` by `growth` beyond its limit.
     ///
-    /// Additions have a lower limit than grants and releases. So a queue that has filled the state can
-    /// still be worked off, and stops no election.
-    pub(super) fn admit_growth(&self, txn: &Txn, bytes: usize, growth: usize) -> Result<(), Error> {
-        let has = |is_wanted: fn(&Operation) -> bool| txn.operations().iter().any(is_wanted);
+    /// Additions have the lowest limit, so a queue that has filled the state can still be worked off.
+    /// Sessions' own entries have the highest, so results stop no election and lock no operator out.
+    pub(super) fn admit_growth(
+        &self,
+        txn: &Txn,
+        tables: &Tables,
+        bytes: usize,
+        growth: usize,
+    ) -> Result<(), Error> {
+        let has = |is_wanted: &dyn Fn(&Operation) -> bool| txn.operations().iter().any(is_wanted);
+        let is_owned = |operation: &Operation| match operation {
+            Operation::Create { owned, .. } => *owned,
+            other => tables.entry(other.key()).is_some_and(|entry| entry.owner().is_some()),
+        };
+        let is_small = growth <= BOOKKEEPING_BYTES;
         let is_addition = !txn.is_granting()
-            && !has(|operation| matches!(operation, Operation::Delete { .. }))
-            && (growth > BOOKKEEPING_BYTES || has(|operation| matches!(operation, Operation::Create { .. })));
-        let limit = if is_addition { self.bytes_max / 4 * 3 } else { self.bytes_max / 16 * 15 };
+            && !has(&|operation| matches!(operation, Operation::Delete { .. }))
+            && (!is_small || has(&|operation| matches!(operation, Operation::Create { .. })));
+        let sixteenths = if is_small && has(&is_owned) {
+            15
+        } else if is_addition {
+            12
+        } else {
+            14
+        };
+        let limit = self.bytes_max / 16 * sixteenths;
         if growth == 0 || bytes + growth <= limit {
             Ok(())
         } else {

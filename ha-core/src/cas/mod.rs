@@ -58,7 +58,7 @@ pub struct CasSettings {
     /// The largest object that the store accepts, in bytes.
     ///
     /// Above three quarters of it, additions of persistent data fail with `TooLarge`. The rest is
-    /// reserved for sessions, grants and releases.
+    /// reserved for results, grants and sessions.
     pub bytes_max: usize,
     /// How many bytes all nodes of a namespace together may write per second, on average. The default
     /// is 256 KiB: a store that keeps ten minutes of old versions then needs 150 MiB for them.

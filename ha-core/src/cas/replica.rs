@@ -199,31 +199,41 @@ impl Replica {
         edit: impl Fn(&mut State) -> bool,
     ) -> Result<(), Error> {
         let deadline = self.context.give_up_at();
-        let mut base = self.latest();
-        for attempt in 0.. {
-            let (mut next, sent) = (base.state.clone(), self.context.now());
-            if edit(&mut next) {
-                next.revision += 1;
-                next.debt = self.settings.debt_after(&base, base.bytes, sent);
-                if self.swap(&base, &next).await? {
-                    break;
+        let (mut losses, mut is_fresh) = (0, false);
+        loop {
+            let (base, sent) = (self.latest(), self.context.now());
+            let mut next = base.state.clone();
+            if !edit(&mut next) {
+                if std::mem::replace(&mut is_fresh, true) {
+                    return Ok(());
                 }
-                if self.context.now() >= deadline {
-                    return Err(contended(operation));
-                }
-                self.back_off(attempt, self.context.now().saturating_since(sent)).await;
-            } else if attempt > 0 {
-                break;
+                self.refresh().await?;
+                continue;
             }
-            base = self.refresh().await?;
+            next.revision += 1;
+            next.debt = self.settings.debt_after(&base, base.bytes, sent);
+            if self.swap(&base, &next).await? {
+                return Ok(());
+            }
+            let round_trip = self.context.now().saturating_since(sent);
+            if self.context.now() >= deadline {
+                return Err(contended(operation));
+            }
+            if self.latest().version == base.version {
+                self.refresh().await?;
+            }
+            if losses > 0 {
+                self.give_way(losses, round_trip).await;
+            }
+            losses += 1;
         }
-        Ok(())
     }
 
-    /// Pauses after a write has lost `losses` races before the last one, which took `round_trip`.
-    pub(super) async fn back_off(&self, losses: u32, round_trip: Duration) {
-        let longest = (round_trip * losses.min(4)).min(Duration::from_millis(500));
-        self.client.sleep(self.client.jitter(longest)).await;
+    /// Pauses, so that other nodes can write. The more races a write has lost, the shorter is its pause,
+    /// and the likelier it wins the next one.
+    pub(super) async fn give_way(&self, losses: u32, round_trip: Duration) {
+        let longest = (round_trip * 8).clamp(Duration::from_millis(4), Duration::from_millis(500));
+        self.client.sleep(self.client.jitter(longest / (1 + losses.min(7)))).await;
     }
 
     /// Adopts `next` if it is newer. `read_after` was the latest state when a linearizable read of `next`
@@ -276,7 +286,14 @@ impl Replica {
             }
             is_reachable
         };
-        self.watch(Watched::State, SILENCE_MAX, check, |update| self.adopt(update)).await;
+        // An observer sends no renewals, and steady updates would hide an overwritten state from it.
+        let check_regularly = async {
+            while self.context.ttl().is_none() {
+                self.client.sleep(SILENCE_MAX).await;
+                check().await;
+            }
+        };
+        tokio::join!(biased; self.watch(Watched::State, SILENCE_MAX, check, |update| self.adopt(update)), check_regularly);
     }
 
     /// Adopts a state from the watch. Returns false if only a read can tell what has happened.

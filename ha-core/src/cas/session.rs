@@ -117,7 +117,13 @@ impl CasSession {
             is_new && state.sessions.insert(context.id().clone(), Row { ttl, writes: 0 }).is_none()
         };
         let joined = async {
+            let sent = context.now();
             retried(context, request, || self.lease.write(&self.replica)).await?;
+            // An earlier copy may have expired meanwhile, which other nodes take as final for this id.
+            if context.now() >= sent + ttl {
+                return Err(Error::new(ErrorKind::Unavailable, OPEN)
+                    .because("creating its lease took longer than the ttl; is the ttl long enough?"));
+            }
             retried(context, request, || self.replica.edit(OPEN, add)).await?;
             let is_member = self.replica.latest().state.sessions.contains_key(context.id());
             if is_member { context.end().check(OPEN) } else { Err(EndReason::Lost.error(OPEN)) }

@@ -48,10 +48,9 @@ impl State {
     pub(super) fn continues(&self, earlier: &Self) -> bool {
         // Other nodes may have raised the revision again after a restore.
         let keeps_writes = |(id, row): (_, &Row)| self.writes_of(id).is_none_or(|now| now >= row.writes);
-        earlier.history.is_none()
-            || self.history == earlier.history
-                && self.revision >= earlier.revision
-                && earlier.sessions.iter().all(keeps_writes)
+        (earlier.history.is_none() || self.history == earlier.history)
+            && self.revision >= earlier.revision
+            && earlier.sessions.iter().all(keeps_writes)
     }
 
     /// How many batches of `session` were applied. It is `None` if the session ended long ago.

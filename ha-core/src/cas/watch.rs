@@ -1,4 +1,4 @@
-//! The watches of a session. They send no request: each reports how the replica changes.
+//! The watches of a session. After one read, each reports how the replica changes.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -10,6 +10,7 @@ use futures_core::Stream;
 use super::replica::Replica;
 use crate::backend::{Polled, WatchBuffer};
 use crate::memory::Contents;
+use crate::runtime::Backoff;
 use crate::spi::{Change, Key, Lineage, WatchEvent, WatchStream, WatchTarget};
 
 #[derive(Debug, Default)]
@@ -75,18 +76,32 @@ impl Watchers {
         }
     }
 
-    fn open(&mut self, target: &WatchTarget, contents: Contents<'_>) -> u64 {
+    fn open(&mut self, target: &WatchTarget) -> u64 {
         let mut buffer = WatchBuffer::default();
         if self.is_ended {
             buffer.end();
         } else if self.is_interrupted {
             buffer.interrupt();
-        } else {
-            fill(&mut buffer, target, contents);
         }
         self.opened += 1;
         self.buffers.entry(target.clone()).or_default().insert(self.opened, buffer);
         self.opened
+    }
+
+    /// Gives a new watch its snapshot if the store was read. Returns whether it still waits for one.
+    fn start(&mut self, target: &WatchTarget, id: u64, read: Option<Contents<'_>>) -> bool {
+        let buffer = self.buffers.get_mut(target).and_then(|buffers| buffers.get_mut(&id));
+        let Some(buffer) = buffer.filter(|buffer| buffer.wants_snapshot() && !self.is_ended) else {
+            return false;
+        };
+        match read {
+            Some(contents) => {
+                fill(buffer, target, contents);
+                self.wakers.extend(buffer.take_waker());
+            }
+            None => self.interrupt(),
+        }
+        read.is_none()
     }
 
     /// Returns the buffer, whose waker must be dropped outside the lock.
@@ -116,9 +131,24 @@ pub(super) fn open(replica: &Arc<Replica>, target: WatchTarget) -> WatchStream {
         WatchTarget::Touches(key) => WatchTarget::Entry(key),
         target => target,
     };
-    let id =
-        replica.with_view(|view, lineage| view.watchers.open(&target, view.latest.state.contents(lineage)));
+    let id = replica.with_view(|view, _| view.watchers.open(&target));
+    replica.context.spawn("start-watch", start(Arc::clone(replica), target.clone(), id));
     WatchStream::new(Watch { replica: Arc::clone(replica), target, id })
+}
+
+/// The first snapshot is linearizable, so it follows a read. The replica alone may be stale.
+async fn start(replica: Arc<Replica>, target: WatchTarget, id: u64) {
+    let mut backoff = Backoff::patient();
+    loop {
+        let is_read = replica.fresh("watch").await.is_ok();
+        let still_waits = replica.with_view(|view, lineage| {
+            view.watchers.start(&target, id, is_read.then(|| view.latest.state.contents(lineage)))
+        });
+        if !still_waits {
+            return;
+        }
+        backoff.wait(&**replica.context.runtime()).await;
+    }
 }
 
 struct Watch {

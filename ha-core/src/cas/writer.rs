@@ -32,6 +32,9 @@ const BATCH_MAX: usize = 256;
 /// could win a race against it.
 const STREAK_MAX: u32 = 8;
 
+/// For so long after it has lost two races in a row, the writer pauses after each win.
+const CONTENTION: Duration = Duration::from_secs(1);
+
 type Answer = Result<Outcome, Error>;
 
 /// The end of the queue at which transactions are submitted.
@@ -54,8 +57,18 @@ impl Queue {
     pub(super) fn start(replica: &Arc<Replica>, expiry: &Arc<Expiry>, dropped: CancellationToken) -> Self {
         let (jobs, queue) = mpsc::unbounded_channel();
         let (shared, expiry) = (Arc::clone(replica), Arc::clone(expiry));
-        let writer = Writer { replica: shared, expiry, dropped, jobs: Vec::new(), losses: 0, streak: 0 };
-        replica.context.spawn("cas-writer", writer.run(queue));
+        let writer = Writer {
+            replica: shared,
+            expiry,
+            dropped,
+            queue,
+            next: None,
+            jobs: Vec::new(),
+            losses: 0,
+            lost_at: None,
+            streak: 0,
+        };
+        replica.context.spawn("cas-writer", writer.run());
         Self { replica: Arc::clone(replica), jobs }
     }
 
@@ -115,10 +128,14 @@ struct Writer {
     replica: Arc<Replica>,
     expiry: Arc<Expiry>,
     dropped: CancellationToken,
+    queue: mpsc::UnboundedReceiver<Job>,
+    /// The oldest job of the queue, if it was taken out to see its deadline.
+    next: Option<Job>,
     /// The batch. Between two rounds no copy of it is under way.
     jobs: Vec<Job>,
     /// How many races it has lost in a row.
     losses: u32,
+    lost_at: Option<Instant>,
     /// How many races it has won in a row, each just after the one before.
     streak: u32,
 }
@@ -144,10 +161,14 @@ enum Fate {
 }
 
 impl Writer {
-    async fn run(mut self, mut queue: mpsc::UnboundedReceiver<Job>) {
-        while !self.jobs.is_empty() || queue.recv_many(&mut self.jobs, BATCH_MAX).await > 0 {
-            let room = BATCH_MAX - self.jobs.len();
-            self.jobs.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(room));
+    async fn run(mut self) {
+        loop {
+            self.jobs.extend(self.next.take());
+            if self.jobs.is_empty() && self.queue.recv_many(&mut self.jobs, BATCH_MAX).await == 0 {
+                return;
+            }
+            let room = BATCH_MAX.saturating_sub(self.jobs.len());
+            self.jobs.extend(std::iter::from_fn(|| self.queue.try_recv().ok()).take(room));
             if let Err(error) = self.round().await {
                 self.fail(|_| Some(error.duplicate()));
             }
@@ -176,18 +197,21 @@ impl Writer {
         match fate {
             Fate::Applied => {
                 self.answer(plan.answers);
-                let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
-                self.streak = if is_back_to_back && self.losses == 0 { self.streak + 1 } else { 0 };
                 self.losses = 0;
-                if self.streak == STREAK_MAX {
+                let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
+                self.streak = if is_back_to_back { self.streak + 1 } else { 0 };
+                if self.streak == STREAK_MAX || self.lost_at.is_some_and(|at| sent < at + CONTENTION) {
                     self.streak = 0;
-                    replica.client.sleep((round_trip * 3).min(Duration::from_millis(250))).await;
+                    replica.give_way(0, round_trip).await;
                 }
             }
             Fate::Superseded => {
                 replica.context.end().check(COMMIT)?;
                 self.fail_overdue(|| contended(COMMIT));
-                replica.back_off(self.losses, round_trip).await;
+                if self.losses > 0 {
+                    replica.give_way(self.losses, round_trip).await;
+                    self.lost_at = Some(sent);
+                }
                 self.losses += 1;
             }
             Fate::Refused(error) => return Err(error),
@@ -204,6 +228,9 @@ impl Writer {
         self.replica.context.end().check(COMMIT)?;
         let lineage = self.replica.lineage();
         let mut plan = Plan { next: base.state.clone(), bytes: base.bytes, base, answers: Vec::new() };
+        if lineage.hold_until().is_none() {
+            plan.next.hold = Duration::ZERO;
+        }
         // A busy writer would otherwise win every race against the node that ends these sessions.
         let expired = self.expiry.expired();
         if expired.contains(self.replica.context.id()) {
@@ -238,8 +265,9 @@ impl Writer {
     }
 
     /// Swaps `next` in, and returns only when no copy of that request can be applied any more.
-    async fn send(&self, base: &Snapshot, next: &mut State) -> Fate {
-        let Replica { context, .. } = &*self.replica;
+    async fn send(&mut self, base: &Snapshot, next: &mut State) -> Fate {
+        let replica = Arc::clone(&self.replica);
+        let context = &replica.context;
         let Some(row) = next.sessions.get_mut(context.id()) else { return Fate::Superseded };
         row.writes += 1;
         let number = row.writes;
@@ -252,7 +280,10 @@ impl Writer {
                 Err(error) if is_first && error.kind() != ErrorKind::Unavailable => {
                     return Fate::Refused(error);
                 }
-                Err(_) => was_unanswered = true,
+                Err(error) => {
+                    was_unanswered = true;
+                    self.fail_queued(&error);
+                }
             }
             is_first = false;
             if self.replica.latest().version == base.version {
@@ -275,6 +306,19 @@ impl Writer {
             backoff.wait(&**context.runtime()).await;
         }
         Fate::Unknown
+    }
+
+    /// Fails the overdue jobs behind a batch that is stuck with `cause`. No copy of them was sent.
+    fn fail_queued(&mut self, cause: &Error) {
+        while let Some(job) = self.next.take().or_else(|| self.queue.try_recv().ok()) {
+            if job.deadline > self.replica.context.now() {
+                self.next = Some(job);
+                return;
+            }
+            let error = Error::new(ErrorKind::Unavailable, COMMIT)
+                .because(format_args!("an earlier commit has no answer yet: {}", cause.duplicate().reason()));
+            drop(job.reply.send(Err(error)));
+        }
     }
 
     fn resolved(&self, fate: Fate, was_unanswered: bool) -> Fate {
@@ -323,7 +367,7 @@ impl Plan {
         }
         let operations: Vec<&Operation> = txn.operations().iter().chain(&taken).collect();
         let growth = growth(&self.next.tables, &operations);
-        replica.settings.admit_growth(txn, self.bytes, growth)?;
+        replica.settings.admit_growth(txn, &self.next.tables, self.bytes, growth)?;
         self.bytes += growth;
         let stamps = self.next.apply(replica.context.id(), &operations);
         let contents = self.next.contents(lineage);

@@ -39,7 +39,7 @@ impl CasSetup for MemorySetup {
 
     fn settings(&self) -> CasSettings {
         let mut settings = CasSettings::new("cas-memory", BYTES_MAX);
-        (settings.ttl_min, settings.timeout) = (Duration::from_millis(100), Duration::from_secs(1));
+        (settings.ttl_min, settings.timeout) = (Duration::from_secs(1), Duration::from_secs(1));
         settings
     }
 

@@ -14,7 +14,7 @@ use ha_core::cas::{ObjectId, Objects, Update, Watched};
 use ha_core::defects::Bug;
 use ha_core::lock::MutexGuard;
 use ha_core::runtime::{Runtime, TokioRuntime};
-use ha_core::spi::{Collection, Key, Name, Session, SessionId, SessionRequest, Txn};
+use ha_core::spi::{Collection, Key, Name, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchTarget};
 use ha_core::work_set::Item;
 use ha_core::{Coordinator, ErrorKind, Event};
 use libtest_mimic::Trial;
@@ -57,6 +57,11 @@ const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
     the_first_use_waits_one_ttl,
     a_change_of_metadata_costs_no_commit,
     no_lease_stays_behind,
+    a_first_snapshot_is_fresh_despite_frozen_watches,
+    a_lease_that_took_its_ttl_to_create_opens_no_session,
+    commits_behind_one_without_an_answer_fail_in_time,
+    the_ends_of_many_sessions_lock_no_newcomer_out,
+    results_that_fill_the_state_lock_no_newcomer_out,
     twenty_writers_keep_to_the_budget_and_their_sessions,
     a_full_state_refuses_only_additions,
 };
@@ -363,6 +368,14 @@ async fn a_change_of_metadata_costs_no_commit(scene: Scene) {
     session.own(&key("owned"), "").await;
 }
 
+async fn a_first_snapshot_is_fresh_despite_frozen_watches(scene: Scene) {
+    scene.freeze_watches("reader");
+    let (reader, writer) = (scene.session("reader", LONG).await, scene.session("writer", LONG).await);
+    writer.put(&key("new"), "").await;
+    let first = reader.watch(WatchTarget::Entry(key("new"))).next().await;
+    assert!(matches!(&first, Some(WatchEvent::Snapshot { entries, .. }) if entries.len() == 1), "{first:?}");
+}
+
 async fn no_lease_stays_behind(scene: Scene) {
     let (objects, witness) = (scene.objects().await, scene.session("witness", LONG * 5).await);
     drop(scene.session("killed", TTL).await);
@@ -437,4 +450,66 @@ async fn a_full_state_refuses_only_additions(scene: Scene) {
         .for_each(|it| _ = it.unwrap());
     work.remove(claims.iter().map(|claim| claim.id())).await.unwrap();
     _ = work.add("again", &String::new()).await.unwrap();
+}
+
+async fn results_that_fill_the_state_lock_no_newcomer_out(scene: Scene) {
+    let worker = scene.node("worker", TTL * 5).await;
+    let work = worker.work_set::<u32>("work").unwrap();
+    drop(work.add_all((0..100).map(|id| Item::new(id.to_string(), id))).await.unwrap());
+    let (claims, mut done) = (work.claim(100).await.unwrap(), 0);
+    for bytes in [30_000, 5_000, 500, 50] {
+        let refusal = loop {
+            match claims[done].complete(&"x".repeat(bytes)).await {
+                Ok(_) => done += 1,
+                Err(error) => break error,
+            }
+        };
+        assert_eq!(refusal.kind(), ErrorKind::TooLarge, "{refusal}");
+    }
+    let newcomer = scene.node("newcomer", TTL * 5).await;
+    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.unwrap().unwrap();
+    let removed = newcomer.work_set::<u32>("work").unwrap().remove([claims[0].id()]).await.unwrap();
+    assert_eq!(removed, [true]);
+    assert!(claims[done].complete(&()).await.unwrap().is_applied());
+}
+
+async fn a_lease_that_took_its_ttl_to_create_opens_no_session(mut scene: Scene) {
+    (scene.network.settings.timeout, scene.network.settings.ttl_min) = (LONG, TTL / 10);
+    scene.network.node(&name("slow")).link.change(|state| state.delay = TTL / 20);
+    let request = scene.request("slow").with_ttl(TTL / 10);
+    refused(scene.network.backend(&name("slow")).open_session(request).await, ErrorKind::Unavailable);
+}
+
+async fn commits_behind_one_without_an_answer_fail_in_time(scene: Scene) {
+    let (session, node) = (scene.session("node", LONG * 5).await, scene.network.node(&name("node")));
+    node.script(std::iter::repeat_n(CommitFault::LoseRequest.into(), 10_000));
+    let second = async {
+        sleep(Duration::from_millis(100)).await;
+        let answer = timeout(LONG, session.commit(Txn::new().create(key("second"), ""))).await;
+        refused(answer.unwrap(), ErrorKind::Unavailable);
+        node.script(std::iter::empty());
+    };
+    tokio::join!(session.put(&key("first"), ""), second);
+    assert_eq!(session.read(&key("second")).await, None);
+}
+
+async fn the_ends_of_many_sessions_lock_no_newcomer_out(mut scene: Scene) {
+    let mut sessions = Vec::new();
+    for number in 0..30 {
+        sessions.push(scene.session(&number.to_string(), LONG * 5).await);
+    }
+    let value = |txn: Txn, number: u8| txn.create(key(&number.to_string()), vec![0; 50_000]);
+    sessions[0].apply((0..4).fold(Txn::new(), value)).await;
+    // The last session ends the others under a budget without a burst.
+    scene.network.settings.write_burst = 0;
+    let open = async |node| {
+        scene.network.backend(&name(node)).open_session(scene.request(node).with_ttl(LONG)).await
+    };
+    let last = open("last").await.unwrap();
+    for session in &sessions {
+        last.end(session.id()).await.unwrap();
+    }
+    last.close().await.unwrap();
+    // 6 MB would take 23 s.
+    timeout(Duration::from_secs(15), open("newcomer")).await.unwrap().unwrap();
 }
