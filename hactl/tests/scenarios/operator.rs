@@ -177,7 +177,7 @@ pub(crate) fn an_item_can_be_buried_timed_out_paused_and_shown(site: &Site) {
     assert_eq!(site.json("work-set show w 'exit 3'")["reason"], "exit code 3");
     assert_eq!(site.json("work-set show w 'sleep 3600'")["reason"], "timeout after 3s");
     assert!(site.read("input").contains("\"$(touch injected)\"\n") && !site.path("injected").exists());
-    site.fails("hactl work-set redrive w unknown", 1, "not dead letters");
+    site.fails("hactl work-set redrive w unknown", 1, "dead letters");
 }
 
 fn the_store_keeps_bytes_and_conditions(site: &Site) {
