@@ -68,7 +68,8 @@ impl Agent {
             #[serde(rename = "KV")]
             pair: Pair,
         }
-        let body = json!([{ "KV": { "Verb": "cas", "Key": key, "Index": index, "Value": BASE64_STANDARD.encode(value) } }]);
+        let value = BASE64_STANDARD.encode(value);
+        let body = json!([{ "KV": { "Verb": "cas", "Key": key, "Index": index, "Value": value } }]);
         let answer: Answer = self.parse(&self.send(Method::PUT, "txn", body.to_string()).await?)?;
         match (answer.results, answer.errors.unwrap_or_default().to_string()) {
             (Some([written]), _) => Ok(Some(written.pair)),

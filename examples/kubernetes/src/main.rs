@@ -62,7 +62,10 @@ async fn reconcile(map: Arc<ConfigMap>, term: Arc<Term>) -> Result<Action, kube:
     let is_replaced = map.annotations().get(TERM).and_then(|text| text.parse().ok()) > Some(token);
     if !is_replaced && value("greeting") != Some(&greeting) {
         let patch = json!({
-            "metadata": { "resourceVersion": map.resource_version(), "annotations": { TERM: token.to_string() } },
+            "metadata": {
+                "resourceVersion": map.resource_version(),
+                "annotations": { TERM: token.to_string() },
+            },
             "data": { "greeting": greeting },
         });
         term.maps.patch(&map.name_any(), &PatchParams::default(), &Patch::Merge(patch)).await?;

@@ -293,7 +293,8 @@ impl Replica {
                 check().await;
             }
         };
-        tokio::join!(biased; self.watch(Watched::State, SILENCE_MAX, check, |update| self.adopt(update)), check_regularly);
+        let watch = self.watch(Watched::State, SILENCE_MAX, check, |update| self.adopt(update));
+        tokio::join!(biased; watch, check_regularly);
     }
 
     /// Adopts a state from the watch. Returns false if only a read can tell what has happened.

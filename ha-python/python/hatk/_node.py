@@ -46,9 +46,9 @@ def connect(
 
     Args:
         url: Where the store is: ``memory:``, ``local:///var/lib/ha.db``, ``etcd://h1,h2``,
-            ``zk://h1,h2/chroot``, ``redis://h`` or ``postgres://user@h/database``. Without it,
-            ``HA_URL`` and the other variables of the environment give the settings that are left
-            out here.
+            ``zk://h1,h2/chroot``, ``redis://h``, ``postgres://user@h/database`` or
+            ``kubernetes://``. Without it, ``HA_URL`` and the other variables of the environment
+            give the settings that are left out here.
         namespace: Separates deployments that share one store. Default: ``default``.
         node: The name of this process, the same after a restart. Default: host and process id.
         ttl: How long others wait for the grants of this process after its death. Default: 10 s.

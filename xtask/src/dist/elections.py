@@ -40,7 +40,7 @@ for hactl in ("/usr/local/bin/hactl", "/deb/usr/bin/hactl"):
 assert tokens == sorted(set(tokens)), tokens
 
 # The root has no cluster. A build without the backend would name the missing feature instead.
-connect = "import hatk; hatk.connect('kubernetes://')"
+connect = "import hatk\nwith hatk.connect('kubernetes://'): pass"
 for command in ([sys.executable, "-c", connect], [hactl, "--url", "kubernetes://", "status"]):
     said = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False).stderr
     assert "set KUBECONFIG" in said, said

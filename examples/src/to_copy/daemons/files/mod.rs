@@ -19,8 +19,8 @@
 //!
 //! Each upload becomes a *blob* with a new name, so a late copy can overwrite nothing. The
 //! table `files` says which blob is current. The leader makes a blob current only after another
-//! box has it, so each current blob survives the loss of one box. A new leader first fences off its predecessor,
-//! then fetches all blobs that it lacks, and only then serves.
+//! box has it, so each current blob survives the loss of one box. A new leader first fences off
+//! its predecessor, then fetches all blobs that it lacks, and only then serves.
 
 mod blobs;
 
