@@ -75,7 +75,7 @@ fn a_missing_namespace_or_an_edited_state_is_explained(cluster: &Kubernetes) {
     let url = fresh(cluster, "edited");
     cluster.apply(
         "edited",
-        "{apiVersion: v1, kind: ConfigMap, metadata: {name: ha-platform}, binaryData: {state: AQU=}}",
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ha-platform}\nbinaryData: {state: AQU=}\n",
     );
     assert_eq!(refusal(&url).kind(), ErrorKind::Corrupt);
 }
