@@ -310,7 +310,7 @@ async fn items_are_paged_and_changed_through_an_observer() {
 async fn a_page_that_polls_gets_each_thing_once_and_all_of_them_after_a_lost_answer() {
     let site = Site::new(|it| it).await;
     let _a = site.node("a").await;
-    site.open().await.until_live("node").await;
+    site.open().await.until(|page| page.things["node"]["a"].is_object()).await;
     let poll = async |browser: &Value| site.post("/api/frame", json!({ "browser": browser })).await;
     let has_node = |message: &Value| message["frame"]["things"].to_string().contains(r#"["node","a""#);
     let first = poll(&Value::Null).await;
