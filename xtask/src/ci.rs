@@ -16,19 +16,19 @@ const FIRST: &[Stage] = &[
     Stage::new("tidy", |workspace, _| tidy::run(workspace)),
     Stage::new("fmt", |workspace, _| lints::fmt(workspace)),
     Stage::new("tree", |workspace, _| dependencies::run(workspace)),
-    // After this stage no test waits for cargo, which the stages beside them keep busy.
     Stage::new("build", |workspace, tier| suite::build(workspace, SUITES, tier).map(|()| Verdict::Passed))
         .only_in(Ci),
+    Stage::new("servers", |workspace, _| setup::run(workspace)).only_in(Ci),
+    Stage::new("setup", |workspace, _| setup::what_can_be_had(workspace)).only_in(Full),
+    Stage::new("alerts", |workspace, _| alerts::run(workspace)),
+    Stage::new("console-browser", console::stage),
+    // From here on no test waits for cargo, which these stages keep busy.
     Stage::new("clippy", |workspace, _| lints::clippy_with_etcd_client(workspace)).beside_others(),
     Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
     Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),
     Stage::new("javascript", |workspace, _| javascript::run(workspace)).beside_others(),
     Stage::new("fuzz", soak::fuzz_stage).beside_others(),
     Stage::new("sim", sim::stage).beside_others(),
-    Stage::new("servers", |workspace, _| setup::run(workspace)).only_in(Ci),
-    Stage::new("setup", |workspace, _| setup::what_can_be_had(workspace)).only_in(Full),
-    Stage::new("alerts", |workspace, _| alerts::run(workspace)),
-    Stage::new("console-browser", console::stage),
 ];
 
 const LAST: &[Stage] = &[
