@@ -16,6 +16,8 @@ use crate::store::{Endpoint, Server, Store};
 
 /// The shortest ttl that a ZooKeeper with default settings grants. Each round waits for it.
 const SHORT_TTL: Duration = Duration::from_secs(4);
+/// Most libraries renew after a third of the ttl.
+const RENEWING: Duration = SHORT_TTL.checked_div(3).unwrap();
 /// The time that a waiter gets to join the queue.
 const QUEUEING: Duration = Duration::from_millis(60);
 /// The period at which redis-py polls.
@@ -78,9 +80,11 @@ fn kill_holders(library: Library, endpoint: Endpoint<'_>) -> Result<Vec<f64>, Fa
     holder.order("acquire killed")?;
     for round in 0..ROUNDS {
         let mut waiter = start()?;
+        // A waiter that began with the grant would poll just after each renewal, and just after the expiry.
+        let late = share(RENEWING, round * 4 % ROUNDS);
+        thread::sleep(late);
         waiter.send("acquire killed")?;
-        // Most libraries renew after a third of the ttl.
-        thread::sleep(QUEUEING + share(SHORT_TTL / 3, round));
+        thread::sleep((RENEWING * 2).saturating_sub(late) + share(RENEWING, round));
         let killed = Instant::now();
         drop(holder);
         waiter.wait()?;
