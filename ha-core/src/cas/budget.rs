@@ -3,6 +3,8 @@
 //! The write rate is a leaky bucket that all nodes share. Its level, the *debt*, is stored in the
 //! state. A writer adds the size of its write, and subtracts what the rate has paid off since it first
 //! saw the state that it replaces. That needs no common clock, and a new process gets no fresh burst.
+//!
+//! Swaps that lose a race count too: etcd logs each of them, and keeps that log in memory.
 
 use std::time::Duration;
 
@@ -23,8 +25,8 @@ const BOOKKEEPING_BYTES: usize = 2_048;
 impl CasSettings {
     /// The debt after `bytes` have replaced `base`.
     ///
-    /// Only the ends of sessions can pass the burst by more than one write. That part is forgiven: a new
-    /// process cannot know how old the debt is, and would time out before it has waited for it.
+    /// The ends of sessions and lost races can pass the burst by more than the largest write. That part is
+    /// forgiven: a new process cannot know how old the debt is, and would time out while it waits.
     pub(super) fn debt_after(&self, base: &Snapshot, bytes: usize, now: Instant) -> u64 {
         let debt = self.debt(base, now) + (bytes + METADATA_BYTES) as u64;
         debt.min(self.write_burst.saturating_add((self.bytes_max + METADATA_BYTES) as u64))

@@ -20,6 +20,7 @@ use super::state::State;
 use crate::backend::EndReason;
 use crate::defects::{Bug, planted};
 use crate::error::{Effect, Error, ErrorKind};
+use crate::log;
 use crate::runtime::{Backoff, Instant, within};
 use crate::spi::{Committed, Conflict, Lineage, Operation, Outcome, Txn};
 
@@ -34,6 +35,9 @@ const STREAK_MAX: u32 = 8;
 
 /// For so long after it has lost two races in a row, the writer pauses after each win.
 const CONTENTION: Duration = Duration::from_secs(1);
+
+/// How often the log says that commits are refused for their size.
+const WARNING_PERIOD: Duration = Duration::from_secs(60);
 
 type Answer = Result<Outcome, Error>;
 
@@ -67,6 +71,8 @@ impl Queue {
             losses: 0,
             lost_at: None,
             streak: 0,
+            bytes_lost: 0,
+            warned_at: None,
         };
         replica.context.spawn("cas-writer", writer.run());
         Self { replica: Arc::clone(replica), jobs }
@@ -138,6 +144,9 @@ struct Writer {
     lost_at: Option<Instant>,
     /// How many races it has won in a row, each just after the one before.
     streak: u32,
+    /// The size of its swaps that have lost since the last win. The next win adds them to the debt.
+    bytes_lost: usize,
+    warned_at: Option<Instant>,
 }
 
 /// The result of a batch on one state.
@@ -191,13 +200,13 @@ impl Writer {
             return Ok(());
         }
         let sent = replica.context.now();
-        plan.next.debt = replica.settings.debt_after(&plan.base, plan.bytes, sent);
+        plan.next.debt = replica.settings.debt_after(&plan.base, plan.bytes + self.bytes_lost, sent);
         let fate = self.send(&plan.base, &mut plan.next).await;
         let round_trip = replica.context.now().saturating_since(sent);
         match fate {
             Fate::Applied => {
                 self.answer(plan.answers);
-                self.losses = 0;
+                (self.losses, self.bytes_lost) = (0, 0);
                 let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
                 self.streak = if is_back_to_back { self.streak + 1 } else { 0 };
                 if self.streak == STREAK_MAX || self.lost_at.is_some_and(|at| sent < at + CONTENTION) {
@@ -206,6 +215,7 @@ impl Writer {
                 }
             }
             Fate::Superseded => {
+                self.bytes_lost = self.bytes_lost.saturating_add(plan.bytes);
                 replica.context.end().check(COMMIT)?;
                 self.fail_overdue(|| contended(COMMIT));
                 if self.losses > 0 {
@@ -329,9 +339,19 @@ impl Writer {
     }
 
     fn answer(&mut self, answers: Vec<Answer>) {
+        answers.iter().filter_map(|answer| answer.as_ref().err()).for_each(|error| self.warn_if_full(error));
         for (job, answer) in self.jobs.drain(..).zip(answers) {
             // The receiver is gone only with its runtime.
             drop(job.reply.send(answer));
+        }
+    }
+
+    /// No caller sees the refusal of a commit in the background, such as the rescue of a dead worker's items.
+    fn warn_if_full(&mut self, error: &Error) {
+        let now = self.replica.context.now();
+        if error.kind() == ErrorKind::TooLarge && self.warned_at.is_none_or(|at| now >= at + WARNING_PERIOD) {
+            self.warned_at = Some(now);
+            log::warn!(%error, "the store has no room for a commit");
         }
     }
 

@@ -53,6 +53,7 @@ pub(super) struct Node {
     swaps: Mutex<VecDeque<SwapFault>>,
     namespaces: Mutex<BTreeSet<Name>>,
     bytes_written: AtomicU64,
+    bytes_sent: AtomicU64,
 }
 
 impl Network {
@@ -70,6 +71,7 @@ impl Network {
             swaps: Mutex::default(),
             namespaces: Mutex::default(),
             bytes_written: AtomicU64::new(0),
+            bytes_sent: AtomicU64::new(0),
         };
         Arc::clone(lock(&self.nodes).entry(name.clone()).or_insert_with(|| Arc::new(new())))
     }
@@ -87,6 +89,11 @@ impl Network {
     /// The bytes of all versions of the state that the store has confirmed.
     pub(super) fn bytes_written(&self) -> u64 {
         lock(&self.nodes).values().map(|node| node.bytes_written.load(Ordering::Relaxed)).sum()
+    }
+
+    /// The same with the versions that have lost a race.
+    pub(super) fn bytes_sent(&self) -> u64 {
+        lock(&self.nodes).values().map(|node| node.bytes_sent.load(Ordering::Relaxed)).sum()
     }
 }
 
@@ -142,6 +149,7 @@ impl FaultyObjects {
                 arrival.await;
             }
             let bytes = content.len() as u64;
+            node.bytes_sent.fetch_add(bytes, Ordering::Relaxed);
             let swapped = objects.swap(&ObjectId::State, expected.as_ref(), content).await;
             node.bytes_written
                 .fetch_add(bytes * u64::from(matches!(swapped, Ok(Some(_)))), Ordering::Relaxed);

@@ -52,17 +52,34 @@ const BEYOND_LIMITS: &[(&str, &str)] = &[
     ),
 ];
 
+/// These cases need a state of [`LARGE_BYTES`], which Kubernetes has and Consul lacks.
+const LARGE: &[&str] = &[
+    "backlog::a_long_backlog_costs_few_requests_and_says_what_is_uncounted",
+    "work_set_in_trouble::thousands_of_claims_of_a_dead_worker_are_taken_back",
+    "work_set_successors::the_most_items_fit_and_more_are_refused",
+];
+const LARGE_BYTES: usize = 1_000_000;
+
 /// The other ignored cases need a clock, touches, or sessions that outlive a rollback.
 const IGNORED: usize = BEYOND_LIMITS.len() + 55;
 
 /// Runs the suite on `setup`, as [`run_short`](crate::run_short) does.
 #[must_use]
 pub fn run(setup: Result<impl CasSetup, Missing>) -> ExitCode {
-    crate::run_short(CasHarness(setup.map(|setup| Arc::new(setup) as _)), IGNORED)
+    let harness = CasHarness(setup.map(|setup| Arc::new(setup) as _));
+    let ignored = IGNORED + harness.too_large().len();
+    crate::run_short(harness, ignored)
 }
 
 #[derive(Debug)]
 struct CasHarness(Result<Arc<dyn CasSetup>, Missing>);
+
+impl CasHarness {
+    /// The further cases that this store's objects are too small for.
+    fn too_large(&self) -> &'static [&'static str] {
+        if self.0.as_ref().is_ok_and(|setup| setup.settings().bytes_max < LARGE_BYTES) { LARGE } else { &[] }
+    }
+}
 
 impl Harness for CasHarness {
     fn name(&self) -> &str {
@@ -87,6 +104,9 @@ impl Harness for CasHarness {
     }
 
     fn exceeded_limit(&self, case: &Case) -> Option<String> {
+        if self.too_large().contains(&case.name) {
+            return Some("its items exceed the size of the state on this store".to_owned());
+        }
         BEYOND_LIMITS.iter().find(|(name, _)| *name == case.name).map(|(_, limit)| (*limit).to_owned())
     }
 }

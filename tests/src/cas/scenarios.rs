@@ -15,7 +15,7 @@ use ha_core::defects::Bug;
 use ha_core::lock::MutexGuard;
 use ha_core::runtime::{Runtime, TokioRuntime};
 use ha_core::spi::{Collection, Key, Name, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchTarget};
-use ha_core::work_set::Item;
+use ha_core::work_set::{Claim, Item};
 use ha_core::{Coordinator, ErrorKind, Event};
 use libtest_mimic::Trial;
 use tokio::time::{sleep, timeout};
@@ -62,7 +62,9 @@ const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
     commits_behind_one_without_an_answer_fail_in_time,
     the_ends_of_many_sessions_lock_no_newcomer_out,
     results_that_fill_the_state_lock_no_newcomer_out,
+    the_items_of_a_dead_worker_return_once_a_full_state_has_room,
     twenty_writers_keep_to_the_budget_and_their_sessions,
+    lost_races_count_against_the_budget,
     a_full_state_refuses_only_additions,
 };
 
@@ -156,6 +158,11 @@ impl Scene {
 
     fn cut(&self, node: &str) {
         self.network.node(&name(node)).link.change(|state| state.cut());
+    }
+
+    /// What the write budget allows in `time`.
+    fn bytes_allowed(&self, time: Duration) -> u64 {
+        self.network.settings.write_burst + self.network.settings.write_rate * time.as_millis() as u64 / 1_000
     }
 
     async fn state(&self) -> ha_core::cas::Object {
@@ -405,16 +412,39 @@ async fn twenty_writers_keep_to_the_budget_and_their_sessions(mut scene: Scene) 
                 Ok(_) => commits += 1,
                 Err(error) => assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}"),
             }
+            assert!(
+                held.is_valid(),
+                "{} has lost its lock after {:?}: {held:?}",
+                node.node(),
+                begun.elapsed()
+            );
         }
-        assert!(held.is_valid(), "{} has lost its session", node.node());
         commits
     };
     let commits: Vec<u64> = join_all(writers.iter().map(write)).await;
-    let (written, settings) = (scene.network.bytes_written(), &scene.network.settings);
-    let allowed = settings.write_burst + settings.write_rate * begun.elapsed().as_millis() as u64 / 1_000;
-    eprintln!("wrote {written} of {allowed} bytes; the commits of each writer: {commits:?}");
+    let (written, sent) = (scene.network.bytes_written(), scene.network.bytes_sent());
+    let allowed = scene.bytes_allowed(begun.elapsed());
+    eprintln!("wrote {written} and sent {sent} of {allowed} bytes; the commits of each writer: {commits:?}");
     assert!(written <= allowed + scene.state().await.content.len() as u64, "{written} of {allowed} bytes");
-    assert!(written > settings.write_burst, "the writers did not reach the budget: {written} bytes");
+    assert!(sent > scene.network.settings.write_burst, "the writers did not reach the budget: {sent} bytes");
+}
+
+async fn lost_races_count_against_the_budget(mut scene: Scene) {
+    const BYTES: usize = 30_000;
+    scene.network.settings.write_burst = 0;
+    let (begun, mut sessions) = (Stopwatch::start(), Vec::new());
+    for node in ["a", "b"] {
+        scene.freeze_watches(node);
+        sessions.push(scene.session(node, LONG * 5).await);
+    }
+    drop(sessions[0].commit(Txn::new().create(key("large"), "x".repeat(BYTES))).await.unwrap());
+    // Neither sees the other's write, so the first swap of each commit loses.
+    for (number, session) in sessions.iter().cycle().take(30).enumerate() {
+        drop(session.commit(Txn::new().create(key(&number.to_string()), "")).await.unwrap());
+    }
+    let (sent, allowed) = (scene.network.bytes_sent(), scene.bytes_allowed(begun.elapsed()));
+    assert!(sent > scene.network.bytes_written() * 3 / 2, "few races were lost");
+    assert!(sent <= allowed + 4 * BYTES as u64, "{sent} of {allowed} bytes");
 }
 
 async fn a_full_state_refuses_only_additions(scene: Scene) {
@@ -452,11 +482,9 @@ async fn a_full_state_refuses_only_additions(scene: Scene) {
     _ = work.add("again", &String::new()).await.unwrap();
 }
 
-async fn results_that_fill_the_state_lock_no_newcomer_out(scene: Scene) {
-    let worker = scene.node("worker", TTL * 5).await;
-    let work = worker.work_set::<u32>("work").unwrap();
-    drop(work.add_all((0..100).map(|id| Item::new(id.to_string(), id))).await.unwrap());
-    let (claims, mut done) = (work.claim(100).await.unwrap(), 0);
+/// Completes claims until not even a small result fits. Returns how many it has completed.
+async fn fill_with_results(claims: &[Claim<u32>]) -> usize {
+    let mut done = 0;
     for bytes in [30_000, 5_000, 500, 50] {
         let refusal = loop {
             match claims[done].complete(&"x".repeat(bytes)).await {
@@ -466,11 +494,46 @@ async fn results_that_fill_the_state_lock_no_newcomer_out(scene: Scene) {
         };
         assert_eq!(refusal.kind(), ErrorKind::TooLarge, "{refusal}");
     }
+    done
+}
+
+async fn results_that_fill_the_state_lock_no_newcomer_out(scene: Scene) {
+    let worker = scene.node("worker", TTL * 5).await;
+    let work = worker.work_set::<u32>("work").unwrap();
+    drop(work.add_all((0..100).map(|id| Item::new(id.to_string(), id))).await.unwrap());
+    let claims = work.claim(100).await.unwrap();
+    let done = fill_with_results(&claims).await;
     let newcomer = scene.node("newcomer", TTL * 5).await;
     timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.unwrap().unwrap();
     let removed = newcomer.work_set::<u32>("work").unwrap().remove([claims[0].id()]).await.unwrap();
     assert_eq!(removed, [true]);
     assert!(claims[done].complete(&()).await.unwrap().is_applied());
+}
+
+async fn the_items_of_a_dead_worker_return_once_a_full_state_has_room(mut scene: Scene) {
+    const HELD: usize = 600;
+    scene.network.settings.bytes_max = 240_000;
+    let (dying, successor) = (scene.node("dying", TTL * 2).await, scene.node("successor", TTL * 5).await);
+    let (abandoned, work) = (dying.work_set::<u32>("work").unwrap(), successor.work_set("work").unwrap());
+    drop(work.add_all((0..HELD + 100).map(|id| Item::new(id.to_string(), 0))).await.unwrap());
+    let (mut held, claims) = (Vec::new(), work.claim(100).await.unwrap());
+    while held.len() < HELD {
+        held.extend(abandoned.claim(500).await.unwrap());
+    }
+    fill_with_results(&claims).await;
+    scene.cut("dying");
+
+    // Each item notes the attempt of the dead worker, and there is no room for all these notes.
+    let mut again = Vec::new();
+    while let Ok(more) = timeout(TTL * 4, work.next(500)).await {
+        again.extend(more.unwrap());
+    }
+    assert!(again.len() < HELD, "the state was not full");
+    let removed = timeout(LONG, work.remove(claims[..5].iter().map(Claim::id))).await.unwrap();
+    assert_eq!(removed.unwrap(), [true; 5]);
+    while again.len() < HELD {
+        again.extend(timeout(LONG, work.next(500)).await.unwrap().unwrap());
+    }
 }
 
 async fn a_lease_that_took_its_ttl_to_create_opens_no_session(mut scene: Scene) {
