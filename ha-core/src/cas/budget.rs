@@ -5,6 +5,9 @@
 //! saw the state that it replaces. That needs no common clock, and a new process gets no fresh burst.
 //!
 //! Swaps that lose a race count too: etcd logs each of them, and keeps that log in memory.
+//!
+//! A commit waits while the debt exceeds the burst. A [take-over](is_take_over) may overdraw the budget
+//! by the size of a full state, so busy writers do not delay the election of a leader.
 
 use std::time::Duration;
 
@@ -14,7 +17,7 @@ use super::replica::Snapshot;
 use crate::error::{Error, ErrorKind};
 use crate::memory::Tables;
 use crate::runtime::Instant;
-use crate::spi::{Operation, Txn};
+use crate::spi::{Naming, Operation, Txn};
 
 /// What a store keeps with each version beside its content.
 const METADATA_BYTES: usize = 1_024;
@@ -23,18 +26,37 @@ const METADATA_BYTES: usize = 1_024;
 const BOOKKEEPING_BYTES: usize = 2_048;
 
 impl CasSettings {
-    /// The debt after `bytes` have replaced `base`.
+    /// The debt after a commit of `bytes`, which has waited for the budget, has replaced `base`.
+    pub(super) fn debt_after_commit(&self, base: &Snapshot, bytes: usize, now: Instant) -> u64 {
+        self.debt(base, now) + (bytes + METADATA_BYTES) as u64
+    }
+
+    /// The debt after a change of the sessions has replaced `base`.
+    pub(super) fn debt_after_edit(&self, base: &Snapshot, now: Instant) -> u64 {
+        self.add_unpaced(self.debt(base, now), base.bytes + METADATA_BYTES)
+    }
+
+    /// Adds `bytes` that were sent without waiting for the budget.
     ///
-    /// The ends of sessions and lost races can pass the burst by more than the largest write. That part is
-    /// forgiven: a new process cannot know how old the debt is, and would time out while it waits.
-    pub(super) fn debt_after(&self, base: &Snapshot, bytes: usize, now: Instant) -> u64 {
-        let debt = self.debt(base, now) + (bytes + METADATA_BYTES) as u64;
-        debt.min(self.write_burst.saturating_add((self.bytes_max + METADATA_BYTES) as u64))
+    /// What passes the overdraft is forgiven: a new process cannot know how old the debt is, and would
+    /// time out while it waits.
+    pub(super) fn add_unpaced(&self, debt: u64, bytes: usize) -> u64 {
+        debt.saturating_add(bytes as u64).min(self.overdraft()).max(debt)
     }
 
     /// How long a write has to wait for the budget.
     pub(super) fn wait(&self, base: &Snapshot, now: Instant) -> Duration {
         self.time_for(self.debt(base, now).saturating_sub(self.write_burst))
+    }
+
+    /// How long a take-over has to wait. Only other take-overs can cause that.
+    pub(super) fn wait_of_take_over(&self, base: &Snapshot, now: Instant) -> Duration {
+        self.time_for(self.debt(base, now).saturating_sub(self.overdraft()))
+    }
+
+    /// The debt up to which a take-over is sent.
+    fn overdraft(&self) -> u64 {
+        self.write_burst.saturating_add((self.bytes_max + METADATA_BYTES) as u64)
     }
 
     /// The time in which the rate pays for `bytes`.
@@ -106,6 +128,13 @@ impl CasSettings {
             limit >> 10,
         ))
     }
+}
+
+/// Whether `txn` takes a name that a dead node may have held: that of a leader, a slot, a member or a node.
+pub(super) fn is_take_over(txn: &Txn) -> bool {
+    let takes_name =
+        |it: &Operation| matches!(it, Operation::Create { owned: true, naming: Naming::Reusable, .. });
+    txn.operations().iter().any(takes_name)
 }
 
 /// By how many bytes `operations` grow the state, at most.

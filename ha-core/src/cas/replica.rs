@@ -62,6 +62,8 @@ pub(super) struct Replica {
     reads_begun: AtomicU64,
     /// The number of the latest shared read that succeeded. It is locked during such a read.
     read_done: tokio::sync::Mutex<u64>,
+    /// The size of this session's swaps that have lost a race. Its next win adds them to the debt.
+    bytes_lost: Mutex<usize>,
 }
 
 #[derive(Debug)]
@@ -84,8 +86,19 @@ impl Replica {
     ) -> Self {
         let (entered_at, watchers) = (first.seen_at, Watchers::default());
         let view = Mutex::new(View { latest: Arc::new(first), watchers, entered_at, is_over: false });
-        let (changed, reads_begun, read_done) = Default::default();
-        Self { context, client, settings, history, generation, view, changed, reads_begun, read_done }
+        let (changed, reads_begun, read_done, bytes_lost) = Default::default();
+        Self {
+            context,
+            client,
+            settings,
+            history,
+            generation,
+            view,
+            changed,
+            reads_begun,
+            read_done,
+            bytes_lost,
+        }
     }
 
     pub(super) fn latest(&self) -> Arc<Snapshot> {
@@ -180,14 +193,20 @@ impl Replica {
     /// Sends `next` once as the successor of `base`. Returns whether the store has confirmed it.
     pub(super) async fn swap(&self, base: &Snapshot, next: &State) -> Result<bool, Error> {
         let Some(expected) = &base.version else { return Ok(false) };
-        let content = format::encode(next, expected);
+        let lost = *lock(&self.bytes_lost);
+        let state = State { debt: self.settings.add_unpaced(next.debt, lost), ..next.clone() };
+        let content = format::encode(&state, expected);
         let bytes = content.len();
         let version = self.client.swap(&ObjectId::State, Some(expected), content).await?;
-        let is_applied = version.is_some();
-        if is_applied {
-            self.advance(Snapshot { state: next.clone(), version, bytes, seen_at: self.context.now() }, None);
+        let mut bytes_lost = lock(&self.bytes_lost);
+        if version.is_none() {
+            *bytes_lost = bytes_lost.saturating_add(bytes);
+            return Ok(false);
         }
-        Ok(is_applied)
+        *bytes_lost = bytes_lost.saturating_sub(lost);
+        drop(bytes_lost);
+        self.advance(Snapshot { state, version, bytes, seen_at: self.context.now() }, None);
+        Ok(true)
     }
 
     /// Applies `edit` until it returns false on a fresh state, or its result is stored.
@@ -211,7 +230,7 @@ impl Replica {
                 continue;
             }
             next.revision += 1;
-            next.debt = self.settings.debt_after(&base, base.bytes, sent);
+            next.debt = self.settings.debt_after_edit(&base, sent);
             if self.swap(&base, &next).await? {
                 return Ok(());
             }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use super::budget::growth;
+use super::budget::{growth, is_take_over};
 use super::expiry::Expiry;
 use super::replica::{Replica, Snapshot, contended};
 use super::state::State;
@@ -35,6 +35,10 @@ const STREAK_MAX: u32 = 8;
 
 /// For so long after it has lost two races in a row, the writer pauses after each win.
 const CONTENTION: Duration = Duration::from_secs(1);
+
+/// After so many take-overs in a row have overdrawn the budget, the next one waits like any commit.
+/// Otherwise a node that keeps taking names could use the whole write rate.
+const OVERDRAFTS_MAX: u32 = 8;
 
 /// How often the log says that commits are refused for their size.
 const WARNING_PERIOD: Duration = Duration::from_secs(60);
@@ -71,7 +75,7 @@ impl Queue {
             losses: 0,
             lost_at: None,
             streak: 0,
-            bytes_lost: 0,
+            overdrafts: 0,
             warned_at: None,
         };
         replica.context.spawn("cas-writer", writer.run());
@@ -144,8 +148,8 @@ struct Writer {
     lost_at: Option<Instant>,
     /// How many races it has won in a row, each just after the one before.
     streak: u32,
-    /// The size of its swaps that have lost since the last win. The next win adds them to the debt.
-    bytes_lost: usize,
+    /// How many of its writes in a row have overdrawn the budget.
+    overdrafts: u32,
     warned_at: Option<Instant>,
 }
 
@@ -156,6 +160,7 @@ struct Plan {
     /// The size of `next`, at most.
     bytes: usize,
     answers: Vec<Answer>,
+    has_take_over: bool,
 }
 
 /// What became of a swap.
@@ -200,13 +205,15 @@ impl Writer {
             return Ok(());
         }
         let sent = replica.context.now();
-        plan.next.debt = replica.settings.debt_after(&plan.base, plan.bytes + self.bytes_lost, sent);
+        plan.next.debt = replica.settings.debt_after_commit(&plan.base, plan.bytes, sent);
         let fate = self.send(&plan.base, &mut plan.next).await;
         let round_trip = replica.context.now().saturating_since(sent);
         match fate {
             Fate::Applied => {
                 self.answer(plan.answers);
-                (self.losses, self.bytes_lost) = (0, 0);
+                self.losses = 0;
+                let is_overdraft = !replica.settings.wait(&plan.base, sent).is_zero();
+                self.overdrafts = if is_overdraft { self.overdrafts + 1 } else { 0 };
                 let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
                 self.streak = if is_back_to_back { self.streak + 1 } else { 0 };
                 if self.streak == STREAK_MAX || self.lost_at.is_some_and(|at| sent < at + CONTENTION) {
@@ -215,7 +222,6 @@ impl Writer {
                 }
             }
             Fate::Superseded => {
-                self.bytes_lost = self.bytes_lost.saturating_add(plan.bytes);
                 replica.context.end().check(COMMIT)?;
                 self.fail_overdue(|| contended(COMMIT));
                 if self.losses > 0 {
@@ -237,7 +243,8 @@ impl Writer {
         // `base` may be the state in which the session has ended.
         self.replica.context.end().check(COMMIT)?;
         let lineage = self.replica.lineage();
-        let mut plan = Plan { next: base.state.clone(), bytes: base.bytes, base, answers: Vec::new() };
+        let (next, bytes) = (base.state.clone(), base.bytes);
+        let mut plan = Plan { base, next, bytes, answers: Vec::new(), has_take_over: false };
         if lineage.hold_until().is_none() {
             plan.next.hold = Duration::ZERO;
         }
@@ -258,20 +265,43 @@ impl Writer {
     /// Returns whether the plan may be sent. If not, it has waited for a while, and the plan is stale.
     async fn wait_for_budget(&mut self, plan: &Plan) -> bool {
         let replica = Arc::clone(&self.replica);
-        let changed = replica.changed();
-        let wait = replica.settings.wait(&plan.base, replica.context.now());
+        let (settings, changed) = (&replica.settings, replica.changed());
+        let may_overdraw = plan.has_take_over && self.overdrafts < OVERDRAFTS_MAX;
+        let wait_after = |base: &Snapshot| {
+            let now = replica.context.now();
+            if may_overdraw { settings.wait_of_take_over(base, now) } else { settings.wait(base, now) }
+        };
+        let wait = wait_after(&plan.base);
         if wait.is_zero() {
             return true;
         }
         if Arc::ptr_eq(&replica.latest(), &plan.base) {
             // The first of the waiting nodes writes, and the others see that before they try.
-            let wait = wait + replica.client.jitter(replica.settings.time_for(plan.bytes as u64));
-            within(&**replica.context.runtime(), wait.min(replica.settings.timeout), changed).await;
+            let wait = wait + replica.client.jitter(settings.time_for(plan.bytes as u64));
+            tokio::select! {
+                biased;
+                _ = within(&**replica.context.runtime(), wait.min(settings.timeout), changed) => {}
+                () = self.gather_until_take_over() => {}
+            }
         }
-        if !replica.settings.wait(&replica.latest(), replica.context.now()).is_zero() {
-            self.fail_overdue(|| replica.settings.over_budget(COMMIT, plan.bytes));
+        if !wait_after(&replica.latest()).is_zero() {
+            self.fail_overdue(|| settings.over_budget(COMMIT, plan.bytes));
         }
         false
+    }
+
+    /// Moves new jobs into the batch, and returns only after a take-over.
+    async fn gather_until_take_over(&mut self) {
+        while self.jobs.len() < BATCH_MAX
+            && let Some(job) = self.queue.recv().await
+        {
+            let is_take_over = is_take_over(&job.txn);
+            self.jobs.push(job);
+            if is_take_over {
+                return;
+            }
+        }
+        std::future::pending().await
     }
 
     /// Swaps `next` in, and returns only when no copy of that request can be applied any more.
@@ -389,6 +419,7 @@ impl Plan {
         let growth = growth(&self.next.tables, &operations);
         replica.settings.admit_growth(txn, &self.next.tables, self.bytes, growth)?;
         self.bytes += growth;
+        self.has_take_over |= is_take_over(txn);
         let stamps = self.next.apply(replica.context.id(), &operations);
         let contents = self.next.contents(lineage);
         let reads = contents.read_back(txn, &taken);

@@ -3,6 +3,8 @@
 //! Each scenario has a namespace and a thread of its own. All its nodes run on that thread, so a
 //! defect that is planted there affects no other scenario.
 
+mod limits;
+
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,7 +17,6 @@ use ha_core::defects::Bug;
 use ha_core::lock::MutexGuard;
 use ha_core::runtime::{Runtime, TokioRuntime};
 use ha_core::spi::{Collection, Key, Name, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchTarget};
-use ha_core::work_set::{Claim, Item};
 use ha_core::{Coordinator, ErrorKind, Event};
 use libtest_mimic::Trial;
 use tokio::time::{sleep, timeout};
@@ -38,8 +39,8 @@ const SOAK: &str = "HA_SOAK_SECONDS";
 type Scenario = fn(Scene) -> LocalBoxFuture<'static, ()>;
 
 macro_rules! scenarios {
-    ($($name:ident $(catches $bug:ident)?,)*) => {
-        &[$((stringify!($name), |scene| Box::pin($name(scene)), &[$(Bug::$bug)?])),*]
+    ($($($path:ident)::+ $(catches $bug:ident)?,)*) => {
+        &[$((stringify!($($path)::+), |scene| Box::pin($($path)::+(scene)), &[$(Bug::$bug)?])),*]
     };
 }
 
@@ -48,7 +49,6 @@ const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
     the_adapter_swaps_only_the_expected_version,
     a_counter_equals_the_acknowledged_commits catches LostAnswerMeansNotApplied,
     a_renewing_holder_stays_despite_frozen_watches catches ExpiredWithoutMark,
-    a_killed_holder_is_replaced_after_its_ttl_beside_busy_writers,
     a_deleted_lease_gives_no_overlap catches MissingLeaseIsExpired,
     a_late_renewal_does_not_revive_a_deleted_lease,
     a_deleted_state_ends_a_holder_with_frozen_watches catches RenewalSkipsState,
@@ -60,12 +60,15 @@ const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
     a_first_snapshot_is_fresh_despite_frozen_watches,
     a_lease_that_took_its_ttl_to_create_opens_no_session,
     commits_behind_one_without_an_answer_fail_in_time,
-    the_ends_of_many_sessions_lock_no_newcomer_out,
-    results_that_fill_the_state_lock_no_newcomer_out,
-    the_items_of_a_dead_worker_return_once_a_full_state_has_room,
-    twenty_writers_keep_to_the_budget_and_their_sessions,
-    lost_races_count_against_the_budget,
-    a_full_state_refuses_only_additions,
+    limits::a_killed_holder_is_replaced_after_its_ttl_beside_busy_writers,
+    limits::a_used_up_budget_delays_no_election,
+    limits::a_node_that_keeps_taking_names_waits_for_the_budget,
+    limits::twenty_writers_keep_to_the_budget_and_their_sessions,
+    limits::lost_races_count_against_the_budget,
+    limits::the_ends_of_many_sessions_lock_no_newcomer_out,
+    limits::a_full_state_refuses_only_additions,
+    limits::results_that_fill_the_state_lock_no_newcomer_out,
+    limits::the_items_of_a_dead_worker_return_once_a_full_state_has_room,
 };
 
 /// The scenarios on `setup`, for [`run_trials`](crate::servers::run_trials). With the feature `sim`
@@ -76,7 +79,8 @@ pub fn scenarios(setup: &Result<Arc<dyn CasSetup>, Missing>) -> Vec<Trial> {
     for (title, scenario, bugs) in SCENARIOS {
         let found = setup.clone();
         let run = move || run_on_one_thread(async { scenario(Scene::new(need(found.clone()))).await });
-        let (title, is_soak) = (format!("scenarios::{title}"), std::env::var_os(SOAK).is_some());
+        let (title, is_soak) =
+            (format!("scenarios::{}", title.replace(' ', "")), std::env::var_os(SOAK).is_some());
         #[cfg(feature = "sim")]
         trials.extend(bugs.iter().map(|bug| catches(*bug, setup.clone(), run.clone())));
         _ = bugs;
@@ -267,35 +271,6 @@ async fn a_renewing_holder_stays_despite_frozen_watches(scene: Scene) {
     take_over(&rival, &held).await;
 }
 
-async fn a_killed_holder_is_replaced_after_its_ttl_beside_busy_writers(scene: Scene) {
-    let witness = scene.session("witness", LONG * 5).await;
-    let write = async |number: usize| {
-        let session = scene.session(&format!("writer-{number}"), LONG * 5).await;
-        let mut stamp = session.put(&key(&number.to_string()), "").await;
-        loop {
-            if let Ok(outcome) = session.commit(Txn::new().update(stamp.clone(), "")).await {
-                stamp = crate::verbs::only_stamp(outcome.committed().unwrap());
-            }
-        }
-    };
-    let kill = async {
-        let holder = scene.session("holder", TTL).await;
-        holder.own(&key("held"), "").await;
-        let sent = Stopwatch::start();
-        holder.renew().await.unwrap();
-        let answered = Stopwatch::start();
-        drop(holder);
-        until("its entry is gone", async || witness.read(&key("held")).await.is_none()).await;
-        assert!(sent.elapsed() >= TTL, "unsafe: gone after {:?}", sent.elapsed());
-        assert!(answered.elapsed() <= TTL + Duration::from_secs(2), "gone after {:?}", answered.elapsed());
-    };
-    tokio::select! {
-        biased;
-        () = kill => {}
-        _ = join_all((0..5).map(write)) => {}
-    }
-}
-
 async fn a_deleted_lease_gives_no_overlap(scene: Scene) {
     let (_holder, held) = scene.holder(TTL * 2).await;
     let objects = scene.objects().await;
@@ -394,148 +369,6 @@ async fn no_lease_stays_behind(scene: Scene) {
     assert_eq!(objects.leases().await.unwrap(), []);
 }
 
-async fn twenty_writers_keep_to_the_budget_and_their_sessions(mut scene: Scene) {
-    let soak = std::env::var(SOAK).ok().map(|seconds| Duration::from_secs(seconds.parse().unwrap()));
-    if soak.is_none() {
-        scene.network.settings.write_burst = 512 << 10;
-    }
-    let (begun, mut writers) = (Stopwatch::start(), Vec::new());
-    for number in 0..20 {
-        let node = scene.node(&format!("writer-{number}"), TTL * 5).await;
-        writers.push((node.mutex(&number.to_string()).unwrap().acquire().await.unwrap(), node));
-    }
-    let end = begun.elapsed() + soak.unwrap_or(TTL * 2);
-    let write = async |(held, node): &(MutexGuard, Coordinator)| {
-        let (values, mut commits) = (node.store().documents("values").unwrap(), 0);
-        while begun.elapsed() < end {
-            match values.modify(node.node(), |_| format!("{commits:4000}")).await {
-                Ok(_) => commits += 1,
-                Err(error) => assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}"),
-            }
-            assert!(
-                held.is_valid(),
-                "{} has lost its lock after {:?}: {held:?}",
-                node.node(),
-                begun.elapsed()
-            );
-        }
-        commits
-    };
-    let commits: Vec<u64> = join_all(writers.iter().map(write)).await;
-    let (written, sent) = (scene.network.bytes_written(), scene.network.bytes_sent());
-    let allowed = scene.bytes_allowed(begun.elapsed());
-    eprintln!("wrote {written} and sent {sent} of {allowed} bytes; the commits of each writer: {commits:?}");
-    assert!(written <= allowed + scene.state().await.content.len() as u64, "{written} of {allowed} bytes");
-    assert!(sent > scene.network.settings.write_burst, "the writers did not reach the budget: {sent} bytes");
-}
-
-async fn lost_races_count_against_the_budget(mut scene: Scene) {
-    const BYTES: usize = 30_000;
-    scene.network.settings.write_burst = 0;
-    let (begun, mut sessions) = (Stopwatch::start(), Vec::new());
-    for node in ["a", "b"] {
-        scene.freeze_watches(node);
-        sessions.push(scene.session(node, LONG * 5).await);
-    }
-    drop(sessions[0].commit(Txn::new().create(key("large"), "x".repeat(BYTES))).await.unwrap());
-    // Neither sees the other's write, so the first swap of each commit loses.
-    for (number, session) in sessions.iter().cycle().take(30).enumerate() {
-        drop(session.commit(Txn::new().create(key(&number.to_string()), "")).await.unwrap());
-    }
-    let (sent, allowed) = (scene.network.bytes_sent(), scene.bytes_allowed(begun.elapsed()));
-    assert!(sent > scene.network.bytes_written() * 3 / 2, "few races were lost");
-    assert!(sent <= allowed + 4 * BYTES as u64, "{sent} of {allowed} bytes");
-}
-
-async fn a_full_state_refuses_only_additions(scene: Scene) {
-    let (holder, held) = scene.holder(TTL * 5).await;
-    let (killed, work) = (scene.session("killed", TTL).await, holder.work_set::<String>("work").unwrap());
-    killed.own(&key("killed"), "").await;
-    let mut added = 0;
-    for (count, bytes) in [(10, 4_000), (10, 100), (1, 100)] {
-        let refusal = loop {
-            let items = (added..added + count).map(|id| Item::new(id.to_string(), "x".repeat(bytes)));
-            match work.add_all(items).await {
-                Ok(_) => added += count,
-                Err(error) => break error,
-            }
-            drop(killed.renew().await);
-        };
-        assert_eq!(refusal.kind(), ErrorKind::TooLarge, "{refusal}");
-        assert!(refusal.to_string().contains("delete finished items"), "{refusal}");
-    }
-    drop(killed);
-    let reader = scene.session("reader", LONG * 5).await;
-    until("a dead session has expired", async || reader.read(&key("killed")).await.is_none()).await;
-    held.release().await.unwrap();
-    let newcomer = scene.node("newcomer", TTL * 5).await;
-    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.unwrap().unwrap();
-
-    // The queue can be worked off, and then takes items again.
-    let claims = work.claim(50).await.unwrap();
-    assert_eq!(claims.len(), 50);
-    work.complete_all(claims.iter().map(|claim| (claim, ())))
-        .await
-        .into_iter()
-        .for_each(|it| _ = it.unwrap());
-    work.remove(claims.iter().map(|claim| claim.id())).await.unwrap();
-    _ = work.add("again", &String::new()).await.unwrap();
-}
-
-/// Completes claims until not even a small result fits. Returns how many it has completed.
-async fn fill_with_results(claims: &[Claim<u32>]) -> usize {
-    let mut done = 0;
-    for bytes in [30_000, 5_000, 500, 50] {
-        let refusal = loop {
-            match claims[done].complete(&"x".repeat(bytes)).await {
-                Ok(_) => done += 1,
-                Err(error) => break error,
-            }
-        };
-        assert_eq!(refusal.kind(), ErrorKind::TooLarge, "{refusal}");
-    }
-    done
-}
-
-async fn results_that_fill_the_state_lock_no_newcomer_out(scene: Scene) {
-    let worker = scene.node("worker", TTL * 5).await;
-    let work = worker.work_set::<u32>("work").unwrap();
-    drop(work.add_all((0..100).map(|id| Item::new(id.to_string(), id))).await.unwrap());
-    let claims = work.claim(100).await.unwrap();
-    let done = fill_with_results(&claims).await;
-    let newcomer = scene.node("newcomer", TTL * 5).await;
-    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.unwrap().unwrap();
-    let removed = newcomer.work_set::<u32>("work").unwrap().remove([claims[0].id()]).await.unwrap();
-    assert_eq!(removed, [true]);
-    assert!(claims[done].complete(&()).await.unwrap().is_applied());
-}
-
-async fn the_items_of_a_dead_worker_return_once_a_full_state_has_room(mut scene: Scene) {
-    const HELD: usize = 600;
-    scene.network.settings.bytes_max = 240_000;
-    let (dying, successor) = (scene.node("dying", TTL * 2).await, scene.node("successor", TTL * 5).await);
-    let (abandoned, work) = (dying.work_set::<u32>("work").unwrap(), successor.work_set("work").unwrap());
-    drop(work.add_all((0..HELD + 100).map(|id| Item::new(id.to_string(), 0))).await.unwrap());
-    let (mut held, claims) = (Vec::new(), work.claim(100).await.unwrap());
-    while held.len() < HELD {
-        held.extend(abandoned.claim(500).await.unwrap());
-    }
-    fill_with_results(&claims).await;
-    scene.cut("dying");
-
-    // Each item notes the attempt of the dead worker, and there is no room for all these notes.
-    let mut again = Vec::new();
-    while let Ok(more) = timeout(TTL * 4, work.next(500)).await {
-        again.extend(more.unwrap());
-    }
-    assert!(again.len() < HELD, "the state was not full");
-    let removed = timeout(LONG, work.remove(claims[..5].iter().map(Claim::id))).await.unwrap();
-    assert_eq!(removed.unwrap(), [true; 5]);
-    while again.len() < HELD {
-        again.extend(timeout(LONG, work.next(500)).await.unwrap().unwrap());
-    }
-}
-
 async fn a_lease_that_took_its_ttl_to_create_opens_no_session(mut scene: Scene) {
     (scene.network.settings.timeout, scene.network.settings.ttl_min) = (LONG, TTL / 10);
     scene.network.node(&name("slow")).link.change(|state| state.delay = TTL / 20);
@@ -554,25 +387,4 @@ async fn commits_behind_one_without_an_answer_fail_in_time(scene: Scene) {
     };
     tokio::join!(session.put(&key("first"), ""), second);
     assert_eq!(session.read(&key("second")).await, None);
-}
-
-async fn the_ends_of_many_sessions_lock_no_newcomer_out(mut scene: Scene) {
-    let mut sessions = Vec::new();
-    for number in 0..30 {
-        sessions.push(scene.session(&number.to_string(), LONG * 5).await);
-    }
-    let value = |txn: Txn, number: u8| txn.create(key(&number.to_string()), vec![0; 50_000]);
-    sessions[0].apply((0..4).fold(Txn::new(), value)).await;
-    // The last session ends the others under a budget without a burst.
-    scene.network.settings.write_burst = 0;
-    let open = async |node| {
-        scene.network.backend(&name(node)).open_session(scene.request(node).with_ttl(LONG)).await
-    };
-    let last = open("last").await.unwrap();
-    for session in &sessions {
-        last.end(session.id()).await.unwrap();
-    }
-    last.close().await.unwrap();
-    // 6 MB would take 23 s.
-    timeout(Duration::from_secs(15), open("newcomer")).await.unwrap().unwrap();
 }
