@@ -235,9 +235,11 @@ fn a_standby_only_renews_its_session(site: &Site) {
         || (proxy.passed(Direction::ToServer), processes.map(|pid| status(pid, "voluntary_ctxt_switches:")));
     // The client of ZooKeeper pings an idle server, and a watch on PostgreSQL asks once a second.
     if !matches!(site.store, Store::ZooKeeper | Store::Postgres) {
-        site.wait("three seconds in which it neither sends nor wakes", || {
+        // A watch on Redis asks again after three seconds.
+        let quiet = Duration::from_secs(if matches!(site.store, Store::Redis) { 2 } else { 3 });
+        site.wait(&format!("{quiet:?} in which it neither sends nor wakes"), || {
             let before = activity();
-            sleep(Duration::from_secs(3));
+            sleep(quiet);
             activity() == before
         });
     }
