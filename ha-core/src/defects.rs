@@ -164,6 +164,22 @@ defects! {
     SuccessorsDroppedAtConflict,
     /// The deletion of a work-set deletes the lists of items that were added meanwhile.
     DeletedBesideItems,
+    /// A worker claims more items however many results wait to be stored.
+    ClaimsOutrunResults,
+
+    // The keys of work-sets.
+    /// An item with a key goes into a list although an earlier item of its key is open.
+    QueueJumped,
+    /// A retry gives the turn of its key to the next item.
+    RetryPassesTurn,
+    /// A dead letter lets the next item of its key run, whatever the settings say.
+    DeadLetterPassesTurn,
+    /// The next item of a key may run as soon as the running one is cancelled.
+    CancellationPassesTurn,
+    /// A queue is deleted at its end without the guard that no item was added meanwhile.
+    QueueEndedUnguarded,
+    /// No worker takes over the turns that a dead worker has not passed on.
+    TurnsOfTheDeadKept,
 
     // Rate limits.
     /// Uses begin although the answer to their write came after the grace.

@@ -26,6 +26,7 @@ pages! {
     members: "Groups" in "docs/guides/groups.md",
     partitions: "Partitions" in "docs/guides/partitions.md",
     work_sets: "Work-sets" in "docs/guides/work-sets.md",
+    keys: "Items in order" in "docs/guides/keys.md",
     workers: "Work-sets" in "docs/guides/work-sets.md",
     limits: "Limits" in "docs/guides/limits.md",
     jobs: "Jobs" in "docs/guides/jobs.md",

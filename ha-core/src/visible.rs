@@ -25,6 +25,25 @@ impl<T> Visible<T> {
     const TAIL: usize = 256;
 }
 
+impl Visible<&str> {
+    /// Returns the text without the sequences that colour it on a terminal, or erase the rest of its
+    /// line. Other control characters stay.
+    #[must_use]
+    pub fn without_colours(self) -> String {
+        let mut pieces = self.0.split("\u{1b}[");
+        let mut plain = pieces.next().unwrap_or_default().to_owned();
+        for piece in pieces {
+            let behind_numbers =
+                piece.trim_start_matches(|it: char| it.is_ascii_digit() || ";:".contains(it));
+            match behind_numbers.strip_prefix(['m', 'K']) {
+                Some(rest) => plain.push_str(rest),
+                None => plain.extend(["\u{1b}[", piece]),
+            }
+        }
+        plain
+    }
+}
+
 impl<T: Display> Display for Visible<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = self.0.to_string();

@@ -7,8 +7,19 @@ use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables};
 
-const RECIPES: [&str; 10] =
-    ["mutex", "election", "shared", "group", "partitions", "work", "workers", "store", "steering", "service"];
+const RECIPES: [&str; 11] = [
+    "mutex",
+    "election",
+    "shared",
+    "group",
+    "partitions",
+    "work",
+    "workers",
+    "store",
+    "steering",
+    "service",
+    "keys",
+];
 /// How many digits of the commit choose the first seed: the product with the seeds of a run stays a seed.
 const DIGITS: usize = 10;
 const SEEDS_PER_COMMIT: u64 = 1_000_000;
@@ -33,7 +44,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     let from = commit.as_deref().map_or(0, first_seed).to_string();
     for recipe in RECIPES {
         // A seed of these takes three times as long as one of `work`.
-        let is_slow = ["workers", "service"].contains(&recipe);
+        let is_slow = ["workers", "service", "keys"].contains(&recipe);
         let fresh: &[&str] = if is_slow && tier == Tier::Ci { &["--count", "5"] } else { fresh };
         let seeds = [&["--recipe", recipe, "--from", &from], fresh].concat();
         command::run(&mut simulation(workspace, tier, &seeds))?;

@@ -29,7 +29,7 @@ pub use crate::slots::report::SlotsInfo;
 pub use crate::time::Timestamp;
 pub use crate::work_set::backlog::Backlog;
 pub use crate::work_set::dead_letters::DeadLetters;
-pub use crate::work_set::report::{ItemInfo, ItemState, WorkSetInfo, Worker};
+pub use crate::work_set::report::{BlockedKey, ItemInfo, ItemState, WorkSetInfo, Worker};
 pub use gauges::Gauges;
 pub use node::{Holding, NodeInfo, Role};
 pub use problems::Problems;
@@ -216,7 +216,7 @@ impl Inspector {
     ///
     /// # Guarantees
     /// It reads no item, and the number of its requests does not grow with the number of items.
-    /// That is at most seventeen, and one for each priority in use. [`Backlog`] describes what is
+    /// That is at most eighteen, and one for each priority in use. [`Backlog`] describes what is
     /// approximate.
     ///
     /// # Errors
@@ -228,7 +228,7 @@ impl Inspector {
     }
 
     /// The [`backlog`](Self::backlog), with the [problems](Report::problems) of the work-set. It takes
-    /// up to seven more requests, which read the settings and a few items.
+    /// up to eight more requests, which read the settings and a few items.
     ///
     /// # Errors
     /// As [all reports](Self#errors).
@@ -240,12 +240,12 @@ impl Inspector {
         Ok(Report { problems, ..report })
     }
 
-    /// The dead letters that `filter` chooses, the newest first: up to `limit` of them, and a
-    /// thousand at most. `after` is the [`next`](DeadLetters::next) of the previous page.
+    /// The dead letters that `filter` chooses, the newest first: up to `limit` of them. `after` is
+    /// the [`next`](DeadLetters::next) of the previous page.
     ///
-    /// Each call takes a request forevery thousand dead letters of the work-set, one after the
-    /// other, and a request for each item of the page. A filter by age also reads each item that an
-    /// earlier release has buried.
+    /// Each call takes a request for every thousand dead letters of the work-set, one after the
+    /// other, and a request for each item of the page. So to read many, ask for one large page. A
+    /// filter by age also reads each item that an earlier release has buried.
     ///
     /// # Errors
     /// As [all reports](Self#errors), and `InvalidInput` for a bad cursor.

@@ -11,6 +11,7 @@ use crate::group::Status;
 use crate::report::{Cause, Problem, ProcessInfo, TaskState};
 use crate::session::Kind;
 use crate::time::Timestamp;
+use crate::work_set::report::{BLOCKED_KEYS, BlockedKey};
 use crate::work_set::samples::{Sample, Samples};
 
 const MINUTE: Duration = Duration::from_secs(60);
@@ -186,6 +187,14 @@ impl Judged for (Backlog, Samples) {
         {
             let message = format!("has an item that has failed {failures} times, {}: {reason}", id.as_str());
             found.add(Cause::Retrying, None, message);
+        }
+        if let Some(BlockedKey { key, id }) = samples.blocked_keys.first() {
+            let count = samples.blocked_keys.len();
+            let (at_least, keys) =
+                (if count < BLOCKED_KEYS { "" } else { "at least " }, counted(count as u64, "blocked key"));
+            let message =
+                format!("has {at_least}{keys}, such as {key}; redrive or remove its dead letter {id}");
+            found.add(Cause::BlockedKeys, None, message);
         }
         if dead > 0 {
             let example =

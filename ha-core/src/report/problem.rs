@@ -159,6 +159,8 @@ causes! {
     Unreadable = "unreadable", Critical;
     /// The store holds back new grants.
     Recovering = "recovering", Warning;
+    /// A dead letter keeps the later items of its key from running.
+    BlockedKeys = "blocked-keys", Critical;
 }
 
 impl Serialize for Cause {

@@ -82,8 +82,13 @@ impl Reading {
         }
         let names = self.client.collections(asked.clone()).await?;
         self.revision.fetch_max(names.revision().as_u64(), Ordering::Relaxed);
-        *page = names.next().map(|cursor| asked.from(cursor.clone()));
-        Ok(Some(names.into_names()))
+        *page = names.next().map(|cursor| asked.clone().from(cursor.clone()));
+        let mut names = names.into_names();
+        if asked.prefix().first().is_some_and(|kind| kind.as_str() == Kind::WorkSet.segment()) {
+            // The `ha.add` of earlier releases accepts such a name, which no process can open.
+            names.retain(|name| !name.as_str().starts_with(Name::RESERVED_PREFIX));
+        }
+        Ok(Some(names))
     }
 
     pub(crate) async fn commands(&self) -> Result<&[Command], Error> {

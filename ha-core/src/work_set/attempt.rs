@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use tracing::Span;
 
 use super::WorkSet;
-use super::claim::{Claimed, Settled};
+use super::claim::{Claimed, InUse, Settled};
 use super::driver::GRANT_KIND;
 use super::headers::{self, Headers};
 use super::item::Item;
@@ -71,6 +71,20 @@ impl<T> Attempt<T> {
         self.item
     }
 
+    /// The [key](Item::key) of the item.
+    #[must_use]
+    pub fn key(&self) -> Option<&str> {
+        self.claimed.key.as_ref().map(Name::as_str)
+    }
+
+    /// Returns a guard for work that can outlive the handler, such as a call of `spawn_blocking`.
+    ///
+    /// If the item is cancelled or removed, the next item of its key waits until the handler and all
+    /// of these guards are dropped. The guard has no other effect.
+    pub fn key_guard(&self) -> KeyGuard {
+        KeyGuard { _in_use: self.claimed.in_use.upgrade() }
+    }
+
     /// Decodes the [headers](super::Item::header) of the item.
     #[must_use]
     pub fn headers(&self) -> Headers {
@@ -124,7 +138,7 @@ impl<T> Attempt<T> {
     {
         let shared = self.claimed.engine.shared();
         // The iterator and `Serialize` are code of the service, which must not run under the lock.
-        let records: Vec<_> = next.into_iter().map(|item| item.to_record(shared)).collect();
+        let records: Vec<_> = next.into_iter().map(|item| self.claimed.successor(&item)).collect();
         let mut successors = lock(&self.successors);
         let Some(successors) = successors.as_mut() else {
             return Err(Error::new(ErrorKind::Closed, "add items after")
@@ -192,9 +206,10 @@ impl<T> Attempt<T> {
         T: Serialize,
     {
         let engine = Arc::clone(&work_set.engine);
-        let (id, Record { payload, .. }) = item.to_record(engine.shared())?;
+        let (id, Record { queue, payload, .. }) = item.to_record(engine.shared())?;
         let grant = Grant::for_test(GRANT_KIND, engine.name().clone(), engine.shared())?;
-        let claimed = Claimed { engine, claim: 0, id, payload, attempts: Attempts::after(0, 0), grant };
+        let (key, attempts, in_use) = (queue.map(|queue| queue.key), Attempts::after(0, 0), Weak::new());
+        let claimed = Claimed { engine, claim: 0, id, key, has_keys: true, payload, attempts, grant, in_use };
         Ok(Self { is_for_test: true, ..Self::new(claimed, item.payload) })
     }
 
@@ -225,6 +240,13 @@ impl<T> Attempt<T> {
         };
         successors.records().filter_map(decode).collect()
     }
+}
+
+/// Keeps the next item of a key waiting after a cancellation: see [`Attempt::key_guard`].
+#[derive(Clone, Debug)]
+#[must_use = "move it into the work that the next item has to wait for"]
+pub struct KeyGuard {
+    _in_use: Option<Arc<InUse>>,
 }
 
 impl Attempts {

@@ -2,13 +2,14 @@
 //!
 //! The tallies count ready and delayed items together, because no commit marks the moment at which
 //! an item becomes due. The lists tell the two apart. It is enough to count one side, so a reading
-//! takes pages of both sides in turn, and stops when the shorter side ends.
+//! takes pages of both sides in turn, and stops when the shorter side ends. Items that wait for their
+//! key are in no list, so with keys a reading counts both sides.
 
 use serde::Serialize;
 
-use super::Stats;
 use super::lists::{List, behind_time, priority_of, ready_since, time_of};
 use super::record::{Keys, Worker};
+use super::{Stats, settings};
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::report::{Paged, Reading};
@@ -23,7 +24,7 @@ const FIRST_LISTS: usize = 8;
 
 /// The unfinished items of a work-set, and how long the oldest one has waited.
 ///
-/// `ready`, `delayed` and `uncounted` add up to [`Stats::ready`]. The report takes several
+/// `ready`, `delayed`, `queued` and `uncounted` add up to [`Stats::ready`]. The report takes several
 /// requests, so an item that moves meanwhile can be counted as ready instead of delayed, or the
 /// other way round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -33,10 +34,13 @@ pub struct Backlog {
     pub ready: u64,
     /// The items that wait for their start time or for a retry.
     pub delayed: u64,
-    /// The items that are ready or delayed, and that the report could not classify.
+    /// The items that wait for an earlier item of their key. More workers would not help them.
+    pub queued: u64,
+    /// The waiting items that the report could not classify.
     ///
-    /// It is 0 unless both kinds fill more than a thousand batches. A batch has up to a hundred
-    /// items that were written together, with the same priority and the same time.
+    /// It is 0 unless the ready and the delayed items each fill more than a thousand batches, or with
+    /// keys one of the two does. A batch has up to a hundred items that were written together, with
+    /// the same priority and the same time.
     pub uncounted: u64,
     /// The items that workers hold. Those of a dead worker count until another one takes them back.
     pub claimed: u64,
@@ -53,44 +57,53 @@ pub struct Backlog {
 
 /// Reads the backlog of `name`. Returns `None` if there is no such work-set.
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlog>, Error> {
-    let keys = Keys::new(name);
+    let (stored, keys) = settings::read(reading, name).await?;
     let tallies = reading.all(&keys.tallies).await?;
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
     let processes = reading.all(&keys.workers).await?;
-    if tallies.is_empty() && !paused && processes.is_empty() && reading.one(&keys.settings).await?.is_none() {
+    if tallies.is_empty() && !paused && processes.is_empty() && stored.is_none() {
         return Ok(None);
     }
     let records = processes.iter().filter_map(|entry| Worker::decode(entry.value()));
     let workers = records.filter(|worker| worker.claims).count() as u64;
     let Stats { ready: waiting, claimed, dead, .. } = Stats::of(&tallies);
-    let (ready, delayed) = if waiting == 0 { (0, 0) } else { split(reading, &keys, waiting).await? };
+    let Split { ready, delayed, queued } =
+        if waiting == 0 { Split::default() } else { split(reading, &keys, waiting).await? };
     // The age does not rely on the tallies, so it stays right if one of them was deleted by hand.
     let since = oldest(reading, &keys).await?.map(Timestamp::from_millis);
-    let uncounted = waiting - ready - delayed;
-    Ok(Some(Backlog { ready, delayed, uncounted, claimed, dead, since, workers, paused }))
+    let uncounted = waiting - ready - delayed - queued;
+    Ok(Some(Backlog { ready, delayed, queued, uncounted, claimed, dead, since, workers, paused }))
 }
 
-/// Counts the ready and the delayed ones among `waiting` items. The sum is at most `waiting`.
-async fn split(reading: &Reading, keys: &Keys, waiting: u64) -> Result<(u64, u64), Error> {
+#[derive(Default)]
+struct Split {
+    ready: u64,
+    delayed: u64,
+    queued: u64,
+}
+
+/// Classifies `waiting` items. The sum is at most `waiting`.
+async fn split(reading: &Reading, keys: &Keys, waiting: u64) -> Result<Split, Error> {
     let now = reading.began().as_millis();
     let mut delayed = Count::between(&keys.later, Some(behind_time(now)), None);
     let mut due = Count::between(&keys.later, None, Some(behind_time(now)));
     let mut at_once = Count::between(&keys.ready, None, None);
+    let listed = |ready: u64| Split { ready, delayed: waiting - ready, queued: 0 };
     for _ in 0..PAGES {
         delayed.read_page(reading).await?;
-        if delayed.is_complete {
-            let ready = waiting.saturating_sub(delayed.items);
-            return Ok((ready, waiting - ready));
+        if delayed.is_complete && !keys.has_keys() {
+            return Ok(listed(waiting.saturating_sub(delayed.items)));
         }
         due.read_page(reading).await?;
         at_once.read_page(reading).await?;
-        if due.is_complete && at_once.is_complete {
-            let ready = waiting.min(due.items + at_once.items);
-            return Ok((ready, waiting - ready));
+        if due.is_complete && at_once.is_complete && !keys.has_keys() {
+            return Ok(listed(waiting.min(due.items + at_once.items)));
         }
     }
+    let is_complete = [&delayed, &due, &at_once].iter().all(|count| count.is_complete);
     let ready = waiting.min(due.items + at_once.items);
-    Ok((ready, delayed.items.min(waiting - ready)))
+    let delayed = delayed.items.min(waiting - ready);
+    Ok(Split { ready, delayed, queued: if is_complete { waiting - ready - delayed } else { 0 } })
 }
 
 /// Counts the items in a range of lists, page by page.

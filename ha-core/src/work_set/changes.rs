@@ -18,6 +18,9 @@ impl<T: Serialize> WorkSet<T> {
     /// [`after`](Item::after) this debounces: the item runs once the calls have paused for that
     /// long.
     ///
+    /// If both have the same [key](Item::key), the new item takes the place of one that waits or that
+    /// blocks its key. Otherwise it goes to the end of its key's queue.
+    ///
     /// # Guarantees
     /// A worker gets the old item or the new one. After [`Replaced::Waiting`], no worker gets the
     /// old one. Unlike [`add`](Self::add), this restarts an item that has ended.
@@ -83,8 +86,8 @@ impl<T> WorkSet<T> {
         })
     }
 
-    /// Makes dead letters ready again, as if they had never failed. Returns for each id whether it
-    /// was a dead letter.
+    /// Makes dead letters ready again, with no failures counted. They keep their
+    /// [history](super::Seen::history). Returns for each id whether it was a dead letter.
     ///
     /// # Errors
     /// * `Unavailable`, `Recovering`, `SessionLost`: try again. With effect

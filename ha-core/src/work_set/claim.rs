@@ -2,8 +2,8 @@
 
 use std::fmt;
 use std::ops::Deref;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -13,6 +13,8 @@ use serde::de::DeserializeOwned;
 use super::headers::{self, Headers};
 use super::item::{Item, Start};
 use super::options::Policy;
+use super::record::Record;
+use super::settings::has_no_keys;
 use super::state::{Attempts, Ending, Request, State, Successors, Verdict};
 use super::{driver, encode};
 use crate::contain::contain;
@@ -23,6 +25,7 @@ use crate::failure::{Failure, Next, shorten};
 use crate::log;
 use crate::names::Name;
 use crate::session::{Grant, LossReason, closed};
+use crate::sync::lock;
 use crate::visible::Visible;
 
 /// An item that this process has claimed.
@@ -64,6 +67,12 @@ impl<T> Claim<T> {
         &self.item
     }
 
+    /// The [key](super::Item::key) of the item.
+    #[must_use]
+    pub fn key(&self) -> Option<&str> {
+        self.ticket.key.as_ref().map(Name::as_str)
+    }
+
     /// Decodes the [headers](super::Item::header) of the item.
     #[must_use]
     pub fn headers(&self) -> Headers {
@@ -71,7 +80,7 @@ impl<T> Claim<T> {
     }
 
     /// How often the item was claimed, this claim included. A redrive or a release does not reset
-    /// it.
+    /// it. A claim that never reached a caller or a handler does not count.
     #[must_use]
     pub fn attempt(&self) -> u32 {
         self.ticket.attempts.claims
@@ -144,9 +153,9 @@ impl<T> Claim<T> {
     where
         T: Serialize,
     {
-        let (shared, mut successors) = (self.ticket.engine.shared(), Successors::default());
-        let records = next.into_iter().map(|item| item.to_record(shared));
-        successors.extend(&self.ticket.id, records, shared.capabilities())?;
+        let mut successors = Successors::default();
+        let records = next.into_iter().map(|item| self.ticket.successor(&item));
+        successors.extend(&self.ticket.id, records, self.ticket.engine.shared().capabilities())?;
         self.finish(result, successors).await
     }
 
@@ -316,12 +325,37 @@ pub(super) struct Claimed {
     /// The machine's number for the claim.
     pub(super) claim: u64,
     pub(super) id: Name,
+    pub(super) key: Option<Name>,
+    /// Whether the work-set has keys.
+    pub(super) has_keys: bool,
     pub(super) payload: Bytes,
     pub(super) attempts: Attempts,
     pub(super) grant: Grant,
+    pub(super) in_use: Weak<InUse>,
+}
+
+/// Tells the machine, when it is dropped, that no code works on a claimed item with a key any more.
+#[derive(Debug)]
+pub(super) struct InUse {
+    engine: Arc<Engine<State>>,
+    claim: u64,
+}
+
+impl Drop for InUse {
+    fn drop(&mut self) {
+        self.engine.request(Request::Unused { claim: self.claim });
+    }
 }
 
 impl Claimed {
+    /// The id and the stored form of an item that the completion of this claim adds.
+    pub(super) fn successor<T: Serialize>(&self, item: &Item<T>) -> Result<(Name, Record), Error> {
+        if item.key.is_some() && !self.has_keys {
+            return Err(has_no_keys("add items to", self.engine.name()));
+        }
+        item.to_record(self.engine.shared())
+    }
+
     pub(super) fn number_and_id(&self) -> (u64, Name) {
         (self.claim, self.id.clone())
     }
@@ -339,14 +373,22 @@ impl Claimed {
 pub(super) struct Ticket {
     claimed: Claimed,
     policy: Policy,
+    /// Whether the payload was decoded for a handler or a caller.
+    is_handed_out: AtomicBool,
     /// Whether the handler has read the payload.
     is_begun: AtomicBool,
     has_ended: AtomicBool,
+    /// `Some` until the claim of an item with a key ends.
+    in_use: Mutex<Option<Arc<InUse>>>,
 }
 
 impl Ticket {
-    pub(super) fn new(claimed: Claimed, policy: Policy) -> Self {
-        Self { claimed, policy, is_begun: AtomicBool::new(false), has_ended: AtomicBool::new(false) }
+    pub(super) fn new(mut claimed: Claimed, policy: Policy) -> Self {
+        let in_use = || Arc::new(InUse { engine: Arc::clone(&claimed.engine), claim: claimed.claim });
+        let in_use = claimed.key.is_some().then(in_use);
+        claimed.in_use = in_use.as_ref().map_or_else(Weak::new, Arc::downgrade);
+        let (is_handed_out, is_begun, has_ended) = Default::default();
+        Self { claimed, policy, is_handed_out, is_begun, has_ended, in_use: Mutex::new(in_use) }
     }
 
     pub(super) fn claimed(&self) -> Claimed {
@@ -356,6 +398,7 @@ impl Ticket {
     /// Decodes the payload. An unreadable item becomes a dead letter, so that it blocks no worker. A
     /// panic of the conversion is a failure of the item.
     pub(super) fn decode<T: DeserializeOwned>(&self) -> Option<T> {
+        self.is_handed_out.store(true, Ordering::Relaxed);
         let error = match contain(|| serde_json::from_slice(&self.payload)) {
             Ok(Ok(item)) => return Some(item),
             Ok(Err(error)) => error,
@@ -395,7 +438,13 @@ impl Ticket {
     pub(super) fn unfinished(&self) -> Verdict {
         // The watchdog may have ended the grant before the machine could.
         let is_overdue = self.grant.loss() == Some(LossReason::Overdue);
-        if is_overdue { Verdict::at_deadline(&self.policy) } else { Verdict::Release }
+        if !self.is_handed_out.load(Ordering::Relaxed) {
+            Verdict::Return
+        } else if is_overdue {
+            Verdict::at_deadline(&self.policy)
+        } else {
+            Verdict::Release
+        }
     }
 
     pub(super) fn ending(&self, verdict: Verdict) -> Ending {
@@ -428,6 +477,10 @@ impl Ticket {
     pub(super) fn end_grant(&self) {
         self.has_ended.store(true, Ordering::Release);
         driver::end_grant(&self.engine, self.claim, LossReason::Released);
+        if self.key.is_some() {
+            let in_use = lock(&self.in_use).take();
+            drop(in_use);
+        }
     }
 
     pub(super) fn settle_in_background(&self, verdict: Verdict) {

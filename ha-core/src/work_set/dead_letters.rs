@@ -13,15 +13,16 @@ use std::time::Duration;
 use serde::Serialize;
 use wildmatch::WildMatch;
 
-use super::WorkSet;
 use super::record::{Keys, Letter, Record, Stage};
 use super::report::{ItemInfo, by_id, dead_items};
 use super::state::Edit;
+use super::{WorkSet, settings};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::report::{Paged, Reading};
 use crate::spi::{Entry, Page};
 use crate::time::Timestamp;
+use crate::visible::Visible;
 
 /// Selects among the dead letters of a work-set. A new filter selects all, and each method narrows
 /// it.
@@ -73,7 +74,7 @@ impl DeadLetterFilter {
     }
 
     /// Selects dead letters whose whole reason matches `pattern`. `*` matches any text and `?`
-    /// matches one character. Matching is case-sensitive.
+    /// matches one character. Matching is case-sensitive, and ignores the colours of a terminal.
     pub fn reason(mut self, pattern: &str) -> Self {
         self.condition.pattern = Some(WildMatch::new(pattern));
         self
@@ -119,8 +120,11 @@ impl Selection {
 
     fn has_reason(&self, reason: &str) -> bool {
         let Condition { pattern, text, .. } = &self.condition;
-        pattern.as_ref().is_none_or(|pattern| pattern.matches(reason))
-            && text.as_ref().is_none_or(|text| reason.to_lowercase().contains(text))
+        let matches = |reason: &str| {
+            pattern.as_ref().is_none_or(|pattern| pattern.matches(reason))
+                && text.as_ref().is_none_or(|text| reason.to_lowercase().contains(text))
+        };
+        matches(reason) || matches(&Visible(reason).without_colours())
     }
 
     fn has_age(&self, at: u64) -> bool {
@@ -184,7 +188,7 @@ impl<T> WorkSet<T> {
         edit: fn(Selection) -> Edit,
     ) -> Result<u64, Error> {
         self.refuse_observer(operation)?;
-        let (reading, keys) = (Reading::begin(self.engine.shared()), self.keys());
+        let (reading, keys) = (Reading::begin(self.engine.shared()), self.read_keys().await?);
         let mut scan = Scan::new(&reading, &keys, filter);
         let edit = edit(scan.selection.clone());
         let apply = async |ids: Vec<Name>| {
@@ -213,19 +217,21 @@ pub(crate) async fn read(
     after: Option<&str>,
     limit: usize,
 ) -> Result<DeadLetters, Error> {
-    let (keys, after) = (Keys::new(name), after.map(Position::parse).transpose()?);
-    let limit = limit.clamp(1, Page::MAX_LIMIT);
-    let (mut scan, mut matching, mut newest) = (Scan::new(reading, &keys, filter), 0, Vec::new());
+    let (after, limit) = (after.map(Position::parse).transpose()?, limit.max(1));
+    let (_, keys) = settings::read(reading, name).await?;
+    let (mut scan, mut matching, mut newest) = (Scan::new(reading, &keys, filter), 0, BTreeSet::new());
     while !scan.is_done() {
         let found = scan.next().await?;
         matching += found.len() as u64;
         newest.extend(found.into_iter().filter(|it| after.as_ref().is_none_or(|after| it < after)));
-        newest.sort_unstable_by(|one, other| other.cmp(one));
         // One more shows whether there is a next page.
-        newest.truncate(limit + 1);
+        while newest.len() > limit.saturating_add(1) {
+            newest.pop_first();
+        }
     }
-    let next = (newest.len() > limit).then(|| newest[limit - 1].cursor());
-    let items = dead_items(reading, &keys, newest.iter().take(limit).map(|it| &it.id).collect()).await?;
+    let next = newest.iter().nth(1).filter(|_| newest.len() > limit).map(Position::cursor);
+    let ids = newest.iter().rev().take(limit).map(|it| &it.id).collect();
+    let items = dead_items(reading, &keys, ids).await?;
     Ok(DeadLetters { matching, items, next })
 }
 

@@ -8,16 +8,20 @@
 //! 3. Those entries are deleted if they are unchanged. A producer whose entries are gone joins
 //!    again with its next write. The settings go last.
 //!
+//! The queues of keys are never deleted from outside, because a turn must not outlive its queue. The
+//! machine moves the turns to the ends of the queues, and the settings wait for that.
+//!
 //! The steps repeat until nothing is left. A deletion that is cut short leaves a sound work-set.
 
 use std::collections::BTreeSet;
 
-use super::record::{Keys, Tally, Worker};
-use super::state::Edit;
+use super::queues::Queues;
+use super::record::{Keys, Record, Stage, Tally, Worker};
+use super::state::{Edit, Request};
 use super::{Stats, WorkSet};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
-use crate::names::Name;
+use crate::names::{Collection, Name};
 use crate::report::Reading;
 use crate::session::commands::record::standing_key;
 use crate::session::{Client, Kind};
@@ -63,23 +67,27 @@ impl<T> WorkSet<T> {
 
     async fn delete_by(&self, edit: Edit) -> Result<bool, Error> {
         self.refuse_observer(DELETE)?;
-        let (shared, keys) = (self.engine.shared(), self.keys());
+        let (shared, name) = (self.engine.shared(), self.engine.name());
         for round in 0..ROUNDS {
             let (reading, lineage) = (Reading::begin(shared), shared.lineage());
+            let keys = self.read_keys().await?;
+            let other = Keys::of(name, !keys.has_keys());
             self.refuse_workers(&reading, &reading.all(&keys.workers).await?).await?;
             if edit == Edit::RemoveDone {
                 self.refuse_items(self.stats().await?)?;
             }
             self.remove_items(&reading, &keys, &edit).await?;
-            let rest = Rest::read(&reading, &keys, self.engine.name()).await?;
-            let has_items = !reading.page(&keys.items, Page::by_name(1)).await?.items.is_empty();
-            if has_items && !planted(Bug::DeletedBesideItems) {
+            self.remove_strays(&reading, &other, &edit, lineage).await?;
+            let has_queues = self.end_queues(&reading, &keys).await?;
+            let mut rest = Rest::read(&reading, &keys, &other, name).await?;
+            if has_any(&reading, [&keys.items, &other.items]).await? && !planted(Bug::DeletedBesideItems) {
                 continue;
             }
             if rest.is_empty() {
                 return Ok(round > 0);
             }
             self.refuse_workers(&reading, &rest.workers).await?;
+            rest.settings.retain(|_| !has_queues);
             self.delete_rest(rest, &keys, lineage).await?;
         }
         Err(self.error(ErrorKind::InUse, DELETE, "other processes go on writing to it; stop them first"))
@@ -132,6 +140,31 @@ impl<T> WorkSet<T> {
         }
     }
 
+    /// Deletes the items in the `other` collections, which the work-set does not use. A process of an
+    /// earlier release has added them, or has missed them when it deleted the work-set.
+    async fn remove_strays(
+        &self,
+        reading: &Reading,
+        other: &Keys,
+        edit: &Edit,
+        lineage: Lineage,
+    ) -> Result<(), Error> {
+        let mut lists = reading.all(&other.items).await?;
+        lists.retain(|item| *edit == Edit::Remove || matches!(Record::view(item).stage, Stage::Done { .. }));
+        self.delete_rest(Rest { lists, ..Rest::default() }, other, lineage).await
+    }
+
+    /// Has the machine move all turns on. Returns whether there are queues after that.
+    async fn end_queues(&self, reading: &Reading, keys: &Keys) -> Result<bool, Error> {
+        let Some(queues) = keys.queues() else { return Ok(false) };
+        if has_any(reading, queues.all()).await? {
+            self.engine
+                .call(DELETE, &self.engine.callers.settles, |caller| Request::Sweep { caller })
+                .await?;
+        }
+        has_any(reading, queues.all()).await
+    }
+
     /// Stops at the first conflict. A rollback could restore items whose lists were read as spare,
     /// so each request is bound to `lineage`.
     async fn delete_rest(&self, rest: Rest, keys: &Keys, lineage: Lineage) -> Result<(), Error> {
@@ -163,7 +196,17 @@ impl<T> WorkSet<T> {
     }
 }
 
-/// The entries of a work-set besides its items.
+async fn has_any<const N: usize>(reading: &Reading, collections: [&Collection; N]) -> Result<bool, Error> {
+    for collection in collections {
+        if !reading.page(collection, Page::by_name(1)).await?.items.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The entries of a work-set besides its items and the queues of its keys.
+#[derive(Default)]
 struct Rest {
     workers: Vec<Entry>,
     /// The lists of all kinds, and the dead letters.
@@ -174,9 +217,13 @@ struct Rest {
 }
 
 impl Rest {
-    async fn read(reading: &Reading, keys: &Keys, name: &Name) -> Result<Self, Error> {
+    async fn read(reading: &Reading, keys: &Keys, other: &Keys, name: &Name) -> Result<Self, Error> {
         let mut lists = Vec::new();
-        for collection in [&keys.ready, &keys.later, &keys.claims, &keys.done, &keys.dead] {
+        let mut collections = Vec::from_iter(other.queues().into_iter().flat_map(Queues::all));
+        for it in [keys, other] {
+            collections.extend([&it.ready, &it.later, &it.claims, &it.done, &it.dead]);
+        }
+        for collection in collections {
             lists.extend(reading.all(collection).await?);
         }
         let mut settings = Vec::new();

@@ -1,6 +1,7 @@
 //! Carries the deliveries of a work-set to its callers, and makes a grant of each claim.
 
-use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use super::claim::{Claimed, Settled, Ticket};
@@ -27,6 +28,8 @@ pub(super) struct WorkSetCallers {
     pub(super) settles: Callers<Vec<Result<Settled, Error>>>,
     pub(super) extends: Callers<Vec<Settled>>,
     pub(super) edits: Callers<Vec<Option<Status>>>,
+    /// Whether the work-set had keys when a reader last looked. A reader checks it if it finds nothing.
+    pub(super) had_keys: AtomicBool,
     grants: Grants,
 }
 
@@ -77,8 +80,10 @@ fn hand_out(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life
             grant.end_by(life.now() + span + WATCHDOG_DELAY);
         }
         grants.push((new.claim, grant.clone()));
-        let NewClaim { claim, id, payload, attempts, .. } = new;
-        let claimed = Claimed { engine: Arc::clone(engine), claim, id, payload, attempts, grant };
+        let NewClaim { claim, id, key, has_keys, payload, attempts, .. } = new;
+        let engine = Arc::clone(engine);
+        let claimed =
+            Claimed { engine, claim, id, key, has_keys, payload, attempts, grant, in_use: Weak::new() };
         tickets.push(Ticket::new(claimed, want.policy));
     }
     engine.callers.grants.insert_all(engine.shared(), grants);

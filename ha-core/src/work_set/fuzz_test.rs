@@ -6,12 +6,17 @@ use bytes::Bytes;
 
 use super::headers::{self, Headers};
 use super::lists::{Bundle, Cancellations, List, Part};
+use super::queues::{InQueue, Parked, Place, Tail, Turn};
 use super::record::{IdleWorker, Record, Stage, Tally, Worker};
 use crate::fuzz::{self, Random};
 use crate::names::Name;
 
 fn name(random: &mut Random) -> Name {
     Name::parse(&random.text()).unwrap()
+}
+
+fn key(random: &mut Random) -> Name {
+    Name::parse(&random.text().chars().take(40).collect::<String>()).unwrap()
 }
 
 /// Checks that `value` is read back, and so is the value that a mutated copy decodes to.
@@ -38,9 +43,17 @@ fn an_item_is_read_back_also_after_a_mutation() {
             }
             _ => (Stage::Dead { at: random.number() }, None),
         };
+        let (key, position) = (key(random), random.number());
+        let (list, place) = match stage {
+            Stage::Done { .. } => (list, None),
+            _ if random.flag() => (list, None),
+            Stage::Open { .. } if random.flag() => (None, Some(Place::Waiting(position))),
+            _ => (list, Some(Place::First(position))),
+        };
         let record = Record {
             stage,
             list,
+            queue: place.map(|place| InQueue { key, place }),
             claims: random.number() as u32,
             failures: random.number() as u32,
             abandons: random.number() as u32,
@@ -66,6 +79,20 @@ fn lists_are_read_back_also_after_a_mutation() {
 }
 
 #[test]
+fn queues_are_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let tail = Tail { start: random.number(), ids: random.list(8, name) };
+        round_trip(random, tail, Tail::encode, Tail::decode);
+        let turn = |random: &mut Random| Turn { key: key(random), position: random.number() };
+        let turns = random.list(3, turn);
+        round_trip(random, turns, |turns| Turn::encode_all(turns), Turn::decode_all);
+        let parked =
+            Parked { turn: turn(random), id: name(random), list: random.flag().then(|| name(random)) };
+        round_trip(random, parked, Parked::encode, Parked::decode);
+    });
+}
+
+#[test]
 fn headers_are_read_back_also_after_a_mutation() {
     fuzz::run(|random| {
         let headers = Headers::from_iter(random.list(2, |random| (random.text(), random.text())));
@@ -77,7 +104,9 @@ fn headers_are_read_back_also_after_a_mutation() {
 #[test]
 fn workers_and_tallies_are_read_back_also_after_a_mutation() {
     fuzz::run(|random| {
-        let worker = Worker { claims: random.flag(), due: random.number(), is_dispatcher: random.flag() };
+        let is_dispatcher = random.flag();
+        let dispatches_keys = is_dispatcher && random.flag();
+        let worker = Worker { claims: random.flag(), due: random.number(), is_dispatcher, dispatches_keys };
         round_trip(random, worker, |worker| worker.encode(), Worker::decode);
         let idle = IdleWorker { wanted: random.number() as usize };
         round_trip(random, idle, |idle| idle.encode(), IdleWorker::decode);

@@ -66,7 +66,8 @@ impl History {
         if self.0.is_empty() { Vec::new() } else { serde_json::from_str(&self.0).unwrap_or_default() }
     }
 
-    /// Returns the history with a further attempt, and without those that no longer fit.
+    /// Returns the history with a further attempt, and without those that no longer fit. Postponed
+    /// attempts go first.
     pub(super) fn with(&self, number: u32, occasion: Occasion<'_>, end: AttemptEnd, reason: &str) -> Self {
         let latest = PastAttempt {
             number,
@@ -76,7 +77,13 @@ impl History {
             end,
             reason: reason.chars().take(REASON_CHARS).collect(),
         };
-        let attempts: Vec<_> = [latest].into_iter().chain(self.attempts()).take(ATTEMPTS_MAX).collect();
+        let mut attempts: Vec<_> = [latest].into_iter().chain(self.attempts()).collect();
+        if attempts.len() > ATTEMPTS_MAX {
+            // An item that is postponed often must not lose the record of its failures.
+            let postponed = (1..attempts.len()).rfind(|at| attempts[*at].end == AttemptEnd::Postponed);
+            attempts.remove(postponed.unwrap_or(ATTEMPTS_MAX));
+            attempts.truncate(ATTEMPTS_MAX);
+        }
         let encode = |count| serde_json::to_string(&attempts[..count]).ok();
         let fitting = (1..=attempts.len()).rev().filter_map(encode).find(|text| text.len() <= BYTES_MAX);
         Self(fitting.unwrap_or_default())
@@ -98,5 +105,13 @@ mod tests {
         assert_eq!(numbers(&after_nine_failures("timeout")), [9, 8, 7, 6, 5]);
         let escaped = after_nine_failures(&"\u{1}".repeat(200));
         assert!(numbers(&escaped) == [9] && escaped.0.len() <= BYTES_MAX);
+    }
+
+    #[test]
+    fn postponements_push_no_failure_out() {
+        let occasion = Occasion { node: None, session: "s", now: 7 };
+        let failed = History::default().with(1, occasion, AttemptEnd::Failed, "timeout");
+        let history = (2..=9).fold(failed, |it, number| it.with(number, occasion, AttemptEnd::Postponed, ""));
+        assert_eq!(Vec::from_iter(history.attempts().iter().map(|it| it.number)), [9, 8, 7, 6, 1]);
     }
 }

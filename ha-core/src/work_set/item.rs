@@ -12,6 +12,7 @@ use super::claim::Recorded;
 use super::encode;
 use super::headers::{self, Headers};
 use super::history::PastAttempt;
+use super::queues::{InQueue, parse_key};
 use super::record::{Record, Stage, Tally};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
@@ -48,12 +49,22 @@ pub struct Item<T> {
     pub(super) priority: i8,
     pub(super) start: Start,
     pub(super) headers: Headers,
+    pub(super) key: Option<String>,
 }
 
 impl<T> Item<T> {
     /// Creates an item. The id is any text of 1 to 200 bytes, and is compared byte by byte.
     pub fn new(id: impl Into<String>, payload: T) -> Self {
-        Self { id: id.into(), payload, priority: 0, start: Start::Now, headers: Headers::new() }
+        Self { id: id.into(), payload, priority: 0, start: Start::Now, headers: Headers::new(), key: None }
+    }
+
+    /// Sets the key: any text of 1 to 180 bytes, such as the id of a customer. Items with the same
+    /// key run one at a time, in the order of their additions.
+    ///
+    /// The work-set must [have keys](super::WorkSet::enable_keys).
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = Some(key.into());
+        self
     }
 
     /// Sets the priority. Items with a higher one are claimed first. Default: 0.
@@ -97,7 +108,8 @@ impl<T: Serialize> Item<T> {
             Start::Now => 0,
             start => start.due(shared.runtime().wall_clock()),
         };
-        Ok((Name::parse(&self.id)?, Record::ready(self.priority, due, payload)))
+        let queue = self.key.as_deref().map(|key| parse_key(key, &self.id)).transpose()?.map(InQueue::new);
+        Ok((Name::parse(&self.id)?, Record { queue, ..Record::ready(self.priority, due, payload) }))
     }
 }
 
@@ -124,7 +136,7 @@ impl Added {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Status {
-    /// The item can be claimed, now or once it is due.
+    /// The item can be claimed: now, once it is due, or after the earlier items of its key.
     Ready,
     /// A worker holds the item.
     Claimed,
@@ -174,6 +186,18 @@ impl<T> Seen<T> {
         Status::of(&self.record, self.is_claimed)
     }
 
+    /// The [key](Item::key) of the item. A done item has none.
+    #[must_use]
+    pub fn key(&self) -> Option<&str> {
+        self.record.key().map(Name::as_str)
+    }
+
+    /// Whether the item waits for an earlier item of its key.
+    #[must_use]
+    pub fn is_queued(&self) -> bool {
+        self.record.is_queued()
+    }
+
     /// The priority of the item.
     #[must_use]
     pub fn priority(&self) -> i8 {
@@ -214,16 +238,18 @@ impl<T> Seen<T> {
         headers::of(&self.record.payload)
     }
 
-    /// The reason of the last failure; empty if there was none.
+    /// The reason of the last failure. Before the first failure it is that of the last postponement,
+    /// or empty.
     #[must_use]
     pub fn reason(&self) -> &str {
         &self.record.reason
     }
 
-    /// The last five attempts that did not complete the item, the newest first.
+    /// Up to five attempts that did not complete the item, the newest first. A new one replaces the
+    /// oldest postponed attempt, or else the oldest.
     ///
-    /// A completion, a cancellation and a redrive clear them. So does a failure on a worker of an
-    /// earlier release.
+    /// A completion, a cancellation and a replacement clear them. So does a failure or a redrive in a
+    /// process of an earlier release.
     #[must_use]
     pub fn history(&self) -> Vec<PastAttempt> {
         self.record.history.attempts()
@@ -258,9 +284,8 @@ impl<T> fmt::Debug for Seen<T> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Stats {
-    /// The items that can be claimed, now or once they are due. With delayed items this does not
-    /// measure the backlog: [`Inspector::items`](crate::inspect::Inspector::items) distinguishes
-    /// the two.
+    /// The items that wait: for a worker, for their time, or for their key.
+    /// [`Inspector::backlog`](crate::inspect::Inspector::backlog) distinguishes the three.
     pub ready: u64,
     /// The items that workers hold.
     pub claimed: u64,

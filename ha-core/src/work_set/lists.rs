@@ -15,6 +15,8 @@ use crate::names::Name;
 
 /// The suffix in the name of a list of suspects, which are items that workers have died with.
 const SUSPECTS: &str = "-s";
+/// The suffix in the name of a list of survivors, which are items that a dead worker had prefetched.
+const SURVIVORS: &str = "-v";
 
 /// The value of a list in `ready`, `later` or `done`. `bytes` is the size of its items' payloads,
 /// so that a reader can size its request.
@@ -142,17 +144,17 @@ impl Cancellations {
     }
 }
 
-fn read_name(reader: &mut Reader<'_>) -> Option<Name> {
+pub(super) fn read_name(reader: &mut Reader<'_>) -> Option<Name> {
     Name::parse(std::str::from_utf8(reader.bytes()?).ok()?).ok()
 }
 
 /// Writes the number of ids, then each id.
-fn write_ids(writer: &mut Writer, ids: &[Name]) {
+pub(super) fn write_ids(writer: &mut Writer, ids: &[Name]) {
     writer.number(ids.len() as u64);
     ids.iter().for_each(|id| writer.bytes(id.as_str().as_bytes()));
 }
 
-fn read_ids(reader: &mut Reader<'_>) -> Option<Vec<Name>> {
+pub(super) fn read_ids(reader: &mut Reader<'_>) -> Option<Vec<Name>> {
     let count = usize::try_from(reader.number()?).ok()?;
     // The count comes from the store. Each id takes at least two bytes, which bounds the
     // allocation.
@@ -223,6 +225,21 @@ pub(super) fn suspects_name(list: &Name) -> Name {
 /// Whether a list names suspects.
 pub(super) fn has_suspects(list: &Name) -> bool {
     list.as_str().ends_with(SUSPECTS)
+}
+
+/// The name of a list in `ready`, marked as one of survivors.
+pub(super) fn survivors_name(list: &Name) -> Name {
+    Name::internal(format!("{list}{SURVIVORS}"))
+}
+
+/// Whether a list names survivors.
+pub(super) fn has_survivors(list: &Name) -> bool {
+    list.as_str().ends_with(SURVIVORS)
+}
+
+/// The name of a list of turns. [`worker_of`] reads it.
+pub(super) fn turns_name(worker: &Name, number: u64) -> Name {
+    Name::internal(format!("{worker}.{number:08x}"))
 }
 
 /// The name of a list in `done`: the earliest first. It ends with the retention.

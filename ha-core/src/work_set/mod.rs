@@ -10,13 +10,13 @@
 // `state/mod.rs`          the protocol, beginning with the life of an item
 // `runner.rs`             `run`, with `attempt.rs`, `failure.rs`, and `service.rs` for tower
 // `options.rs`            `Retry` with the back-off of a failed item, and `Retention`
-// `settings.rs`           the limits that are stored with the work-set
-// `claim.rs`, `stream.rs` a claimed item; a stream of them
+// `settings.rs`           what is stored with the work-set: its limits, and whether it has keys
+// `claim.rs`, `stream.rs` a claimed item; a stream of them. `unstarted.rs` has those that wait
 // `item.rs`               an item that is added or read
 // `changes.rs`            replacing, postponing, cancelling, redriving and removing items
 // `dead_letters.rs`       finding, redriving and deleting dead letters by a filter
 // `delete.rs`             deleting the work-set
-// `record.rs`, `lists.rs` the stored format, with `headers.rs` and `history.rs`
+// `record.rs`, `lists.rs` the stored format, with `queues.rs`, `headers.rs` and `history.rs`
 // `report.rs`             the view of operators
 // `backlog.rs`            how many items wait, and since when; `samples.rs` says why
 
@@ -34,6 +34,7 @@ mod history;
 mod item;
 mod lists;
 mod options;
+mod queues;
 mod record;
 pub(crate) mod report;
 mod runner;
@@ -45,11 +46,13 @@ mod state;
 mod stream;
 #[cfg(test)]
 mod tests;
+mod unstarted;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -58,7 +61,7 @@ use serde::de::DeserializeOwned;
 
 pub use crate::failure::Failure;
 pub use crate::slots::{Slot, Slots};
-pub use attempt::Attempt;
+pub use attempt::{Attempt, KeyGuard};
 pub use changes::{Cancelled, Postponed, Replaced};
 pub use claim::{Claim, Recorded, Settled};
 pub use dead_letters::DeadLetterFilter;
@@ -66,7 +69,7 @@ pub use headers::Headers;
 pub use history::{AttemptEnd, PastAttempt};
 pub use item::{Added, Item, Seen, Stats, Status};
 pub use options::{Retention, Retry};
-pub use settings::Settings;
+pub use settings::{OnDeadLetter, Settings};
 pub use stream::{Claims, InFlight};
 
 use crate::engine::Engine;
@@ -125,7 +128,8 @@ use state::{Ending, Request, State, Successors, Verdict, Want};
 /// * The items of a worker that dies can be claimed again within the granted ttl plus the backend's
 ///   expiry slack.
 /// * Items that are due are claimed by priority, then by how long they have been due. That holds
-///   for new, delayed and retried items alike.
+///   for new, delayed and retried items alike. Items with the same [key](Self::enable_keys) run one
+///   at a time, in the order of their additions.
 /// * Every item that is added ends: as done, as cancelled, or as a dead letter with its reason.
 ///
 /// # Not promised
@@ -148,12 +152,17 @@ impl<T> WorkSet<T> {
     /// The largest size of the headers of an item, in bytes of JSON.
     pub const HEADER_BYTES: usize = headers::HEADER_BYTES;
 
-    /// The maximum number of items that [one completion adds](Claim::complete_and_add).
+    /// The maximum number of items that [one completion adds](Claim::complete_and_add). An item with
+    /// a key counts twice.
     pub const NEXT_ITEMS: usize = Successors::ITEMS_MAX;
 
     /// The largest size of the payloads and headers of those items together, in bytes of JSON. Headers
     /// count four times, because they are stored in a longer form.
     pub const NEXT_BYTES: usize = Successors::BYTES_MAX;
+
+    /// The maximum number of finished items that a process holds beyond its concurrency and its
+    /// prefetch, while their results wait to be stored.
+    pub const UNSTORED_RESULTS: usize = state::UNSTORED_MAX;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
         let state = || State::new(name.clone(), shared.identity().node.clone(), shared.capabilities());
@@ -193,8 +202,8 @@ impl<T> WorkSet<T> {
         self
     }
 
-    /// Lets [`run`](Self::run) claim up to `items` more items than it has free handlers. Default:
-    /// 0.
+    /// Lets [`run`](Self::run) and a [stream](Self::stream) claim up to `items` more items than they
+    /// have room for. Default: 0.
     ///
     /// Use it for handlers that take less time than a request to the store. It weakens ordering and
     /// fairness: see [Prefetching](crate::guide::workers).
@@ -247,8 +256,8 @@ impl<T: Serialize> WorkSet<T> {
     ///
     /// # Errors
     /// * `TooLarge` for a payload above [`PAYLOAD_BYTES`](Self::PAYLOAD_BYTES) or headers above
-    ///   [`HEADER_BYTES`](Self::HEADER_BYTES), and `InvalidInput` for an invalid id or a payload
-    ///   without a JSON form. Nothing was added.
+    ///   [`HEADER_BYTES`](Self::HEADER_BYTES), and `InvalidInput` for an invalid id or key, a
+    ///   payload without a JSON form, or a key in a work-set without keys. Nothing was added.
     /// * `Unavailable`, `Recovering`, `SessionLost`: add the items again, which creates no
     ///   duplicates. With effect [`Unknown`](crate::Effect::Unknown), some may have been added.
     /// * `Unsupported` on an observer, and `Closed` after a shutdown.
@@ -268,8 +277,13 @@ impl<T: Serialize> WorkSet<T> {
         let request = |caller| Request::Add { caller, items, policy: self.policy };
         let existing = self.engine.call("add items", &self.engine.callers.adds, request).await?;
         let known: Vec<_> = existing.iter().flatten().map(|item| (&item.id, &item.record)).collect();
+        let Some(first) = existing.iter().flatten().next() else {
+            return Ok(vec![Added::New; existing.len()]);
+        };
+        let keys = Keys::of(self.engine.name(), first.has_keys);
         // This call may have added even the known items, if the answer to a request was stale.
-        let statuses = self.statuses(&known).await.map_err(|error| error.with_effect(Effect::Unknown))?;
+        let statuses =
+            self.statuses(&keys, &known).await.map_err(|error| error.with_effect(Effect::Unknown))?;
         let mut statuses = statuses.into_iter();
         let added = |existing: &Option<_>| match existing {
             Some(_) => statuses.next().map_or(Added::New, Added::Known),
@@ -320,7 +334,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
         self.claims(limit, true).await
     }
 
-    /// Returns a stream that holds at most `max_in_flight` claims at once; 0 counts as 1.
+    /// Returns a stream that hands out at most `max_in_flight` claims at once; 0 counts as 1.
     ///
     /// The next claim comes when an earlier one is dropped or lost. The [deadline](Self::deadline)
     /// of a claim begins when the stream hands it out.
@@ -334,7 +348,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
             return Ok(Vec::new());
         }
         loop {
-            let tickets = claim_tickets(&self.engine, self.policy, limit, waits).await?;
+            let tickets =
+                claim_tickets(&self.engine, Policy { prefetch: 0, ..self.policy }, limit, waits).await?;
             let is_nothing = tickets.is_empty();
             let mut claims = Vec::with_capacity(tickets.len());
             claims.extend(tickets.into_iter().filter_map(Claim::decode));
@@ -462,11 +477,11 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn get(&self, id: &str) -> Result<Option<Seen<T>>, Error> {
-        let (id, keys) = (Name::parse(id)?, self.keys());
-        let mut entry = self.read(&keys.items, &id).await?;
+        let id = Name::parse(id)?;
+        let (keys, mut entry) = self.find(&id).await?;
         while let Some(found) = entry {
             let record = Record::read(&found);
-            let is_claimed = self.statuses(&[(&id, &record)]).await?.contains(&Status::Claimed);
+            let is_claimed = self.statuses(&keys, &[(&id, &record)]).await?.contains(&Status::Claimed);
             // A removal also takes an id out of its list. Only an unchanged item proves a claim.
             entry = if is_claimed { self.read(&keys.items, &id).await? } else { Some(found.clone()) };
             if entry.as_ref().is_some_and(|now| now.stamp() == found.stamp()) {
@@ -511,18 +526,27 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn wait_for(&self, id: &str) -> Result<Option<Status>, Error> {
-        let key = self.keys().items.key(Name::parse(id)?);
-        let mut watch = Watch::open(self.engine.shared(), WatchTarget::Entry(key.clone()));
-        let mut view = View::default();
+        let name = Name::parse(id)?;
         let is_open = |entry: &Entry| matches!(Record::view(entry).stage, Stage::Open { .. });
+        let status = |entry: Option<Entry>| entry.map(|entry| Status::of(&Record::read(&entry), false));
+        let (keys, entry) = self.with_retries(|| self.find(&name)).await?;
+        if !entry.as_ref().is_some_and(is_open) {
+            return Ok(status(entry));
+        }
+        let (key, mut view) = (keys.items.key(name.clone()), View::default());
+        let mut watch = Watch::open(self.engine.shared(), WatchTarget::Entry(key.clone()));
         while let Some(event) = watch.next().await {
             let is_news = !matches!(event, WatchEvent::Interrupted);
             view.apply(event);
             if is_news && view.is_known() && !view.get(&key).is_some_and(is_open) {
                 // A watch can lag behind the call that has added or replaced the item.
-                let entry = self.with_retries(|| self.read(key.collection(), key.name())).await?;
+                let (now, entry) = self.with_retries(|| self.find(&name)).await?;
                 if !entry.as_ref().is_some_and(is_open) {
-                    return Ok(entry.map(|entry| Status::of(&Record::read(&entry), false)));
+                    return Ok(status(entry));
+                }
+                if now.items != keys.items {
+                    // The item was a stray, which a worker has moved.
+                    return Box::pin(self.wait_for(id)).await;
                 }
             }
         }
@@ -566,15 +590,34 @@ impl<T> WorkSet<T> {
     pub async fn dead_letters(&self, after: Option<&str>, limit: usize) -> Result<Vec<Seen<T>>, Error> {
         let page = Page::new(Order::Name { after: after.map(Name::parse).transpose()? }, limit);
         let mut letters = Vec::new();
-        for entry in self.list(&self.keys().dead, page).await?.into_entries() {
+        for entry in self.list(&self.read_keys().await?.dead, page).await?.into_entries() {
             letters.extend(self.get(entry.key().name().as_str()).await?);
         }
         Ok(letters)
     }
 
+    /// Reads an item, and returns it with the collections of the work-set.
+    async fn find(&self, id: &Name) -> Result<(Keys, Option<Entry>), Error> {
+        let guess = Keys::of(self.engine.name(), self.engine.callers.had_keys.load(Ordering::Relaxed));
+        if let Some(entry) = self.read(&guess.items, id).await? {
+            return Ok((guess, Some(entry)));
+        }
+        let keys = self.read_keys().await?;
+        let entry = if keys.items == guess.items { None } else { self.read(&keys.items, id).await? };
+        Ok((keys, entry))
+    }
+
+    /// Reads whether the work-set has keys, and returns its collections.
+    async fn read_keys(&self) -> Result<Keys, Error> {
+        let key = self.keys().settings;
+        let has_keys = settings::has_keys(self.read(key.collection(), key.name()).await?.as_ref());
+        self.engine.callers.had_keys.store(has_keys, Ordering::Relaxed);
+        Ok(Keys::of(self.engine.name(), has_keys))
+    }
+
     /// Finds the status of items that were read. An open item is claimed if its list lacks its id.
-    async fn statuses(&self, items: &[(&Name, &Record)]) -> Result<Vec<Status>, Error> {
-        let (keys, mut lists) = (self.keys(), BTreeMap::new());
+    async fn statuses(&self, keys: &Keys, items: &[(&Name, &Record)]) -> Result<Vec<Status>, Error> {
+        let mut lists = BTreeMap::new();
         for (_, record) in items {
             let (Stage::Open { due }, Some(name)) = (&record.stage, &record.list) else { continue };
             if !lists.contains_key(name) {
@@ -602,6 +645,7 @@ impl<T> WorkSet<T> {
         }
     }
 
+    /// The collections of a work-set without keys. Its settings and tallies are the same with keys.
     fn keys(&self) -> Keys {
         Keys::new(self.engine.name())
     }

@@ -134,7 +134,7 @@ pub(super) struct Policy {
     /// Whether a runner makes the claims. They then stay valid in the first phase of a shutdown, and
     /// a missed deadline is a failure.
     pub(super) has_runner: bool,
-    /// How many items a runner claims beyond its free handlers.
+    /// How many items a runner or a stream claims beyond its free handlers.
     pub(super) prefetch: usize,
 }
 
@@ -142,7 +142,7 @@ impl Policy {
     /// How many items a claim may take beyond those that its caller has asked for.
     pub(super) fn prefetch(&self) -> usize {
         // With `max_abandons(1)` no item may begin again after a death, so each has to count.
-        if self.has_runner && self.retry.max_abandons > 1 { self.prefetch } else { 0 }
+        if self.retry.max_abandons > 1 { self.prefetch } else { 0 }
     }
 }
 

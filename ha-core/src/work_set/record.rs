@@ -1,13 +1,16 @@
 //! The stored format of a work-set: its collections, items, workers and tallies.
 //!
-//! [`lists`](super::lists) has the lists. All times are in milliseconds since 1970.
+//! [`lists`](super::lists) has the lists, and [`queues`](super::queues) the queues of keys. All times
+//! are in milliseconds since 1970.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use bytes::Bytes;
 
 use super::history::{AttemptEnd, History, Occasion};
-use super::lists::has_suspects;
+use super::lists::{has_survivors, has_suspects, ready_since, time_of};
+use super::queues::{InQueue, Place, Queues, Turn};
 use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
 use crate::names::{Collection, Key, Name};
@@ -15,6 +18,9 @@ use crate::spi::Entry;
 
 /// The first byte of every value: the version of its format.
 pub(super) const FORMAT: u8 = 1;
+
+/// The first byte of an item with a key. The key and the position follow, then an ordinary item.
+const WITH_KEY: u8 = 2;
 
 /// Stands between the reason of an open item and its history.
 ///
@@ -52,9 +58,12 @@ pub(super) struct Keys {
     pub(super) cancellations: Key,
     /// The record of recent claims. Each claim under a limit writes it.
     pub(super) ledger: Key,
+    /// `Some` if the work-set has keys.
+    queues: Option<Arc<Queues>>,
 }
 
 impl Keys {
+    /// The collections of a work-set without keys.
     pub(super) fn new(name: &Name) -> Self {
         let of = |part: &str| Collection::of("work", &[name, &Name::internal(part)]);
         Self {
@@ -70,7 +79,43 @@ impl Keys {
             settings: of("control").key(Name::internal("settings")),
             cancellations: of("control").key(Name::internal("cancelled")),
             ledger: of("rate").key(Name::internal("uses")),
+            queues: None,
         }
+    }
+
+    /// The collections of a work-set with or without keys. With keys, its items and lists are where
+    /// earlier releases do not look.
+    pub(super) fn of(name: &Name, has_keys: bool) -> Self {
+        if !has_keys {
+            return Self::new(name);
+        }
+        let of =
+            |part: &str| Collection::of("work", &[name, &Name::internal("keyed"), &Name::internal(part)]);
+        let queues = Queues {
+            tails: of("tail"),
+            pages: of("page"),
+            turns: of("turn"),
+            blocked: of("blocked"),
+            interrupted: of("interrupted"),
+        };
+        Self {
+            items: of("item"),
+            ready: of("ready"),
+            later: of("later"),
+            claims: of("claim"),
+            done: of("done"),
+            dead: of("dead"),
+            queues: Some(Arc::new(queues)),
+            ..Self::new(name)
+        }
+    }
+
+    pub(super) fn has_keys(&self) -> bool {
+        self.queues.is_some()
+    }
+
+    pub(super) fn queues(&self) -> Option<&Queues> {
+        self.queues.as_deref()
     }
 
     /// The collection that lists an open item with this due time.
@@ -104,9 +149,11 @@ pub(super) enum Counted {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Record<P = Bytes> {
     pub(super) stage: Stage,
-    /// The list of an open item. A claim takes the id out of that list, and does not write the
-    /// item.
+    /// The list of an open item, unless it waits for its key. A claim takes the id out of that list,
+    /// and does not write the item.
     pub(super) list: Option<Name>,
+    /// The key, if the item has one. A done item is stored without it.
+    pub(super) queue: Option<InQueue>,
     pub(super) priority: i8,
     /// How often the item was claimed. In the store, this omits the present claim of an open item.
     pub(super) claims: u32,
@@ -141,7 +188,8 @@ impl Record {
 
     pub(super) fn ready(priority: i8, due: u64, payload: Bytes) -> Self {
         let (stage, reason, history) = (Stage::Open { due }, String::new(), History::default());
-        Self { stage, list: None, priority, claims: 0, failures: 0, abandons: 0, reason, history, payload }
+        let (list, queue) = (None, None);
+        Self { stage, list, queue, priority, claims: 0, failures: 0, abandons: 0, reason, history, payload }
     }
 
     #[cfg(test)]
@@ -165,27 +213,12 @@ impl Record {
     pub(super) fn read(entry: &Entry) -> Self {
         Record::view(entry).own(entry.value())
     }
-
-    /// A copy that borrows the payload, as the base of the item's next value.
-    pub(super) fn borrowed(&self) -> Record<&[u8]> {
-        let Self { stage, list, priority, claims, failures, abandons, reason, history, payload } = self;
-        Record {
-            stage: stage.clone(),
-            list: list.clone(),
-            priority: *priority,
-            claims: *claims,
-            failures: *failures,
-            abandons: *abandons,
-            reason: reason.clone(),
-            history: history.clone(),
-            payload,
-        }
-    }
 }
 
 impl<'a> Record<&'a [u8]> {
     fn parse(value: &'a [u8], name: impl Fn(&str) -> Option<Name>) -> Option<Self> {
-        let mut reader = Reader::new(value);
+        let mut reader = Reader::new(value.strip_prefix(&[WITH_KEY]).unwrap_or(value));
+        let turn = if value.first() == Some(&WITH_KEY) { Some(Turn::read(&mut reader)?) } else { None };
         if reader.number()? != u64::from(FORMAT) {
             return None;
         }
@@ -196,6 +229,7 @@ impl<'a> Record<&'a [u8]> {
         let text = std::str::from_utf8(reader.bytes()?).ok()?;
         let reason = std::str::from_utf8(reader.bytes()?).ok()?;
         let (stage, list) = match tag {
+            0 if turn.is_some() && text.is_empty() => (Stage::Open { due: one }, None),
             0 => (Stage::Open { due: one }, Some(name(text)?)),
             1 => (Stage::Done { at: one, token: two, until: u64::from_str_radix(text, 16).ok() }, None),
             2 => (Stage::Dead { at: one }, None),
@@ -209,7 +243,9 @@ impl<'a> Record<&'a [u8]> {
             _ => (reason, ""),
         };
         let (reason, history, payload) = (reason.into(), History(history.into()), reader.rest());
-        Some(Self { stage, list, priority, claims, failures, abandons, reason, history, payload })
+        let place = if tag == 0 && list.is_none() { Place::Waiting } else { Place::First };
+        let queue = turn.filter(|_| tag != 1).map(|it| InQueue { key: it.key, place: place(it.position) });
+        Some(Self { stage, list, queue, priority, claims, failures, abandons, reason, history, payload })
     }
 
     /// Decodes an item without copying. An unreadable one becomes a dead letter, so that no worker
@@ -218,6 +254,7 @@ impl<'a> Record<&'a [u8]> {
         Self::parse(entry.value(), |text| Name::parse(text).ok()).unwrap_or_else(|| Self {
             stage: Stage::Dead { at: 0 },
             list: None,
+            queue: None,
             priority: 0,
             claims: 0,
             failures: 0,
@@ -231,9 +268,10 @@ impl<'a> Record<&'a [u8]> {
 
     /// Makes the payload a slice of `value`, which the record was parsed from.
     fn own(self, value: &Bytes) -> Record {
-        let Self { stage, list, priority, claims, failures, abandons, reason, history, payload } = self;
+        let Self { stage, list, queue, priority, claims, failures, abandons, reason, history, payload } =
+            self;
         let payload = value.slice_ref(payload);
-        Record { stage, list, priority, claims, failures, abandons, reason, history, payload }
+        Record { stage, list, queue, priority, claims, failures, abandons, reason, history, payload }
     }
 }
 
@@ -267,7 +305,13 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         let length = numbers.into_iter().map(Writer::length_of).sum::<usize>()
             + texts.iter().map(|text| Writer::length_of(text.len() as u64) + text.len()).sum::<usize>()
             + payload.len();
-        let mut writer = Writer::with_capacity(length);
+        let queue = self.queue.as_ref().filter(|_| !matches!(self.stage, Stage::Done { .. }));
+        let mut writer = Writer::with_capacity(length + queue.map_or(0, |it| it.key.as_str().len() + 13));
+        if let Some(queue) = queue {
+            writer.number(u64::from(WITH_KEY));
+            writer.bytes(queue.key.as_str().as_bytes());
+            writer.number(queue.position());
+        }
         numbers.into_iter().for_each(|number| writer.number(number));
         texts.into_iter().for_each(|text| writer.bytes(text.as_bytes()));
         writer.raw(payload);
@@ -300,6 +344,22 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         self.list.as_ref().is_some_and(has_suspects)
     }
 
+    /// Whether the item waits for an earlier item of its key.
+    pub(super) fn is_queued(&self) -> bool {
+        matches!(self.queue, Some(InQueue { place: Place::Waiting(_), .. }))
+    }
+
+    /// Whether the item is in a list of survivors.
+    pub(super) fn is_survivor(&self) -> bool {
+        self.list.as_ref().is_some_and(has_survivors)
+    }
+
+    /// Since when the item could be claimed from its list.
+    pub(super) fn since(&self) -> Option<u64> {
+        let since = if self.stage == (Stage::Open { due: 0 }) { ready_since } else { time_of };
+        self.list.as_ref().and_then(since)
+    }
+
     /// Whether the item is open and names `list`.
     pub(super) fn is_open_in(&self, list: &Name) -> bool {
         matches!(self.stage, Stage::Open { .. }) && self.list.as_ref() == Some(list)
@@ -307,6 +367,27 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
 }
 
 impl<P: AsRef<[u8]>> Record<P> {
+    /// A copy that borrows the payload, as the base of the item's next value.
+    pub(super) fn borrowed(&self) -> Record<&[u8]> {
+        Record {
+            stage: self.stage.clone(),
+            list: self.list.clone(),
+            queue: self.queue.clone(),
+            priority: self.priority,
+            claims: self.claims,
+            failures: self.failures,
+            abandons: self.abandons,
+            reason: self.reason.clone(),
+            history: self.history.clone(),
+            payload: self.payload.as_ref(),
+        }
+    }
+
+    /// The key, if the item has one.
+    pub(super) fn key(&self) -> Option<&Name> {
+        self.queue.as_ref().map(|queue| &queue.key)
+    }
+
     /// The bytes of the fields that can be long.
     pub(super) fn size(&self) -> usize {
         self.payload.as_ref().len() + self.reason.len() + self.history.0.len()
@@ -345,9 +426,11 @@ pub(super) struct Worker {
     /// When an item is due that this worker has delayed; 0 for none. A change makes waiting workers
     /// read `later`.
     pub(super) due: u64,
-    /// Whether the worker wakes idle workers. The field is written last, and only if it is true.
-    /// Releases without dispatchers do not read that far.
+    /// Whether the worker wakes idle workers. Releases without dispatchers do not read that far.
     pub(super) is_dispatcher: bool,
+    /// Whether it does that for the lists of a work-set with keys, which a dispatcher of an earlier
+    /// release cannot see. Each of these two fields is written only if it is true.
+    pub(super) dispatches_keys: bool,
 }
 
 impl Worker {
@@ -356,6 +439,7 @@ impl Worker {
         [u64::from(FORMAT), u64::from(self.claims), self.due]
             .into_iter()
             .chain(self.is_dispatcher.then_some(1))
+            .chain((self.is_dispatcher && self.dispatches_keys).then_some(1))
             .for_each(|number| writer.number(number));
         writer.finish().into()
     }
@@ -364,7 +448,9 @@ impl Worker {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
         let (claims, due) = (reader.number()? == 1, reader.number()?);
-        is_known.then_some(Self { claims, due, is_dispatcher: reader.number() == Some(1) })
+        let is_dispatcher = reader.number() == Some(1);
+        let dispatches_keys = is_dispatcher && reader.number() == Some(1);
+        is_known.then_some(Self { claims, due, is_dispatcher, dispatches_keys })
     }
 }
 

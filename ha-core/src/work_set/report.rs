@@ -6,8 +6,9 @@ use std::ops::Bound;
 use serde::Serialize;
 
 use super::lists::{Bundle, worker_of};
+use super::queues::Parked;
 use super::record::{Keys, Record, Stage};
-use super::{PastAttempt, Settings, Stats};
+use super::{OnDeadLetter, PastAttempt, Settings, Stats, settings};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Paged, Reading, each};
@@ -27,7 +28,23 @@ pub struct WorkSetInfo {
     pub settings: Option<Settings>,
     /// The processes that add or claim items.
     pub workers: Vec<Worker>,
+    /// The keys whose items wait for a dead letter: the first hundred, by the ids of those.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub blocked_keys: Vec<BlockedKey>,
 }
+
+/// A key whose items do not run until its dead letter is redriven, replaced or removed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct BlockedKey {
+    /// The key.
+    pub key: String,
+    /// The id of the dead letter.
+    pub id: String,
+}
+
+/// How many blocked keys a report has at most.
+pub(crate) const BLOCKED_KEYS: usize = 100;
 
 /// A process that uses a work-set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -56,6 +73,8 @@ pub enum ItemState {
     Dead,
     /// The item was cancelled. [`Stats`] counts it as done.
     Cancelled,
+    /// The item waits for an earlier item of its key. [`Stats`] counts it as ready.
+    Queued,
 }
 
 /// An item without its payload. [`WorkSet::get`](crate::work_set::WorkSet::get) reads the payload.
@@ -66,6 +85,9 @@ pub struct ItemInfo {
     pub id: String,
     /// The state of the item.
     pub state: ItemState,
+    /// The key of the item. A done item has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
     /// The worker that holds the item. `None` for a claimed item means that its worker has died,
     /// and that another one is about to take the item back.
     pub worker: Option<Worker>,
@@ -97,14 +119,27 @@ struct Claimed {
 type Claims = BTreeMap<Name, Vec<Claimed>>;
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSetInfo>, Error> {
-    let keys = Keys::new(name);
+    let (stored, keys) = settings::read(reading, name).await?;
     let tallies = reading.all(&keys.tallies).await?;
     let workers: Vec<Worker> = workers(reading, &keys).await?.into_values().collect();
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
-    let stored = reading.one(&keys.settings).await?;
     let is_there = paused || stored.is_some() || !tallies.is_empty() || !workers.is_empty();
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
-    Ok(is_there.then(|| WorkSetInfo { counts: Stats::of(&tallies), paused, settings, workers }))
+    let blocked_keys = blocked_keys(reading, &keys, settings).await?;
+    Ok(is_there.then(|| WorkSetInfo { counts: Stats::of(&tallies), paused, settings, workers, blocked_keys }))
+}
+
+/// If the settings skip dead letters, a key is blocked only until a worker notices.
+pub(super) async fn blocked_keys(
+    reading: &Reading,
+    keys: &Keys,
+    settings: Option<Settings>,
+) -> Result<Vec<BlockedKey>, Error> {
+    let blocks = settings.is_some_and(|settings| settings.keys == Some(OnDeadLetter::Block));
+    let Some(queues) = keys.queues().filter(|_| blocks) else { return Ok(Vec::new()) };
+    let entries = reading.page(&queues.blocked, Page::by_name(BLOCKED_KEYS)).await?.items;
+    let parked = entries.iter().filter_map(|entry| Parked::decode(entry.value()));
+    Ok(parked.map(|it| BlockedKey { key: it.turn.key.to_string(), id: it.id.to_string() }).collect())
 }
 
 async fn workers(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Worker>, Error> {
@@ -145,7 +180,7 @@ pub(crate) async fn items(
     after: Option<Name>,
     limit: usize,
 ) -> Result<Paged<ItemInfo>, Error> {
-    let keys = Keys::new(name);
+    let (_, keys) = settings::read(reading, name).await?;
     let page = Page::new(Order::Name { after: after.clone() }, limit);
     let claims = claims(reading, &keys).await?;
     let Paged { items: entries, next } = match state {
@@ -172,7 +207,7 @@ pub(crate) async fn claimed_by(
     name: &Name,
     is_meant: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<Vec<ItemInfo>, Error> {
-    let keys = Keys::new(name);
+    let (_, keys) = settings::read(reading, name).await?;
     let mut claims = claims(reading, &keys).await?;
     claims.retain(|_, claims| {
         claims.retain(|claim| {
@@ -208,9 +243,11 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
     let (id, record) = (entry.key().name(), Record::view(entry));
     let claim = claims.get(id).into_iter().flatten().find(|claim| record.is_open_in(&claim.list));
     let time = |millis| (millis > 0).then(|| Timestamp::from_millis(millis));
+    let is_queued = record.is_queued();
     let open = ItemInfo {
         id: id.to_string(),
         state: ItemState::Ready,
+        key: record.key().map(ToString::to_string),
         worker: claim.and_then(|claim| claim.worker.clone()),
         token: claim.map(|claim| claim.token),
         attempts: record.claims.saturating_add(claim.is_some().into()),
@@ -224,6 +261,7 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
         Stage::Open { due } if claim.is_some() => {
             ItemInfo { state: ItemState::Claimed, due: time(due), ..open }
         }
+        Stage::Open { due } if is_queued => ItemInfo { state: ItemState::Queued, due: time(due), ..open },
         Stage::Open { due } if time(due) > Some(reading.began()) => {
             ItemInfo { state: ItemState::Delayed, due: time(due), ..open }
         }

@@ -5,9 +5,9 @@
 //! of those that have ended, and asks for as many items as there is room for.
 //!
 //! The runner waits for its settlements only before it returns. The machine sends all that have
-//! come together in one request, and retries it for as long as the session lives.
+//! come together in one request, and retries it for as long as the session lives. It sends no claim
+//! while too many wait.
 
-use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
@@ -22,6 +22,7 @@ use tracing::{Instrument, Span};
 
 use super::claim::Ticket;
 use super::state::{Request, Successors, Verdict};
+use super::unstarted::Unstarted;
 use super::{Attempt, Failure, WorkSet, encode};
 use crate::contain::{Contained, Panic, contain};
 use crate::defects::{Bug, planted};
@@ -29,7 +30,6 @@ use crate::error::{Error, ErrorKind};
 use crate::failure::Next;
 use crate::log;
 use crate::runtime::BoxFuture;
-use crate::session::commands::Restraint;
 use crate::session::{AttemptMeters, LossReason, guarded};
 use crate::sync::lock;
 use crate::visible::Visible;
@@ -72,7 +72,10 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///   [removed](Self::remove).
     /// * A [shutdown](crate::Coordinator::shutdown) lets the handlers finish, until shortly before
     ///   its deadline. A drain and a pause let them finish too. No further one begins. They can
-    ///   still lock, add items, use the store and take a rate.
+    ///   still lock, add items, use the store and take a rate. An error during a shutdown may be
+    ///   caused by it, so it counts as no failure, and the item is ready again at once.
+    /// * The runner holds at most `concurrency` items, its [prefetch](Self::prefetch), and
+    ///   [`UNSTORED_RESULTS`](Self::UNSTORED_RESULTS) more. If the store is slow, it claims less.
     ///
     /// # Errors
     /// `InvalidInput` for a concurrency of zero, and `Unsupported` on an observer. The runner waits
@@ -220,7 +223,7 @@ struct Runner<T> {
     /// The handle's deadline. It begins with the handler, not while a claim is in `waiting`.
     deadline: Option<Duration>,
     claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
-    waiting: VecDeque<Ticket>,
+    waiting: Unstarted,
     /// Wakes the runner for a shutdown while its handler is not ready, or while claims wait.
     closing: Option<BoxFuture<'static, ()>>,
     /// The result of the runner, once it claims no more.
@@ -236,7 +239,7 @@ impl<T: DeserializeOwned> Runner<T> {
             concurrency,
             deadline,
             claiming: None,
-            waiting: VecDeque::new(),
+            waiting: Unstarted::default(),
             closing: None,
             end: None,
         }
@@ -249,12 +252,9 @@ impl<T: DeserializeOwned> Runner<T> {
         cx: &mut Context<'_>,
     ) -> Option<(Ticket, Attempt<T>)> {
         self.poll_claims(cx);
-        while self.may_begin() && self.is_ready(handler, cx) {
-            let ticket = self.waiting.pop_front()?;
-            // A claim that was lost while it waited here may belong to another worker by now.
-            if ticket.grant.is_valid()
-                && let Some(item) = ticket.decode()
-            {
+        while self.waiting.may_begin() && self.is_ready(handler, cx) {
+            let ticket = self.waiting.pop()?;
+            if let Some(item) = ticket.decode() {
                 if let Some(span) = self.deadline {
                     ticket.start_deadline(span);
                 }
@@ -265,17 +265,6 @@ impl<T: DeserializeOwned> Runner<T> {
         None
     }
 
-    /// Whether a claim waits for a handler. A drain or a pause gives those claims back.
-    fn may_begin(&mut self) -> bool {
-        let engine = &self.work.engine;
-        if !self.waiting.is_empty()
-            && engine.shared().commands().of_work_set(engine.name()) == Restraint::Stopped
-        {
-            self.waiting.clear();
-        }
-        !self.waiting.is_empty()
-    }
-
     fn settle_and_ask_for_more(
         &mut self,
         ended: Vec<(Ticket, Verdict)>,
@@ -283,7 +272,8 @@ impl<T: DeserializeOwned> Runner<T> {
         handler: &mut impl Handler<T>,
         cx: &mut Context<'_>,
     ) {
-        if self.may_begin() {
+        self.waiting.poll_patience(cx);
+        if self.waiting.may_begin() {
             self.stop_at_shutdown(cx);
         }
         let room = self.concurrency - running;
@@ -342,7 +332,7 @@ impl<T: DeserializeOwned> Runner<T> {
         let shared = self.work.engine.shared();
         let is_shutdown = !shared.is_forked() && shared.is_shutting_down();
         (self.claiming, self.end) = (None, Some(if is_shutdown { Ok(()) } else { end }));
-        self.waiting.clear();
+        self.waiting.give_back();
     }
 }
 
@@ -381,6 +371,11 @@ async fn finish<R: Serialize>(
     let (verdict, outcome) = match ended {
         Some(Ok(result)) => (Verdict::Complete(result, successors), "completed"),
         Some(Err(failure)) => {
+            let is_stopping = ticket.engine.shared().is_shutting_down();
+            let failure = match failure.next() {
+                Next::BackOff if is_stopping => Failure::retry_after(Duration::ZERO, failure.reason()),
+                _ => failure,
+            };
             let outcome = report_failure(&failure);
             (ticket.verdict_on(failure), outcome)
         }

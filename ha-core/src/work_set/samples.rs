@@ -1,10 +1,10 @@
 //! Reads a few items and the settings, so that a problem of a work-set can name its cause.
 
-use super::Settings;
 use super::backlog::Backlog;
 use super::lists::List;
-use super::record::{Keys, Letter, Record, Stage};
-use super::report::by_id;
+use super::record::{Letter, Record, Stage};
+use super::report::{BlockedKey, blocked_keys, by_id};
+use super::{Settings, settings};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;
@@ -19,6 +19,7 @@ pub(crate) struct Samples {
     pub(crate) dead: Option<Sample>,
     /// The item with the most failures among those that were read.
     pub(crate) delayed: Option<(Sample, u32)>,
+    pub(crate) blocked_keys: Vec<BlockedKey>,
     pub(crate) has_unreadable_settings: bool,
 }
 
@@ -28,13 +29,13 @@ pub(crate) struct Sample {
     pub(crate) reason: String,
 }
 
-/// It takes one request, one more for dead letters, and up to five more for delayed items.
+/// It takes one request, up to two more for dead letters, and up to five more for delayed items.
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
-    let keys = Keys::new(name);
-    let settings = reading.one(&keys.settings).await?;
-    let has_unreadable_settings = settings.is_some_and(|entry| Settings::decode(&entry).is_err());
-    let mut samples = Samples { has_unreadable_settings, ..Samples::default() };
+    let (stored, keys) = settings::read(reading, name).await?;
+    let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
+    let mut samples = Samples { has_unreadable_settings: settings.is_none(), ..Samples::default() };
     if backlog.dead > 0 {
+        samples.blocked_keys = blocked_keys(reading, &keys, settings).await?;
         samples.dead = reading.page(&keys.dead, Page::by_name(1)).await?.items.pop().map(|letter| Sample {
             id: letter.key().name().clone(),
             reason: Letter::decode(letter.value()).reason.to_owned(),

@@ -6,11 +6,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::WorkSet;
+use super::record::Keys;
 use crate::error::{Error, ErrorKind};
+use crate::names::Name;
 use crate::rate::Rate;
 use crate::report::Reading;
 use crate::session::Client;
-use crate::spi::{Entry, Txn};
+use crate::spi::{Entry, Page, Txn};
 
 /// The settings of a work-set that apply to all nodes. Each is off by default.
 ///
@@ -26,11 +28,83 @@ pub struct Settings {
     /// A dead letter is deleted after this time.
     #[serde(rename = "dead_retention_ms", with = "optional_millis")]
     pub dead_retention: Option<Duration>,
+    /// Items may have [keys](WorkSet::enable_keys), and this is what a dead letter does to its key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keys: Option<OnDeadLetter>,
+}
+
+/// What happens to the later items of a key when one of its items becomes a dead letter.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum OnDeadLetter {
+    /// They wait until the dead letter is redriven, replaced or deleted. This keeps the order.
+    #[default]
+    Block,
+    /// They run. A dead letter that is redriven goes to the end of its key's queue.
+    Skip,
+}
+
+/// The stored fields of the settings, including those that only a later release knows.
+///
+/// With keys, `max_running` holds a sentence and its value has another name. Workers of earlier
+/// releases cannot read such settings, so they claim nothing and log an error.
+#[derive(Clone, Default, PartialEq)]
+struct Fields(Map<String, Value>);
+
+impl Fields {
+    const KEYS: &str = "keys";
+    const MAX_RUNNING: &str = "max_running";
+    const MAX_RUNNING_WITH_KEYS: &str = "max_running_with_keys";
+    const REFUSAL: &str = "this work-set has keys, which this release does not know; upgrade it";
+
+    fn decode(entry: &Entry) -> Result<Self, serde_json::Error> {
+        let mut fields = Self(serde_json::from_slice(entry.value())?);
+        if fields.has_keys() {
+            fields.0.remove(Self::MAX_RUNNING);
+            let most = fields.0.remove(Self::MAX_RUNNING_WITH_KEYS);
+            fields.0.extend(most.map(|most| (Self::MAX_RUNNING.into(), most)));
+        }
+        Ok(fields)
+    }
+
+    fn encode(mut self) -> String {
+        if self.has_keys() {
+            let most = self.0.insert(Self::MAX_RUNNING.into(), Self::REFUSAL.into());
+            self.0.extend(most.map(|most| (Self::MAX_RUNNING_WITH_KEYS.into(), most)));
+        }
+        Value::Object(self.0).to_string()
+    }
+
+    fn has_keys(&self) -> bool {
+        self.0.contains_key(Self::KEYS)
+    }
+}
+
+/// Whether a work-set with this entry of settings has keys.
+pub(super) fn has_keys(settings: Option<&Entry>) -> bool {
+    settings.and_then(|entry| Fields::decode(entry).ok()).is_some_and(|fields| fields.has_keys())
+}
+
+/// Reads the settings of the work-set `name`, and returns them with its collections.
+pub(super) async fn read(reading: &Reading, name: &Name) -> Result<(Option<Entry>, Keys), Error> {
+    let entry = reading.one(&Keys::new(name).settings).await?;
+    let keys = Keys::of(name, has_keys(entry.as_ref()));
+    Ok((entry, keys))
+}
+
+/// The error for an item with a key in a work-set without keys.
+pub(super) fn has_no_keys(operation: &'static str, name: &Name) -> Error {
+    Error::new(ErrorKind::InvalidInput, operation).on(format_args!("\"{name}\"")).because(
+        "an item has a key, but the work-set has no keys; first call `enable_keys`, or run \
+         `hactl work-set configure` with `--keys block`",
+    )
 }
 
 impl Settings {
     pub(super) fn decode(entry: &Entry) -> Result<Self, Error> {
-        serde_json::from_slice(entry.value()).map_err(|error| {
+        let fields = Fields::decode(entry);
+        fields.and_then(|fields| serde_json::from_value(Value::Object(fields.0))).map_err(|error| {
             Error::new(ErrorKind::Corrupt, "read settings")
                 .on(entry.key())
                 .because(
@@ -47,6 +121,62 @@ impl Settings {
 }
 
 impl<T> WorkSet<T> {
+    /// Lets the items of this work-set have [keys](super::Item::key), and sets what a dead letter
+    /// does to its key. Call it at each start, before the first item is added.
+    ///
+    /// ```
+    /// # use std::sync::Arc;
+    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// use ha_core::work_set::{Item, OnDeadLetter};
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+    /// let steps = node.work_set::<u32>("deployments")?;
+    /// steps.enable_keys(OnDeadLetter::Block).await?;
+    /// steps.add_all([Item::new("install", 1).key("shop"), Item::new("scale", 2).key("shop")]).await?;
+    ///
+    /// let claims = steps.claim(10).await?;
+    /// assert_eq!(claims.len(), 1);
+    /// assert!(claims[0].complete(&()).await?.is_applied());
+    /// assert_eq!(steps.next(10).await?[0].id(), "scale");
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// A work-set keeps its keys until it is [deleted](Self::delete). A later call can change
+    /// `on_dead_letter`, which also applies to the existing dead letters that block a key.
+    ///
+    /// # Guarantees
+    /// * At most one item of a key has a valid claim. If an item was added before the addition of
+    ///   another one began, it ends before the other is claimed.
+    /// * A retry, a delay or a dead worker holds up the later items of that key, and no others.
+    /// * After a running item is cancelled or removed, the next one waits until its handler or its
+    ///   [`Claim`](super::Claim) is dropped, or until its worker's session ends.
+    ///
+    /// The [guide](crate::guide::keys) says how keys combine with the other features.
+    ///
+    /// # Errors
+    /// `InUse` if the work-set has no keys and has items, even done ones. Otherwise as
+    /// [`Store::commit`](crate::store::Store::commit).
+    ///
+    /// # Cancel safety
+    /// The setting may or may not be changed.
+    pub async fn enable_keys(&self, on_dead_letter: OnDeadLetter) -> Result<(), Error> {
+        const ENABLE: &str = "enable the keys of";
+        let (reading, name) = (Reading::begin(self.engine.shared()), self.engine.name());
+        let mut has_items = false;
+        for keys in [false, true].map(|has_keys| Keys::of(name, has_keys)) {
+            has_items |= !reading.page(&keys.items, Page::by_name(1)).await?.items.is_empty();
+        }
+        // The settings are read last, because another process may enable keys and add items.
+        if has_items && !read(&reading, name).await?.1.has_keys() {
+            let reason = "it has items that were added without keys; use a new work-set, or delete this one";
+            return Err(self.error(ErrorKind::InUse, ENABLE, reason));
+        }
+        self.set(ENABLE, Fields::KEYS, serde_json::to_value(on_dead_letter).ok()).await
+    }
+
     /// Lets all workers together hold at most `most` items at once. `None` lifts the limit.
     ///
     /// # Guarantees
@@ -66,7 +196,7 @@ impl<T> WorkSet<T> {
             let reason = "a limit of zero would run nothing; use at least 1, or pause the work-set";
             return Err(self.error(ErrorKind::InvalidInput, "limit work-set", reason));
         }
-        self.set("limit work-set", "max_running", most.map(Value::from)).await
+        self.set("limit work-set", Fields::MAX_RUNNING, most.map(Value::from)).await
     }
 
     /// Lets all workers together begin attempts at no more than `rate`. `None` lifts the limit.
@@ -118,21 +248,21 @@ impl<T> WorkSet<T> {
         let (shared, key) = (self.engine.shared(), self.keys().settings);
         loop {
             let entry = Reading::begin(shared).one(&key).await?;
-            let stored = entry.as_ref().and_then(|entry| serde_json::from_slice(entry.value()).ok());
-            let mut fields: Map<String, Value> = stored.clone().unwrap_or_default();
+            let stored = entry.as_ref().and_then(|entry| Fields::decode(entry).ok());
+            let mut fields = stored.clone().unwrap_or_default();
             match value.clone() {
-                Some(value) => fields.insert(field.into(), value),
-                None => fields.remove(field),
+                Some(value) => fields.0.insert(field.into(), value),
+                None => fields.0.remove(field),
             };
             // Each start of a service may set the same again. A write would disturb the workers.
             let txn = match entry {
                 _ if stored.as_ref() == Some(&fields) => return Ok(()),
-                None if fields.is_empty() => return Ok(()),
-                None => Txn::new().create(key.clone(), Value::Object(fields).to_string()),
-                Some(entry) if fields.is_empty() => {
+                None if fields.0.is_empty() => return Ok(()),
+                None => Txn::new().create(key.clone(), fields.encode()),
+                Some(entry) if fields.0.is_empty() => {
                     Txn::new().unchanged(entry.stamp().clone()).delete(entry.stamp().clone())
                 }
-                Some(entry) => Txn::new().update(entry.stamp().clone(), Value::Object(fields).to_string()),
+                Some(entry) => Txn::new().update(entry.stamp().clone(), fields.encode()),
             };
             if Client::of(shared).commit(txn).await?.is_committed() {
                 return Ok(());

@@ -1,6 +1,5 @@
 //! A stream of claims, with a limit on how many are held at once.
 
-use std::collections::VecDeque;
 use std::fmt;
 use std::future::poll_fn;
 use std::ops::Deref;
@@ -15,6 +14,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 
 use super::claim::Ticket;
+use super::unstarted::Unstarted;
 use super::{Claim, Settled, WorkSet};
 use crate::error::Error;
 use crate::runtime::BoxFuture;
@@ -27,12 +27,11 @@ use crate::session::{Grant, LossReason};
 #[must_use = "items are claimed by `next`"]
 pub struct Claims<T> {
     work: WorkSet<T>,
-    /// The handle's deadline. It begins when a claim is handed out, not while it waits in `ready`.
+    /// The handle's deadline. It begins when a claim is handed out, not while it waits here.
     deadline: Option<Duration>,
     max_in_flight: usize,
     /// The mutex only makes the stream `Sync`, and is never locked.
     futures: Mutex<Futures>,
-    ready: VecDeque<InFlight<T>>,
     has_failed: bool,
 }
 
@@ -42,20 +41,14 @@ struct Futures {
     in_flight: FuturesUnordered<BoxFuture<'static, ()>>,
     /// The call that waits for items.
     claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
+    waiting: Unstarted,
 }
 
 impl<T: DeserializeOwned> Claims<T> {
     pub(super) fn new(mut work: WorkSet<T>, max_in_flight: usize) -> Self {
         let max_in_flight = max_in_flight.max(1);
         let deadline = work.policy.deadline.take();
-        Self {
-            work,
-            deadline,
-            max_in_flight,
-            futures: Mutex::default(),
-            ready: VecDeque::new(),
-            has_failed: false,
-        }
+        Self { work, deadline, max_in_flight, futures: Mutex::default(), has_failed: false }
     }
 
     /// Returns the next claim. Waits while the limit is reached, and while no item is ready.
@@ -81,36 +74,27 @@ impl<T: DeserializeOwned> Claims<T> {
 
     fn poll_claim(&mut self, cx: &mut Context<'_>) -> Poll<Result<InFlight<T>, Error>> {
         self.work.refuse_observer("claim items")?;
+        let Futures { in_flight, claiming, waiting } =
+            self.futures.get_mut().unwrap_or_else(PoisonError::into_inner);
         loop {
-            // A claim that was lost while it waited here may belong to another worker by now.
-            while let Some(claim) = self.ready.pop_front() {
-                if claim.is_valid() {
-                    return Poll::Ready(Ok(self.start_deadline(claim)));
-                }
-            }
-            let Futures { in_flight, claiming } =
-                self.futures.get_mut().unwrap_or_else(PoisonError::into_inner);
             while in_flight.poll_next_unpin(cx) == Poll::Ready(Some(())) {}
             let room = self.max_in_flight - in_flight.len();
             if room == 0 {
+                waiting.poll_patience(cx);
                 return Poll::Pending;
+            }
+            while waiting.may_begin() {
+                let Some(claim) = waiting.pop().and_then(Claim::decode) else { continue };
+                let (permit, dropped) = oneshot::channel();
+                in_flight.push(Box::pin(until_free(claim.grant(), dropped)));
+                self.deadline.inspect(|span| claim.ticket().start_deadline(*span));
+                return Poll::Ready(Ok(InFlight { claim, permit }));
             }
             let claimed =
                 ready!(claiming.get_or_insert_with(|| self.work.next_tickets(room)).as_mut().poll(cx));
             *claiming = None;
-            for claim in claimed?.into_iter().filter_map(Claim::decode) {
-                let (permit, dropped) = oneshot::channel();
-                in_flight.push(Box::pin(until_free(claim.grant(), dropped)));
-                self.ready.push_back(InFlight { claim, permit });
-            }
+            waiting.extend(claimed?);
         }
-    }
-
-    fn start_deadline(&self, claim: InFlight<T>) -> InFlight<T> {
-        if let Some(span) = self.deadline {
-            claim.ticket().start_deadline(span);
-        }
-        claim
     }
 }
 

@@ -101,6 +101,7 @@ const REGISTRY: &[&[Case]] = &[
     work_set::batching::CASES,
     work_set::changes::CASES,
     work_set::successors::CASES,
+    work_set::keys::CASES,
     work_set::headers::CASES,
     work_set::limits::CASES,
     work_set::ending::CASES,

@@ -175,6 +175,12 @@ counters! {
     ServicePanicked = "panics of the service's code",
     /// A completion added the next items, or found them there.
     Succeeded = "completions with successors",
+    /// An item was claimed after it had waited for an earlier item of its key.
+    TurnPassed = "items that ran after an earlier one of their key",
+    /// The queue of a key was longer than a page.
+    PageRead = "items that ran behind the first page of their key",
+    /// A worker held more items than may wait to be stored.
+    ResultsWaited = "handlers that began beside many unstored results",
 }
 
 impl Counter {
@@ -263,6 +269,19 @@ impl Counter {
         Self::Forgotten,
         Self::Shortened,
         Self::Misled,
+        Self::Reopened,
+    ];
+
+    /// The events of the workload of keys.
+    pub(super) const OF_KEYS: &'static [Self] = &[
+        Self::TurnPassed,
+        Self::PageRead,
+        Self::ResultsWaited,
+        Self::DeadLetter,
+        Self::CancelledWhileRunning,
+        Self::ShutDown,
+        Self::Replaced,
+        Self::Forgotten,
         Self::Reopened,
     ];
 

@@ -93,7 +93,7 @@ impl Defect {
     /// Whether the workload `subject` can reveal this defect. A search skips the others to save
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
-        let Self::Core(bug) = self else { return true };
+        let Self::Core(bug) = self else { return subject != Subject::Keys };
         if let Some(workload) = workload_with_items(bug) {
             return subject == workload;
         }
@@ -165,13 +165,13 @@ impl Defect {
             Bug::DeadlineFromReply => Some((Subject::Election, 593)),
             Bug::WatchEndIgnored => Some((Subject::Election, 715)),
             Bug::UpdateOvertaken => Some((Subject::Group, 765)),
-            Bug::OrdersNotAwaited => Some((Subject::Steering, 71)),
+            Bug::OrdersNotAwaited => Some((Subject::Steering, 65)),
             Bug::SlowClockRepeatsRun => Some((Subject::Steering, 37)),
-            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 121)),
-            Bug::DrainUnconfirmed => Some((Subject::Steering, 161)),
+            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 11)),
+            Bug::DrainUnconfirmed => Some((Subject::Steering, 162)),
             Bug::JobDeletionUnguarded => Some((Subject::Steering, 63)),
             Bug::NamedMeansOpen | Bug::DueItemsLast | Bug::TakenFromTheLiving => Some((Subject::Work, 45)),
-            Bug::DeadWorkersKept => Some((Subject::Work, 13)),
+            Bug::DeadWorkersKept => Some((Subject::Work, 9)),
             Bug::ForgottenClaimsKept => Some((Subject::Work, 35)),
             Bug::HandlerOutlivesClaim
             | Bug::RunningItemReplaced
@@ -228,6 +228,13 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::LateUseHandedOut
         | Bug::OtherClockBelieved
         | Bug::UseDatedByItsReading => Some(Subject::Workers),
+        Bug::ClaimsOutrunResults
+        | Bug::QueueJumped
+        | Bug::RetryPassesTurn
+        | Bug::DeadLetterPassesTurn
+        | Bug::CancellationPassesTurn
+        | Bug::QueueEndedUnguarded
+        | Bug::TurnsOfTheDeadKept => Some(Subject::Keys),
         _ => None,
     }
 }

@@ -11,7 +11,7 @@ use super::defects::{Defect, Planted};
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    election, group, mutex, partitions, service, shared, slots, steering, store, work, workers,
+    election, group, keys, mutex, partitions, service, shared, slots, steering, store, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -41,6 +41,8 @@ pub enum Subject {
     Steering,
     /// The nodes use several recipes, while their own code blocks and panics.
     Service,
+    /// The nodes run items with keys, and work off a burst.
+    Keys,
 }
 
 impl Subject {
@@ -56,6 +58,7 @@ impl Subject {
         Self::Store,
         Self::Steering,
         Self::Service,
+        Self::Keys,
     ];
 
     /// The events that a large batch of this workload must see.
@@ -73,6 +76,7 @@ impl Subject {
             Self::Store => &[],
             Self::Steering => &[Counter::OF_STEERING],
             Self::Service => &[Counter::OF_SERVICE],
+            Self::Keys => &[Counter::OF_KEYS],
         };
         let drops = (self != Self::Service).then_some(&Counter::OF_DROPS);
         [Counter::COMMON].iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
@@ -94,7 +98,7 @@ impl Subject {
             // If the store loses the entry of a worker, others make its items ready during the
             // hold. No second claim follows, but W3 forbids it.
             Self::Work => fault != FaultKind::Lose,
-            Self::Workers | Self::Steering | Self::Service => {
+            Self::Workers | Self::Steering | Self::Service | Self::Keys => {
                 ![FaultKind::Lose, FaultKind::Delete].contains(&fault)
             }
             _ => true,
@@ -113,6 +117,7 @@ impl Subject {
             Self::Store => store::program(),
             Self::Steering => steering::program(),
             Self::Service => service::program(),
+            Self::Keys => keys::program(),
         }
     }
 
@@ -135,7 +140,7 @@ impl Subject {
             Self::Work => {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
-            Self::Workers | Self::Service => &[],
+            Self::Workers | Self::Service | Self::Keys => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
         };
@@ -156,6 +161,7 @@ impl Subject {
             Self::Store => "store",
             Self::Steering => "steering",
             Self::Service => "service",
+            Self::Keys => "keys",
         }
     }
 }

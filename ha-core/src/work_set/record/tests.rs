@@ -38,7 +38,7 @@ fn records_are_read_as_they_were_written() {
     for record in records() {
         assert_eq!(Record::decode(&encoded(&record)), Some(record));
     }
-    let worker = Worker { claims: true, due: 1 << 41, is_dispatcher: false };
+    let worker = Worker { claims: true, due: 1 << 41, ..Worker::default() };
     assert_eq!(Worker::decode(&worker.encode()), Some(worker));
     let tally = Tally { ready: -5, claimed: i64::MIN, done: i64::MAX, dead: 0 };
     assert_eq!(Tally::decode(&tally.encode()), Some(tally));
@@ -65,7 +65,7 @@ fn a_dead_letter_of_an_earlier_release_has_a_reason_and_no_time() {
 
 #[test]
 fn a_dispatcher_adds_one_number_behind_what_earlier_releases_read() {
-    let worker = Worker { claims: true, due: 5, is_dispatcher: false };
+    let worker = Worker { claims: true, due: 5, ..Worker::default() };
     assert_eq!(&worker.encode()[..], b"\x01\x01\x05");
     assert_eq!(&Worker { is_dispatcher: true, ..worker }.encode()[..], b"\x01\x01\x05\x01");
 }

@@ -2,27 +2,34 @@
 //!
 //! The adder creates the items of all callers in one request, without reading first. The store
 //! refuses to create an id that exists, so each id is added once, however often it is sent. After
-//! such a conflict the adder reads the ids of one caller, and sends those that are missing.
+//! such a conflict the adder reads the next ids of one caller, and sends those that are missing. It
+//! goes on reading before it writes for as long as it finds known ids.
+//!
+//! Items with keys need one more request, which reads the tails of their queues.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use super::queues::writes::Tails;
 use super::retention::{Cleaner, has_expired, longest_retention, read_recent_lists};
-use super::txn::{Position, found_items, millis, read_items};
+use super::txn::{Position, found_items, millis, read_items, read_settings};
 use super::workers::OwnWrites;
 use super::{Core, Delivery, Outputs, Purpose, Reply, pop_if, session_lost};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output};
 use crate::error::{Effect, Error};
-use crate::names::Name;
-use crate::spi::{Committed, Stamp, Txn};
+use crate::names::{Key, Name};
+use crate::spi::{Committed, Conflict, Stamp, Txn};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Record, Stage};
+use crate::work_set::settings::has_no_keys;
 
 /// An item that was not added, because its id is taken.
 #[derive(Debug)]
 pub(in crate::work_set) struct Existing {
     pub(in crate::work_set) id: Name,
     pub(in crate::work_set) record: Record,
+    /// Whether the work-set has keys.
+    pub(in crate::work_set) has_keys: bool,
 }
 
 #[derive(Debug, Default)]
@@ -31,16 +38,18 @@ pub(super) struct Adder {
     /// How many of the first calls are sent one by one. After a conflict that shows whose ids to
     /// read.
     one_by_one: usize,
-    /// Whether the next request reads the ids of the first call.
-    must_read: bool,
 }
 
 #[derive(Debug)]
 pub(super) enum Step {
     /// Creates items.
     Write(Write),
-    /// Reads which ids of the first call exist.
-    Read,
+    /// Reads which of the next ids of this caller exist.
+    Read { caller: u64, count: usize },
+    /// Reads the tails of these keys.
+    ReadTails(Vec<Name>),
+    /// Reads whether the work-set has got keys, which these callers need.
+    ReadSettings(BTreeSet<u64>),
 }
 
 #[derive(Debug)]
@@ -66,31 +75,58 @@ impl Adder {
     }
 
     pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if std::mem::take(&mut self.must_read)
-            && let Some(call) = self.calls.front()
-        {
-            let ids = call.unfinished().take(core.limits.items).map(|at| &call.items[at].0);
-            let txn = read_recent_lists(read_items(Txn::new(), &core.keys, ids), &core.keys, context);
-            core.send(Purpose::Add(Step::Read), txn, out);
-            return true;
-        }
         self.answer_finished(out);
-        !self.calls.is_empty() && self.send_write(core, context, out)
+        let Some(first) = self.calls.front().filter(|_| core.workers.me.is_some()) else { return false };
+        let (step, txn) = if first.has_keys && !core.keys.has_keys() {
+            let callers = self.calls.iter().filter(|call| call.has_keys).map(|call| call.caller);
+            (Step::ReadSettings(callers.collect()), read_settings(Txn::new(), &core.keys))
+        } else if first.mode == Mode::Read {
+            let count = first.open.len().min(core.limits.items);
+            let ids = first.open.iter().take(count).map(|at| &first.items[*at].0);
+            let txn = read_recent_lists(read_items(Txn::new(), &core.keys, ids), &core.keys, context);
+            (Step::Read { caller: first.caller, count }, txn)
+        } else {
+            let keys = self.next_keys(core);
+            if keys.is_empty() {
+                return self.send_write(Tails::default(), core, context, out);
+            }
+            let txn = Tails::read(Txn::new(), &core.keys, &keys);
+            (Step::ReadTails(keys), txn)
+        };
+        core.send(Purpose::Add(step), txn, out);
+        true
+    }
+
+    /// The items that the next write may take, in their order.
+    fn next_items(&self, core: &Core) -> impl Iterator<Item = (&Call, usize)> {
+        let is_alone = self.one_by_one > 0 || self.calls.front().is_some_and(|call| call.mode != Mode::Write);
+        let has_keys = core.keys.has_keys();
+        let calls = self.calls.iter().take(if is_alone { 1 } else { usize::MAX });
+        let calls = calls.take_while(move |call| has_keys || !call.has_keys);
+        calls.flat_map(|call| call.writable().map(move |at| (call, at))).take(core.limits.items)
+    }
+
+    /// The keys of the next write. Each takes a step for its tail, and one for an item.
+    fn next_keys(&self, core: &Core) -> Vec<Name> {
+        let (mut keys, of_items) =
+            (BTreeSet::new(), self.next_items(core).take_while(|_| core.keys.has_keys()));
+        for key in of_items.filter_map(|(call, at)| call.items[at].1.key()) {
+            if keys.insert(key) && keys.len() >= core.limits.steps / 2 {
+                break;
+            }
+        }
+        keys.into_iter().cloned().collect()
     }
 
     /// Sends as many items as fit into one request.
-    fn send_write(&self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
-        let Some(mut draft) = core.draft(context) else { return false };
+    fn send_write(&self, tails: Tails, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        let Some(mut draft) = core.draft(context).map(|draft| draft.knowing(tails)) else { return false };
         let (mut items, mut ids) = (Vec::new(), BTreeSet::new());
-        let calls = self.calls.iter().take(if self.one_by_one > 0 { 1 } else { usize::MAX });
-        for (call, at) in calls.flat_map(|call| call.unfinished().map(move |at| (call, at))) {
+        for (call, at) in self.next_items(core) {
             let (id, record) = &call.items[at];
-            if items.len() >= core.limits.items || !draft.fits(record, Position::Last, 0) {
-                break;
-            }
             // If two callers add the same id, the second one waits for the next request.
-            if !ids.insert(id) {
-                continue;
+            if !draft.can_add(record) || !draft.fits(record, Position::Last, 0) || !ids.insert(id) {
+                break;
             }
             match &call.progress[at] {
                 Progress::Expired(stamp) => {
@@ -99,6 +135,9 @@ impl Adder {
                 _ => draft.create_item(id, record),
             }
             items.push((call.caller, at));
+        }
+        if items.is_empty() {
+            return false;
         }
         let (txn, own) = draft.finish();
         core.send(Purpose::Add(Step::Write(Write { items, own })), txn, out);
@@ -116,11 +155,11 @@ impl Adder {
     ) {
         match (step, reply) {
             (Step::Write(write), Reply::Committed(committed)) => {
-                core.workers.on_written(&write.own, &committed);
-                self.on_written(&write, out);
+                core.on_written(&write.own, &committed);
+                self.on_written(&write, core, out);
                 cleaner.start_if_due(context.now);
             }
-            (Step::Write(_), Reply::Conflict(_)) => self.on_conflict(),
+            (Step::Write(_), Reply::Conflict(conflict)) => self.on_conflict(&conflict, core),
             (Step::Write(write), Reply::Failed(error)) => self.fail_write(&write, &error, out),
             (Step::Write(write), Reply::SessionLost) => {
                 self.fail_write(&write, &session_lost("add items"), out);
@@ -132,56 +171,51 @@ impl Adder {
                     call.may_be_applied = true;
                 }
             }
-            (Step::Read, Reply::Committed(committed)) => self.on_read(committed, millis(context.wall), out),
-            (Step::Read, Reply::Conflict(_)) => core.back_off(context.now),
-            (Step::Read, Reply::Failed(error)) => self.fail_all(&error, out),
-            (Step::Read, Reply::Stale | Reply::SessionLost) => {}
+            (Step::Read { caller, count }, Reply::Committed(committed)) => {
+                if let Some(call) = self.calls.front_mut().filter(|call| call.caller == caller) {
+                    call.on_read(count, committed, core, millis(context.wall));
+                }
+                self.answer_finished(out);
+            }
+            (Step::ReadTails(keys), Reply::Committed(mut committed)) => {
+                let mut tails = Tails::default();
+                tails.learn(keys, &mut committed.reads);
+                self.send_write(tails, core, context, out);
+            }
+            (Step::ReadSettings(callers), Reply::Committed(committed)) => {
+                if committed.reads.first().is_some_and(|settings| core.confirm_keys(settings)) {
+                    self.fail(&has_no_keys("add items to", &core.name), |it| callers.contains(&it), out);
+                }
+            }
+            (_, Reply::Conflict(_)) => core.back_off(context.now),
+            (_, Reply::Failed(error)) => self.fail_all(&error, out),
+            (_, Reply::Stale | Reply::SessionLost) => {}
         }
     }
 
-    fn on_written(&mut self, write: &Write, out: &mut Outputs) {
+    fn on_written(&mut self, write: &Write, core: &Core, out: &mut Outputs) {
         for &(caller, at) in &write.items {
             if let Some(call) = self.calls.iter_mut().find(|call| call.caller == caller) {
-                call.progress[at] = Progress::Added;
-                call.may_be_applied = true;
+                call.on_added(at, core.keys.has_keys());
             }
         }
         self.answer_finished(out);
     }
 
-    /// Some id exists, or an expired item has changed.
-    fn on_conflict(&mut self) {
-        if let Some(call) = self.calls.front_mut() {
-            for progress in call.progress.iter_mut().filter(|it| matches!(it, Progress::Expired(_))) {
-                *progress = Progress::Unknown;
-            }
+    /// Unless only a queue has changed, some id exists or an expired item has changed.
+    fn on_conflict(&mut self, conflict: &Conflict, core: &Core) {
+        let is_queue = |key: &Key| core.keys.queues().is_some_and(|it| it.all().contains(&key.collection()));
+        if conflict.keys.iter().all(is_queue) {
+            return;
         }
         self.one_by_one = self.calls.len();
-        self.must_read = true;
-    }
-
-    fn on_read(&mut self, mut committed: Committed, now: u64, out: &mut Outputs) {
-        let of_workers = committed.reads.pop().as_ref().and_then(longest_retention);
-        let found = found_items(committed);
-        let Some(call) = self.calls.front_mut() else { return };
-        let retention = of_workers.map_or(call.retention, |it| it.or_longer(call.retention));
-        for ((id, _), progress) in call.items.iter().zip(&mut call.progress) {
-            let Some((stamp, record)) = found.get(id).filter(|_| !progress.is_final()) else { continue };
-            *progress = match record.stage {
-                Stage::Done { .. } if planted(Bug::DoneBegunAnew) => Progress::Expired(stamp.clone()),
-                _ if has_expired(record, retention, now) => Progress::Expired(stamp.clone()),
-                _ => Progress::Exists(record.clone()),
-            };
+        if let Some(call) = self.calls.front_mut() {
+            call.mode = Mode::Read;
         }
-        self.answer_finished(out);
     }
 
     /// Answers the finished calls at the head of the queue.
     pub(super) fn answer_finished(&mut self, out: &mut Outputs) {
-        if let Some(call) = self.calls.front_mut() {
-            let first_open = call.unfinished().next();
-            call.first_open = first_open.unwrap_or(call.progress.len());
-        }
         while let Some(call) = pop_if(&mut self.calls, Call::is_finished) {
             self.one_by_one = self.one_by_one.saturating_sub(1);
             out.push(call.answer());
@@ -227,12 +261,28 @@ struct Call {
     items: Vec<(Name, Record)>,
     /// One element for each item.
     progress: Vec<Progress>,
-    /// All items before this one are final. Without it, each request of a large call would scan them.
-    first_open: usize,
+    /// The indexes of the items that are still to be written, in their order.
+    open: VecDeque<usize>,
+    mode: Mode,
+    /// Whether one of the items has a key.
+    has_keys: bool,
+    /// Whether the work-set had keys at the last answer.
+    is_in_keyed_set: bool,
     /// The handle's retention. It applies only to a done item that stores none.
     retention: Retention,
     /// Whether some of the items were added, or may have been.
     may_be_applied: bool,
+}
+
+/// What the next request of a call does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Mode {
+    /// It writes without reading.
+    Write,
+    /// It reads the next ids.
+    Read,
+    /// It writes this many items, which the last read has not found. Then the call reads again.
+    WriteMissing(usize),
 }
 
 /// How far the addition of one item is.
@@ -250,12 +300,6 @@ enum Progress {
     Duplicate(usize),
 }
 
-impl Progress {
-    fn is_final(&self) -> bool {
-        !matches!(self, Self::Unknown | Self::Expired(_))
-    }
-}
-
 impl Call {
     fn new(caller: u64, items: Vec<(Name, Record)>, retention: Retention) -> Self {
         let mut first_of: BTreeMap<&Name, usize> = BTreeMap::new();
@@ -264,16 +308,62 @@ impl Call {
             let first = *first_of.entry(id).or_insert(at);
             progress.push(if first == at { Progress::Unknown } else { Progress::Duplicate(first) });
         }
-        Self { caller, items, progress, first_open: 0, retention, may_be_applied: false }
+        let open = (0..items.len()).filter(|at| matches!(progress[*at], Progress::Unknown)).collect();
+        let has_keys = items.iter().any(|(_, record)| record.queue.is_some());
+        let (mode, is_in_keyed_set, may_be_applied) = (Mode::Write, false, false);
+        Self { caller, items, progress, open, mode, has_keys, is_in_keyed_set, retention, may_be_applied }
     }
 
-    /// The indexes of the items that are still to be written.
-    fn unfinished(&self) -> impl Iterator<Item = usize> {
-        (self.first_open..self.progress.len()).filter(|at| !self.progress[*at].is_final())
+    /// The indexes of the items that the next request may write.
+    fn writable(&self) -> impl Iterator<Item = usize> {
+        let count = match self.mode {
+            Mode::Write => usize::MAX,
+            Mode::Read => 0,
+            Mode::WriteMissing(count) => count,
+        };
+        self.open.iter().copied().take(count)
     }
 
     fn is_finished(&self) -> bool {
-        self.unfinished().next().is_none()
+        self.open.is_empty()
+    }
+
+    /// The first open item, which has the index `at`, was added.
+    fn on_added(&mut self, at: usize, has_keys: bool) {
+        self.open.pop_front();
+        (self.progress[at], self.may_be_applied, self.is_in_keyed_set) = (Progress::Added, true, has_keys);
+        self.mode = match self.mode {
+            Mode::WriteMissing(0 | 1) => Mode::Read,
+            Mode::WriteMissing(count) => Mode::WriteMissing(count - 1),
+            other => other,
+        };
+    }
+
+    /// Takes the answer to a read of the first `count` open ids.
+    fn on_read(&mut self, count: usize, mut committed: Committed, core: &Core, now: u64) {
+        let of_workers = committed.reads.pop().as_ref().and_then(longest_retention);
+        let retention = of_workers.map_or(self.retention, |it| it.or_longer(self.retention));
+        let (found, mut missing) = (found_items(committed), Vec::new());
+        for at in self.open.drain(..count.min(self.open.len())) {
+            self.progress[at] = match found.get(&self.items[at].0) {
+                None => Progress::Unknown,
+                Some((stamp, Record { stage: Stage::Done { .. }, .. })) if planted(Bug::DoneBegunAnew) => {
+                    Progress::Expired(stamp.clone())
+                }
+                Some((stamp, record)) if has_expired(record, retention, now) => {
+                    Progress::Expired(stamp.clone())
+                }
+                Some((_, record)) => Progress::Exists(record.clone()),
+            };
+            missing.extend((!matches!(self.progress[at], Progress::Exists(_))).then_some(at));
+        }
+        self.is_in_keyed_set = core.keys.has_keys();
+        self.mode = match missing.len() {
+            _ if found.is_empty() => Mode::Write,
+            0 => Mode::Read,
+            count => Mode::WriteMissing(count),
+        };
+        missing.into_iter().rev().for_each(|at| self.open.push_front(at));
     }
 
     fn answer(self) -> Output<Delivery> {
@@ -291,7 +381,11 @@ impl Call {
             },
             _ => return None,
         };
-        Some(Existing { id: self.items[at].0.clone(), record: record.clone() })
+        Some(Existing {
+            id: self.items[at].0.clone(),
+            record: record.clone(),
+            has_keys: self.is_in_keyed_set,
+        })
     }
 
     fn fail(self, error: &Error) -> Output<Delivery> {

@@ -72,6 +72,9 @@ pub(in crate::work_set) struct NewClaim {
     pub(in crate::work_set) item: Stamp,
     /// The claim list. The revision of its creation is the token.
     pub(in crate::work_set) list: Stamp,
+    pub(in crate::work_set) key: Option<Name>,
+    /// Whether the work-set has keys.
+    pub(in crate::work_set) has_keys: bool,
     pub(in crate::work_set) payload: Bytes,
     pub(in crate::work_set) attempts: Attempts,
 }
@@ -100,6 +103,8 @@ pub(super) struct Claimer {
     planned_with: Option<Stamp>,
     /// Whether a runner has ended since the last caller came.
     is_retired: bool,
+    /// Whether the last claim had [survivors](super::held). The next one does not prefetch.
+    has_survivors: bool,
     is_watching_ready: bool,
     ready: View,
 }
@@ -129,8 +134,8 @@ impl Step {
 pub(super) struct Peers<'a> {
     /// It gives back the claims that no caller gets.
     pub(super) settler: &'a mut Settler,
-    /// Whether the rescuer may still find items of dead workers.
-    pub(super) is_rescuing: bool,
+    /// Whether another part is about to make items ready: those of dead workers, or the next of a key.
+    pub(super) expects_items: bool,
 }
 
 impl Claimer {
@@ -144,6 +149,7 @@ impl Claimer {
             throttle: Throttle::new(keys.ledger.clone()),
             planned_with: None,
             is_retired: false,
+            has_survivors: false,
             is_watching_ready: false,
             ready: View::default(),
         }
@@ -233,7 +239,7 @@ impl Claimer {
     /// What the first callers want. They share a claim if they agree on its [`Terms`].
     pub(super) fn demand(&self, core: &Core) -> Demand {
         // A limit counts claims, so an item that waits for a handler would distort it.
-        let may_prefetch = !core.control.settings().has_limit();
+        let may_prefetch = !core.control.settings().has_limit() && !self.has_survivors;
         let terms_of = |want: &Want| Terms {
             max_abandons: want.policy.retry.max_abandons,
             is_prefetched: may_prefetch && want.policy.prefetch() > 0 && want.limit < core.limits.batch,
@@ -383,7 +389,7 @@ impl Claimer {
             // The next search reads the ledger anyway.
             (Step::Save(_), _) => {}
             (Step::Search, Reply::Committed(committed)) => {
-                self.on_searched(&committed, core, peers.is_rescuing, context, out);
+                self.on_searched(&committed, core, peers.expects_items, context, out);
             }
             (Step::Claim { mut plan, toll, .. }, Reply::Committed(mut committed)) => {
                 let is_in_time =
@@ -395,8 +401,8 @@ impl Claimer {
                 let is_beyond_limit = self.misses_limit(&mut committed, core, out);
                 let plan = Plan { is_beyond_limit, ..take::followed_plan(&committed, &core.keys) };
                 if !take::into_plain_claim(&mut committed, &core.keys) {
-                    core.workers.on_written(&plan.own, &committed);
-                    return self.on_searched(&committed, core, peers.is_rescuing, context, out);
+                    core.on_written(&plan.own, &committed);
+                    return self.on_searched(&committed, core, peers.expects_items, context, out);
                 }
                 self.sorter.after_claim();
                 self.on_claimed(plan, committed, core, peers.settler, context.now, out);
@@ -424,6 +430,7 @@ impl Claimer {
         }
         let settings = committed.reads.remove(0);
         if core.control.adopt(settings.entries().first()) {
+            core.on_settings_changed();
             self.on_settings_changed(out);
         }
         if planted(Bug::NewLimitMissed) {
@@ -436,7 +443,7 @@ impl Claimer {
         &mut self,
         committed: &Committed,
         core: &Core,
-        is_rescuing: bool,
+        expects_items: bool,
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
@@ -465,9 +472,9 @@ impl Claimer {
             self.search.exhaust(core, context);
             self.throttle.unwatch(out);
         }
-        // The search proves nothing to a caller that came after it, or while items may be rescued.
+        // The search proves nothing to a caller that came after it, or while items are expected.
         let last_caller = self.search.last_caller;
-        self.answer_where(|want| !want.waits && want.caller <= last_caller && !is_rescuing, nothing, out);
+        self.answer_where(|want| !want.waits && want.caller <= last_caller && !expects_items, nothing, out);
         if self.throttle.is_waiting() && self.has_non_blocking() {
             self.throttle.restart();
         }
@@ -482,13 +489,17 @@ impl Claimer {
         now: Instant,
         out: &mut Outputs,
     ) {
-        core.workers.on_written(&plan.own, &committed);
+        core.on_written(&plan.own, &committed);
         let Some((name, at)) = plan.list else { return };
         let Some(list) = committed.stamps.get_mut(at).and_then(Option::take) else { return };
         let mut items = claimed_items(&plan.bundle, committed.reads);
+        self.has_survivors = items.iter().any(|(_, record)| record.is_survivor());
+        let mut usable = items.len();
         if is_prefetched(&name) {
-            // A death counts against a suspect in any case, so it must not wait for a handler.
-            items.sort_by_key(|(_, record)| !record.is_suspect());
+            // A death counts against a suspect in any case, so it must not wait for a handler. It would
+            // not count against a survivor, so those go back to be claimed without prefetching.
+            items.sort_by_key(|(_, record)| (record.is_survivor(), !record.is_suspect()));
+            usable = items.partition_point(|(_, record)| !record.is_survivor());
         }
         // If the list names an item that was removed, or belongs to another list, it is in doubt.
         let open = (items.len() == plan.bundle.len()).then_some(items.len());
@@ -499,10 +510,11 @@ impl Claimer {
         // the node or paused the work-set since the request was sent.
         let is_on_hold = core.session.hold_until().is_some_and(|until| now < until);
         let may_hand_out = !is_on_hold && core.restraint != Restraint::Stopped && !plan.is_beyond_limit;
+        let survivors = claims.split_off(usable);
         if may_hand_out {
             self.hand_out(&mut claims, is_prefetched(&name), out);
         }
-        settler.release(claims.into_iter().map(|new| (new.claim, new.id)), core, out);
+        settler.release(claims.into_iter().chain(survivors).map(|new| (new.claim, new.id)), core, out);
         if may_hand_out && core.workers.me.is_none() {
             // The worker entry was deleted before this reply arrived.
             core.notice_deleted_entries(out);
@@ -526,7 +538,7 @@ impl Claimer {
             let (id, item) = (entry.key().name().clone(), entry.stamp().named_in(&core.keys.items));
             let attempts =
                 Attempts { claims: record.claims, failures: record.failures, abandons: record.abandons };
-            let payload = record.payload.clone();
+            let (key, payload) = (record.key().cloned(), record.payload.clone());
             let held = Held {
                 id: id.clone(),
                 stamp: item.clone(),
@@ -535,9 +547,19 @@ impl Claimer {
                 token: list.created().as_u64(),
                 deadline: policy.deadline.map(|span| now + span),
                 policy,
+                is_in_use: key.is_some(),
             };
-            let claim = core.held.add(held, now);
-            claims.push_back(NewClaim { claim, id, item, list: list.clone(), payload, attempts });
+            let (claim, has_keys) = (core.held.add(held, now), core.keys.has_keys());
+            claims.push_back(NewClaim {
+                claim,
+                id,
+                item,
+                list: list.clone(),
+                key,
+                has_keys,
+                payload,
+                attempts,
+            });
         }
         claims
     }
@@ -615,7 +637,6 @@ impl Claimer {
         });
     }
 
-    #[cfg(test)]
     pub(super) fn is_watching_ready(&self) -> bool {
         self.is_watching_ready
     }

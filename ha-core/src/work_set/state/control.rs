@@ -10,7 +10,7 @@ use crate::log;
 use crate::names::Key;
 use crate::spi::{Entry, Stamp, WatchEvent, WatchTarget};
 use crate::view::View;
-use crate::work_set::settings::Settings;
+use crate::work_set::settings::{Settings, has_keys};
 
 #[derive(Debug)]
 pub(super) struct Control {
@@ -20,16 +20,29 @@ pub(super) struct Control {
     settings: Settings,
     /// The state of the entry that `settings` is from; `None` if there is no entry.
     stamp: Option<Stamp>,
+    /// Whether that entry enables keys. It may be unreadable otherwise.
+    has_keys: bool,
 }
 
 impl Control {
     /// `key` is that of the settings.
     pub(super) fn new(key: Key) -> Self {
-        Self { key, view: View::default(), is_watched: false, settings: Settings::default(), stamp: None }
+        Self {
+            key,
+            view: View::default(),
+            is_watched: false,
+            settings: Settings::default(),
+            stamp: None,
+            has_keys: false,
+        }
     }
 
     pub(super) fn settings(&self) -> Settings {
         self.settings
+    }
+
+    pub(super) fn has_keys(&self) -> bool {
+        self.has_keys
     }
 
     /// The state of the entry that the settings are from.
@@ -81,6 +94,7 @@ impl Control {
             return false;
         }
         self.stamp = entry.map(|entry| entry.stamp().clone());
+        self.has_keys = has_keys(entry);
         self.settings = entry.map_or(Ok(Settings::default()), Settings::decode).unwrap_or_else(|error| {
             // They may have had a limit.
             log::error!(%error, "a work-set stands still");

@@ -3,7 +3,7 @@
 //! Each worker reads the oldest dead letters and their items, deletes those that have expired, and
 //! sets a timer for the next one. The deletion requires both entries to be unchanged, so it never
 //! hits an item that was redriven meanwhile. It requires that of the settings too, because the
-//! watch may not yet show that the retention was lifted.
+//! watch may not yet show that the retention was lifted. A key that the dead letter has blocked goes on.
 
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use super::{Core, Outputs, Purpose, Reply};
 use crate::engine::Context;
 use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
+use crate::work_set::queues::{Parked, Queues};
 use crate::work_set::record::{Counted, Stage};
 
 /// The shortest time between two runs.
@@ -33,7 +34,7 @@ pub(super) struct DeadRetention {
 pub(super) enum Step {
     /// Reads the oldest dead letters.
     ReadLetters,
-    /// Reads the items of these dead letters.
+    /// Reads the items of these dead letters, and the turns that they block.
     ReadItems(Vec<Stamp>),
     /// Deletes those that have expired.
     Delete(OwnWrites),
@@ -53,8 +54,9 @@ impl DeadRetention {
         if self.rests_until.is_some() || retention(core).is_none() {
             return false;
         }
-        // Each dead letter has two entries.
-        let txn = Txn::new().read_back(core.keys.dead.clone(), Page::oldest(core.limits.items / 2));
+        // Each dead letter has two entries, and a third if it blocks a key.
+        let letters = core.limits.items / if core.keys.has_keys() { 3 } else { 2 };
+        let txn = Txn::new().read_back(core.keys.dead.clone(), Page::oldest(letters));
         core.send(Purpose::DeadRetention(Step::ReadLetters), txn, out);
         true
     }
@@ -74,13 +76,17 @@ impl DeadRetention {
                 if letters.is_empty() {
                     return self.rest(retention(core).unwrap_or_default(), core, context.now);
                 }
-                let txn = read_items(Txn::new(), &core.keys, letters.iter().map(|it| it.key().name()));
+                let ids = || letters.iter().map(|it| it.key().name());
+                let mut txn = read_items(Txn::new(), &core.keys, ids());
+                if let Some(Queues { blocked, .. }) = core.keys.queues() {
+                    txn = ids().fold(txn, |txn, id| txn.read_back(blocked.clone(), Page::only(id.clone())));
+                }
                 core.send(Purpose::DeadRetention(Step::ReadItems(letters)), txn, out);
             }
             (Step::ReadItems(letters), Reply::Committed(committed)) => {
                 self.delete_expired(&letters, committed, core, context, out);
             }
-            (Step::Delete(own), Reply::Committed(committed)) => core.workers.on_written(&own, &committed),
+            (Step::Delete(own), Reply::Committed(committed)) => core.on_written(&own, &committed),
             // Other workers delete too.
             (_, Reply::Conflict(_) | Reply::Failed(_)) => self.rest(REST_MIN, core, context.now),
             (_, Reply::Stale | Reply::SessionLost) => {}
@@ -90,14 +96,15 @@ impl DeadRetention {
     fn delete_expired(
         &mut self,
         letters: &[Stamp],
-        committed: Committed,
+        mut committed: Committed,
         core: &mut Core,
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
         let (Some(mut draft), Some(retention)) = (core.draft(context), retention(core)) else { return };
+        let blocked = committed.reads.split_off(letters.len().min(committed.reads.len()));
         let (items, now, mut next) = (found_items(committed), millis(context.wall), retention);
-        for letter in letters {
+        for (at, letter) in letters.iter().enumerate() {
             let id = letter.key().name();
             match items.get(id).map(|(stamp, record)| (stamp, &record.stage)) {
                 // A record of a later format looks dead since 1970, and is not for this release to
@@ -115,6 +122,10 @@ impl DeadRetention {
                 item => draft.skip_item(id, item.map(|(stamp, _)| stamp)),
             }
             draft.delete(letter);
+            if let Some(entry) = blocked.get(at).and_then(|listing| listing.entries().first()) {
+                draft.delete(entry.stamp());
+                Parked::decode(entry.value()).into_iter().for_each(|parked| draft.pass_turn(parked.turn));
+            }
         }
         if draft.is_empty() {
             return self.rest(next, core, context.now);

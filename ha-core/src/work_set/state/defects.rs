@@ -20,6 +20,7 @@ pub(super) fn complete_without_token(
         token: u64::MAX,
         deadline: None,
         policy: settlement.policy,
+        is_in_use: false,
     };
     holdings.insert(settlement.claim, held);
     settlement

@@ -152,15 +152,15 @@ impl Dispatch {
     // The fleet -----------------------------------------------------------------------------------
 
     /// Updates the set of dispatchers from an event of the watch on the workers.
-    pub(super) fn note_dispatchers(&mut self, event: &WatchEvent) {
+    pub(super) fn note_dispatchers(&mut self, event: &WatchEvent, core: &Core) {
         match event {
             WatchEvent::Snapshot { entries, .. } => {
                 self.dispatchers.clear();
                 self.resigned.clear();
-                entries.iter().for_each(|entry| self.note_worker(entry));
+                entries.iter().for_each(|entry| self.note_worker(entry, core));
             }
             WatchEvent::Changed { changes, .. } => changes.iter().for_each(|change| match change {
-                Change::Put(entry) => self.note_worker(entry),
+                Change::Put(entry) => self.note_worker(entry, core),
                 Change::Removed(stamp) => drop(self.dispatchers.remove(stamp.key().name())),
                 Change::Touched(_) => {}
             }),
@@ -168,8 +168,9 @@ impl Dispatch {
         }
     }
 
-    fn note_worker(&mut self, entry: &Entry) {
-        if Worker::decode(entry.value()).is_some_and(|worker| worker.is_dispatcher) {
+    fn note_worker(&mut self, entry: &Entry, core: &Core) {
+        let serves = |worker: Worker| worker.is_dispatcher && worker.dispatches_keys == core.keys.has_keys();
+        if Worker::decode(entry.value()).is_some_and(serves) {
             self.dispatchers.insert(entry.key().name().clone());
         } else {
             self.dispatchers.remove(entry.key().name());
@@ -342,7 +343,9 @@ impl Dispatch {
         };
         let is_open = !core.is_shutting_down();
         let claims = claimer.is_worker(core).filter(|_| is_open).unwrap_or(me.record.claims);
-        let record = Worker { claims, is_dispatcher: is_dispatcher && is_open && claims, ..me.record };
+        let is_dispatcher = is_dispatcher && is_open && claims;
+        let dispatches_keys = is_dispatcher && core.keys.has_keys();
+        let record = Worker { claims, is_dispatcher, dispatches_keys, ..me.record };
         (record != me.record)
             .then(|| (Step::Announce(record), Txn::new().update(me.stamp.clone(), record.encode())))
     }

@@ -6,13 +6,17 @@
 //!
 //! A waiting item leaves its list in the commit that changes it, and a claim requires that list to
 //! be unchanged. So a worker gets the item before the edit, or after it.
+//!
+//! An item keeps its place in the queue of its key for as long as it stays open with that key. A dead
+//! letter has a place only while it blocks its key.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
 use super::claim::Claimer;
-use super::txn::{Draft, Items, Position, found_items, millis, read_items};
+use super::queues::writes::Tails;
+use super::txn::{Draft, Items, Position, found_items, millis, read_items, read_settings};
 use super::workers::OwnWrites;
 use super::{Core, Delivery, Outputs, Purpose, Reply, pop_if, session_lost};
 use crate::defects::{Bug, planted};
@@ -24,7 +28,9 @@ use crate::work_set::dead_letters::Selection;
 use crate::work_set::item::Status;
 use crate::work_set::lists::{Cancellations, List};
 use crate::work_set::options::Retention;
+use crate::work_set::queues::InQueue;
 use crate::work_set::record::{Counted, Keys, Record, Stage};
+use crate::work_set::settings::has_no_keys;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::work_set) enum Edit {
@@ -71,12 +77,14 @@ impl Edit {
                 Change::Write(Record {
                     stage,
                     claims,
+                    queue: None,
                     payload: Bytes::from_static(b"null"),
                     ..record.clone()
                 })
             }
             (Self::Redrive | Self::RedriveSelected(_), Counted::Dead) => {
-                anew(Record::ready(record.priority, 0, record.payload.clone()))
+                let (queue, history) = (record.key().cloned().map(InQueue::new), record.history.clone());
+                anew(Record { queue, history, ..Record::ready(record.priority, 0, record.payload.clone()) })
             }
             (Self::Remove | Self::RemoveSelected(_), _) | (Self::RemoveDone, Counted::Done) => Change::Delete,
             _ => Change::Keep,
@@ -89,6 +97,17 @@ impl Edit {
             Self::RemoveSelected(_) if planted(Bug::RedrivenItemRemoved) => true,
             Self::RedriveSelected(selection) | Self::RemoveSelected(selection) => selection.has(record),
             _ => true,
+        }
+    }
+
+    /// The keys to whose queues the edit may add some of these items.
+    fn keys(&self, items: &Items) -> BTreeSet<Name> {
+        match self {
+            Self::Replace(fresh) => fresh.key().into_iter().cloned().collect(),
+            Self::Redrive | Self::RedriveSelected(_) => {
+                items.values().filter_map(|(_, record)| record.key()).cloned().collect()
+            }
+            _ => BTreeSet::new(),
         }
     }
 
@@ -111,10 +130,11 @@ pub(super) struct Editor {
 /// Each step concerns the next batch of the first call.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Reads the items and their dead letters, and the latest cancellation if the edit ends claims.
+    /// Reads the items, their dead letters and blocked turns, the settings, and the latest cancellation
+    /// if the edit ends claims.
     ReadItems,
-    /// Reads the lists of the open items.
-    ReadLists(Batch),
+    /// Reads the lists of the open items, and the tails of these keys.
+    ReadLists(Batch, Vec<Name>),
     /// Changes the items, which were in the states `found`.
     Write { found: Vec<Option<Status>>, own: OwnWrites },
 }
@@ -124,6 +144,7 @@ pub(super) enum Step {
 pub(super) struct Batch {
     items: Items,
     letters: BTreeMap<Name, Stamp>,
+    blocked: BTreeMap<Name, Stamp>,
     lists: Vec<(Stamp, List)>,
     cancellations: Option<Entry>,
 }
@@ -148,8 +169,11 @@ impl Editor {
         self.answer_finished(out);
         let Some(call) = self.calls.front().filter(|_| core.workers.me.is_some()) else { return false };
         let ids = call.next_ids(core);
-        let read_letter = |txn: Txn, id: &Name| txn.read_back(core.keys.dead.clone(), Page::only(id.clone()));
-        let mut txn = ids.iter().fold(read_items(Txn::new(), &core.keys, ids), read_letter);
+        let mut txn = read_items(Txn::new(), &core.keys, ids);
+        for collection in [&core.keys.dead].into_iter().chain(core.keys.queues().map(|it| &it.blocked)) {
+            txn = ids.iter().fold(txn, |txn, id| txn.read_back(collection.clone(), Page::only(id.clone())));
+        }
+        txn = read_settings(txn, &core.keys);
         if call.edit.ends_claims() {
             let key = &core.keys.cancellations;
             txn = txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
@@ -171,13 +195,15 @@ impl Editor {
             (Step::ReadItems, Reply::Committed(committed)) => {
                 self.on_items_read(committed, core, context, out)
             }
-            (Step::ReadLists(batch), Reply::Committed(committed)) => {
+            (Step::ReadLists(batch, keys), Reply::Committed(mut committed)) => {
+                let mut tails = Tails::default();
+                tails.learn(keys, &mut committed.reads);
                 let decode = |entry: Entry| Some((entry.stamp().clone(), List::decode(entry.value())?));
                 let lists = committed.reads.into_iter().flat_map(Listing::into_entries).filter_map(decode);
-                self.send_write(Batch { lists: lists.collect(), ..batch }, core, context, out);
+                self.send_write(Batch { lists: lists.collect(), ..batch }, tails, core, context, out);
             }
             (Step::Write { found, own }, Reply::Committed(committed)) => {
-                core.workers.on_written(&own, &committed);
+                core.on_written(&own, &committed);
                 if let Some(call) = self.calls.front_mut() {
                     call.found.extend(found);
                     call.has_written = true;
@@ -209,28 +235,50 @@ impl Editor {
         let Some(call) = self.calls.front() else { return };
         let of_cancel = if call.edit.ends_claims() { committed.reads.pop() } else { None };
         let cancellations = of_cancel.and_then(|listing| listing.into_entries().pop());
-        let letters = committed.reads.split_off(call.next_ids(core).len().min(committed.reads.len()));
-        let letters = letters.into_iter().flat_map(Listing::into_entries);
-        let letters = letters.map(|entry| (entry.key().name().clone(), entry.stamp().clone())).collect();
-        let batch = Batch { items: found_items(committed), letters, lists: Vec::new(), cancellations };
+        if !committed.reads.pop().is_some_and(|settings| core.confirm_keys(&settings)) {
+            return;
+        }
+        let count = call.next_ids(core).len();
+        let mut stamps_from = |at: usize| {
+            let entries = committed.reads.split_off(at.min(committed.reads.len())).into_iter();
+            let entries = entries.flat_map(Listing::into_entries);
+            entries.map(|entry| (entry.key().name().clone(), entry.stamp().clone())).collect()
+        };
+        let (blocked, letters) = (stamps_from(2 * count), stamps_from(count));
+        let batch =
+            Batch { items: found_items(committed), letters, blocked, lists: Vec::new(), cancellations };
+        let keys = call.edit.keys(&batch.items);
+        if !keys.is_empty() && !core.keys.has_keys() {
+            return self.fail_first(&has_no_keys("replace an item of", &core.name), out);
+        }
         // Only its list shows whether an open item is claimed. An edit also takes the id out of it.
         let list_of = |(_, record): &(Stamp, Record)| match record.stage {
             Stage::Open { due } => Some((core.keys.lists(due), record.list.clone()?)),
             _ => None,
         };
-        let lists: BTreeSet<_> = batch.items.values().filter_map(list_of).collect();
-        if lists.is_empty() || !call.edit.concerns_open_items() {
-            return self.send_write(batch, core, context, out);
+        let open = batch.items.values().filter(|_| call.edit.concerns_open_items());
+        let lists: BTreeSet<_> = open.filter_map(list_of).collect();
+        if lists.is_empty() && keys.is_empty() {
+            return self.send_write(batch, Tails::default(), core, context, out);
         }
         let mut txn = Txn::new();
         for (collection, name) in lists {
             txn = txn.read_back(collection.clone(), Page::only(name));
         }
-        core.send(Purpose::Edit(Step::ReadLists(batch)), txn, out);
+        let txn = Tails::read(txn, &core.keys, &keys);
+        core.send(Purpose::Edit(Step::ReadLists(batch, keys.into_iter().collect())), txn, out);
     }
 
-    fn send_write(&mut self, batch: Batch, core: &mut Core, context: &Context<'_>, out: &mut Outputs) {
-        let (Some(call), Some(mut draft)) = (self.calls.front_mut(), core.draft(context)) else { return };
+    fn send_write(
+        &mut self,
+        batch: Batch,
+        tails: Tails,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let draft = core.draft(context).map(|draft| draft.knowing(tails));
+        let (Some(call), Some(mut draft)) = (self.calls.front_mut(), draft) else { return };
         let found =
             batch.write(&call.edit, call.next_ids(core), &core.keys, millis(context.wall), &mut draft);
         if draft.is_empty() {
@@ -288,11 +336,10 @@ impl Batch {
                 record.is_open_in(stamp.key().name()) && list.ids.contains(id)
             };
             let list = self.lists.iter().position(names_it);
-            let is_claimed =
-                list.is_none() && edit.concerns_open_items() && matches!(record.stage, Stage::Open { .. });
+            let is_claimed = list.is_none() && edit.concerns_open_items() && record.list.is_some();
             let from = if is_claimed { Counted::Claimed } else { record.stage.counted() };
             found.push(Some(Status::of(&record, is_claimed)));
-            match edit.apply(&record, from, now) {
+            match self.requeue(id, &record, edit.apply(&record, from, now), is_claimed, draft) {
                 Change::Write(changed) => draft.update_item(stamp, from, &changed, Position::Last),
                 Change::Delete => draft.delete_item(&stamp, from),
                 // The id also leaves its list when the item moves. Only an unchanged item proves a
@@ -324,6 +371,35 @@ impl Batch {
         found
     }
 
+    /// Lets the changed item keep its place in its queue, or takes it out.
+    fn requeue(
+        &self,
+        id: &Name,
+        before: &Record,
+        change: Change,
+        is_claimed: bool,
+        draft: &mut Draft<'_>,
+    ) -> Change {
+        let blocked = self.blocked.get(id);
+        let has_place = blocked.is_some() || matches!(before.stage, Stage::Open { .. });
+        let Some(queue) = before.queue.as_ref().filter(|_| has_place && !matches!(change, Change::Keep))
+        else {
+            return change;
+        };
+        if let Some(blocked) = blocked {
+            draft.delete(blocked);
+        }
+        match change {
+            Change::Write(after) if after.key() == Some(&queue.key) => {
+                Change::Write(Record { queue: Some(queue.clone()), ..after })
+            }
+            _ => {
+                draft.leave_queue(id, queue, before.list.as_ref().filter(|_| is_claimed));
+                change
+            }
+        }
+    }
+
     /// Names claimed items to their workers: see [`cancel`](super::cancel).
     fn announce_cancellations(&self, ids: Vec<Name>, keys: &Keys, draft: &mut Draft<'_>) {
         if ids.is_empty() {
@@ -348,10 +424,12 @@ struct Call {
 }
 
 impl Call {
-    /// The next batch. Each id may need three entries: its item, its dead letter and its list.
+    /// The next batch. Each id may need three entries: its item, its dead letter and its list. With a
+    /// key it may need two more.
     fn next_ids(&self, core: &Core) -> &[Name] {
         let rest = self.ids.get(self.found.len()..).unwrap_or_default();
-        &rest[..rest.len().min((core.limits.items / 3).max(1))]
+        let entries = if core.keys.has_keys() { 5 } else { 3 };
+        &rest[..rest.len().min((core.limits.items / entries).max(1))]
     }
 
     fn is_finished(&self) -> bool {

@@ -14,7 +14,13 @@
 //! suspect.
 //!
 //! The store does not know which prefetched items have begun. A death therefore counts against none
-//! of them, and makes all of them suspects.
+//! of them, and makes them *survivors*. A survivor is claimed only for a free handler, so the next
+//! death counts against it.
+//!
+//! # Handlers that are stopping
+//!
+//! A claim ends at once when its item is cancelled, but its handler takes a while to stop. If the
+//! item has a key, its id stays in the claim list until then, which keeps the key's next item waiting.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -42,6 +48,8 @@ pub(super) struct Holdings {
     /// The claims by their numbers. They are boxed, because a map moves its values as it changes.
     claims: BTreeMap<u64, Box<Held>>,
     last_number: u64,
+    /// The claim lists and ids of the claims that have ended while they are [in use](Held::is_in_use).
+    stopping: BTreeMap<u64, (Name, Name)>,
     lists: BTreeMap<Name, ClaimList>,
     /// No claim has an earlier deadline. It may be that of a claim that has ended.
     first_deadline: Option<Instant>,
@@ -64,6 +72,8 @@ pub(super) struct Held {
     pub(super) deadline: Option<Instant>,
     /// The options of the handle that claimed it.
     pub(super) policy: Policy,
+    /// Whether the item has a key, and its holder may still work on it.
+    pub(super) is_in_use: bool,
 }
 
 /// A claim list of this process.
@@ -84,6 +94,25 @@ struct Trial {
 impl Holdings {
     pub(super) fn is_empty(&self) -> bool {
         self.claims.is_empty()
+    }
+
+    pub(super) fn has_stopping(&self) -> bool {
+        !self.stopping.is_empty()
+    }
+
+    /// The ids of `list` that keep their keys, whatever has become of their items.
+    pub(super) fn in_use(&self, list: &Name) -> impl Iterator<Item = &Name> {
+        let held = self.in_list(list).filter(|held| held.is_in_use).map(|held| &held.id);
+        held.chain(self.stopping_in(list))
+    }
+
+    /// How many ids of `list` this process still needs.
+    pub(super) fn open_in(&self, list: &Name) -> usize {
+        self.in_list(list).count() + self.stopping_in(list).count()
+    }
+
+    fn stopping_in(&self, list: &Name) -> impl Iterator<Item = &Name> {
+        self.stopping.values().filter(move |(of, _)| of == list).map(|(_, id)| id)
     }
 
     pub(super) fn contains(&self, claim: u64) -> bool {
@@ -159,7 +188,23 @@ impl Holdings {
     /// restore the claim, so its list is in doubt.
     pub(super) fn on_item_changed(&mut self, claim: u64) {
         let Some(held) = self.claims.remove(&claim) else { return };
-        if let Some(list) = self.lists.get_mut(&held.list) {
+        self.doubt_list(&held.list);
+        if held.is_in_use {
+            self.stopping.insert(claim, (held.list, held.id));
+        }
+    }
+
+    /// Notes that the holder of a claim has stopped working on its item.
+    pub(super) fn on_unused(&mut self, claim: u64) {
+        if let Some(held) = self.claims.get_mut(&claim) {
+            held.is_in_use = false;
+        } else if let Some((list, _)) = self.stopping.remove(&claim) {
+            self.doubt_list(&list);
+        }
+    }
+
+    fn doubt_list(&mut self, name: &Name) {
+        if let Some(list) = self.lists.get_mut(name) {
             list.open = None;
             self.has_new_doubts = true;
         }
@@ -230,6 +275,7 @@ impl Holdings {
     /// Removes all claims without a delivery. The end of a session ends their grants by itself.
     pub(super) fn clear(&mut self) {
         self.claims.clear();
+        self.stopping.clear();
         self.lists.clear();
     }
 

@@ -35,6 +35,7 @@
 //! | part | its job, besides the five above |
 //! |---|---|
 //! | [`successors`] | adds the items that follow a completion, on behalf of `settle` |
+//! | [`queues`] | runs the items of each key in order |
 //! | [`extend`] | moves the deadlines of claims |
 //! | [`edit`] | replaces, postpones, cancels, redrives and removes items |
 //! | [`cancel`] | ends the claims of items that were cancelled or removed |
@@ -62,6 +63,7 @@ mod dispatch;
 mod edit;
 mod extend;
 mod held;
+mod queues;
 mod reconcile;
 mod rescue;
 mod retention;
@@ -91,19 +93,23 @@ pub(super) use edit::Edit;
 use edit::Editor;
 use extend::Extender;
 use held::Holdings;
+use queues::strays::{self, Adopter};
+use queues::sweep::{self, Sweeper};
+use queues::{Sequencer, TurnList};
 use reconcile::Recheck;
 use rescue::Rescuer;
 use retention::Cleaner;
 use settle::Settler;
-pub(super) use settle::{Ending, Verdict};
+pub(super) use settle::{Ending, UNSTORED_MAX, Verdict};
 pub(super) use successors::Successors;
-use txn::{Draft, Limits};
-use workers::{Joining, Workers};
+use txn::{Draft, Limits, read_settings};
+use workers::{Joining, OwnWrites, Workers};
 
 use super::claim::Settled;
 use super::item::Status;
 use super::options::{Policy, Retention};
 use super::record::{Keys, Record};
+use super::settings::has_keys;
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
 use crate::error::{Effect, Error, ErrorKind};
@@ -111,7 +117,9 @@ use crate::log;
 use crate::names::Name;
 use crate::session::commands::{Commands, Restraint};
 use crate::session::{LossReason, closed};
-use crate::spi::{Capabilities, ClockReading, Committed, Conflict, Outcome, Txn, WatchEvent};
+use crate::spi::{
+    Capabilities, Change, ClockReading, Committed, Conflict, Listing, Outcome, Txn, WatchEvent,
+};
 use crate::time::Instant;
 use crate::visible::Visible;
 
@@ -131,6 +139,8 @@ const OWN_IDLE_WATCH: u8 = 3;
 const CONTROL_WATCH: u8 = 4;
 /// The id of the watch on the tallies. It runs while items wait for room under a limit.
 const TALLY_WATCH: u8 = 5;
+/// The id of the watch on the plain items, which a worker of a work-set with keys has.
+const STRAY_WATCH: u8 = 6;
 
 /// A call of a handle. The machine knows a claim by its number.
 #[derive(Debug)]
@@ -147,6 +157,8 @@ pub(super) enum Request {
     Settle { caller: Option<u64>, policy: Policy, endings: Vec<Ending> },
     /// A runner ends claims, and wants the next ones. As one input they can share a request.
     SettleAndClaim { endings: Vec<Ending>, want: Want },
+    /// The holder of a claim has stopped working on its item, which has a key.
+    Unused { claim: u64 },
     /// A stream hands the claim out, so its deadline begins.
     StartDeadline { claim: u64, span: Duration },
     /// Set the deadlines of claims to `span` from now.
@@ -155,6 +167,8 @@ pub(super) enum Request {
     Edit { caller: u64, ids: Vec<Name>, edit: Edit },
     /// Wait until no settlement is queued or under way. The answer is an empty `Settled`.
     Flush { caller: u64 },
+    /// Like `Flush`, and move on all turns that are free.
+    Sweep { caller: u64 },
     /// A runner has ended. Without other callers, the process is no worker from now on.
     Retire,
     /// The answer to [`Delivery::ReadClock`].
@@ -203,6 +217,11 @@ pub(super) struct State {
     orphan_letters: OrphanLetters,
     recheck: Recheck,
     dispatch: Dispatch,
+    sequencer: Sequencer,
+    sweeper: Sweeper,
+    adopter: Adopter,
+    /// Whether a caller of [`Request::Sweep`] waits for this process to join.
+    must_join: bool,
 }
 
 /// The state that all parts share.
@@ -224,6 +243,10 @@ struct Core {
     workers: Workers,
     control: Control,
     held: Holdings,
+    /// The lists of turns that this process has written or taken over.
+    turns: VecDeque<TurnList>,
+    /// Whether there may be turns that are free, and in none of those lists.
+    must_sweep: bool,
 }
 
 /// The part that has sent the request under way, and what it needs to handle the reply.
@@ -244,6 +267,9 @@ enum Purpose {
     OrphanLetter(dead_letters::Step),
     Reconcile(reconcile::Step),
     Dispatch(dispatch::Step),
+    Sequence(queues::Step),
+    Sweep(sweep::Step),
+    Adopt(strays::Step),
 }
 
 /// How a request has ended.
@@ -284,6 +310,7 @@ impl Reply {
 enum Turn {
     Settle,
     Claim,
+    Queues,
     Dispatch,
     Extend,
     Rescue,
@@ -294,9 +321,10 @@ enum Turn {
 }
 
 impl Turn {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Settle,
         Self::Claim,
+        Self::Queues,
         Self::Dispatch,
         Self::Extend,
         Self::Rescue,
@@ -342,7 +370,10 @@ impl Machine for State {
         }
         self.rescuer.notice_doubts(&mut self.core.held);
         self.advance(context, out);
-        self.settler.answer_flushed(&self.core, out);
+        // Beside other callers, the turns might never run out.
+        if !self.has_turns() || !self.claimer.is_empty() {
+            self.settler.answer_flushed(&self.core, out);
+        }
     }
 
     fn check_invariants(&self) {
@@ -378,6 +409,8 @@ impl Machine for State {
             && self.adder.is_empty()
             && self.editor.is_empty()
             && self.extender.is_empty()
+            && !self.core.held.has_stopping()
+            && !self.has_turns()
             && !self.is_awaited()
     }
 }
@@ -400,6 +433,10 @@ impl State {
             orphan_letters: OrphanLetters::default(),
             recheck: Recheck::default(),
             dispatch: Dispatch::default(),
+            sequencer: Sequencer::default(),
+            sweeper: Sweeper::default(),
+            adopter: Adopter::default(),
+            must_join: false,
         }
     }
 
@@ -431,12 +468,18 @@ impl State {
                 self.settler.push(None, want.policy, endings, core, out);
                 self.claimer.push(want, core, now);
             }
+            Request::Unused { claim } => core.held.on_unused(claim),
             Request::StartDeadline { claim, span } => core.held.start_deadline(claim, now + span, out),
             Request::Extend { caller, claims, span } => {
                 self.extender.push(extend::Call { caller, claims, span }, core, out);
             }
             Request::Edit { caller, ids, edit } => self.editor.push(caller, ids, edit),
             Request::Flush { caller } => self.settler.flush(caller),
+            Request::Sweep { caller } => {
+                self.must_join = core.workers.me.is_none() && !core.session.is_down();
+                core.must_sweep = true;
+                self.settler.flush(caller);
+            }
             Request::Retire => self.claimer.retire(),
             Request::Clock(reading) => self.claimer.throttle.on_clock(reading.as_ref(), now),
         }
@@ -480,18 +523,26 @@ impl State {
             held.doubt_lists();
             self.rescuer.notice_doubts(held);
         }
+        if matches!(purpose, Purpose::Add(_) | Purpose::Edit(_) | Purpose::Adopt(_))
+            && conflict.keys.contains(&keys.settings)
+        {
+            // Only a join reads again whether the work-set has keys.
+            workers.me = None;
+        }
         self.orphan_letters.notice(conflict, keys);
     }
 
     /// Passes a reply to the part that has sent the request.
     fn on_reply(&mut self, purpose: Purpose, reply: Reply, context: &Context<'_>, out: &mut Outputs) {
+        let expects_items = self.expects_items();
         let Self { core, claimer, settler, cleaner, .. } = self;
+        // Such a request may have passed turns on.
+        core.must_sweep |= matches!(reply, Reply::Failed(_) | Reply::Stale);
         match purpose {
             Purpose::Join(joining) => self.on_join_reply(joining, reply, context.now, out),
             Purpose::Add(step) => self.adder.on_reply(step, reply, core, cleaner, context, out),
             Purpose::Claim(step) => {
-                let peers = Peers { settler, is_rescuing: self.rescuer.may_find_claims() };
-                claimer.on_reply(step, reply, core, peers, context, out);
+                claimer.on_reply(step, reply, core, Peers { settler, expects_items }, context, out);
             }
             Purpose::Settle(step) => {
                 claimer.throttle.on_settled();
@@ -511,12 +562,49 @@ impl State {
             Purpose::OrphanLetter(step) => OrphanLetters::on_reply(step, reply, core, context.now, out),
             Purpose::Reconcile(step) => self.recheck.on_reply(step, reply, core, context.now, out),
             Purpose::Dispatch(step) => self.dispatch.on_reply(step, reply, core, claimer, context, out),
+            Purpose::Sequence(step) => {
+                let has_written = matches!((&step, &reply), (queues::Step::Write(_), Reply::Committed(_)));
+                self.refuse_after_failure(&reply, out);
+                self.sequencer.on_reply(step, reply, &mut self.core);
+                self.search_for_turns(has_written);
+            }
+            Purpose::Sweep(step) => {
+                self.refuse_after_failure(&reply, out);
+                self.sweeper.on_reply(step, reply, &mut self.core);
+                self.search_for_turns(false);
+            }
+            Purpose::Adopt(step) => self.adopter.on_reply(step, reply, core, context, out),
+        }
+    }
+
+    /// Non-blocking claims wait for the turns if there is nothing else, so they fail with them.
+    fn refuse_after_failure(&mut self, reply: &Reply, out: &mut Outputs) {
+        if let Reply::Failed(error) = reply
+            && !self.claimer.has_candidates()
+        {
+            self.claimer.refuse_non_blocking(error, out);
+        }
+    }
+
+    /// Searches if items have got their turns, or if non-blocking callers have waited for that in vain.
+    fn search_for_turns(&mut self, has_written: bool) {
+        if has_written || (self.claimer.has_non_blocking() && !self.expects_items()) {
+            self.claimer.search_again();
         }
     }
 
     fn on_join_reply(&mut self, joining: Joining, reply: Reply, now: Instant, out: &mut Outputs) {
+        self.must_join &= matches!(reply, Reply::Conflict(_) | Reply::Stale);
         match reply {
-            Reply::Committed(committed) => self.core.workers.on_joined(joining, committed),
+            Reply::Committed(mut committed) => {
+                let settings = committed.reads.pop().and_then(|listing| listing.into_entries().pop());
+                self.use_keys(has_keys(settings.as_ref()), out);
+                self.core.workers.on_joined(joining, committed, settings.map(|entry| entry.stamp().clone()));
+                if self.core.control.has_keys() {
+                    // The watch may have shown newer settings than the join has read.
+                    self.core.on_settings_changed();
+                }
+            }
             Reply::Conflict(_) => self.core.back_off(now),
             Reply::Failed(error) => {
                 self.adder.fail_all(&error, out);
@@ -525,6 +613,22 @@ impl State {
             }
             Reply::Stale | Reply::SessionLost => {}
         }
+    }
+
+    /// Changes to the collections of a work-set with or without keys. That happens only at a join.
+    fn use_keys(&mut self, has_keys: bool, out: &mut Outputs) {
+        if has_keys == self.core.keys.has_keys() {
+            return;
+        }
+        self.core.keys = Keys::of(&self.core.name, has_keys);
+        // Keys are enabled only without items. A claim that has raced with that is of a stray.
+        self.core.held.lose_all(LossReason::Removed, out);
+        self.core.turns.clear();
+        self.core.workers.watch_anew(out);
+        self.claimer.on_rollback();
+        self.claimer.watch_ready(false, &self.core, out);
+        self.dispatch.on_rollback(out);
+        (self.rescuer, self.cleaner, self.sequencer, self.sweeper) = Default::default();
     }
 
     fn on_watched(&mut self, watch_id: u8, event: WatchEvent, now: Instant, out: &mut Outputs) {
@@ -537,8 +641,10 @@ impl State {
             IDLE_WATCH => dispatch.on_idle_workers_changed(event, core, claimer, now),
             OWN_IDLE_WATCH => dispatch.on_own_entry_changed(&event, claimer, out),
             TALLY_WATCH => claimer.throttle.on_tallies_changed(event, core, now),
+            STRAY_WATCH => self.adopter.on_watched(&event),
             CONTROL_WATCH => {
                 if core.control.apply(event) {
+                    core.on_settings_changed();
                     claimer.on_settings_changed(out);
                 }
                 self.canceller.on_control_changed(core);
@@ -548,12 +654,21 @@ impl State {
     }
 
     fn on_workers_changed(&mut self, event: WatchEvent, now: Instant, out: &mut Outputs) {
-        self.rescuer.on_workers_changed(&event);
+        let may_have_left = match &event {
+            WatchEvent::Snapshot { .. } => true,
+            WatchEvent::Changed { changes, .. } => changes.iter().any(|it| matches!(it, Change::Removed(_))),
+            WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => false,
+        };
+        if may_have_left {
+            self.rescuer.on_departure();
+            self.sweeper.on_departure();
+            self.adopter.on_departure();
+        }
         let announces_delay = self.core.workers.may_announce_delay(&event);
         if announces_delay {
             self.claimer.search_again();
         }
-        self.dispatch.note_dispatchers(&event);
+        self.dispatch.note_dispatchers(&event, &self.core);
         self.core.workers.apply(event);
         self.dispatch.on_fleet_changed(announces_delay, &self.core, now);
         self.core.notice_deleted_entries(out);
@@ -568,10 +683,12 @@ impl State {
         }
         self.claimer.on_rollback();
         self.dispatch.on_rollback(out);
-        self.core.workers.on_rollback(out);
+        self.core.workers.watch_anew(out);
         self.core.control.on_rollback(out);
-        self.canceller = Canceller::default();
-        // The rollback may have restored claims that had ended.
+        (self.canceller, self.sequencer, self.sweeper) = Default::default();
+        self.core.turns.clear();
+        // The rollback may have restored turns that were used, and claims that had ended.
+        self.core.must_sweep = true;
         self.core.held.doubt_lists();
         self.recheck = Recheck::Worker;
     }
@@ -591,6 +708,9 @@ impl State {
         while let Some(purpose) = self.core.pending.pop() {
             self.on_reply(purpose, Reply::SessionLost, context, out);
         }
+        (self.sequencer, self.sweeper, self.adopter) = Default::default();
+        (self.core.must_sweep, self.must_join) = (false, false);
+        self.core.turns.clear();
         self.core.held.clear();
         self.settler.on_session_down(out);
         self.extender.answer_ended(&self.core, out);
@@ -618,6 +738,7 @@ impl State {
             self.core.workers.watch(out);
             self.core.control.watch(out);
         }
+        self.adopter.watch(self.core.keys.has_keys() && self.core.control.is_known(), &self.core, out);
         self.dispatch.tick(&self.core, &mut self.claimer, now, out);
         self.watch_ready(out);
         let may_send = self.core.pending.is_empty() && !self.core.session.is_backing_off();
@@ -643,14 +764,19 @@ impl State {
                     || (is_awake && claimer.send_with_settlements(settler, core, context, out))
                     || match turn {
                         Turn::Settle => settler.send(core, context, out),
-                        _ => is_awake && claimer.send(core, context, out),
+                        _ => is_awake && settler.keeps_up() && claimer.send(core, context, out),
                     }
+            }
+            Turn::Queues if !core.keys.has_keys() => false,
+            Turn::Queues => {
+                let is_asleep = dispatch.is_asleep(core, claimer);
+                self.sweeper.send(core, is_asleep, context, out) || self.sequencer.send(core, context, out)
             }
             Turn::Dispatch => dispatch.send(core, claimer, context, out),
             Turn::Extend => self.extender.send(core, out),
             Turn::Rescue => {
                 let is_asleep = dispatch.is_asleep(core, claimer);
-                self.rescuer.send(core, is_asleep, out)
+                self.rescuer.send(core, is_asleep, out) || (!is_asleep && self.adopter.send(core, out))
             }
             Turn::Add => self.adder.send(core, context, out),
             Turn::Edit => self.editor.send(core, out),
@@ -666,6 +792,7 @@ impl State {
             return false;
         }
         let (joining, txn) = self.core.workers.join(session, !self.claimer.is_empty(), context);
+        let txn = read_settings(txn, &self.core.keys);
         self.core.send(Purpose::Join(joining), txn, out);
         true
     }
@@ -673,12 +800,27 @@ impl State {
     fn has_to_write(&self) -> bool {
         self.settler.ends_held_claims(&self.core.held)
             || !(self.adder.is_empty() && self.claimer.is_empty() && self.editor.is_empty())
+            || self.has_turns()
+    }
+
+    /// Whether the items of some keys may wait for this process.
+    fn has_turns(&self) -> bool {
+        self.must_join || self.sequencer.has_work(&self.core) || self.sweeper.has_work(&self.core, true)
+    }
+
+    /// Whether a part of this process may be about to make items ready.
+    fn expects_items(&self) -> bool {
+        self.rescuer.may_find_claims()
+            || self.sequencer.has_work(&self.core)
+            || self.sweeper.has_work(&self.core, false)
     }
 
     /// Watches `ready` while a caller waits for an item, and on behalf of idle workers.
     fn watch_ready(&mut self, out: &mut Outputs) {
         let Self { core, claimer, dispatch, .. } = self;
-        let for_callers = claimer.is_waiting() && !dispatch.relies_on_dispatchers(core, claimer);
+        // The sequencer starts the next search itself, a few requests from now.
+        let can_wait = self.sequencer.has_work(core) && !claimer.is_watching_ready();
+        let for_callers = claimer.is_waiting() && !can_wait && !dispatch.relies_on_dispatchers(core, claimer);
         claimer.watch_ready(for_callers || dispatch.has_idle_workers(), core, out);
     }
 
@@ -720,7 +862,34 @@ impl Core {
             pending: Pending::default(),
             policy: Policy::default(),
             held: Holdings::default(),
+            turns: VecDeque::new(),
+            must_sweep: false,
         }
+    }
+
+    /// Takes note of the entries that a commit has written for this process.
+    fn on_written(&mut self, writes: &OwnWrites, committed: &Committed) {
+        self.workers.on_written(writes, committed);
+        self.must_sweep |= writes.has_parked;
+        if let Some((at, turns)) = &writes.turns
+            && let Some(Some(stamp)) = committed.stamps.get(*at)
+        {
+            self.turns.push_back(TurnList { stamp: stamp.clone(), turns: turns.clone() });
+        }
+    }
+
+    /// Blocked turns may be free now. If keys were enabled, the process joins again.
+    fn on_settings_changed(&mut self) {
+        self.must_sweep = true;
+        self.workers.me.take_if(|_| self.control.has_keys() != self.keys.has_keys());
+    }
+
+    /// Whether the `settings` that were just read agree with this process on keys. If not, it joins
+    /// again.
+    fn confirm_keys(&mut self, settings: &Listing) -> bool {
+        let is_right = has_keys(settings.entries().first()) == self.keys.has_keys();
+        self.workers.me.take_if(|_| !is_right);
+        is_right
     }
 
     /// Begins a transaction that writes items. Returns `None` until this process has joined.

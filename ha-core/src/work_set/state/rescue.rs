@@ -9,7 +9,7 @@
 //! The round ends by adding the tallies of dead workers to the own one, under the same guard.
 //!
 //! The rescuer also reads the own claim lists that are [in doubt](super::held). It gives back the
-//! items in them that this process does not hold, without counting an abandoned claim.
+//! items in them that this process does not use, without counting an abandoned claim.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -23,7 +23,7 @@ use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::session::LossReason;
-use crate::spi::{Change, Committed, Conflict, Listing, Order, Page, Stamp, Txn, WatchEvent};
+use crate::spi::{Committed, Conflict, Listing, Order, Page, Stamp, Txn};
 use crate::work_set::history::{AttemptEnd, Occasion};
 use crate::work_set::lists::{Bundle, Terms, behind, is_prefetched, max_abandons_of, worker_of};
 use crate::work_set::record::{Counted, Record, Stage, Tally};
@@ -113,14 +113,10 @@ impl Rescuer {
         }
     }
 
-    /// Begins a new round if a worker has left, or may have.
-    pub(super) fn on_workers_changed(&mut self, event: &WatchEvent) {
-        let is_removal = |change: &Change| matches!(change, Change::Removed(_));
-        match event {
-            _ if planted(Bug::DeadWorkersKept) => {}
-            WatchEvent::Snapshot { .. } => self.restart(),
-            WatchEvent::Changed { changes, .. } if changes.iter().any(is_removal) => self.restart(),
-            _ => {}
+    /// Begins a new round, because a worker has left or may have.
+    pub(super) fn on_departure(&mut self) {
+        if !planted(Bug::DeadWorkersKept) {
+            self.restart();
         }
     }
 
@@ -221,7 +217,7 @@ impl Rescuer {
                 self.take_back(found, &items, round, core, context, out);
             }
             Action::TakeBack { own, cleared, .. } => {
-                core.workers.on_written(&own, &committed);
+                core.on_written(&own, &committed);
                 if let Some((list, at)) = cleared {
                     match committed.stamps.get(at).cloned().flatten() {
                         Some(stamp) => self.clear_doubt(round, list, stamp, &mut core.held),
@@ -230,6 +226,8 @@ impl Rescuer {
                         None => core.held.lose_list(&list, LossReason::Removed, out),
                     }
                 }
+                // An interrupted turn may have waited for that.
+                core.must_sweep = true;
                 claimer.search_again();
             }
             Action::ReadTallies => {
@@ -237,7 +235,7 @@ impl Rescuer {
                     self.inherit_tallies(tallies, core, claimer, context, out);
                 }
             }
-            Action::InheritTallies(own) => core.workers.on_written(&own, &committed),
+            Action::InheritTallies(own) => core.on_written(&own, &committed),
         }
     }
 
@@ -322,7 +320,7 @@ impl Rescuer {
     /// from `round`, and does not count once a new round has begun.
     fn clear_doubt(&self, round: u64, list: Name, stamp: Stamp, held: &mut Holdings) {
         if round == self.round {
-            let open = Some(held.in_list(&list).count());
+            let open = Some(held.open_in(&list));
             held.put_list(list, ClaimList { stamp, open });
         }
     }
@@ -369,6 +367,7 @@ impl Found {
     fn reopen_items(&self, items: &Items, draft: &mut Draft<'_>, core: &Core, now: u64) -> (Bundle, bool) {
         let name = self.stamp.key().name();
         let held: BTreeSet<&Name> = core.held.in_list(name).map(|held| &held.id).collect();
+        let in_use: BTreeSet<&Name> = core.held.in_use(name).collect();
         // The dead worker's option applies. Earlier releases do not store it.
         let terms = (!core.is_own_name(&self.worker)).then(|| Terms {
             max_abandons: max_abandons_of(name).unwrap_or(core.policy.retry.max_abandons),
@@ -379,7 +378,7 @@ impl Found {
         for (at, (list, id)) in self.bundle.items().enumerate() {
             let item = items.get(id);
             let claimed = item.filter(|(_, record)| record.is_open_in(list));
-            if claimed.is_some() && held.contains(id) {
+            if (claimed.is_some() && held.contains(id)) || in_use.contains(id) {
                 rest.add(list, id);
                 continue;
             }
@@ -407,17 +406,22 @@ impl Found {
 fn reopened(record: &Record, terms: Option<Terms>, occasion: Occasion<'_>) -> (Record, Position) {
     let open = Record { stage: Stage::Open { due: 0 }, ..record.clone() };
     let Some(Terms { max_abandons, is_prefetched }) = terms else {
-        return (open.claimed(), Position::after_release(record));
+        return (open.claimed(), Position::after_release(record, occasion.now));
     };
     if is_prefetched && !record.is_suspect() {
         // It may never have begun, so nothing counts. If it has killed the worker, it is counted
-        // from its next attempt on.
-        return (open, Position::Suspect);
+        // from its next attempt on. Only a worker of an earlier release holds a survivor ahead.
+        return (
+            open,
+            if record.is_survivor() { Position::Suspect } else { Position::Survivor(occasion.now) },
+        );
     }
     let noted = open.claimed().noting(occasion, AttemptEnd::Abandoned, "the worker died");
     let abandoned = noted.abandoned(max_abandons, occasion.now, DIED);
-    let is_suspect = record.is_suspect() || abandoned.abandons >= max_abandons / 2;
-    (abandoned, if is_suspect { Position::Suspect } else { Position::Last })
+    if abandoned.abandons >= max_abandons / 2 {
+        return (abandoned, Position::Suspect);
+    }
+    (abandoned, Position::after_release(record, occasion.now))
 }
 
 /// The view of the workers may lag, so the store has to confirm that `worker` is dead.

@@ -126,7 +126,7 @@ impl Cleaner {
             (Step::ReadItems { stamp, list }, Reply::Committed(committed)) => {
                 send_delete(&stamp, &list, &found_items(committed), core, context, out);
             }
-            (Step::Delete(own), Reply::Committed(committed)) => core.workers.on_written(&own, &committed),
+            (Step::Delete(own), Reply::Committed(committed)) => core.on_written(&own, &committed),
             // Other processes clean too. A later run finds what they have left.
             (_, Reply::Conflict(_) | Reply::Failed(_)) => self.rest(context.now + REST_MIN),
             (_, Reply::Stale | Reply::SessionLost) => {}

@@ -6,12 +6,16 @@
 //! If the claim has ended, the settler only reads the item, to tell the caller what became of it.
 //! The same read resolves a completion whose answer was stale: a done item stores the token of the
 //! claim that completed it.
+//!
+//! The process claims nothing while more than [`UNSTORED_MAX`] settlements wait. So a worker whose
+//! handlers are faster than the store slows down, and a shutdown has little left to store.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
 use super::held::{Held, Holdings};
+use super::queues::writes::Tails;
 use super::retention::{Cleaner, longest_retention, read_recent_lists};
 use super::successors::Successors;
 use super::take::Settling;
@@ -33,6 +37,9 @@ use crate::work_set::record::{Counted, Record, Stage};
 /// The stored reason of an item that has missed its deadline too often.
 const OVERDUE: &str = "its claims were not settled in time";
 
+/// How many settlements may wait when a claim is sent.
+pub(in crate::work_set) const UNSTORED_MAX: usize = 32;
+
 /// A claim, and how it is to end.
 #[derive(Debug)]
 pub(in crate::work_set) struct Ending {
@@ -53,6 +60,8 @@ pub(in crate::work_set) enum Verdict {
     Postpone { due: u64, reason: String },
     /// The item can be claimed again at once.
     Release,
+    /// No handler has begun. The item keeps its age, and the claim does not count as an attempt.
+    Return,
     /// The deadline of the claim has passed. That counts as an abandoned claim.
     Overdue,
 }
@@ -97,9 +106,13 @@ impl Verdict {
             }
             Self::Bury(reason) => Record { stage: Stage::Dead { at: now }, reason: reason.clone(), ..before },
             Self::Postpone { due, reason } => {
-                Record { stage: Stage::Open { due: *due }, reason: reason.clone(), ..before }
+                let reason = if before.failures > 0 { &before.reason } else { reason }.clone();
+                Record { stage: Stage::Open { due: *due }, reason, ..before }
             }
             Self::Release => Record { stage: Stage::Open { due: 0 }, ..before },
+            Self::Return => {
+                Record { stage: Stage::Open { due: 0 }, claims: before.claims.saturating_sub(1), ..before }
+            }
             Self::Overdue => before.abandoned(retry.max_abandons, now, OVERDUE),
         }
     }
@@ -109,20 +122,28 @@ impl Verdict {
             Self::Fail(reason) | Self::Bury(reason) => Some((AttemptEnd::Failed, reason)),
             Self::Postpone { reason, .. } => Some((AttemptEnd::Postponed, reason)),
             Self::Overdue => Some((AttemptEnd::Abandoned, "the claim was not settled before its deadline")),
-            Self::Complete(..) | Self::Release => None,
+            Self::Complete(..) | Self::Release | Self::Return => None,
         }
     }
 
     /// A released suspect stays one. Any other verdict shows that the process has survived the
     /// item.
-    fn position(&self, held: &Held) -> Position {
-        if *self == Self::Release { Position::after_release(&held.record) } else { Position::Last }
+    fn position(&self, held: &Held, now: u64) -> Position {
+        match self {
+            Self::Release => Position::after_release(&held.record, now),
+            Self::Return => Position::after_release(&held.record, held.record.since().unwrap_or(now)),
+            _ => Position::Last,
+        }
     }
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Settler {
     queue: VecDeque<Settlement>,
+    /// The settlements whose claims have ended. Their callers wait for a read of the item.
+    ended: VecDeque<Settlement>,
+    /// The tails that were read for the successors of the next write.
+    tails: Tails,
     /// The results so far, by caller.
     calls: BTreeMap<u64, Call>,
     /// The callers that wait for all settlements.
@@ -165,13 +186,6 @@ impl Settlement {
         let Verdict::Complete(_, successors) = &mut self.verdict else { return None };
         (successors.len() > 0).then_some(successors)
     }
-
-    /// Whether both name the same item, which a transaction can write only once.
-    fn overlaps(&self, other: &Self) -> bool {
-        let adds = |one: &Self, id| one.successors().is_some_and(|successors| successors.contains(id));
-        let mut successors = self.successors().into_iter().flat_map(Successors::ids);
-        adds(other, &self.id) || successors.any(|id| *id == other.id || adds(other, id))
-    }
 }
 
 #[derive(Debug)]
@@ -186,8 +200,8 @@ pub(super) enum Step {
     Write { settlements: Vec<Settlement>, own: OwnWrites },
     /// Reads the items of claims that have ended.
     Read(Vec<Settlement>),
-    /// Reads which successors of these completions exist.
-    ReadSuccessors(Vec<Settlement>),
+    /// Reads which successors of these completions exist, and the tails of these keys.
+    ReadSuccessors(Vec<Settlement>, Vec<Name>),
 }
 
 impl Settler {
@@ -222,11 +236,15 @@ impl Settler {
     pub(super) fn release(
         &mut self,
         claims: impl IntoIterator<Item = (u64, Name)>,
-        core: &Core,
+        core: &mut Core,
         out: &mut Outputs,
     ) {
-        let endings = claims.into_iter().map(|(claim, id)| Ending { claim, id, verdict: Verdict::Release });
-        self.push(None, core.policy, endings.collect(), core, out);
+        let endings = claims.into_iter().map(|(claim, id)| {
+            core.held.on_unused(claim);
+            Ending { claim, id, verdict: Verdict::Return }
+        });
+        let endings = endings.collect();
+        self.push(None, core.policy, endings, core, out);
     }
 
     /// Ends the claims whose deadline has passed. Each grant ends before its item is given back.
@@ -243,7 +261,12 @@ impl Settler {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.queue.is_empty()
+        self.queue.is_empty() && self.ended.is_empty()
+    }
+
+    /// Whether so few settlements wait that the process may claim more items.
+    pub(super) fn keeps_up(&self) -> bool {
+        self.queue.len() <= UNSTORED_MAX || planted(Bug::ClaimsOutrunResults)
     }
 
     pub(super) fn flush(&mut self, caller: u64) {
@@ -295,7 +318,7 @@ impl Settler {
 
     /// The claims have ended with the session.
     pub(super) fn on_session_down(&mut self, out: &mut Outputs) {
-        for settlement in std::mem::take(&mut self.queue) {
+        for settlement in self.queue.drain(..).chain(self.ended.drain(..)).collect::<Vec<_>>() {
             let result =
                 if settlement.may_be_applied { Err(cut_off(&settlement)) } else { Ok(Settled::Stale) };
             self.answer(settlement, result, out);
@@ -312,10 +335,10 @@ impl Settler {
     // Requests ------------------------------------------------------------------------------------
 
     pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if self.queue.is_empty() {
+        if self.is_empty() {
             return false;
         }
-        let request = self.read_successors(core, context).or_else(|| self.write(core, context));
+        let request = self.write(core, context).or_else(|| self.read_successors(core, context));
         let Some((step, txn)) = request.or_else(|| self.read(core)) else { return false };
         core.send(Purpose::Settle(step), txn, out);
         true
@@ -338,106 +361,80 @@ impl Settler {
         core: &Core,
         context: &Context<'_>,
     ) -> Option<(Step, Settling)> {
-        let has_successors = self.queue.iter().any(|settlement| settlement.successors().is_some());
-        if self.queue.is_empty() || !self.calls.is_empty() || self.has_failed || has_successors {
+        let has_successors = || self.queue.iter().any(|settlement| settlement.successors().is_some());
+        if self.queue.is_empty() || !self.calls.is_empty() || self.has_failed || has_successors() {
             return None;
         }
         let (settlements, mut draft) = self.draft(core, context)?;
+        if !self.keeps_up() {
+            self.requeue(settlements);
+            return None;
+        }
         let change = draft.hand_over_tally();
         let (txn, own) = draft.finish();
         Some((Step::Write { settlements, own }, Settling { txn, change }))
     }
 
-    /// Takes the settlements of held claims that fit into one request, and drafts their writes.
+    /// Takes the first settlements of held claims that fit into one request, and drafts their writes.
     fn draft<'a>(
         &mut self,
         core: &'a Core,
         context: &'a Context<'_>,
     ) -> Option<(Vec<Settlement>, Draft<'a>)> {
-        let (mut draft, session) = (core.draft(context)?, core.session.id()?.as_str());
+        let draft = core.draft(context).map(|draft| draft.knowing(std::mem::take(&mut self.tails)));
+        let session = core.session.id()?.as_str();
         let occasion = Occasion { node: Some(core.node.as_str()), session, now: millis(context.wall) };
-        let count = self.queue.len().min(core.limits.batch);
-        draft.reserve(count);
-        let (mut settlements, mut claims) = (Vec::with_capacity(count), BTreeSet::new());
-        let mut ending_by_list: BTreeMap<&Name, usize> = BTreeMap::new();
-        let (mut postponed, mut has_successors) = (VecDeque::new(), false);
-        for mut settlement in std::mem::take(&mut self.queue) {
+        let mut batch = draft.map(|draft| Batch::new(draft, self.queue.len().min(core.limits.batch)));
+        let mut deferred = Vec::new();
+        while let Some(mut settlement) = self.queue.pop_front() {
             let Some(held) = core.held.get(settlement.claim) else {
-                self.queue.push_back(settlement);
+                self.ended.extend(settlement.caller.is_some().then_some(settlement));
                 continue;
             };
             // Another handle may end the claim, but the options of the one that made it apply.
             settlement.policy = held.policy;
-            let (record, position) =
-                (settlement.verdict.apply(held, occasion), settlement.verdict.position(held));
-            // A second verdict on a claim waits for the result of the first.
-            let may_join = claims.insert(settlement.claim) && settlements.len() < core.limits.batch;
-            let (successors, lists) = (settlement.successors(), ending_by_list.len() + 1);
-            let fits = match successors {
-                Some(successors) => draft.fits_with(&record, successors, lists),
-                None => draft.fits(&record, position, lists),
+            let Some(batch) = batch.as_mut().filter(|it| it.settlements.len() < core.limits.batch) else {
+                deferred.push(settlement);
+                break;
             };
-            has_successors |= successors.is_some();
-            if !(may_join && fits) || (has_successors && settlements.iter().any(|it| settlement.overlaps(it)))
-            {
-                postponed.push_back(settlement);
-                continue;
-            }
-            write_item(&mut draft, held, &record, position);
-            successors.inspect(|successors| successors.write(&mut draft));
-            *ending_by_list.entry(&held.list).or_default() += 1;
-            settlement.token = Some(held.token);
-            settlements.push(settlement);
-        }
-        self.queue.append(&mut postponed);
-        if settlements.is_empty() {
-            return None;
-        }
-        for (name, ending) in ending_by_list {
-            let Some(list) = core.held.list(name) else { continue };
-            if list.open.is_some_and(|open| open <= ending) {
-                draft.delete(&list.stamp);
-            } else {
-                draft.require_held(&list.stamp);
+            if batch.repeats(&settlement) {
+                deferred.push(settlement);
+            } else if let Some(settlement) = batch.add(settlement, held, occasion) {
+                deferred.push(settlement);
+                break;
             }
         }
-        Some((settlements, draft))
+        self.requeue(deferred);
+        batch.filter(|batch| !batch.settlements.is_empty()).map(|batch| batch.finish(&core.held))
     }
 
-    /// Builds the request that reads the successors whose write had a conflict.
+    /// Builds the request that reads the successors of the first completions, if they need that.
     fn read_successors(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
-        let (mut settlements, mut ids) = (Vec::new(), BTreeSet::new());
-        while let Some(at) =
-            self.queue.iter().position(|it| it.successors().is_some_and(Successors::must_read))
-        {
+        let (mut settlements, mut ids, mut keys) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+        let must_read = |it: &Settlement| it.successors().is_some_and(Successors::must_read);
+        while let Some(at) = self.queue.iter().take(core.limits.batch).position(must_read) {
             let successors = self.queue[at].successors()?;
-            if !ids.is_empty() && ids.len() + successors.len() > core.limits.items {
+            if !ids.is_empty() && ids.len() + keys.len() + successors.weight() > core.limits.items {
                 break;
             }
             ids.extend(successors.ids().cloned());
+            keys.extend(successors.keys().cloned());
             settlements.extend(self.queue.remove(at));
         }
         if settlements.is_empty() {
             return None;
         }
         let txn = read_recent_lists(read_items(Txn::new(), &core.keys, &ids), &core.keys, context);
-        Some((Step::ReadSuccessors(settlements), txn))
+        let txn = Tails::read(txn, &core.keys, &keys);
+        Some((Step::ReadSuccessors(settlements, keys.into_iter().collect()), txn))
     }
 
     /// Builds the request that reads the items of claims that have ended.
     fn read(&mut self, core: &Core) -> Option<(Step, Txn)> {
-        let mut ended = Vec::new();
-        for settlement in std::mem::take(&mut self.queue) {
-            if core.held.contains(settlement.claim) {
-                self.queue.push_back(settlement);
-            } else if settlement.caller.is_some() {
-                ended.push(settlement);
-            }
-        }
-        if ended.is_empty() {
+        if self.ended.is_empty() {
             return None;
         }
-        self.queue.extend(ended.drain(ended.len().min(core.limits.items)..));
+        let ended: Vec<_> = self.ended.drain(..self.ended.len().min(core.limits.items)).collect();
         let txn = read_items(Txn::new(), &core.keys, ended.iter().map(|settlement| &settlement.id));
         Some((Step::Read(ended), txn))
     }
@@ -457,7 +454,7 @@ impl Settler {
         self.has_failed = matches!(reply, Reply::Failed(_));
         match (step, reply) {
             (Step::Write { settlements, own }, Reply::Committed(committed)) => {
-                core.workers.on_written(&own, &committed);
+                core.on_written(&own, &committed);
                 let kept = settlements.iter().map(|settlement| settlement.policy.retention.count).min();
                 cleaner.on_settled(settlements.len(), kept.unwrap_or(u64::MAX), now);
                 for settlement in settlements {
@@ -468,7 +465,10 @@ impl Settler {
             (Step::Write { settlements, .. }, Reply::Conflict(conflict)) => {
                 self.on_conflict(settlements, &conflict, core, out);
             }
-            (Step::Write { settlements, .. } | Step::ReadSuccessors(settlements), Reply::Failed(error)) => {
+            (
+                Step::Write { settlements, .. } | Step::ReadSuccessors(settlements, _),
+                Reply::Failed(error),
+            ) => {
                 self.on_write_failed(settlements, &error, out);
             }
             (Step::Write { mut settlements, .. }, Reply::Stale) => {
@@ -486,16 +486,17 @@ impl Settler {
             (Step::Read(settlements), Reply::Committed(committed)) => {
                 self.on_read(settlements, &found_items(committed), core, out);
             }
-            (Step::ReadSuccessors(settlements), Reply::Committed(committed)) => {
+            (Step::ReadSuccessors(settlements, keys), Reply::Committed(mut committed)) => {
+                self.tails.learn(keys, &mut committed.reads);
                 self.on_successors_read(settlements, committed, millis(context.wall));
             }
-            (Step::Read(settlements) | Step::ReadSuccessors(settlements), Reply::Conflict(_)) => {
+            (Step::Read(settlements) | Step::ReadSuccessors(settlements, _), Reply::Conflict(_)) => {
                 core.back_off(now);
                 self.requeue(settlements);
             }
             (Step::Read(settlements), Reply::Failed(error)) => self.on_read_failed(settlements, &error, out),
             (
-                Step::Read(settlements) | Step::ReadSuccessors(settlements),
+                Step::Read(settlements) | Step::ReadSuccessors(settlements, _),
                 Reply::Stale | Reply::SessionLost,
             ) => {
                 self.requeue(settlements);
@@ -594,6 +595,77 @@ impl Settler {
                 self.queue.push_back(settlement);
             }
         }
+    }
+}
+
+/// The settlements of one request, and their writes.
+struct Batch<'a> {
+    draft: Draft<'a>,
+    settlements: Vec<Settlement>,
+    claims: BTreeSet<u64>,
+    /// The ids of their successors.
+    successors: BTreeSet<Name>,
+    /// How many claims of each claim list they end.
+    ending: BTreeMap<&'a Name, usize>,
+}
+
+impl<'a> Batch<'a> {
+    fn new(mut draft: Draft<'a>, count: usize) -> Self {
+        draft.reserve(count);
+        let (claims, successors, ending) = Default::default();
+        Self { draft, settlements: Vec::with_capacity(count), claims, successors, ending }
+    }
+
+    /// Whether the batch already names the item. A transaction can write it only once, and a second
+    /// verdict on a claim waits for the result of the first.
+    fn repeats(&self, settlement: &Settlement) -> bool {
+        self.claims.contains(&settlement.claim) || self.successors.contains(&settlement.id)
+    }
+
+    /// Returns the settlement if it does not fit, or if its successors have to be read first.
+    fn add(
+        &mut self,
+        mut settlement: Settlement,
+        held: &'a Held,
+        occasion: Occasion<'_>,
+    ) -> Option<Settlement> {
+        if !settlement.successors_mut().is_none_or(|successors| successors.check_tails(&self.draft)) {
+            return Some(settlement);
+        }
+        let (verdict, lists) = (&settlement.verdict, self.ending.len() + 1);
+        let (record, position) = (verdict.apply(held, occasion), verdict.position(held, occasion.now));
+        let fits = match settlement.successors() {
+            Some(successors) => self.draft.fits_with(&record, successors, lists),
+            None => self.draft.fits(&record, position, lists),
+        };
+        if !fits {
+            return Some(settlement);
+        }
+        write_item(&mut self.draft, held, &record, position);
+        if let Some(successors) = settlement.successors() {
+            let is_in_batch = |id: &Name| {
+                self.settlements.iter().any(|other| other.id == *id) || !self.successors.insert(id.clone())
+            };
+            successors.write(&mut self.draft, is_in_batch);
+        }
+        *self.ending.entry(&held.list).or_default() += 1;
+        self.claims.insert(settlement.claim);
+        settlement.token = Some(held.token);
+        self.settlements.push(settlement);
+        None
+    }
+
+    /// Deletes the claim lists that end, and requires the others to exist.
+    fn finish(mut self, held: &Holdings) -> (Vec<Settlement>, Draft<'a>) {
+        for (name, ending) in self.ending {
+            let Some(list) = held.list(name) else { continue };
+            if list.open.is_some_and(|open| open <= ending) {
+                self.draft.delete(&list.stamp);
+            } else {
+                self.draft.require_held(&list.stamp);
+            }
+        }
+        (self.settlements, self.draft)
     }
 }
 

@@ -120,9 +120,7 @@ impl Sorter {
                     backlog.send_move(&lists, &found_items(committed), core, context, out);
                 }
             }
-            (Step::Move { own, .. }, Reply::Committed(committed)) => {
-                core.workers.on_written(&own, &committed)
-            }
+            (Step::Move { own, .. }, Reply::Committed(committed)) => core.on_written(&own, &committed),
             (step, Reply::Conflict(_) | Reply::Failed(_)) => {
                 if let Some(backlog) = &mut self.backlog {
                     backlog.rewind(step.since());

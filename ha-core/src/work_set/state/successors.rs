@@ -3,6 +3,7 @@
 //! They are written in the transaction of the completion, so the store applies both or neither. As
 //! in [`add`](super::add), the first request creates them without reading. If an id is taken, the
 //! settler reads them all. Its next request skips those that exist, on condition that they still do.
+//! Successors with keys are always read first, together with the tails of their queues.
 
 use super::retention::has_expired;
 use super::txn::{Draft, Items, Limits, Position};
@@ -60,14 +61,15 @@ impl Successors {
                 return Err(error(ErrorKind::InvalidInput)
                     .because("an item cannot follow itself; use another id, or `retry_after`"));
             }
+            all.must_read |= record.queue.is_some();
             if !all.contains(&next) {
                 all.items.push(Successor { id: next, record, found: Found::Nothing });
             }
-            if all.len() > most || all.bytes() > Self::BYTES_MAX {
+            if all.weight() > most || all.bytes() > Self::BYTES_MAX {
                 return Err(error(ErrorKind::TooLarge).because(format_args!(
-                    "a completion adds at most {most} items, with {} bytes together, in which headers count \
-                     four times; add the others \
-                     before it, or let these items add them",
+                    "a completion adds at most {most} items, of which those with a key count twice, with {} \
+                     bytes together, in which headers count four times; add the others before it, or let \
+                     these items add them",
                     Self::BYTES_MAX
                 )));
             }
@@ -84,6 +86,15 @@ impl Successors {
         self.items.len()
     }
 
+    /// Their number, in which an item with a key counts twice. Each count takes at most two steps.
+    pub(super) fn weight(&self) -> usize {
+        self.len() + self.keys().count()
+    }
+
+    pub(in crate::work_set) fn keys(&self) -> impl Iterator<Item = &Name> {
+        self.items.iter().filter_map(|item| item.record.key())
+    }
+
     pub(super) fn bytes(&self) -> usize {
         self.items.iter().map(|item| item.record.size()).sum()
     }
@@ -92,7 +103,7 @@ impl Successors {
         self.items.iter().map(|item| &item.id)
     }
 
-    pub(super) fn contains(&self, id: &Name) -> bool {
+    fn contains(&self, id: &Name) -> bool {
         self.ids().any(|own| own == id)
     }
 
@@ -100,8 +111,15 @@ impl Successors {
         self.must_read
     }
 
-    pub(super) fn write(&self, draft: &mut Draft<'_>) {
-        for Successor { id, record, found } in &self.items {
+    /// Has them read again unless `draft` knows the tails of their keys. Returns whether it does.
+    pub(super) fn check_tails(&mut self, draft: &Draft<'_>) -> bool {
+        self.must_read |= !self.items.iter().all(|item| draft.can_add(&item.record));
+        !self.must_read
+    }
+
+    /// Skips the ids that the transaction already has, because it ensures that they exist.
+    pub(super) fn write(&self, draft: &mut Draft<'_>, mut is_in_draft: impl FnMut(&Name) -> bool) {
+        for Successor { id, record, found } in self.items.iter().filter(|item| !is_in_draft(&item.id)) {
             match found {
                 Found::Nothing => draft.create_item(id, record),
                 Found::Expired(stamp) => {

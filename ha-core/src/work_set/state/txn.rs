@@ -1,8 +1,8 @@
 //! Builds the transactions of a work-set.
 //!
 //! A part tells a [`Draft`] only how items change. The draft adds what follows from that: the new
-//! lists, the dead letters, the worker's tally, and the time of its next delayed item. So no part
-//! can write an open item without its list, or change a state without counting it.
+//! lists, the dead letters, the queues of keys, the worker's tally, and the time of its next delayed
+//! item. So no part can write an open item without its list, or change a state without counting it.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::queues::writes::{QueueWrites, Tails};
 use super::successors::Successors;
 use super::workers::{Me, OwnWrites};
 use crate::defects::{Bug, planted};
@@ -17,9 +18,11 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Capabilities, Committed, Key, Listing, Naming, Operation, Page, Stamp, Txn};
 use crate::work_set::lists::{
-    Bundle, List, Terms, claims_name, done_name, due_name, ready_name, suspects_name,
+    Bundle, List, Terms, claims_name, done_name, due_name, ready_name, survivors_name, suspects_name,
+    turns_name,
 };
 use crate::work_set::options::Retention;
+use crate::work_set::queues::{InQueue, Place, Turn};
 use crate::work_set::record::{Counted, Keys, Letter, Record, Stage, Tally, Worker};
 
 /// How much fits into one request.
@@ -81,12 +84,21 @@ pub(super) enum Position {
     Suspect,
     /// As if it had been added at this time.
     Since(u64),
+    /// The same, in a list of survivors.
+    Survivor(u64),
 }
 
 impl Position {
-    /// The position of an item that is given back untouched. A suspect stays one.
-    pub(super) fn after_release(record: &Record) -> Self {
-        if record.is_suspect() { Self::Suspect } else { Self::Last }
+    /// The position of an item that is given back untouched, with the age `since`. A suspect and a
+    /// survivor stay what they are.
+    pub(super) fn after_release(record: &Record, since: u64) -> Self {
+        if record.is_suspect() {
+            Self::Suspect
+        } else if record.is_survivor() {
+            Self::Survivor(since)
+        } else {
+            Self::Since(since)
+        }
     }
 }
 
@@ -127,6 +139,8 @@ pub(super) struct Draft<'a> {
     done: List,
     /// The longest retention among those items.
     retention: Option<Retention>,
+    queues: QueueWrites,
+    creates_items: bool,
 }
 
 impl<'a> Draft<'a> {
@@ -144,7 +158,19 @@ impl<'a> Draft<'a> {
             lists: BTreeMap::new(),
             done: List::default(),
             retention: None,
+            queues: QueueWrites::default(),
+            creates_items: false,
         }
+    }
+
+    /// Lets the draft add items to the queues whose tails were read.
+    pub(super) fn knowing(self, tails: Tails) -> Self {
+        Self { queues: QueueWrites::after(tails), ..self }
+    }
+
+    /// Whether the item has no key, or the tail of its key was read.
+    pub(super) fn can_add(&self, record: &Record) -> bool {
+        record.key().is_none_or(|key| self.queues.knows(key))
     }
 
     /// Allocates room for the operations of `items` items.
@@ -157,7 +183,7 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn steps_left(&self) -> usize {
-        self.limits.steps.saturating_sub(self.steps)
+        self.limits.steps.saturating_sub(self.steps + self.queues.steps())
     }
 
     /// Whether the write of `record` leaves room for `more` steps. The first write always fits.
@@ -170,9 +196,10 @@ impl<'a> Draft<'a> {
         };
         let has_room = self.done.ids.len() < self.limits.batch
             && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.items);
-        let steps = self.steps + 1 + list + more;
-        let bytes = self.bytes + record.size();
-        self.is_empty() || (has_room && steps <= self.limits.steps && bytes <= self.limits.bytes)
+        // An item with a key may write a tail and a page, or move its turn.
+        let steps = 1 + list + 2 * usize::from(record.queue.is_some()) + more;
+        let bytes = self.bytes + self.queues.bytes() + record.size();
+        self.is_empty() || (has_room && steps <= self.steps_left() && bytes <= self.limits.bytes)
     }
 
     /// Whether a completion with `result` and its successors leave room for `more` steps. The first
@@ -181,15 +208,15 @@ impl<'a> Draft<'a> {
         let longest = self.lists.values().map(|(_, list)| list.ids.len()).max().unwrap_or(0);
         let has_room = longest + successors.len() <= self.limits.items
             && self.bytes + result.size() + successors.bytes() <= self.limits.bytes;
-        self.is_empty() || (has_room && self.fits(result, Position::Last, more + 2 * successors.len()))
+        self.is_empty() || (has_room && self.fits(result, Position::Last, more + 2 * successors.weight()))
     }
 
     // Items ---------------------------------------------------------------------------------------
 
     pub(super) fn create_item(&mut self, id: &Name, record: &Record) {
-        let list = self.file(id, record, Position::Last, None);
-        let (key, value) = (self.keys.items.key(id.clone()), record.encode(list.as_ref()));
+        let (key, value) = (self.keys.items.key(id.clone()), self.encode(id, record, Position::Last, None));
         self.txn.push(Operation::Create { key, value, owned: false, naming: Naming::Reusable });
+        self.creates_items = true;
     }
 
     /// Changes an item that counts as `from`.
@@ -200,8 +227,8 @@ impl<'a> Draft<'a> {
         record: &Record<impl AsRef<[u8]> + Clone>,
         position: Position,
     ) {
-        let list = self.file(stamp.key().name(), record, position, Some(from));
-        self.txn.push(Operation::Update { stamp, value: record.encode(list.as_ref()) });
+        let value = self.encode(stamp.key().name(), record, position, Some(from));
+        self.txn.push(Operation::Update { stamp, value });
     }
 
     /// Deletes an item that counts as `from`.
@@ -223,6 +250,21 @@ impl<'a> Draft<'a> {
         self.steps += 1;
     }
 
+    /// Takes the item `id` out of its queue, other than by its completion. `claimed_from` is its list,
+    /// if it is claimed.
+    pub(super) fn leave_queue(&mut self, id: &Name, queue: &InQueue, claimed_from: Option<&Name>) {
+        match (queue.next_turn(), claimed_from) {
+            (Some(turn), Some(list)) => self.queues.interrupt(turn, id, list),
+            (Some(turn), None) => self.queues.pass(turn),
+            (None, _) => {}
+        }
+    }
+
+    /// Files a turn in the new list of turns.
+    pub(super) fn pass_turn(&mut self, turn: Turn) {
+        self.queues.pass(turn);
+    }
+
     // Lists and other entries ---------------------------------------------------------------------
 
     /// Keeps the list of done items for at least `retention`.
@@ -235,6 +277,12 @@ impl<'a> Draft<'a> {
         self.edit(|txn| txn.unchanged(stamp.clone()).delete(stamp.clone()));
         self.steps += 1;
         self.txn.operations().len() - 1
+    }
+
+    /// Deletes an entry even if it has changed. Only a planted defect does that.
+    pub(super) fn delete_in_any_state(&mut self, stamp: &Stamp) {
+        self.edit(|txn| txn.delete(stamp.clone()));
+        self.steps += 1;
     }
 
     /// Replaces a list by `rest`, or deletes it if there is none. Returns the index of the
@@ -267,10 +315,12 @@ impl<'a> Draft<'a> {
 
     pub(super) fn require_unchanged(&mut self, stamp: Stamp) {
         self.edit(|txn| txn.unchanged(stamp));
+        self.steps += 1;
     }
 
     pub(super) fn require_absent(&mut self, key: Key) {
         self.edit(|txn| txn.absent(key));
+        self.steps += 1;
     }
 
     /// Writes an entry that no tally counts. It must be as `stamp` shows it, or absent.
@@ -310,6 +360,15 @@ impl<'a> Draft<'a> {
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
         let mut writes = OwnWrites::default();
+        self.finish_queues(&mut writes);
+        if self.creates_items && self.me.tally_stamp.is_none() {
+            // Keys may have been enabled since this process joined. Once it has counted an item, they
+            // cannot be enabled, and a deletion of the work-set makes the write of its tally fail.
+            match &self.me.settings {
+                Some(settings) => self.require_unchanged(settings.clone()),
+                None => self.require_absent(self.keys.settings.clone()),
+            }
+        }
         if self.change != Tally::default() {
             let mut tally = self.me.tally;
             tally.add(self.change);
@@ -328,6 +387,18 @@ impl<'a> Draft<'a> {
         (self.txn, writes)
     }
 
+    fn finish_queues(&mut self, writes: &mut OwnWrites) {
+        let Some(queues) = self.keys.queues() else { return };
+        writes.has_parked = self.queues.has_parked();
+        let turns = std::mem::take(&mut self.queues).finish(&mut self.txn, queues);
+        if !turns.is_empty() {
+            let (key, value) =
+                (queues.turns.key(turns_name(&self.me.name, self.number())), Turn::encode_all(&turns));
+            writes.turns = Some((self.txn.operations().len(), turns));
+            self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
+        }
+    }
+
     /// Writes the time of a delayed item into the worker entry, which makes waiting workers read
     /// `later`. They read it anyway at an earlier time that was announced and has not yet come.
     fn announce(&mut self, due: u64) {
@@ -337,11 +408,34 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Counts an item, and files it under its new state. Returns its list if it is open.
+    /// Files an item in its queue and its list, and returns its value.
+    fn encode(
+        &mut self,
+        id: &Name,
+        record: &Record<impl AsRef<[u8]> + Clone>,
+        position: Position,
+        from: Option<Counted>,
+    ) -> Bytes {
+        let Some(queue) = &record.queue else {
+            return record.encode(self.file(id, record, position, from).as_ref());
+        };
+        let queue =
+            if queue.place == Place::New { self.queues.append(&queue.key, id) } else { queue.clone() };
+        match (queue.next_turn(), &record.stage) {
+            (Some(turn), Stage::Done { .. }) => self.queues.pass(turn),
+            (Some(turn), Stage::Dead { .. }) => self.queues.block(turn, id),
+            (Some(turn), _) if planted(Bug::RetryPassesTurn) && record.failures > 0 => self.queues.pass(turn),
+            _ => {}
+        }
+        let record = Record { queue: Some(queue), ..record.borrowed() };
+        record.encode(self.file(id, &record, position, from).as_ref())
+    }
+
+    /// Counts an item, and files it under its new state. Returns its list, if it has one.
     fn file(
         &mut self,
         id: &Name,
-        record: &Record<impl AsRef<[u8]>>,
+        record: &Record<impl AsRef<[u8]> + Clone>,
         position: Position,
         from: Option<Counted>,
     ) -> Option<Name> {
@@ -350,6 +444,7 @@ impl<'a> Draft<'a> {
         self.bytes += record.size();
         self.change.step(1, from, Some(record.stage.counted()));
         match &record.stage {
+            Stage::Open { .. } if record.is_queued() => {}
             Stage::Open { .. } => {
                 let group = Group::of(record, position)?;
                 if !self.lists.contains_key(&group) {
@@ -384,6 +479,7 @@ impl<'a> Draft<'a> {
             (0, Position::Last) => ready_name(priority, now, me, number),
             (0, Position::Suspect) => suspects_name(&ready_name(priority, now, me, number)),
             (0, Position::Since(since)) => ready_name(priority, since, me, number),
+            (0, Position::Survivor(since)) => survivors_name(&ready_name(priority, since, me, number)),
             // A start time in the past gives no lead over items that were added earlier.
             (due, _) => due_name(due.max(now), priority, me, number),
         }
@@ -393,7 +489,8 @@ impl<'a> Draft<'a> {
         self.txn = change(std::mem::take(&mut self.txn));
     }
 
-    fn number(&self) -> u64 {
+    /// A number that this session uses only once.
+    pub(super) fn number(&self) -> u64 {
         self.moment.numbers.fetch_add(1, Ordering::Relaxed)
     }
 }

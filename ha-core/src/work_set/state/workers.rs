@@ -13,6 +13,7 @@ use crate::spi::{
     Change, Committed, Conflict, Entry, Naming, SessionId, Stamp, Txn, WatchEvent, WatchTarget,
 };
 use crate::view::View;
+use crate::work_set::queues::Turn;
 use crate::work_set::record::{Tally, Worker};
 
 #[derive(Debug)]
@@ -33,6 +34,8 @@ pub(super) struct Me {
     pub(super) tally: Tally,
     /// `None` until the first change creates the tally.
     pub(super) tally_stamp: Option<Stamp>,
+    /// The settings as they were at the join, which decide whether the process uses keys.
+    pub(super) settings: Option<Stamp>,
 }
 
 /// A join that is under way.
@@ -42,11 +45,14 @@ pub(super) struct Joining {
     record: Worker,
 }
 
-/// The values that a transaction writes to the entries of [`Me`], each with its operation's index.
+/// The values that a transaction writes to entries of this process, each with its operation's index.
 #[derive(Debug, Default)]
 pub(super) struct OwnWrites {
     pub(super) tally: Option<(usize, Tally)>,
     pub(super) worker: Option<(usize, Worker)>,
+    pub(super) turns: Option<(usize, Vec<Turn>)>,
+    /// Whether the transaction blocks or interrupts a turn.
+    pub(super) has_parked: bool,
 }
 
 impl Workers {
@@ -69,9 +75,10 @@ impl Workers {
         (Joining { name, record }, txn)
     }
 
-    pub(super) fn on_joined(&mut self, Joining { name, record }: Joining, committed: Committed) {
+    pub(super) fn on_joined(&mut self, joining: Joining, committed: Committed, settings: Option<Stamp>) {
+        let Joining { name, record } = joining;
         if let Some(stamp) = committed.stamps.into_iter().next().flatten() {
-            self.me = Some(Me { name, stamp, record, tally: Tally::default(), tally_stamp: None });
+            self.me = Some(Me { name, stamp, record, tally: Tally::default(), tally_stamp: None, settings });
         }
     }
 
@@ -124,8 +131,8 @@ impl Workers {
         }
     }
 
-    /// Replaces the watch, because the old one may still have events from before the rollback.
-    pub(super) fn on_rollback(&mut self, out: &mut Outputs) {
+    /// Replaces the watch. After a rollback, the old one may still have events from before it.
+    pub(super) fn watch_anew(&mut self, out: &mut Outputs) {
         if std::mem::take(&mut self.is_watched) {
             self.view.reset();
             self.watch(out);

@@ -16,7 +16,9 @@ crate::case::cases! {
     prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back { guarantee: "G335" }
     a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item { guarantee: "G335" }
     a_runner_does_not_prefetch_where_each_claim_has_to_count { guarantee: "G335" }
-    a_death_counts_against_no_prefetched_item_until_it_is_a_suspect { guarantee: "G335" }
+    a_death_counts_against_a_prefetched_item_only_from_its_next_attempt_on { guarantee: "G335" }
+    the_items_that_a_dead_worker_had_prefetched_run_side_by_side { guarantee: "G335" }
+    a_stream_prefetches_too { guarantee: "G335" }
 }
 
 async fn a_result_and_the_next_claim_share_a_request(cx: Context) {
@@ -72,6 +74,8 @@ async fn prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back(cx: 
     running.into_iter().for_each(|handler| handler.finish());
     cx.within("the shutdown ends", 20, shutdown).await.unwrap().unwrap();
     assert_eq!(counts(&work(&producer)).await, [6, 0, 3, 0]);
+    let attempts = work(&producer).claim(9).await.unwrap().into_iter().map(|claim| claim.attempt());
+    assert_eq!(attempts.max(), Some(1), "a claim that no handler has seen is no attempt");
 }
 
 async fn a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item(cx: Context) {
@@ -117,7 +121,32 @@ async fn a_runner_does_not_prefetch_where_each_claim_has_to_count(cx: Context) {
     assert_eq!(counts(&work(&producer)).await, [6, 3, 0, 0]);
 }
 
-async fn a_death_counts_against_no_prefetched_item_until_it_is_a_suspect(cx: Context) {
+async fn a_stream_prefetches_too(cx: Context) {
+    let node = cx.node("node").await;
+    let work = work(&node).prefetch(4);
+    add(&work, 9).await;
+    let mut claims = work.stream(1);
+    let first = claims.next().await.unwrap();
+    assert_eq!(counts(&work).await, [4, 5, 0, 0]);
+    drop(claims);
+    cx.until("the others are back", 20, async || counts(&work).await == [8, 1, 0, 0]).await;
+    assert!(first.complete(&()).await.unwrap().is_applied());
+    assert!(work.claim(9).await.unwrap().iter().all(|claim| claim.attempt() == 1));
+}
+
+async fn the_items_that_a_dead_worker_had_prefetched_run_side_by_side(cx: Context) {
+    let (node, (dying, thread)) = (cx.node("node").await, cx.doomed_node("dying").await);
+    add(&work(&node), 9).await;
+    let mut claims = work(&dying).prefetch(8).stream(1);
+    // A dead process gives nothing back.
+    std::mem::forget((claims.next().await.unwrap(), claims));
+    thread.stop();
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node).prefetch(8), 9);
+    assert!(handlers.take(9).await.iter().all(|handler| handler.attempt.number() == 1));
+}
+
+async fn a_death_counts_against_a_prefetched_item_only_from_its_next_attempt_on(cx: Context) {
     let producer = cx.node("producer").await;
     add(&work(&producer), 3).await;
     let mut killer = String::new();

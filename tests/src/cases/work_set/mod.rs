@@ -21,6 +21,7 @@
 //! | [`batching`] | `work_set_batching::` | the requests of a busy runner, and prefetching |
 //! | [`changes`] | `work_set_changes::` | replacing, postponing, cancelling and awaiting an item |
 //! | [`successors`] | `work_set_successors::` | completions that add the next items |
+//! | [`keys`] | `work_set_keys::` | items that run in the order of their key |
 //! | [`headers`] | `work_set_headers::` | the headers of an item |
 //! | [`limits`] | `work_set_limits::` | limits on running items and on their rate |
 //! | [`ending`] | `work_set_ending::` | the retention of dead letters, and deleting a work-set |
@@ -35,6 +36,7 @@ pub(super) mod faults;
 mod handlers;
 pub(super) mod headers;
 pub(super) mod input;
+pub(super) mod keys;
 pub(super) mod limits;
 pub(super) mod model;
 pub(super) mod options;

@@ -1,14 +1,15 @@
 //! Compares a work-set with a model of a plain queue, in seeded random steps.
 //!
 //! The steps build up a backlog and use handles with different options. The case owns the wall
-//! clock, so the model knows the age of each item.
+//! clock, so the model knows the age of each item. With keys, the model is a queue for each key, of
+//! which only the first item is in the plain queue.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::work_set::{Claim, Item, Retention, Retry, WorkSet};
+use ha_core::work_set::{Claim, Item, OnDeadLetter, Retention, Retry, WorkSet};
 
 use crate::fixtures::{Context, DAY, HOUR, WallClock};
 use crate::random::Random;
@@ -16,6 +17,7 @@ use crate::random::Random;
 crate::case::cases! {
     "work_set_model";
     a_work_set_does_what_a_plain_queue_does { guarantee: "G207" }
+    a_work_set_with_keys_does_what_a_queue_for_each_key_does { guarantee: "G344" }
 }
 
 /// The variable that sets how many seeds run, counted from 0. The default is 2.
@@ -27,10 +29,24 @@ const OPTIONS: [(Duration, u32); 2] = [(HOUR, 2), (DAY.saturating_mul(30), 4)];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
-    Waiting { since: u64 },
+    /// The item waits for its key. `due` is its start time, or 0.
+    Queued {
+        due: u64,
+    },
+    Waiting {
+        since: u64,
+    },
     Claimed,
-    Done { until: u64 },
+    Done {
+        until: u64,
+    },
     Dead,
+}
+
+impl State {
+    fn is_waiting(self) -> bool {
+        matches!(self, Self::Queued { .. } | Self::Waiting { .. })
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -49,11 +65,21 @@ struct Scene {
     /// The open claims, each with the index of the handle that made it.
     held: Vec<(Claim<u32>, usize)>,
     model: BTreeMap<String, Modelled>,
+    /// The ids that are open or dead, for each key.
+    queues: Vec<VecDeque<String>>,
 }
 
 async fn a_work_set_does_what_a_plain_queue_does(cx: Context) {
-    let clock = WallClock::new(&cx).await;
-    let (producer, worker) = (clock.node(&cx, "producer").await, clock.node(&cx, "worker").await);
+    compare(&cx, 0).await;
+}
+
+async fn a_work_set_with_keys_does_what_a_queue_for_each_key_does(cx: Context) {
+    compare(&cx, 5).await;
+}
+
+async fn compare(cx: &Context, keys: usize) {
+    let clock = WallClock::new(cx).await;
+    let (producer, worker) = (clock.node(cx, "producer").await, clock.node(cx, "worker").await);
     for seed in 0..std::env::var(SEEDS).map_or(2, |seeds| seeds.parse().unwrap()) {
         let name = format!("seed-{seed}");
         let handles = OPTIONS.map(|(time, failures)| {
@@ -62,9 +88,14 @@ async fn a_work_set_does_what_a_plain_queue_does(cx: Context) {
         });
         let (random, clock, producer) =
             (Random::new(seed), Arc::clone(&clock), producer.work_set(&name).unwrap());
-        let mut scene = Scene { random, clock, producer, handles, held: Vec::new(), model: BTreeMap::new() };
+        if keys > 0 {
+            producer.enable_keys(OnDeadLetter::Block).await.unwrap();
+        }
+        let (held, model, queues) = (Vec::new(), BTreeMap::new(), vec![VecDeque::new(); keys]);
+        let mut scene = Scene { random, clock, producer, handles, held, model, queues };
         for _ in 0..STEPS {
             scene.step().await;
+            scene.pass_turns(cx).await;
         }
         scene.compare_counts().await;
     }
@@ -89,15 +120,36 @@ impl Scene {
         }
     }
 
+    /// Lets the next item of a key wait for a worker once the first one has gone. It has its age from
+    /// then on, so the clock must not move before the work-set has done the same.
+    async fn pass_turns(&mut self, cx: &Context) {
+        for queue in &mut self.queues {
+            queue.retain(|id| self.model.get(id).is_some_and(|it| !matches!(it.state, State::Done { .. })));
+            let Some((id, item)) = queue.front().and_then(|id| Some((id, self.model.get_mut(id)?))) else {
+                continue;
+            };
+            if let State::Queued { due } = item.state {
+                item.state = State::Waiting { since: due.max(self.clock.millis()) };
+                let is_first = async || !self.producer.get(id).await.unwrap().unwrap().is_queued();
+                cx.until("the next item of a key has its turn", 20, is_first).await;
+            }
+        }
+    }
+
     async fn add(&mut self, count: usize, delayed_per_mille: u64) {
         let mut items = Vec::new();
         for _ in 0..count {
             let (id, priority) =
                 (format!("i-{}", self.random.draw()), [-1, 0, 0, 7][self.random.below(4) as usize]);
             let delay = if self.random.chance(delayed_per_mille) { self.random.between(1, 900) } else { 0 };
-            let item = Item::new(&id, 0).priority(priority);
+            let (mut item, due) = (Item::new(&id, 0).priority(priority), self.clock.millis() + delay);
+            let mut state = State::Waiting { since: due };
+            if !self.queues.is_empty() && self.random.chance(950) {
+                let key = self.random.below(self.queues.len() as u64) as usize;
+                (item, state) = (item.key(key.to_string()), State::Queued { due });
+                self.queues[key].push_back(id.clone());
+            }
             items.push(if delay > 0 { item.after(Duration::from_millis(delay)) } else { item });
-            let state = State::Waiting { since: self.clock.millis() + delay };
             self.model.insert(id, Modelled { state, priority, failures: 0 });
         }
         assert!(self.producer.add_all(items).await.unwrap().iter().all(|added| added.is_new()));
@@ -121,7 +173,7 @@ impl Scene {
             let state = State::Waiting { since: self.clock.millis() };
             self.model.insert(id, Modelled { state, failures: 0, ..item });
         }
-        if let Some((id, _)) = self.pick(|state| matches!(state, State::Waiting { .. })) {
+        if let Some((id, _)) = self.pick(State::is_waiting) {
             assert_eq!(self.producer.remove([id.as_str()]).await.unwrap(), [true], "{self:?}");
             self.model.remove(&id);
         }
@@ -172,7 +224,7 @@ impl Scene {
     async fn compare_counts(&self) {
         let stats = self.producer.stats().await.unwrap();
         let count = |is: &dyn Fn(State) -> bool| self.model.values().filter(|it| is(it.state)).count() as u64;
-        let waiting = count(&|state| matches!(state, State::Waiting { .. }));
+        let waiting = count(&State::is_waiting);
         let modelled = (waiting, self.held.len() as u64, count(&|state| state == State::Dead));
         assert_eq!((stats.ready, stats.claimed, stats.dead), modelled, "{self:?}");
         let now = self.clock.millis();

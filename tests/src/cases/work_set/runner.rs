@@ -32,6 +32,8 @@ crate::case::cases! {
     a_dropped_runner_gives_its_items_back_after_their_handlers { guarantee: "G248" }
     a_shutdown_lets_handlers_finish_and_begins_no_more { guarantee: "G249" }
     a_runner_returns_only_after_its_results_are_stored { guarantee: "G249", needs: [CUT] }
+    an_error_during_a_shutdown_is_no_failure { guarantee: "G352" }
+    a_runner_claims_less_while_results_wait_and_a_shutdown_stores_all { guarantee: "G351" }
     a_shutdown_drops_the_handlers_at_its_deadline { guarantee: "G249" }
     a_pause_and_a_drain_let_handlers_finish_and_begin_no_more { guarantee: "G249", needs: [COLLECTIONS] }
 }
@@ -378,6 +380,43 @@ async fn a_runner_returns_only_after_its_results_are_stored(cx: Context) {
     cx.inject(Fault::Heal(name("node"))).await;
     cx.within("the runner returns", 20, runner).await.unwrap().unwrap();
     assert_eq!(counts(&work(&producer)).await, [0, 0, 1, 0]);
+}
+
+async fn an_error_during_a_shutdown_is_no_failure(cx: Context) {
+    let (node, producer, mut handlers) = (cx.node("node").await, cx.node("other").await, Handlers::new(&cx));
+    add(&work(&producer), 1).await;
+    handlers.spawn(work(&node).retry(Retry::default().max_failures(1)), 1);
+    let handler = handlers.next().await;
+    let mut shutdown = pin!(node.shutdown(HOUR));
+    cx.not_within("the shutdown while a handler runs", Duration::from_millis(50), &mut shutdown).await;
+    handler.end(Err("the slot was lost".into()));
+    cx.within("the shutdown ends", 20, shutdown).await.unwrap();
+    let again = cx.within("the item is ready again", 20, work(&producer).next(1)).await.unwrap().remove(0);
+    assert_eq!(again.failures(), 0);
+}
+
+async fn a_runner_claims_less_while_results_wait_and_a_shutdown_stores_all(cx: Context) {
+    const CONCURRENCY: usize = 16;
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    let (working, producing, finished) = (work(&node), work(&producer), &watch::Sender::new(0));
+    add(&producing, 400).await;
+    // Few of these completions fit into a request.
+    let next = || (0..25).map(|at| Item::new(format!("next-{at}"), 0).after(HOUR));
+    let runner = working.run(CONCURRENCY, |attempt| async move {
+        attempt.add_on_completion(next())?;
+        finished.send_modify(|count| *count += 1);
+        Ok(())
+    });
+    let stop = async {
+        finished.subscribe().wait_for(|count| *count >= 100).await.unwrap();
+        let (finished, [_, _, done, _]) = (*finished.borrow(), counts(&producing).await);
+        let most = (CONCURRENCY + WorkSet::<u32>::UNSTORED_RESULTS) as u64;
+        assert!(finished <= done + most, "{finished} have finished, but {done} are stored");
+        node.shutdown(HOUR).await
+    };
+    cx.within("the shutdown ends", 120, async { tokio::try_join!(runner, stop) }).await.unwrap();
+    let finished = *finished.borrow();
+    assert_eq!(counts(&producing).await, [425 - finished, 0, finished, 0]);
 }
 
 async fn a_shutdown_drops_the_handlers_at_its_deadline(cx: Context) {

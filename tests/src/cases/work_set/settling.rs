@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_core::work_set::{Claim, Item, Retention, Retry, Settled, Status, WorkSet};
 use ha_core::{Coordinator, LossReason};
 
-use super::{NAME, add, ids, part, take, work};
+use super::{NAME, add, ids, part, seen, take, work};
 use crate::fixtures::Context;
 
 crate::case::cases! {
@@ -110,6 +110,7 @@ async fn a_dead_letter_that_is_redriven_begins_anew(cx: Context) {
     assert_eq!(both, ["i-00001", "i-00002"]);
     let again = claims.iter().find(|claim| claim.id() == "i-00001").unwrap();
     assert_eq!((again.failures(), again.attempt()), (0, 2));
+    assert_eq!(seen(&work, "i-00001").await.history()[0].reason, "no", "a redrive keeps the history");
     let stats = work.stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed, stats.dead), (0, 2, 1));
     assert_eq!(work.dead_letters(None, 9).await.unwrap().len(), 1);

@@ -12,6 +12,7 @@ mod backlog;
 mod cancel;
 pub(super) mod election;
 pub(super) mod group;
+pub(super) mod keys;
 pub(super) mod mutex;
 pub(super) mod partitions;
 pub(super) mod service;

@@ -86,6 +86,8 @@ struct Claim {
     is_restored: bool,
     /// What its handler has returned, and when.
     returned: Option<(Outcome, u64)>,
+    /// Whether its process was shutting down then.
+    is_in_shutdown: bool,
     /// When its handler has to end.
     deadline: Option<u64>,
 }
@@ -166,6 +168,7 @@ impl Referee {
                     cancelled: None,
                     is_restored: false,
                     returned: None,
+                    is_in_shutdown: false,
                     deadline: None,
                 };
                 notes.claims.entry((id.into(), token)).or_insert(claim).is_restored = is_rollback;
@@ -216,9 +219,10 @@ impl Referee {
         self.require(!is_held, format_args!("Q2: item {id} became {after:?} under the handler of {token}"));
         self.count_if(after.state == State::Done, Counter::Completed);
         self.count_if(matches!(after.state, State::Dead { .. }), Counter::DeadLetter);
+        let is_overdue = claim.deadline.is_some_and(|at| at <= self.now() + DRIFT);
         let is_spared = claim.is_prefetched && !before.is_suspect();
         self.require(
-            !is_spared || after.abandons == before.abandons,
+            !is_spared || is_overdue || after.abandons == before.abandons,
             format_args!("Q13: a death counts against the prefetched item {id}"),
         );
         let has_failed = after.failures == before.failures + 1;
@@ -232,20 +236,23 @@ impl Referee {
                 after.failures == u64::from(FAILURES)
             }
             // A handler that misses its deadline has failed.
-            (_, state) if has_failed && claim.deadline.is_some_and(|at| at <= self.now() + DRIFT) => {
-                match state {
-                    State::Waiting { due } => after.failures < FAILURES.into() && due > 0,
-                    _ => after.failures == u64::from(FAILURES),
-                }
-            }
+            (_, state) if has_failed && is_overdue => match state {
+                State::Waiting { due } => after.failures < FAILURES.into() && due > 0,
+                _ => after.failures == u64::from(FAILURES),
+            },
             _ if after.failures != before.failures => false,
             (Some((Outcome::Bury, _)), State::Dead { .. }) | (None, State::Waiting { .. }) => true,
             (Some((Outcome::Postpone, at)), State::Waiting { due }) if due > 0 => {
                 at + nanos(RETRY_AFTER) <= due + MILLISECOND
             }
+            // An error during a shutdown is no failure.
+            (Some((Outcome::Fail | Outcome::Panic, _)), State::Waiting { .. }) if claim.is_in_shutdown => {
+                true
+            }
             // The verdict came too late, or a rollback has restored a claim that had ended.
             _ => {
-                let is_rescued = after.abandons > before.abandons || (is_spared && after.is_suspect());
+                let is_rescued = after.abandons > before.abandons
+                    || (is_spared && (after.is_survivor() || after.is_suspect()));
                 is_rescued || notes.rolled_back.is_some_and(|at| at >= claim.committed)
             }
         };
@@ -411,7 +418,10 @@ impl Handler {
     }
 
     pub(super) fn returns(self, outcome: Outcome) {
-        if let Some(claim) = self.referee.notes().claims.get_mut(&self.claim) {
+        let notes = &mut *self.referee.notes();
+        if let Some(claim) = notes.claims.get_mut(&self.claim) {
+            claim.is_in_shutdown =
+                notes.handlers.get(&self.number).is_some_and(|it| it.process.stop.is_cancelled());
             claim.returned = Some((outcome, self.referee.now()));
         }
     }

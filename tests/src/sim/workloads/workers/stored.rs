@@ -60,6 +60,10 @@ impl Stored {
         self.list.ends_with("-s")
     }
 
+    pub(super) fn is_survivor(&self) -> bool {
+        self.list.ends_with("-v")
+    }
+
     /// Whether a caller that has found `status` has found this.
     pub(super) fn is(&self, status: Option<&Status>) -> bool {
         match (self.state, status) {
