@@ -42,7 +42,7 @@ impl Layout {
 /// Which part of a work-set `collection` is, such as `ready`.
 pub(crate) fn part_of_work_set(collection: &Collection) -> Option<&str> {
     match collection.segments() {
-        [kind, _, part] if kind.as_str() == "work" => Some(part.as_str()),
+        [kind, _, .., part] if kind.as_str() == "work" => Some(part.as_str()),
         _ => None,
     }
 }

@@ -11,7 +11,7 @@ use crate::config::PostgresConfig;
 use crate::error::malformed;
 
 /// The format that this release calls.
-const FORMAT: i32 = 3;
+const FORMAT: i32 = 4;
 
 const ROUTINES: &str = concat!(
     include_str!("sql/types.sql"),
@@ -23,6 +23,7 @@ const ROUTINES: &str = concat!(
     include_str!("sql/transactions.sql"),
     include_str!("sql/takes.sql"),
     include_str!("sql/items.sql"),
+    include_str!("sql/outbox.sql"),
     include_str!("sql/format_1.sql"),
 );
 

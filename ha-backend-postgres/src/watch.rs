@@ -70,7 +70,7 @@ struct Follower {
     wanted: BTreeSet<i64>,
     /// The dropped watches that the server may still know.
     ended: Vec<i64>,
-    /// The work-set of each watch on `ready`.
+    /// The work-set of each watch on `ready` or on the tallies.
     work_sets: BTreeMap<i64, Vec<u8>>,
     /// The failures since the latest answer.
     failures: u32,
@@ -295,7 +295,7 @@ impl Follower {
     fn obey(&mut self, command: Command) {
         match command {
             Command::Open(id, watch) => {
-                if part_of_work_set(&watch.collection) == Some("ready") {
+                if matches!(part_of_work_set(&watch.collection), Some("ready" | "tally")) {
                     self.work_sets.insert(id, self.session.layout.recipe(&watch.collection));
                 }
                 self.watches.insert(id, watch);

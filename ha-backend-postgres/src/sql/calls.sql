@@ -16,7 +16,7 @@
 -- `ignored := f()` stands for `perform f()` in code that each call runs. It needs no executor.
 
 -- The formats that this schema serves. All have the same tables.
-create or replace function ha.formats() returns int[] language sql immutable as $$ select array[1, 2, 3] $$;
+create or replace function ha.formats() returns int[] language sql immutable as $$ select array[1, 2, 3, 4] $$;
 
 create or replace function ha.span(micros bigint) returns interval language sql immutable as $$
     select micros * interval '1 microsecond'
@@ -173,11 +173,10 @@ end $$;
 -- Does what is due, and returns in a transaction that holds the lock of the namespace in `mode`. It
 -- waits for `fence_locks` first.
 --
--- It admits the outboxes of the caller's work-sets for a quarter of a second. If rows are left
--- then, it still admits those whose ids are the names of `pages`.
+-- It also admits rows from the outboxes of the caller's work-sets: see `ha.admit`.
 create or replace procedure ha.begin_call(caller ha.caller, mode text, inout state ha.call_state,
     fence_locks bigint[] default null, pages ha.page[] default null) language plpgsql as $$
-declare base bytea; only_ids bytea[]; has_more bool;
+declare base bytea;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
         commit;
@@ -191,17 +190,9 @@ begin
         state := ha.lock_namespace(caller, mode, fence_locks, state);
     end if;
     foreach base in array caller.work_sets loop
-        has_more := exists (select from ha.outbox where work_set = base and position > 0);
-        only_ids := null;
-        while has_more and state.generation is not null loop
-            select state.watchers || admitted.watchers, is_full into state.watchers, has_more
-            from ha.admit_outbox(caller.space, base, only_ids) admitted;
-            commit and chain;
-            state := ha.lock_namespace(caller, mode, case when not has_more then fence_locks end, state);
-            if clock_timestamp() > statement_timestamp() + '250ms' then
-                only_ids := array(select name from unnest(pages));
-            end if;
-        end loop;
+        if ha.has_outbox(base) then
+            call ha.admit(caller, base, mode, state, fence_locks, pages);
+        end if;
     end loop;
     if state.generation is null then
         raise serialization_failure using message = 'the store went back during the call';

@@ -114,7 +114,7 @@ create or replace procedure ha.commit_batch(caller ha.caller, epoch bigint, reci
     waits bool, out answer record) language plpgsql as $$
 declare
     state ha.call_state; status ha.status; fence_locks bigint[]; pages ha.page[]; ignored text;
-    round ha.round; applied record; results ha.round_result[] := '{}';
+    round ha.round; written bytea; applied record; results ha.round_result[] := '{}';
 begin
     if waits then
         fence_locks := array(
@@ -122,8 +122,14 @@ begin
             where kind in ('update', 'delete') order by 1);
     end if;
     if cardinality(caller.work_sets) > 0 then
+        pages := array[row(0, 'commit', null, null, null, null, null)::ha.page];
         foreach round in array rounds loop
             pages := pages || round.pages;
+            foreach written in array round.places loop
+                continue when written not like E'%\\377keyed\\377tail\\377'::bytea;
+                pages := pages || array(select row(0, 'tail', place, name, null, null, null)::ha.page
+                    from unnest(round.steps) where kind in ('create', 'update') and place = written);
+            end loop;
         end loop;
     end if;
     call ha.begin_call(caller, 'shared', state, fence_locks, pages);

@@ -81,8 +81,7 @@ create or replace procedure ha.list_collections(caller ha.caller, prefix bytea, 
 declare state ha.call_state; status ha.status; rest bytea; segment bytea; segments bytea[] := '{}';
 begin
     -- A work-set may have nothing but its outbox yet.
-    caller.work_sets := array(select distinct work_set from ha.outbox
-        where work_set >= prefix and work_set < prefix || E'\\xff'::bytea and position > 0);
+    caller.work_sets := ha.work_sets_in_outbox(prefix);
     call ha.begin_call(caller, 'shared', state);
     while cardinality(segments) < names_max loop
         select substr(place, length(prefix) + 1) into rest from ha.entry

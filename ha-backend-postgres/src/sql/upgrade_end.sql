@@ -12,13 +12,22 @@ where datname = current_database() and w.started = pg_postmaster_start_time() an
 -- The roles that could call `add` can call the new one. Those of processes, which could call `commit`,
 -- get all new routines. Other roles get none.
 do $$
-declare routine regprocedure; model oid; grantee text; option text;
+declare
+    owner regrole := (select proowner from pg_proc where oid = 'ha.formats'::regproc);
+    type regtype; routine regprocedure; model oid; grantee text; option text;
 begin
+    for type in
+        select reltype from pg_class where relnamespace = to_regnamespace('ha') and relkind = 'c'
+          and relowner <> owner and xmin = pg_current_xact_id()::xid
+    loop
+        execute format('alter type %s owner to %s', type, owner);
+    end loop;
     for routine, model in
-        select oid, case proname when 'add' then to_regproc('ha.add_of_format_1') else 'ha.commit'::regproc end
+        select oid, case proname when 'add' then current_setting('toolkit.earlier_add')::oid else 'ha.commit'::regproc end
         from pg_proc where pronamespace = to_regnamespace('ha')
           and oid <> all (current_setting('toolkit.earlier_routines')::oid[])
     loop
+        execute format('alter routine %s owner to %s', routine, owner);
         execute format('revoke execute on routine %s from public', routine);
         for grantee, option in
             select case acl.grantee when 0 then 'public' else acl.grantee::regrole::text end,

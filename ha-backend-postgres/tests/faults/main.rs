@@ -13,6 +13,7 @@ mod items;
 #[expect(dead_code, reason = "its `main` reads the command line")]
 mod once;
 mod opening;
+mod outbox;
 mod released;
 mod restore;
 #[path = "../support/server.rs"]
@@ -41,6 +42,7 @@ fn main() -> ExitCode {
         transactions::TESTS,
         items::TESTS,
         additions::TESTS,
+        outbox::TESTS,
         stalls::TESTS,
         released::TESTS,
         failover::TESTS,

@@ -9,11 +9,11 @@ use ha_conformance::released::{self, Dump, Scene};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::{LONG, run};
 use ha_conformance::servers::{Program, Test, need};
-use ha_core::work_set::{Claim, Item, WorkSet};
+use ha_core::work_set::{Claim, Item, OnDeadLetter, WorkSet};
 use ha_core::{Coordinator, Timestamp};
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-use crate::server::{client, connect, sql};
+use crate::server::{client, config, connect, sql};
 use crate::site::{soon, start};
 
 const OF_A4BE32A: Dump = Dump::new(
@@ -39,6 +39,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::released
     what_transactions_added_under_7421d15f_keeps_its_options,
     each_call_of_7421d15f_works_on_its_own_schema,
     each_call_of_7421d15f_works_on_a_new_schema,
+    the_grants_of_7421d15f_cover_keys_after_an_upgrade_by_a_superuser,
     a_namespace_with_the_newest_formats_can_be_dumped,
 );
 
@@ -127,6 +128,24 @@ async fn each_call_of_7421d15f_works_on_its_own_schema() {
 
 async fn each_call_of_7421d15f_works_on_a_new_schema() {
     each_call_works(&start(&[]), CALLS_OF_7421D15F).await;
+}
+
+async fn the_grants_of_7421d15f_cover_keys_after_an_upgrade_by_a_superuser() {
+    let server = load(OF_7421D15F, "now() + ttl");
+    sql(
+        &server,
+        "create role shop login; grant usage on schema ha to shop; grant execute on function ha.add to shop; \
+         create function place_order() returns void begin atomic select ha.add('shop', 'orders', 'bound', '1', 5); end; \
+         revoke create on schema ha from app",
+    );
+    sql(&server, &config(&server.url()).upgrade_sql());
+    let today = node(&server, SHOP, "today").await;
+    let orders = today.work_set::<u32>("orders").unwrap();
+    orders.enable_keys(OnDeadLetter::Block).await.unwrap();
+    let adding = "select place_order(), ha.add('shop', 'orders', 'keyed', '2', key => 'k')";
+    client(&format!("postgres://shop@{}/app", server.address())).await.batch_execute(adding).await.unwrap();
+    let claims = [next(&orders).await, next(&orders).await];
+    assert_eq!(claims.each_ref().map(|it| (it.id(), it.key())), [("bound", None), ("keyed", Some("k"))]);
 }
 
 /// Runs `calls` as the owner of the store, once a process of today has opened it.
