@@ -1,19 +1,24 @@
 //! Runs `WorkSet::run` for handlers in Python.
 //!
 //! The runner is a task of the I/O thread, so it settles and obeys a shutdown while Python is busy.
-//! Its handler only passes the attempt to Python, and waits for the outcome.
+//! Its handler only passes the attempt to Python, and waits for the outcome. It takes an attempt
+//! only when Python has a thread for it, so no deadline runs while a thread is still starting.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
+use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
+use futures_util::task::AtomicWaker;
 use futures_util::{FutureExt, stream};
 use ha::runtime::Runtime;
-use ha::work_set::{Attempt, WorkSet};
+use ha::work_set::{Attempt, KeyGuard, WorkSet};
 use pyo3::prelude::*;
 use tokio::sync::{Notify, mpsc, oneshot};
+use tower_service::Service;
 
 use crate::guard::{Guard, Held};
 use crate::home::{Home, lock};
@@ -22,10 +27,66 @@ use crate::value::Result;
 use crate::work_set::{Facts, Failure, Json, NewItem, json};
 
 type Ending = Result<Json, ha::work_set::Failure>;
-type Queued = Result<(Attempt<Json>, oneshot::Sender<Ending>), ha::Error>;
+type Queued = Result<(Attempt<Json>, Busy), ha::Error>;
 
 /// How long the runner waits for Python to work off a batch of attempts.
 const BATCH_WAIT: Duration = Duration::from_millis(1);
+
+/// How many more attempts Python can begin at once.
+#[derive(Default)]
+struct Capacity {
+    free: AtomicI64,
+    runner: AtomicWaker,
+}
+
+impl Capacity {
+    fn add(&self, attempts: i64) {
+        self.free.fetch_add(attempts, Ordering::AcqRel);
+        self.runner.wake();
+    }
+}
+
+/// One of the capacity.
+struct Permit(Arc<Capacity>);
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        self.0.add(1);
+    }
+}
+
+/// What an attempt holds until its handler in Python has ended, also if its claim is lost.
+struct Busy {
+    permit: Permit,
+    _key: KeyGuard,
+    outcome: oneshot::Sender<Ending>,
+}
+
+/// The handler of the runner.
+struct ToPython {
+    queue: mpsc::UnboundedSender<Queued>,
+    capacity: Arc<Capacity>,
+    losses: mpsc::Sender<()>,
+}
+
+impl Service<Attempt<Json>> for ToPython {
+    type Response = Json;
+    type Error = ha::work_set::Failure;
+    type Future = BoxFuture<'static, Ending>;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
+        self.capacity.runner.register(cx.waker());
+        if self.capacity.free.load(Ordering::Acquire) > 0 { Poll::Ready(Ok(())) } else { Poll::Pending }
+    }
+
+    fn call(&mut self, attempt: Attempt<Json>) -> Self::Future {
+        self.capacity.free.fetch_sub(1, Ordering::AcqRel);
+        let (outcome, ending) = oneshot::channel();
+        let busy = Busy { permit: Permit(Arc::clone(&self.capacity)), _key: attempt.key_guard(), outcome };
+        drop(self.queue.send(Ok((attempt, busy))));
+        Box::pin(wait_for(ending, LossReport(Some(self.losses.clone()))))
+    }
+}
 
 /// The attempts that Python has not taken yet.
 struct Queue {
@@ -74,6 +135,7 @@ impl Queue {
 #[pyclass(frozen, module = "hatk._native")]
 pub(crate) struct Runner {
     queue: Home<Arc<Queue>>,
+    capacity: Home<Arc<Capacity>>,
     /// The streams are apart, so that Python can stop reading while the handlers end.
     attempts: Py<Operation>,
     losses: Py<Operation>,
@@ -91,13 +153,10 @@ impl Runner {
         let (lost, mut losses) = mpsc::channel(1);
         let queue = Arc::new(Queue { receiver: Mutex::new(receiver), emptied: Notify::new() });
         let (paced, timers) = (Arc::clone(&queue), Arc::clone(runtime));
+        let capacity = Arc::<Capacity>::default();
+        let handler = ToPython { queue: sender.clone(), capacity: Arc::clone(&capacity), losses: lost };
         let runner = async move {
-            let handler = |attempt| {
-                let (outcome, ending) = oneshot::channel();
-                drop(sender.send(Ok((attempt, outcome))));
-                wait_for(ending, LossReport(Some(&lost)))
-            };
-            let mut run = pin!(set.run(concurrency, handler));
+            let mut run = pin!(set.run_service(concurrency, handler));
             let ended = tokio::select! {
                 biased;
                 _ = stopped => None,
@@ -116,6 +175,7 @@ impl Runner {
         let losses = stream::poll_fn(move |cx| losses.poll_recv(cx).map(|it| it.map(Ok)));
         Ok(Self {
             queue: Home::new(queue),
+            capacity: Home::new(capacity),
             attempts: Py::new(py, Operation::of_stream(attempts))?,
             losses: Py::new(py, Operation::of_stream(losses))?,
             stop: Home::new(Mutex::new(Some(stop))),
@@ -140,6 +200,12 @@ impl Runner {
         self.losses.clone_ref(py)
     }
 
+    /// Says that Python can work on this many more attempts at once, or on fewer.
+    fn add_capacity(&self, attempts: i64) -> Result<()> {
+        self.capacity.get()?.add(attempts);
+        Ok(())
+    }
+
     fn stop(&self) -> Result<()> {
         drop(lock(self.stop.get()?).take());
         Ok(())
@@ -147,16 +213,16 @@ impl Runner {
 }
 
 /// Reports a handler that is dropped before its outcome.
-struct LossReport<'a>(Option<&'a mpsc::Sender<()>>);
+struct LossReport(Option<mpsc::Sender<()>>);
 
-impl Drop for LossReport<'_> {
+impl Drop for LossReport {
     fn drop(&mut self) {
         // A full channel has a report already.
-        _ = self.0.map(|losses| losses.try_send(()));
+        _ = self.0.as_ref().map(|losses| losses.try_send(()));
     }
 }
 
-async fn wait_for(ending: oneshot::Receiver<Ending>, mut report: LossReport<'_>) -> Ending {
+async fn wait_for(ending: oneshot::Receiver<Ending>, mut report: LossReport) -> Ending {
     // Python gives no outcome if the claim is lost, or if the runner is about to end.
     let Ok(ending) = ending.await else { return std::future::pending().await };
     report.0.take();
@@ -164,18 +230,26 @@ async fn wait_for(ending: oneshot::Receiver<Ending>, mut report: LossReport<'_>)
 }
 
 fn for_python(queued: Queued) -> Result<(Guard, Facts, Outcome), ha::Error> {
-    let (it, sender) = queued?;
+    let (it, busy) = queued?;
     let (id, payload) = (it.id().to_owned(), it.item().get().to_owned());
-    let facts = Facts(id, payload, it.headers(), it.number(), it.failures(), it.abandonments());
+    let facts = Facts(
+        id,
+        it.key().map(str::to_owned),
+        payload,
+        it.headers(),
+        it.number(),
+        it.failures(),
+        it.abandonments(),
+    );
     let guard = Guard::new(it.grant(), Held::Borrowed);
-    Ok((guard, facts, Outcome { attempt: Home::new(it), sender: Home::new(Mutex::new(Some(sender))) }))
+    Ok((guard, facts, Outcome { attempt: Home::new(it), busy: Home::new(Mutex::new(Some(busy))) }))
 }
 
 /// Takes the end of one attempt to the runner.
 #[pyclass(frozen, module = "hatk._native")]
 pub(crate) struct Outcome {
     attempt: Home<Attempt<Json>>,
-    sender: Home<Mutex<Option<oneshot::Sender<Ending>>>>,
+    busy: Home<Mutex<Option<Busy>>>,
 }
 
 #[pymethods]
@@ -192,6 +266,13 @@ impl Outcome {
         }))
     }
 
+    /// Says that the handler has ended, with or without an outcome.
+    fn end(&self) -> Result<()> {
+        let busy = lock(self.busy.get()?).take();
+        drop(busy);
+        Ok(())
+    }
+
     fn add_on_completion(&self, next: Vec<NewItem>) -> Result<()> {
         Ok(self.attempt.get()?.add_on_completion(NewItem::parse_all(next)?)?)
     }
@@ -204,9 +285,11 @@ impl Outcome {
 
 impl Outcome {
     fn send(&self, ending: Ending) -> Result<()> {
-        let sender = lock(self.sender.get()?).take();
+        let Some(Busy { permit, outcome, .. }) = lock(self.busy.get()?).take() else { return Ok(()) };
+        // First, so that the runner can claim in the request that stores the outcome.
+        drop(permit);
         // The runner has dropped the handler if the claim is lost.
-        drop(sender.map(|sender| sender.send(ending)));
+        drop(outcome.send(ending));
         Ok(())
     }
 }

@@ -2,7 +2,9 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use ha::work_set::{Claim, DeadLetterFilter, Headers, Item, Retention, Retry, Seen, Settled, Status};
+use ha::work_set::{
+    Claim, DeadLetterFilter, Headers, Item, OnDeadLetter, Retention, Retry, Seen, Settled, Status,
+};
 use ha::{Error, ErrorKind};
 use pyo3::prelude::*;
 use serde_json::value::RawValue;
@@ -32,12 +34,14 @@ struct Options {
     retention: Option<Duration>,
     retention_count: Option<u64>,
     deadline: Option<Duration>,
+    prefetch: usize,
 }
 
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
 pub(crate) struct NewItem {
     id: String,
+    key: Option<String>,
     payload: String,
     priority: i8,
     headers: Headers,
@@ -81,6 +85,7 @@ impl NewItem {
 
     fn parse(self) -> Result<Item<Json>> {
         let item = Item::new(self.id, json(self.payload)?).priority(self.priority).headers(self.headers);
+        let item = self.key.into_iter().fold(item, Item::key);
         let item = self.delay.into_iter().fold(item, Item::after);
         Ok(self.not_before.map(|time| UNIX_EPOCH + time).into_iter().fold(item, Item::not_before))
     }
@@ -96,7 +101,7 @@ impl WorkSet {
         let retry = options.backoff_max.into_iter().fold(retry, Retry::backoff_max);
         let retention = options.retention.into_iter().fold(Retention::default(), Retention::time);
         let retention = options.retention_count.into_iter().fold(retention, Retention::count);
-        let set = node.get()?.work_set(name)?.retry(retry).retention(retention);
+        let set = node.get()?.work_set(name)?.retry(retry).retention(retention).prefetch(options.prefetch);
         Ok(Self(Home::new(options.deadline.into_iter().fold(set, ha::work_set::WorkSet::deadline))))
     }
 
@@ -175,6 +180,12 @@ impl WorkSet {
         Ok(Operation::of(async move { set.settings().await.map(Data::of) }))
     }
 
+    fn enable_keys(&self, skips_dead_letters: bool) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        let on_dead_letter = if skips_dead_letters { OnDeadLetter::Skip } else { OnDeadLetter::Block };
+        Ok(Operation::of(async move { set.enable_keys(on_dead_letter).await }))
+    }
+
     fn set_max_running(&self, most: Option<u32>) -> Result<Operation> {
         let set = self.0.get()?.clone();
         Ok(Operation::of(async move { set.set_max_running(most).await }))
@@ -238,10 +249,11 @@ pub(crate) fn json(text: String) -> Result<Json, Error> {
         .map_err(|error| Error::new(ErrorKind::InvalidInput, "write JSON").with_source(error))
 }
 
-/// The id, the payload and the headers of an item, and its attempts, failures and abandonments.
+/// The id, the key, the payload and the headers of an item, and its attempts, failures and abandonments.
 #[derive(IntoPyObject)]
 pub(crate) struct Facts(
     pub(crate) String,
+    pub(crate) Option<String>,
     pub(crate) String,
     pub(crate) Headers,
     pub(crate) u32,
@@ -251,13 +263,16 @@ pub(crate) struct Facts(
 
 fn for_python(claim: Claim<Json>) -> (Guard, Facts) {
     let (id, payload) = (claim.id().to_owned(), claim.item().get().to_owned());
-    let facts = Facts(id, payload, claim.headers(), claim.attempt(), claim.failures(), claim.abandonments());
+    let key = claim.key().map(str::to_owned);
+    let facts =
+        Facts(id, key, payload, claim.headers(), claim.attempt(), claim.failures(), claim.abandonments());
     (Guard::new(claim.grant(), Held::Claim(Lender::new(claim))), facts)
 }
 
 fn seen(item: &Seen<Json>) -> Result<Data, Error> {
     Ok(Data(json!({
         "id": item.id(),
+        "key": item.key(),
         "status": status_of(&item.status()),
         "payload": item.payload()?.as_deref().map(RawValue::get),
         "headers": item.headers(),

@@ -13,7 +13,7 @@ from . import _native
 from ._errors import InvalidInput, Lost, Unavailable, is_interruption, lost
 from ._grant import Grant
 from ._handle import Handle, M, waits
-from ._values import Duration, describe, since_1970, span, to_json, whole
+from ._values import Duration, describe, since_1970, span, to_json, utf8, whole
 
 # The pause before a block tries again to complete its claim, in seconds.
 _RETRY = 0.1
@@ -22,11 +22,11 @@ ItemId = Union[str, int, UUID]
 """A string of 1 to 200 bytes. A number or a UUID is converted to one, so 17 is ``"17"``."""
 
 
-def id_text(id: ItemId) -> str:
+def id_text(id: ItemId, what: str = "the id of an item") -> str:
     if isinstance(id, str):
-        return id
+        return utf8(what, id)
     if isinstance(id, bool) or not isinstance(id, (int, UUID)):
-        raise TypeError(f"the id of an item is a str, an int or a UUID, not {type(id).__name__}")
+        raise TypeError(f"{what} is a str, an int or a UUID, not {type(id).__name__}")
     return str(id if isinstance(id, UUID) else int(id))
 
 
@@ -43,14 +43,20 @@ class Item:
     """A delay or a time, before which it is not claimed."""
     headers: Mapping[str, str] = field(default_factory=dict)
     """Strings that each attempt receives with the payload, such as a trace context."""
+    key: Optional[ItemId] = None
+    """Items with the same key run one at a time, in order. See `WorkSet.enable_keys`."""
 
     def _to_native(self) -> dict[str, object]:
         start = self.start
         return {
             "id": id_text(self.id),
-            "payload": to_json(self.payload),
+            "key": None if self.key is None else id_text(self.key, "the key of an item"),
+            "payload": utf8("a payload", to_json(self.payload)),
             "priority": whole("a priority", self.priority, -128, 127),
-            "headers": dict(self.headers),
+            "headers": {
+                utf8("the name of a header", name): utf8(f"the header {name!r}", value)
+                for name, value in dict(self.headers).items()
+            },
             "delay": None if isinstance(start, datetime) else span(start),
             "not_before": since_1970(start) if isinstance(start, datetime) else None,
         }
@@ -84,7 +90,7 @@ class PastAttempt:
 
 @dataclass(frozen=True)
 class StoredItem(Status):
-    """An item as it was at the time of the call. A done one has no payload and no headers."""
+    """An item as it was at the time of the call. A done one has no payload, headers or key."""
 
     id: str = ""
     payload: Any = None
@@ -96,7 +102,8 @@ class StoredItem(Status):
     failures: int = 0
     abandonments: int = 0
     history: tuple[PastAttempt, ...] = ()
-    """The last five attempts that did not complete it, the newest first."""
+    """Up to five attempts that did not complete it, the newest first."""
+    key: Optional[str] = None
 
 
 def dead_letter_filter(
@@ -154,6 +161,7 @@ class Attempt(Grant[M]):
     """One attempt at an item. Its token is larger than those of all earlier attempts."""
 
     id: str
+    key: str | None
     headers: Mapping[str, str]
     number: int
     """How many times the item was claimed, this attempt included."""
@@ -170,7 +178,8 @@ class Attempt(Grant[M]):
         extender: _native.Guard | _native.Outcome,
     ) -> None:
         super().__init__(parent, guard)
-        self.id, self._json, self.headers, self.number, self.failures, self.abandonments = facts
+        self.id, self.key, self._json, self.headers, *counts = facts
+        self.number, self.failures, self.abandonments = counts
         # Not decoded here, so that a payload fails its own item and not the runner.
         self._decoded: list[Any] = []
         self._subject, self._extender = f"item {self.id!r} of {parent._subject}", extender
@@ -188,10 +197,10 @@ class Attempt(Grant[M]):
         """Adds items to the work-set in the transaction that completes this one.
 
         So a crash neither loses nor duplicates them, and an attempt that fails adds nothing. An id
-        that exists is skipped. Several calls add up, to at most 50 items with 256 KiB together.
-        Above that a handler gets an error here, and a `Claim` when it is completed; its block
-        then fails the item. The delay of an item counts from this call in a handler, and from the
-        completion for a `Claim`.
+        that exists is skipped. Several calls add up, to at most 50 items with 256 KiB together; an
+        item with a key counts twice. Above that a handler gets an error here, and a `Claim` when it
+        is completed; its block then fails the item. The delay of an item counts from this call in a
+        handler, and from the completion for a `Claim`.
         """
         self._add_next([item._to_native() for item in items])
 

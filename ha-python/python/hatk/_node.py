@@ -334,6 +334,7 @@ class Node(Handle[M]):
         retention: Duration | None = None,
         retention_count: int | None = None,
         deadline: Duration | None = None,
+        prefetch: int = 0,
     ) -> WorkSet[M]:
         """The work-set of this name. An item follows the options of the handle that claims it.
 
@@ -346,6 +347,8 @@ class Node(Handle[M]):
             retention_count: How many done items are remembered. Default: a million.
             deadline: How long a claim may last. Default: as long as the session. A handler of
                 ``run`` that misses it has failed. A manual claim counts as abandoned.
+            prefetch: How many items ``run`` claims beyond its free handlers. Use it for handlers
+                that take less time than a request to the store.
         """
         counts = {
             "max_failures": max_failures,
@@ -358,6 +361,7 @@ class Node(Handle[M]):
             "backoff_max": span(backoff_max),
             "retention": span(retention),
             "deadline": span(deadline),
+            "prefetch": whole("prefetch", prefetch),
         }
         return WorkSet(self, name, options)
 

@@ -109,10 +109,11 @@ class Inspector(Handle[M]):
         """The dead letters that `WorkSet.redrive_dead_letters` would choose, the newest first.
 
         The result has their number as ``matching``, and up to ``limit`` of them as ``items``. Pass
-        its ``next`` as ``after`` for the next page.
+        its ``next`` as ``after`` for the next page. Each call scans all dead letters, so raise
+        ``limit`` to read many.
         """
         chosen = dead_letter_filter(reason, older_than, newer_than)
-        page = self._inspect.dead_letters(work_set, chosen, after, whole("a limit", limit, 1, 1000))
+        page = self._inspect.dead_letters(work_set, chosen, after, whole("a limit", limit, 1))
         return dict(await self._call(page))
 
     @waits

@@ -15,6 +15,7 @@ Duration = Union[float, timedelta, str]
 """Seconds, a ``timedelta``, or a string with units such as ``"1m30s"``."""
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_LAST = datetime.max.replace(tzinfo=timezone.utc) - _EPOCH
 _LONGEST = timedelta(days=36_500)
 _CAUSES = 32
 _JSON = json.JSONEncoder(allow_nan=False, ensure_ascii=False, separators=(",", ":"))
@@ -45,7 +46,23 @@ def since_1970(time: datetime) -> timedelta:
 
 
 def moment(millis: int) -> datetime:
-    return _EPOCH + timedelta(milliseconds=millis)
+    """A time beyond the year 9999 becomes the last one that a ``datetime`` can hold."""
+    return _EPOCH + min(timedelta(milliseconds=millis), _LAST)
+
+
+def utf8(what: str, text: object) -> str:
+    """Refuses what the native module could only answer with a message about its fields."""
+    if not isinstance(text, str):
+        raise TypeError(f"{what} is a str, not {type(text).__name__}: {text!r:.80}")
+    if not text.isascii():
+        try:
+            text.encode()
+        except UnicodeEncodeError as error:
+            raise InvalidInput(
+                f"cannot use {text!r:.80} as {what}: it is not valid Unicode, like the name of a "
+                "file that is not in UTF-8; encode it, such as with `urllib.parse.quote`"
+            ) from error
+    return text
 
 
 def to_json(value: object) -> str:

@@ -7,9 +7,10 @@ from collections.abc import Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any, Callable, Optional, Union
+from typing import Any, Callable, Literal, Optional, Union
 
 from . import _handlers, _native, _workers
+from ._errors import InvalidInput
 from ._handle import Handle, M, waits
 from ._items import (
     Attempt,
@@ -45,6 +46,8 @@ class Limits:
     max_running: Optional[int]
     rate_limit: Optional[str]
     dead_retention: Optional[timedelta]
+    keys: Optional[Literal["block", "skip"]] = None
+    """What a dead letter does to its key, or ``None`` if the work-set has no keys."""
 
 
 class WorkSet(Handle[M]):
@@ -66,12 +69,13 @@ class WorkSet(Handle[M]):
         priority: int = 0,
         start: Duration | datetime | None = None,
         headers: Mapping[str, str] | None = None,
+        key: ItemId | None = None,
     ) -> bool:
         """Adds an `Item`, unless its id is known, and returns whether it is new.
 
         So after `Unavailable` it is safe to add it again.
         """
-        item = Item(id, payload, priority, start, headers or {})
+        item = Item(id, payload, priority, start, headers or {}, key)
         [is_new] = await self._call(self._set.add([item._to_native()]))
         return bool(is_new)
 
@@ -99,14 +103,16 @@ class WorkSet(Handle[M]):
         A coroutine function gets a task for each attempt. The deadline, a lost claim and `cancel`
         cancel that task. A plain function runs on one of ``concurrency`` long-lived threads, and
         detects these with ``attempt.check()``. A thread that keeps running anyway no longer counts
-        towards ``concurrency``, and its result is dropped.
+        towards ``concurrency``, and its result is dropped. After a cancellation, the next item of
+        the same key waits for it.
 
         Ctrl-C or a cancellation stops the handlers in the same way, waits for them, and then gives
         their items back. A second Ctrl-C does not wait for threads.
 
         Args:
             around_worker: Returns a context manager that each thread works in. Its exception ends
-                this call. For a coroutine function there is one, around all tasks.
+                this call. For a coroutine function there is one, around all tasks. No deadline runs
+                while it is entered.
             around_item: Returns a context manager that each handler runs in. It ends before the
                 item is settled, and its exception fails the item. For a coroutine function, both
                 managers may be asynchronous.
@@ -200,9 +206,10 @@ class WorkSet(Handle[M]):
         priority: int = 0,
         start: Duration | datetime | None = None,
         headers: Mapping[str, str] | None = None,
+        key: ItemId | None = None,
     ) -> bool:
         """Adds an item, replacing any with the same id. Returns false if that one is running."""
-        item = Item(id, payload, priority, start, headers or {})
+        item = Item(id, payload, priority, start, headers or {}, key)
         return bool(await self._call(self._set.replace(item._to_native())))
 
     @waits
@@ -273,7 +280,22 @@ class WorkSet(Handle[M]):
         facts = await self._call(self._set.settings())
         millis = facts.get("dead_retention_ms")
         retention = None if millis is None else timedelta(milliseconds=millis)
-        return Limits(facts.get("max_running"), facts.get("rate_limit"), retention)
+        return Limits(facts.get("max_running"), facts.get("rate_limit"), retention, facts.get("keys"))
+
+    @waits
+    async def enable_keys(self, on_dead_letter: Literal["block", "skip"] = "block") -> None:
+        """Lets items have a ``key``. Items of one key run one at a time, in the order of addition.
+
+        Call it at each start. It raises `Conflict` if the work-set already has items that were
+        added without keys, even done ones.
+
+        Args:
+            on_dead_letter: With ``"block"``, the later items of a key wait until its dead letter is
+                redriven, replaced or removed. With ``"skip"`` they run.
+        """
+        if on_dead_letter not in ("block", "skip"):
+            raise InvalidInput(f'on_dead_letter is "block" or "skip", not {on_dead_letter!r}')
+        await self._call(self._set.enable_keys(on_dead_letter == "skip"))
 
     @waits
     async def set_max_running(self, most: int | None) -> None:

@@ -24,6 +24,9 @@ from ._waiting import BLOCKING, Async
 
 _log = logging.getLogger("hatk")
 
+# A task is always ready, so only the runner's concurrency limits them.
+_UNLIMITED = 2**40
+
 
 @dataclass(frozen=True)
 class Work:
@@ -127,6 +130,7 @@ class _Pool:
             self._recount()
             is_spare = self._count > self._limit
             self._count -= is_spare
+            self._runner.add_capacity(-is_spare)
             return is_spare
 
     def _serve(self, key: object) -> None:
@@ -138,6 +142,7 @@ class _Pool:
 
     def _work_until_stopped(self, key: object) -> None:
         try:
+            self._runner.add_capacity(1)
             taken, let_others_run = self._wait(key), yielder()
             while taken is not None:
                 self._grow()
@@ -171,6 +176,7 @@ class _Pool:
             _fail(attempt, outcome, error)
         finally:
             self._running.discard(attempt)
+            outcome.end()
 
     def _call(self, attempt: Attempt[Any]) -> object:
         if self._work.around_item is None:
@@ -204,6 +210,7 @@ _SUPPRESSED = "`around_item` has suppressed an exception of the handler"
 async def _run_tasks(work_set: Handle[Any], runner: _native.Runner, work: Work) -> None:
     attempts = Stream(work_set, runner.attempts(), lambda taken: taken)
     crew = _handlers.Crew(work_set, attempts.close)
+    runner.add_capacity(_UNLIMITED)
     try:
         with contextlib.suppress(StopAsyncIteration):
             while True:
@@ -228,6 +235,8 @@ async def _attempt_in_task(attempt: Attempt[Any], outcome: _native.Outcome, work
             _fail(attempt, outcome, cause)
     except BaseException as error:
         _fail(attempt, outcome, error)
+    finally:
+        outcome.end()
 
 
 async def _call_in_task(attempt: Attempt[Any], work: Work) -> object:

@@ -99,6 +99,7 @@ def attempt(
     headers: Mapping[str, str] | None = None,
     failures: int = 0,
     abandonments: int = 0,
+    key: ItemId | None = None,
 ) -> StagedAttempt[M]:
     """Builds the argument of a work-set's handler. Its calls block or are awaited, as ``node``'s.
 
@@ -106,7 +107,8 @@ def attempt(
     holds, and the attempt is lost when the node stops.
     """
     work_set = node.as_blocking().work_set(f"test-{uuid.uuid4().hex}")
-    work_set.add(id, payload, headers=headers)
+    work_set.enable_keys()
+    work_set.add(id, payload, headers=headers, key=key)
     [claim] = BLOCKING.run(work_set._call(work_set._set.claim(1, True)))
     staged = StagedAttempt(work_set._twin(node._mode), *claim)
     staged.number = failures + abandonments + 1
