@@ -76,16 +76,7 @@ pub(crate) fn reason(errors: &[u8], ended: Ended) -> String {
 
 /// Removes the sequences that colour a text on a terminal, or erase the rest of its line.
 pub(crate) fn without_colours(text: &str) -> String {
-    let mut pieces = text.split("\u{1b}[");
-    let mut plain = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        let behind_numbers = piece.trim_start_matches(|it: char| it.is_ascii_digit() || ";:".contains(it));
-        match behind_numbers.strip_prefix(['m', 'K']) {
-            Some(rest) => plain.push_str(rest),
-            None => plain.extend(["\u{1b}[", piece]),
-        }
-    }
-    plain
+    ha::spi::Visible(text).without_colours()
 }
 
 /// Shows the bytes that are no UTF-8 as `\xe9` and the like.

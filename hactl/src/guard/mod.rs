@@ -57,7 +57,7 @@ const KEEPER: &str = "ha-keeper";
 const SHIM: &str = "ha-shim";
 
 /// What `hactl` tells a command. A nested one does not pass on what its own parent has told it.
-const TOLD: [&str; 15] = [
+const TOLD: [&str; 16] = [
     "HA_TOKEN",
     "HA_KIND",
     "HA_NAME",
@@ -67,6 +67,7 @@ const TOLD: [&str; 15] = [
     "HA_PARTITION",
     "HA_PARTITIONS",
     "HA_ITEM",
+    "HA_ITEM_KEY",
     "HA_ATTEMPT",
     "HA_HEADERS",
     "HA_DUE",

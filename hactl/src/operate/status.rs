@@ -509,7 +509,7 @@ impl Rows for WorkSet {
     const KIND: Kind = Kind::WorkSet;
     const KEY: &'static str = "work_sets";
     const HEADINGS: &'static [&'static str] =
-        &["WORK-SET", "READY", "CLAIMED", "DONE", "DEAD", "WORKERS", "STATE", "DELAYED", "OLDEST"];
+        &["WORK-SET", "READY", "CLAIMED", "DONE", "DEAD", "WORKERS", "STATE", "DELAYED", "OLDEST", "QUEUED"];
 
     fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
         let Self { info, backlog } = self;
@@ -524,6 +524,7 @@ impl Rows for WorkSet {
             &if backlog.paused { "paused" } else { "open" },
             &format_args!("{}{or_more}", backlog.delayed),
             &or_none(backlog.since.map(|since| age(Some(since), now))),
+            &backlog.queued,
         ]);
     }
 }

@@ -6,10 +6,10 @@ use std::ffi::OsString;
 use std::num::NonZeroU16;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-use ha::work_set::{Claim, Headers, Retry, WorkSet};
+use futures_util::StreamExt;
+use ha::work_set::{Claim, Headers, InFlight, Retry, WorkSet};
 use rustix::process::Signal;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 use super::json_text::{self, JsonText};
 use super::work_set;
@@ -32,6 +32,9 @@ pub(crate) struct Options {
     /// How many commands run at once, 100 at most
     #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=100))]
     parallel: u16,
+    /// How many more items to claim ahead, for commands that are faster than the store
+    #[arg(long, value_name = "COUNT", default_value_t = 0)]
+    prefetch: u16,
     /// Stops a command that takes longer, and fails it with the reason "timeout"
     #[arg(long, value_name = "TIME", value_parser = duration)]
     timeout: Option<Duration>,
@@ -113,8 +116,8 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
             work_set::warn_if_absent(&daemon.settings, &daemon.node, &options.set).await;
         }
         let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
-        let (work, timing) =
-            (daemon.node.work_set(&options.set)?.retry(retry), Timing::of(&daemon.node, &options.stopping)?);
+        let work = daemon.node.work_set(&options.set)?.retry(retry).prefetch(options.prefetch.into());
+        let timing = Timing::of(&daemon.node, &options.stopping)?;
         let entry = daemon.board.enter(&options.set, Kind::Worker, None);
         entry.update(|task| task.is_healthy = true);
         let worker = Worker { daemon, options: &options, control, line, timing, work, entry };
@@ -123,29 +126,38 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
                 control.stop(Signal::TERM);
             }
         };
-        // After a failure the other lanes end their commands before anything is released.
-        let lane = async |_| worker.lane().await.inspect_err(|_| control.stop(Signal::TERM));
-        let lanes = beside(join_all((0..options.parallel).map(lane)), drained).await;
-        lanes.into_iter().collect::<Result<()>>().map(|()| Exit::SUCCESS)
+        beside(worker.serve(), drained).await.map(|()| Exit::SUCCESS)
     })
     .await
 }
 
 impl Worker<'_> {
-    async fn lane(&self) -> Result<()> {
-        while let Some(claims) = self.control.unless_stopped(self.work.next(1)).await {
-            for claim in claims? {
-                let verdict = self.execute(&claim).await?;
-                self.report(&verdict);
-                if let Err(error) = settle(claim, verdict).await {
-                    tracing::warn!("{error}");
-                }
+    /// Runs the commands until a stop. After a failure, the others end before anything is released.
+    async fn serve(&self) -> Result<()> {
+        // The stream replaces a lost claim at once, while its command may still be stopping.
+        let (lanes, failure) = (Semaphore::new(self.options.parallel.into()), Cell::new(None));
+        let claims = self.work.stream(self.options.parallel.into()).take_until(self.control.stopped());
+        let handle = async |claim: std::result::Result<_, ha::Error>| {
+            let Some(_lane) = self.control.unless_stopped(lanes.acquire()).await else { return };
+            if let Err(error) = async { self.handle(claim?).await }.await {
+                failure.set(failure.take().or(Some(error)));
+                self.control.stop(Signal::TERM);
             }
-            // A slow reader holds up the next item and the exit, so that it misses no output.
-            tokio::select! {
-                () = self.control.killed() => {}
-                () = log::caught_up() => {}
-            }
+        };
+        claims.for_each_concurrent(None, |claim| handle(claim)).await;
+        failure.take().map_or(Ok(()), Err)
+    }
+
+    async fn handle(&self, claim: InFlight<JsonText>) -> Result<()> {
+        let verdict = self.execute(&claim).await?;
+        self.report(&verdict);
+        if let Err(error) = settle(claim, verdict).await {
+            tracing::warn!("{error}");
+        }
+        // A slow reader holds up the next item and the exit, so that it misses no output.
+        tokio::select! {
+            () = self.control.killed() => {}
+            () = log::caught_up() => {}
         }
         Ok(())
     }
@@ -165,6 +177,9 @@ impl Worker<'_> {
     async fn execute(&self, claim: &Claim<JsonText>) -> Result<Verdict> {
         let mut supervision = Supervision::new("item", vec![claim.grant()], self.timing);
         supervision.set_env("HA_ITEM", claim.id());
+        if let Some(key) = claim.key() {
+            supervision.set_env("HA_ITEM_KEY", key);
+        }
         supervision.set_env("HA_ATTEMPT", claim.attempt());
         for (variable, value) in variables(&claim.headers()) {
             supervision.set_env(&variable, value);
@@ -275,7 +290,7 @@ fn result(id: &str, output: &[u8]) -> Option<JsonText> {
     Some(json_text::one_line(&json))
 }
 
-async fn settle(claim: Claim<JsonText>, verdict: Verdict) -> std::result::Result<(), ha::Error> {
+async fn settle(claim: InFlight<JsonText>, verdict: Verdict) -> std::result::Result<(), ha::Error> {
     let id = claim.id().to_owned();
     let settled = match verdict {
         Verdict::Done(mut result) => loop {

@@ -17,6 +17,7 @@ mod giving_way;
 mod inherited;
 mod input;
 mod jobs;
+mod keys;
 mod listen;
 mod metrics;
 mod old_worker;
@@ -120,6 +121,7 @@ fn main() -> ExitCode {
         ("setup", setup::SCENARIOS),
         ("templates", templates::SCENARIOS),
         ("work_sets", work_sets::SCENARIOS),
+        ("keys", keys::SCENARIOS),
     ];
     let other_store = other_store();
     let mut trials = if other_store.is_some() { Vec::new() } else { upgrade::trials() };

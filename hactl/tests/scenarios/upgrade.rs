@@ -10,6 +10,7 @@ use libtest_mimic::Trial;
 
 use crate::Scenario;
 use crate::address::an_address_is_never_on_two_hosts_and_the_client_follows;
+use crate::keys::a_release_without_keys_neither_breaks_the_order_nor_loses_an_item;
 use crate::old_worker::a_released_worker_beside_new_ones_loses_nothing;
 use crate::operator::{
     a_job_goes_on_after_a_kill_in_mid_run, a_transfer_and_a_drain_give_the_command_its_time,
@@ -83,6 +84,9 @@ pub(crate) fn trials() -> Vec<Trial> {
         let name = format!("upgrade::{store}::{name}::{half:?}").to_lowercase();
         trials.push(trial(name, &[], move || run(&Site::new(store).with_release(program, half))));
     };
+    for store in ALL_AND_POSTGRES {
+        add("keys", *store, Half::Odd, a_release_without_keys_neither_breaks_the_order_nor_loses_an_item);
+    }
     let pinned = "the_release_itself_answers_as_it_is_pinned";
     if is_2ca5d23 {
         let name = "workers::a_released_one_beside_new_ones_loses_nothing";

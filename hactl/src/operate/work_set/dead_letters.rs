@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use ha::inspect::DeadLetters;
 use ha::work_set::{DeadLetterFilter, PastAttempt};
 use serde_json::json;
 
-use super::{PAGE, Set, warn_if_absent};
+use super::{Set, warn_if_absent};
 use crate::capture::without_colours;
 use crate::failure::{Cause, Failure, Result};
 use crate::operate::Operator;
@@ -50,17 +51,9 @@ impl List {
     pub(super) async fn run(&self, operator: &Operator) -> Result<()> {
         self.set.find(operator).await?;
         let (inspect, filter) = (operator.node.inspect(), self.filter.build());
-        let (mut items, mut after) = (Vec::new(), None);
-        let matching = loop {
-            let limit = PAGE.min(self.limit as usize - items.len());
-            let read = inspect.dead_letters(&self.set.set, &filter, after.as_deref(), limit);
-            let page = operator.at_length(read, Cause::Unreachable).await?.found;
-            items.extend(page.items);
-            after = page.next;
-            if after.is_none() || items.len() >= self.limit as usize {
-                break page.matching;
-            }
-        };
+        let read = inspect.dead_letters(&self.set.set, &filter, None, self.limit as usize);
+        let DeadLetters { matching, items, next, .. } =
+            operator.at_length(read, Cause::Unreachable).await?.found;
         let mut table = Table::new(&["ID", "DIED", "ATTEMPTS", "WORKER", "REASON"]);
         for item in &items {
             let died = item.ended.map(|time| output::time(time.as_millis()));
@@ -68,7 +61,7 @@ impl List {
                 (item.history.first().map(worker), item.reason.as_deref().map(without_colours));
             table.row(&[&item.id, &or_none(died), &item.attempts, &or_none(worker), &or_none(reason)]);
         }
-        let more = if after.is_some() { "; raise --limit for more" } else { "" };
+        let more = if next.is_some() { "; raise --limit for more" } else { "" };
         let text = format!("{table}\n\n{} of {matching} shown{more}", items.len());
         operator.show(json!({ "matching": matching, "items": output::json(&items) }), text)
     }

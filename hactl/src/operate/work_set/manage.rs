@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ha::rate::Rate;
-use ha::work_set::WorkSet;
+use ha::work_set::{OnDeadLetter, WorkSet};
 use serde_json::json;
 
 use super::{Set, not_there, warn_if_absent};
@@ -29,6 +29,17 @@ pub(crate) struct Configure {
     /// The age at which workers delete dead letters, including existing ones, or off
     #[arg(long, value_name = "TIME", value_parser = dead_retention)]
     dead_retention: Option<Setting<Duration>>,
+    /// Lets the items of a new work-set have keys, and says what a dead letter does to its key
+    #[arg(long, value_name = "ON-DEAD-LETTER", ignore_case = true)]
+    keys: Option<Keys>,
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum Keys {
+    /// The later items of the key wait until the dead letter is redriven or removed
+    Block,
+    /// They run
+    Skip,
 }
 
 /// The value of a flag. `None` lifts the setting.
@@ -37,7 +48,8 @@ struct Setting<T>(Option<T>);
 
 impl Configure {
     pub(super) async fn run(&self, settings: Settings) -> Result<()> {
-        if self.max_running.is_some() || self.rate_limit.is_some() || self.dead_retention.is_some() {
+        let has_limit = self.max_running.is_some() || self.rate_limit.is_some();
+        if has_limit || self.dead_retention.is_some() || self.keys.is_some() {
             return Operator::write(settings, async |it| self.set(it).await).await;
         }
         Operator::look(settings, async |it| {
@@ -48,9 +60,16 @@ impl Configure {
     }
 
     async fn set(&self, operator: &Operator) -> Result<()> {
+        let work = self.set.open(operator)?;
+        if let Some(keys) = self.keys {
+            let on_dead_letter = match keys {
+                Keys::Block => OnDeadLetter::Block,
+                Keys::Skip => OnDeadLetter::Skip,
+            };
+            operator.settings.write(work.enable_keys(on_dead_letter)).await?;
+        }
         // A script may set the limits before the first item is added.
         warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
-        let work = self.set.open(operator)?;
         if let Some(Setting(most)) = self.max_running {
             operator.settings.write(work.set_max_running(most)).await?;
         }
@@ -65,14 +84,15 @@ impl Configure {
 
     async fn show(&self, operator: &Operator) -> Result<()> {
         let stored = operator.settings.read(self.set.open(operator)?.settings()).await?;
-        let [most, rate, time] = [
+        let [most, rate, time, keys] = [
             stored.max_running.map(|most| most.to_string()),
             stored.rate_limit.map(String::from),
             stored.dead_retention.map(output::span),
+            stored.keys.as_ref().map(output::word),
         ]
         .map(|value| value.unwrap_or_else(|| OFF.into()));
-        let mut table = Table::new(&["MAX RUNNING", "RATE LIMIT", "DEAD RETENTION"]);
-        table.row(&[&most, &rate, &time]);
+        let mut table = Table::new(&["MAX RUNNING", "RATE LIMIT", "DEAD RETENTION", "KEYS"]);
+        table.row(&[&most, &rate, &time, &keys]);
         operator.show(output::json(&stored), table)
     }
 }

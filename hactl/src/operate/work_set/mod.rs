@@ -1,21 +1,21 @@
 //! `hactl work-set`: a queue whose items are completed once, for scripts.
 
+mod add;
 mod changes;
 mod dead_letters;
 mod manage;
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, Read};
+use std::fmt::Display;
 use std::time::Duration;
 
 use ha::inspect::{ItemInfo, ItemState, WorkSetInfo};
-use ha::work_set::{Headers, Item, Replaced, Status, WorkSet};
+use ha::work_set::{Status, WorkSet};
 use ha::{Coordinator, Timestamp};
-use serde::Deserialize;
 use serde_json::json;
 
 use super::json_text::{self, JsonText};
-use super::{Operator, read_input, steer, worker};
+use super::{Operator, steer, worker};
 use crate::capture::without_colours;
 use crate::daemon::Exit;
 use crate::failure::{Cause, Failure, Result};
@@ -25,15 +25,12 @@ use crate::settings::{Settings, duration, name};
 /// How many items are read or written in one step.
 const PAGE: usize = 500;
 
-/// A line that is longer holds no payload that can be stored, even with every letter escaped.
-const LINE_BYTES: usize = 256 * 1024;
-
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     /// Runs a command for each item, with the payload on its standard input
     Run(Box<worker::Options>),
     /// Adds an item unless its id exists; without ID, reads lines such as {"id":"a","payload":1}
-    Add(Add),
+    Add(add::Add),
     /// Shows how many items are in each state
     Stats(Set),
     /// Lists items
@@ -80,7 +77,7 @@ pub(crate) enum Command {
     Pause(Set),
     /// Resumes a paused work-set
     Resume(Set),
-    /// Shows or sets the limits for all workers, and how long dead letters are kept
+    /// Shows or sets the limits for all workers, how long dead letters are kept, and keys
     Configure(manage::Configure),
     /// Deletes a work-set that has no workers and no work left
     Delete(manage::Delete),
@@ -92,64 +89,15 @@ pub(crate) struct Set {
     set: String,
 }
 
-#[derive(Debug, clap::Args)]
-pub(crate) struct Add {
-    #[command(flatten)]
-    set: Set,
-    id: Option<String>,
-    /// JSON, or - for standard input; default: null
-    #[arg(allow_negative_numbers = true)]
-    payload: Option<String>,
-    /// Treats the payload as text instead of JSON
-    #[arg(long, requires = "payload")]
-    text: bool,
-    /// Items with a higher priority are claimed first
-    #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
-    priority: i8,
-    /// The delay before the item can be claimed
-    #[arg(long, value_name = "TIME", value_parser = duration)]
-    after: Option<Duration>,
-    /// A text header that is delivered with the payload; may be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = header)]
-    header: Vec<(String, String)>,
-    /// Replaces an item that is waiting or has ended; exits with 1 if it is running
-    #[arg(long)]
-    replace: bool,
-}
-
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub(crate) enum State {
     Ready,
     Delayed,
+    Queued,
     Claimed,
     Done,
     Dead,
     Cancelled,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Line {
-    id: String,
-    #[serde(default = "json_text::null")]
-    payload: JsonText,
-    #[serde(default)]
-    headers: Headers,
-}
-
-impl Line {
-    fn parse(text: &str) -> std::result::Result<Self, String> {
-        let line: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
-        json_text::check(&line.payload).map_err(|error| format!("{error} of the payload"))?;
-        Ok(line)
-    }
-}
-
-fn header(text: &str) -> std::result::Result<(String, String), String> {
-    match text.split_once('=').map(|(name, value)| (name.trim(), value)) {
-        None | Some(("", _)) => Err("write it as NAME=VALUE".into()),
-        Some((name, value)) => Ok((name.to_owned(), value.to_owned())),
-    }
 }
 
 impl Command {
@@ -238,14 +186,19 @@ impl Set {
         let state = state.map(|state| match state {
             State::Ready => ItemState::Ready,
             State::Delayed => ItemState::Delayed,
+            State::Queued => ItemState::Queued,
             State::Claimed => ItemState::Claimed,
             State::Done => ItemState::Done,
             State::Dead => ItemState::Dead,
             State::Cancelled => ItemState::Cancelled,
         });
-        let mut table = Table::new(&["ID", "STATE", "ATTEMPTS", "WORKER", "DUE", "REASON"]);
         let as_json = operator.settings.flags.json;
         warn_if_absent(&operator.settings, &operator.node, &self.set).await;
+        let settings = operator.settings.read(self.open(operator)?.settings()).await;
+        let has_keys = settings.is_ok_and(|settings| settings.keys.is_some());
+        let mut headings = vec!["ID", "STATE", "ATTEMPTS", "WORKER", "DUE", "REASON"];
+        headings.splice(1..1, has_keys.then_some("KEY"));
+        let mut table = Table::new(&headings);
         self.pages(operator, state, async |items| {
             for item in items {
                 if as_json {
@@ -255,14 +208,12 @@ impl Set {
                 let (worker, due) =
                     (item.worker.and_then(|it| it.node), item.due.map(|it| output::time(it.as_millis())));
                 let state = format!("{:?}", item.state).to_lowercase();
-                table.row(&[
-                    &item.id,
-                    &state,
-                    &item.attempts,
-                    &or_none(worker),
-                    &or_none(due),
-                    &or_none(item.reason.as_deref().map(without_colours)),
-                ]);
+                let reason = item.reason.as_deref().map(without_colours);
+                let [key, worker, due, reason] = [item.key, worker, due, reason].map(or_none);
+                let mut cells: Vec<&dyn Display> =
+                    vec![&item.id, &state, &item.attempts, &worker, &due, &reason];
+                cells.splice(1..1, has_keys.then_some(&key as &dyn Display));
+                table.row(&cells);
             }
             Ok(())
         })
@@ -278,7 +229,11 @@ impl Set {
         let is_ahead =
             |due: &Timestamp| Duration::from_millis(due.as_millis()) > operator.node.runtime().wall_clock();
         let due = seen.due().filter(|due| status == Status::Ready && is_ahead(due));
-        let state = if due.is_some() { "delayed" } else { state_of(&status) };
+        let state = match due {
+            _ if seen.is_queued() => "queued",
+            Some(_) => "delayed",
+            None => state_of(&status),
+        };
         let as_json = operator.settings.flags.json;
         let object = json!({
             "id": id, "state": state, "due": due.map(|due| output::time(due.as_millis())), "reason": seen.reason(),
@@ -286,6 +241,7 @@ impl Set {
             "headers": seen.headers(),
         });
         let mut fields = fields_of(if as_json { output::versioned(object) } else { object });
+        fields.extend(seen.key().map(|key| ("key".into(), json_text::of(&key.into()))));
         fields.insert("payload".into(), payload.as_deref().map_or_else(json_text::null, json_text::one_line));
         fields.insert("result".into(), result_of(&status)?.unwrap_or_else(json_text::null));
         let history = seen.history();
@@ -312,10 +268,10 @@ impl Set {
         let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
         let Ok(counts) = tokio::time::timeout(timeout, work.wait_drained()).await else {
             let left = operator.settings.read(work.stats()).await?;
-            return Err(Failure::new(
-                Cause::No,
-                format_args!("items left after {timeout:?}: {}", left.ready + left.claimed),
-            ));
+            let blocked = self.find(operator).await?.blocked_keys.into_iter().next();
+            let why = blocked.map(|it| format!("; the dead letter {:?} blocks the key {:?}", it.id, it.key));
+            let (left, why) = (left.ready + left.claimed, why.unwrap_or_default());
+            return Err(Failure::new(Cause::No, format_args!("items left after {timeout:?}: {left}{why}")));
         };
         let counts = counts?;
         operator.show(output::json(&counts), format_args!("{} done, {} dead", counts.done, counts.dead))?;
@@ -390,124 +346,4 @@ pub(super) async fn warn_if_absent(settings: &Settings, node: &Coordinator, set:
     if settings.read(node.inspect().work_set(set)).await.is_ok_and(|report| report.found.is_none()) {
         tracing::warn!("{}", not_there(node, set));
     }
-}
-
-impl Add {
-    async fn run(&self, operator: &Operator) -> Result<()> {
-        let work = self.set.open(operator)?;
-        let lines: Box<dyn Iterator<Item = Result<Line>>> = match &self.id {
-            Some(id) => {
-                let line = Line { id: id.clone(), payload: self.payload()?, headers: Headers::new() };
-                Box::new([Ok(line)].into_iter())
-            }
-            None => Box::new(input_lines()),
-        };
-        let items = lines.map(|line| line.map(|line| self.item(line)));
-        if self.replace {
-            self.replace_each(operator, &work, items).await
-        } else {
-            self.add_all(operator, &work, items).await
-        }
-    }
-
-    async fn add_all(
-        &self,
-        operator: &Operator,
-        work: &WorkSet<JsonText>,
-        mut items: impl Iterator<Item = Result<Item<JsonText>>>,
-    ) -> Result<()> {
-        let (mut new, mut known) = (0, 0);
-        loop {
-            let page: Vec<_> =
-                items.by_ref().take(PAGE).collect::<Result<_>>().map_err(self.stopped(new, "new"))?;
-            if page.is_empty() {
-                return operator
-                    .show(json!({ "new": new, "known": known }), format_args!("{new} new, {known} known"));
-            }
-            for added in
-                operator.settings.write(work.add_all(page)).await.map_err(self.stopped(new, "new"))?
-            {
-                *(if added.is_new() { &mut new } else { &mut known }) += 1;
-            }
-        }
-    }
-
-    /// Replaces one item after the other, so that the last line for an id counts.
-    async fn replace_each(
-        &self,
-        operator: &Operator,
-        work: &WorkSet<JsonText>,
-        items: impl Iterator<Item = Result<Item<JsonText>>>,
-    ) -> Result<()> {
-        let (mut new, mut replaced, mut running) = (0, 0, 0);
-        for item in items {
-            let found = async { operator.settings.write(work.replace(item?)).await }.await;
-            match found.map_err(self.stopped(new + replaced, "stored"))? {
-                Replaced::Added => new += 1,
-                Replaced::Running => running += 1,
-                _ => replaced += 1,
-            }
-        }
-        operator.show(
-            json!({ "new": new, "replaced": replaced, "running": running }),
-            format_args!("{new} new, {replaced} replaced, {running} running"),
-        )?;
-        if running > 0 {
-            let reason = "an item that runs is not replaced; `cancel` it or `wait` for it, and try again";
-            return Err(Failure::new(Cause::No, reason));
-        }
-        Ok(())
-    }
-
-    /// For `map_err`: says how far the lines of standard input have got.
-    fn stopped(&self, count: usize, kind: &str) -> impl FnOnce(Failure) -> Failure {
-        move |failure| match self.id {
-            Some(_) => failure,
-            None => failure.at(format_args!("stopped after {count} {kind} items")),
-        }
-    }
-
-    fn item(&self, line: Line) -> Item<JsonText> {
-        let item = Item::new(line.id, json_text::to_store(&line.payload)).priority(self.priority);
-        let item = item.headers(self.header.clone()).headers(line.headers);
-        self.after.into_iter().fold(item, Item::after)
-    }
-
-    fn payload(&self) -> Result<JsonText> {
-        let text = match self.payload.as_deref() {
-            None => return Ok(json_text::null()),
-            Some("-") => String::from_utf8(read_input(LINE_BYTES)?)
-                .map_err(|error| Failure::usage(format_args!("the payload is not UTF-8: {error}")))?,
-            Some(text) => text.to_owned(),
-        };
-        if self.text {
-            return Ok(json_text::of(&text.into()));
-        }
-        let json = serde_json::from_str::<JsonText>(text.trim_start_matches('\u{feff}'));
-        json.and_then(|json| json_text::check(&json).map(|()| json)).map_err(|error| {
-            Failure::usage(format_args!("the payload is not JSON ({error}); add --text to send it as text"))
-        })
-    }
-}
-
-/// The items on standard input. Empty lines do not count.
-fn input_lines() -> impl Iterator<Item = Result<Line>> {
-    let mut input = std::io::stdin().lock();
-    let read = move |number: u64| {
-        let mut line = String::new();
-        let parsed = match input.by_ref().take(LINE_BYTES as u64).read_line(&mut line) {
-            Ok(0) => return None,
-            Ok(LINE_BYTES) => Err(format!("it is longer than {LINE_BYTES} bytes")),
-            Ok(_) => match line.trim_start_matches('\u{feff}').trim() {
-                "" => Ok(None),
-                text => Line::parse(text).map(Some),
-            },
-            Err(error) => Err(error.to_string()),
-        };
-        let form = r#"write {"id":"a","payload":…} in UTF-8"#;
-        Some(parsed.map_err(|reason| {
-            Failure::usage(format_args!("line {number} of standard input: {reason}; {form}"))
-        }))
-    };
-    (1..).map_while(read).filter_map(Result::transpose)
 }

@@ -1,0 +1,223 @@
+//! `hactl work-set add`.
+
+use std::io::{BufRead, Read};
+use std::time::Duration;
+
+use ha::work_set::{Headers, Item, Replaced, WorkSet};
+use serde::Deserialize;
+use serde_json::json;
+use tokio::sync::mpsc;
+
+use super::{PAGE, Set};
+use crate::failure::{Cause, Failure, Result};
+use crate::operate::json_text::{self, JsonText};
+use crate::operate::{Operator, read_input};
+use crate::settings::duration;
+
+/// How long a line waits for others to share its request. An open pipe may bring no more for hours.
+const LINGER: Duration = Duration::from_millis(200);
+
+type Lines = mpsc::Receiver<Result<Line>>;
+
+/// A line that is longer holds no payload that can be stored, even with every letter escaped.
+const LINE_BYTES: usize = 256 * 1024;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Add {
+    #[command(flatten)]
+    set: Set,
+    id: Option<String>,
+    /// JSON, or - for standard input; default: null
+    #[arg(allow_negative_numbers = true)]
+    payload: Option<String>,
+    /// Treats the payload as text instead of JSON
+    #[arg(long, requires = "payload")]
+    text: bool,
+    /// Items with the same key run one at a time, in order; needs `configure --keys`
+    #[arg(long)]
+    key: Option<String>,
+    /// Items with a higher priority are claimed first
+    #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
+    priority: i8,
+    /// The delay before the item can be claimed
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    after: Option<Duration>,
+    /// A text header that is delivered with the payload; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = header)]
+    header: Vec<(String, String)>,
+    /// Replaces an item that is waiting or has ended; exits with 1 if it is running
+    #[arg(long)]
+    replace: bool,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Line {
+    id: Text,
+    key: Option<Text>,
+    #[serde(default = "json_text::null")]
+    payload: JsonText,
+    #[serde(default)]
+    headers: Headers,
+}
+
+/// An id or a key. A whole number stands for its digits, as in Python.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "JsonText")]
+struct Text(String);
+
+impl TryFrom<JsonText> for Text {
+    type Error = String;
+
+    fn try_from(json: JsonText) -> std::result::Result<Self, String> {
+        let text = json.get();
+        if text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit()) {
+            return Ok(Self(text.to_owned()));
+        }
+        let complaint = |_no_string| format!("an id or a key is a string or a whole number, not {text:.40}");
+        serde_json::from_str(text).map(Self).map_err(complaint)
+    }
+}
+
+impl Line {
+    fn parse(text: &str) -> std::result::Result<Self, String> {
+        let line: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        json_text::check(&line.payload).map_err(|error| format!("{error} of the payload"))?;
+        Ok(line)
+    }
+}
+
+fn header(text: &str) -> std::result::Result<(String, String), String> {
+    match text.split_once('=').map(|(name, value)| (name.trim(), value)) {
+        None | Some(("", _)) => Err("write it as NAME=VALUE".into()),
+        Some((name, value)) => Ok((name.to_owned(), value.to_owned())),
+    }
+}
+
+impl Add {
+    pub(super) async fn run(&self, operator: &Operator) -> Result<()> {
+        let (work, (sender, lines)) = (self.set.open(operator)?, mpsc::channel(PAGE));
+        if let Some(id) = &self.id {
+            let line =
+                Line { id: Text(id.clone()), key: None, payload: self.payload()?, headers: Headers::new() };
+            drop(sender.try_send(Ok(line)));
+            drop(sender);
+        } else {
+            // A read of standard input cannot be interrupted, so the process does not wait for this thread.
+            std::thread::spawn(move || input_lines().all(|line| sender.blocking_send(line).is_ok()));
+        }
+        if self.replace {
+            self.replace_each(operator, &work, lines).await
+        } else {
+            self.add_all(operator, &work, lines).await
+        }
+    }
+
+    async fn add_all(&self, operator: &Operator, work: &WorkSet<JsonText>, mut lines: Lines) -> Result<()> {
+        let (mut new, mut known) = (0, 0);
+        while let Some(page) = next_page(&mut lines).await {
+            let page = page.into_iter().map(|line| line.map(|line| self.item(line)));
+            let page: Vec<_> = page.collect::<Result<_>>().map_err(self.stopped(new, "new"))?;
+            for added in
+                operator.settings.write(work.add_all(page)).await.map_err(self.stopped(new, "new"))?
+            {
+                *(if added.is_new() { &mut new } else { &mut known }) += 1;
+            }
+        }
+        operator.show(json!({ "new": new, "known": known }), format_args!("{new} new, {known} known"))
+    }
+
+    /// Replaces one item after the other, so that the last line for an id counts.
+    async fn replace_each(
+        &self,
+        operator: &Operator,
+        work: &WorkSet<JsonText>,
+        mut lines: Lines,
+    ) -> Result<()> {
+        let (mut new, mut replaced, mut running) = (0, 0, 0);
+        while let Some(line) = lines.recv().await {
+            let found = async { operator.settings.write(work.replace(self.item(line?))).await }.await;
+            match found.map_err(self.stopped(new + replaced, "stored"))? {
+                Replaced::Added => new += 1,
+                Replaced::Running => running += 1,
+                _ => replaced += 1,
+            }
+        }
+        operator.show(
+            json!({ "new": new, "replaced": replaced, "running": running }),
+            format_args!("{new} new, {replaced} replaced, {running} running"),
+        )?;
+        if running > 0 {
+            let reason = "an item that runs is not replaced; `cancel` it or `wait` for it, and try again";
+            return Err(Failure::new(Cause::No, reason));
+        }
+        Ok(())
+    }
+
+    /// For `map_err`: says how far the lines of standard input have got.
+    fn stopped(&self, count: usize, kind: &str) -> impl FnOnce(Failure) -> Failure {
+        move |failure| match self.id {
+            Some(_) => failure,
+            None => failure.at(format_args!("stopped after {count} {kind} items")),
+        }
+    }
+
+    fn item(&self, line: Line) -> Item<JsonText> {
+        let item = Item::new(line.id.0, json_text::to_store(&line.payload)).priority(self.priority);
+        let item = item.headers(self.header.clone()).headers(line.headers);
+        let item = line.key.map(|key| key.0).or_else(|| self.key.clone()).into_iter().fold(item, Item::key);
+        self.after.into_iter().fold(item, Item::after)
+    }
+
+    fn payload(&self) -> Result<JsonText> {
+        let text = match self.payload.as_deref() {
+            None => return Ok(json_text::null()),
+            Some("-") => String::from_utf8(read_input(LINE_BYTES)?)
+                .map_err(|error| Failure::usage(format_args!("the payload is not UTF-8: {error}")))?,
+            Some(text) => text.to_owned(),
+        };
+        if self.text {
+            return Ok(json_text::of(&text.into()));
+        }
+        let json = serde_json::from_str::<JsonText>(text.trim_start_matches('\u{feff}'));
+        json.and_then(|json| json_text::check(&json).map(|()| json)).map_err(|error| {
+            Failure::usage(format_args!("the payload is not JSON ({error}); add --text to send it as text"))
+        })
+    }
+}
+
+/// Waits for a line, and then briefly for more. Returns `None` at the end of the input.
+async fn next_page(lines: &mut Lines) -> Option<Vec<Result<Line>>> {
+    let mut page = vec![lines.recv().await?];
+    let fill = async {
+        while page.len() < PAGE
+            && let Some(line) = lines.recv().await
+        {
+            page.push(line);
+        }
+    };
+    _ = tokio::time::timeout(LINGER, fill).await;
+    Some(page)
+}
+
+/// The items on standard input. Empty lines do not count.
+fn input_lines() -> impl Iterator<Item = Result<Line>> {
+    let mut input = std::io::stdin().lock();
+    let read = move |number: u64| {
+        let mut line = String::new();
+        let parsed = match input.by_ref().take(LINE_BYTES as u64).read_line(&mut line) {
+            Ok(0) => return None,
+            Ok(LINE_BYTES) => Err(format!("it is longer than {LINE_BYTES} bytes")),
+            Ok(_) => match line.trim_start_matches('\u{feff}').trim() {
+                "" => Ok(None),
+                text => Line::parse(text).map(Some),
+            },
+            Err(error) => Err(error.to_string()),
+        };
+        let form = r#"write {"id":"a","payload":…} in UTF-8"#;
+        Some(parsed.map_err(|reason| {
+            Failure::usage(format_args!("line {number} of standard input: {reason}; {form}"))
+        }))
+    };
+    (1..).map_while(read).filter_map(Result::transpose)
+}

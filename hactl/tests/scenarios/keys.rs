@@ -1,0 +1,116 @@
+//! Items with keys, and workers that prefetch.
+
+use std::thread::sleep;
+use std::time::Duration;
+
+use rustix::process::Signal;
+use serde_json::json;
+
+use crate::problems::wait_for_problem;
+use crate::site::Site;
+
+crate::scenarios! {
+    the_commands_of_a_key_run_in_order_and_a_dead_letter_blocks_it on FILE,
+    the_next_command_of_a_key_waits_for_a_cancelled_one on FILE,
+    a_worker_prefetches_and_a_stop_counts_no_attempt on FILE,
+    lines_of_an_open_pipe_are_added_as_they_come on FILE,
+}
+
+fn the_commands_of_a_key_run_in_order_and_a_dead_letter_blocks_it(site: &Site) {
+    site.fails("hactl work-set add w a1 --key a", 2, "--keys block");
+    site.ok("hactl work-set configure w --keys Block");
+    site.write("lines", "{\"id\":\"a1\"}\n{\"id\":17,\"key\":7}\n{\"id\":\"a2\"}\n{\"id\":\"a3\"}\n");
+    site.ok("sh -c 'hactl work-set add w --key a <lines'");
+    site.write("work", "echo $HA_ITEM >>key-$HA_ITEM_KEY; [ $HA_ITEM != a2 ] || [ -e mended ]");
+    let line = "hactl work-set run w --parallel 3 --max-failures 1 -- sh work";
+    let _workers = ["a", "b"].map(|node| site.start(node, line));
+    wait_for_problem(site, "blocked-keys", "a2");
+    site.ok("hactl work-set wait w 17");
+    assert_eq!([site.lines("key-a"), site.lines("key-7")], [vec!["a1", "a2"], vec!["17"]]);
+    let status = &site.json("status work-sets w")["work_sets"][0];
+    assert_eq!(
+        (&status["blocked_keys"], &status["backlog"]["queued"]),
+        (&json!([{ "key": "a", "id": "a2" }]), &json!(1))
+    );
+    assert_eq!(site.json("work-set list w --state queued")["id"], "a3");
+    assert_eq!(site.json("work-set show w a3")["key"], "a");
+    site.fails("hactl work-set wait w --timeout 100ms", 1, "the dead letter \"a2\" blocks the key \"a\"");
+
+    site.write("mended", "");
+    site.ok("hactl work-set redrive w a2");
+    site.ok("hactl work-set wait w");
+    assert_eq!(site.lines("key-a"), ["a1", "a2", "a2", "a3"]);
+}
+
+fn the_next_command_of_a_key_waits_for_a_cancelled_one(site: &Site) {
+    let clean_up =
+        "echo stopping >>journal; until [ -e go ]; do sleep 0.05; done; echo stopped >>journal; exit";
+    site.write(
+        "work",
+        &format!("trap '{clean_up}' TERM; echo $HA_ITEM >>journal; [ $HA_ITEM = next ] || sleep 99"),
+    );
+    site.ok("hactl work-set configure w --keys block");
+    site.ok("sh -c 'hactl work-set add w long --key k && hactl work-set add w next --key k'");
+    let line = "hactl --ttl 60s work-set run w --parallel 2 --stop 30s -- sh work";
+    let _workers = ["a", "b"].map(|node| site.start(node, line));
+    site.wait_for_text("journal", "long");
+    site.ok("hactl work-set cancel w long");
+    site.wait_for_text("journal", "stopping");
+    site.fails("hactl work-set wait w next --timeout 500ms", 1, "has not ended");
+    site.write("go", "");
+    site.ok("hactl work-set wait w next");
+    assert_eq!(site.lines("journal"), ["long", "stopping", "stopped", "next"]);
+}
+
+fn a_worker_prefetches_and_a_stop_counts_no_attempt(site: &Site) {
+    site.write("lines", &String::from_iter((1..=9).map(|id| format!("{{\"id\":{id}}}\n"))));
+    site.ok("sh -c 'hactl work-set add w <lines'");
+    site.write("work", "echo $HA_ATTEMPT >>attempts; until [ -e go ]; do sleep 0.05; done");
+    let mut worker = site.start("a", "hactl work-set run w --prefetch 4 --finish 1h -- sh work");
+    site.wait_for_text("attempts", "1");
+    assert_eq!(site.json("work-set stats w")["claimed"], 5);
+    worker.signal(Signal::TERM);
+    site.wait("the waiting items are back", || site.json("work-set stats w")["claimed"] == 1);
+    site.write("go", "");
+    assert_eq!(worker.code(site), 0);
+    site.ok("hactl work-set run w --prefetch 4 --until-drained -- sh work");
+    assert_eq!(site.lines("attempts"), ["1"; 9]);
+}
+
+fn lines_of_an_open_pipe_are_added_as_they_come(site: &Site) {
+    site.write("feed", r#"echo '{"id":"a"}'; until [ -e go ]; do sleep 0.05; done; echo '{"id":"b"}'"#);
+    let mut adder = site.start("a", "sh -c 'sh feed | hactl work-set add w'");
+    site.wait("the first item", || site.run("hactl work-set show w a").status.success());
+    site.write("go", "");
+    assert_eq!(adder.code(site), 0);
+    assert_eq!(site.json("work-set stats w")["ready"], 2);
+}
+
+/// `a` runs a release without keys. `b` and the operator run today's program.
+pub(crate) fn a_release_without_keys_neither_breaks_the_order_nor_loses_an_item(site: &Site) {
+    let of_release = |line: &str| site.start("a", &format!("hactl work-set {line}")).code(site);
+    site.write("work", "echo $1 $HA_ITEM $(cat) >>journal; [ $HA_ITEM != dead ]");
+    site.ok("hactl work-set configure w --keys block");
+    site.write("lines", "{\"id\":\"dead\"}\n{\"id\":\"next\",\"payload\":1}\n");
+    site.ok("sh -c 'hactl work-set add w --key k <lines'");
+    let mut old = site.start("a", "hactl work-set run w --max-failures 1 -- sh work a");
+    sleep(Duration::from_secs(2));
+    assert_eq!(site.read("journal"), "", "unsafe: the release has claimed an item with a key");
+    old.signal(Signal::TERM);
+    old.code(site);
+
+    let _new = site.start("b", "hactl work-set run w --max-failures 1 -- sh work b");
+    wait_for_problem(site, "blocked-keys", "dead");
+    assert_ne!(of_release("redrive w dead"), 0);
+    assert_eq!(of_release("add w stray 2"), 0);
+    site.wait_for_text("journal", "b stray 2");
+    // The oldest release cannot replace.
+    if of_release("add w next 3 --replace") == 0 {
+        site.wait("a dead letter", || {
+            site.json("work-set dead-letters w --reason *upgrade*")["matching"] == 1
+        });
+    }
+    site.ok("hactl work-set remove w dead");
+    site.ok("hactl work-set wait w next");
+    assert_eq!(site.lines("journal"), ["b dead null", "b stray 2", "b next 1"]);
+}
