@@ -116,6 +116,7 @@
  * @property {Problem[]} problems
  * @property {number} ready
  * @property {number} delayed
+ * @property {number} queued Those that wait for an earlier item of their key.
  * @property {number} uncounted
  * @property {number} claimed
  * @property {number} done
@@ -216,6 +217,7 @@
 /**
  * @typedef {object} Item
  * @property {string} id
+ * @property {string} [key]
  * @property {string} state
  * @property {{node: string | null} | null} worker
  * @property {number} attempts
@@ -228,6 +230,7 @@
 
 /**
  * @typedef {object} ItemDetails
+ * @property {string | null} key
  * @property {string} state
  * @property {number} priority
  * @property {number | null} due
@@ -242,5 +245,7 @@
 /**
  * @typedef {object} WorkSetDetails
  * @property {{node: string | null}[]} workers
- * @property {{max_running: number | null, rate_limit: string | null, dead_retention_ms: number | null} | null} settings
+ * @property {{max_running: number | null, rate_limit: string | null, dead_retention_ms: number | null,
+ *   keys?: string} | null} settings
+ * @property {{key: string, id: string}[]} [blocked_keys]
  */

@@ -78,6 +78,7 @@ impl Filter {
 enum Wanted {
     Ready,
     Delayed,
+    Queued,
     Claimed,
     Done,
     Dead,
@@ -137,6 +138,7 @@ async fn search(shared: &Shared, query: PageQuery) -> Result<Value, Error> {
         Wanted::Dead => (ItemState::Dead, most),
         Wanted::Ready => (ItemState::Ready, SEARCH_PAGE),
         Wanted::Delayed => (ItemState::Delayed, SEARCH_PAGE),
+        Wanted::Queued => (ItemState::Queued, SEARCH_PAGE),
         Wanted::Done => (ItemState::Done, SEARCH_PAGE),
         Wanted::Cancelled => (ItemState::Cancelled, SEARCH_PAGE),
     };
@@ -164,6 +166,7 @@ fn describe(item: &Seen<Box<RawValue>>, shows_payloads: bool) -> Value {
         Status::Done(result) => ("done", Some(String::from_utf8_lossy(result.json()).into_owned())),
         Status::Dead(_) => ("dead", None),
         Status::Cancelled => ("cancelled", None),
+        _ if item.is_queued() => ("queued", None),
         _ => ("ready", None),
     };
     let content = shows_payloads.then(|| {
@@ -176,6 +179,6 @@ fn describe(item: &Seen<Box<RawValue>>, shows_payloads: bool) -> Value {
     json!({
         "state": state, "priority": item.priority(), "due": item.due(), "attempts": item.attempts(),
         "failures": item.failures(), "abandonments": item.abandonments(), "reason": item.reason(),
-        "history": item.history(), "content": content,
+        "history": item.history(), "key": item.key(), "content": content,
     })
 }

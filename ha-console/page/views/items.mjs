@@ -32,6 +32,7 @@ const STATES = {
   claimed: ["info", "running"],
   ready: ["idle", "ready"],
   delayed: ["idle", "delayed"],
+  queued: ["idle", "waits for its key"],
   done: ["good", "done"],
   cancelled: ["idle", "cancelled"],
 };
@@ -54,6 +55,9 @@ export function itemsCard(name, workSet) {
     ["done", "Done"],
     ["cancelled", "Cancelled"],
   ];
+  if (workSet.queued > 0 || state === "queued") {
+    choices.splice(4, 0, ["queued", withCount("Queued", workSet.queued)]);
+  }
   /** @param {SubmitEvent & {target: HTMLFormElement}} event */
   const onsubmit = (event) => {
     event.preventDefault();
@@ -85,6 +89,7 @@ function page(name, state) {
   const own = {
     claimed: ["Worker", ({ worker }) => (worker?.node ? link("node", worker.node) : faint("has died"))],
     ready: ["Priority", ({ priority }) => priority, "number extra"],
+    queued: ["Key", ({ key }) => key],
     delayed: ["Due", ({ due }) => when("work-set", due), "extra"],
   };
   /** @type {Column<Item>[]} */
@@ -129,6 +134,7 @@ export function itemView(name, id) {
       actions: itemButton(name, id, state),
     }),
     facts([
+      item.key !== null && ["Key", item.key],
       ["Attempts", number(item.attempts)],
       ["Failures", number(item.failures)],
       ["Abandoned by a worker", counted(item.abandonments, "time")],

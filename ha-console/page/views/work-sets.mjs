@@ -20,8 +20,10 @@ import {
   listView,
   nodeLinks,
   stateBadge,
+  table,
 } from "../parts.mjs";
-import { parameter } from "../route.mjs";
+import { href, parameter } from "../route.mjs";
+import { redriveButton } from "./dead-letters.mjs";
 import { itemView, itemsCard } from "./items.mjs";
 
 /** A rate is the mean of this time. */
@@ -97,10 +99,12 @@ export function detail(name) {
         ["Oldest ready item", age("work-set", workSet.since)],
         ["Running", number(workSet.claimed)],
         ["Delayed", atLeast(workSet, workSet.delayed)],
+        workSet.queued > 0 && ["Waiting for their key", number(workSet.queued)],
         ["Dead letters", number(workSet.dead)],
         ["Done and remembered", number(workSet.done)],
         ["Workers", number(workSet.workers)],
       ]),
+      blockedKeysCard(name),
       itemsCard(name, workSet),
       card("Settings and nodes", settings(name)),
     ];
@@ -136,16 +140,37 @@ function trend(title, figure, series, values) {
   );
 }
 
+/** @type {(name: string) => {value?: WorkSetDetails | null, error?: string}} */
+const details = (name) => lookUp("work-set", { name }, 5 * SECOND);
+
+/** @param {string} name */
+function blockedKeysCard(name) {
+  const blocked = details(name).value?.blocked_keys ?? [];
+  /** @type {Column<{key: string, id: string}>[]} */
+  const columns = [
+    ["Key", ({ key }) => key],
+    ["Dead letter", ({ id }) => h("a.name", { href: href("work-set", name, { item: id }) }, id)],
+    ["", ({ id }) => redriveButton(name, id), "number"],
+  ];
+  const hint = faint("their items wait until the dead letter is redriven or deleted");
+  return (
+    blocked.length > 0 && card("Blocked keys", table(blocked, columns, { none: "", key: ({ id }) => id }), hint)
+  );
+}
+
 /** @param {string} name */
 function settings(name) {
-  /** @type {{value?: WorkSetDetails | null, error?: string}} */
-  const { value, error } = lookUp("work-set", { name }, 5 * SECOND);
+  const { value, error } = details(name);
   if (error || !value) return empty(error ? `Unknown: ${error}.` : "Reading…");
   const stored = value.settings;
   return facts([
     stored === null && ["Settings", h("strong.problem", null, "unreadable, so no worker claims")],
     ["Most running", stored?.max_running ?? NONE],
     ["Rate limit", stored?.rate_limit ?? NONE],
+    stored?.keys !== undefined && [
+      "A dead letter",
+      stored.keys === "block" ? "blocks its key" : "does not block its key",
+    ],
     [
       "Dead letters are kept",
       stored?.dead_retention_ms ? `for ${span(stored.dead_retention_ms)}` : "for good",

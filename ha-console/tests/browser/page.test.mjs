@@ -244,6 +244,20 @@ describe("the page", { concurrency: 3 }, () => {
     await shows(row(region(page, "Last attempts"), "worker"), /\d:\d\d.*workerfailedno such user/);
   });
 
+  test("shows a blocked key, and frees it by a redrive", { token: TOKEN }, async (page, scene) => {
+    const steps = items({ "step-1": { fail: "no such host" }, "step-2": {} });
+    await scene.play("add", { node: "api", name: "deployments", items: steps, key: "shop" });
+    await scene.begin("worker", "work", "deployments", { millis: 0 });
+    await shows(region(page, "Health"), "has 1 blocked key, such as shop");
+    await visit(page, "Work-sets", "deployments");
+    await page.getByRole("link", { name: "Queued 1" }).click();
+    await shows(row(region(page, "Items"), "step-2"), "shop");
+    await shows(row(region(page, "Blocked keys"), "shop"), "step-1");
+    await act(page, "Redrive step-1", /as if it had never failed/, /Done/);
+    await page.getByRole("link", { name: "Done" }).click();
+    await shows(region(page, "Items"), /step-1.*step-2/);
+  });
+
   test("stays usable with eight pages of one browser", {}, async (page, scene) => {
     await scene.play("add", { node: "api", name: "mails", items: items({ "order-1": {} }) });
     const context = await stage.browser.newContext();

@@ -12,7 +12,7 @@ use ha::group::Profile;
 use ha::inspect::{TaskInfo, TaskState};
 use ha::job::Schedule;
 use ha::runtime::IoThread;
-use ha::work_set::{Failure, Item};
+use ha::work_set::{Failure, Item, OnDeadLetter};
 use ha::{Coordinator, CoordinatorBuilder};
 use ha_console::{Console, Login};
 use serde::Deserialize;
@@ -62,6 +62,8 @@ pub(crate) enum Step {
         node: String,
         name: String,
         items: BTreeMap<String, (Value, u64, BTreeMap<String, String>)>,
+        /// The key of all those items.
+        key: Option<String>,
     },
     /// The session of the node ends, and the node releases nothing.
     Kill {
@@ -163,13 +165,17 @@ impl Scene {
             }
             Step::Hold { node, names } => self.node(&node).await?.hold(names).await?,
             Step::Stop { node, name } => drop(self.node(&node).await?.tasks.remove(&name)),
-            Step::Add { node, name, items } => {
+            Step::Add { node, name, items, key } => {
                 let items = items.into_iter().map(|(id, (payload, seconds, headers))| {
-                    let item = Item::new(id, payload).headers(headers);
+                    let item = key.iter().fold(Item::new(id, payload).headers(headers), Item::key);
                     if seconds > 0 { item.after(Duration::from_secs(seconds)) } else { item }
                 });
                 let items: Vec<_> = items.collect();
-                self.node(&node).await?.coordinator.work_set(&name)?.add_all(items).await?;
+                let work = self.node(&node).await?.coordinator.work_set(&name)?;
+                if key.is_some() {
+                    work.enable_keys(OnDeadLetter::Block).await?;
+                }
+                work.add_all(items).await?;
             }
             Step::Kill { node } => {
                 let faults = self.store.faults()?;
