@@ -49,7 +49,7 @@ def test_a_dead_letter_blocks_its_key_unless_it_is_skipped(local):
     work.replace("second", 1, key="k")
     with running(node, work, lambda attempt: 1 / attempt.payload, 2):
         assert work.wait_for("first", PATIENCE).state == "dead"
-        assert node.inspect().work_set("orders")["blocked_keys"] == [{"key": "k", "id": "first"}]
+        assert node.inspect.work_set("orders")["blocked_keys"] == [{"key": "k", "id": "first"}]
         assert (work.get("second").key, work.get("second").attempts) == ("k", 0)
         work.enable_keys("skip")
         assert work.wait_for("second", PATIENCE).state == "done"
@@ -99,7 +99,7 @@ async def test_the_next_item_waits_for_the_cleanup_of_a_cancelled_task(local):
         await eventually(lambda: log)
         await work.cancel("first")
         await work.wait_for("second", PATIENCE)
-        await node.stop(PATIENCE)
+        node.stop(PATIENCE)
         await runner
     assert log == ["first", "cleaned", "second"]
 
@@ -109,10 +109,9 @@ def test_prefetched_items_wait_for_a_thread_and_a_stop_counts_no_attempt(local):
     watched.add_all(map(hatk.Item, range(9)))
     with running(node, node.work_set("mails", prefetch=4), lambda _: may_end.wait(PATIENCE), 1):
         until(lambda: watched.stats().claimed == 5)
-        stop = in_thread(node.stop, PATIENCE)
+        node.stop(PATIENCE)
         until(lambda: watched.stats().claimed == 1)
         may_end.set()
-        stop.result(PATIENCE)
     assert sorted(watched.get(id).attempts for id in range(9)) == [0] * 8 + [1]
 
 
