@@ -24,7 +24,7 @@ pub(crate) struct Request {
     pub(crate) scans: Vec<Scan>,
     pub(crate) take: Option<TakeRequest>,
     pub(crate) recipes: BTreeSet<Vec<u8>>,
-    /// The work-sets that it reads, or to whose queues it may add.
+    /// The work-sets that it reads, or to which it may add.
     pub(crate) work_sets: BTreeSet<Vec<u8>>,
 }
 
@@ -43,9 +43,12 @@ impl Request {
         };
         let read = txn.reads().iter().map(|read| &read.collection);
         let read: BTreeSet<_> = read.chain(take.iter().map(|take| &take.wanted.ready)).collect();
-        let written = txn.operations().iter().map(|operation| operation.key().collection());
-        let tails = written.filter(|it| part_of_work_set(it) == Some("tail"));
-        let work_sets = read.iter().copied().filter(|it| part_of_work_set(it).is_some()).chain(tails);
+        let adds = |operation: &&Operation| match part_of_work_set(operation.key().collection()) {
+            Some("item") => matches!(operation, Operation::Create { .. }),
+            part => part == Some("tail"),
+        };
+        let added = txn.operations().iter().filter(adds).map(|operation| operation.key().collection());
+        let work_sets = read.iter().copied().filter(|it| part_of_work_set(it).is_some()).chain(added);
         let work_sets = BTreeSet::from_iter(work_sets).into_iter().map(|it| layout.recipe(it)).collect();
         let all: BTreeSet<_> = steps.iter().map(|step| step.key.collection()).chain(read).collect();
         let recipes = all.into_iter().map(|collection| layout.recipe(collection)).collect();

@@ -126,9 +126,13 @@ begin
         foreach round in array rounds loop
             pages := pages || round.pages;
             foreach written in array round.places loop
-                continue when written not like E'%\\377keyed\\377tail\\377'::bytea;
-                pages := pages || array(select row(0, 'tail', place, name, null, null, null)::ha.page
-                    from unnest(round.steps) where kind in ('create', 'update') and place = written);
+                if written like E'%\\377keyed\\377tail\\377'::bytea then
+                    pages := pages || array(select row(0, 'tail', place, name, null, null, null)::ha.page
+                        from unnest(round.steps) where kind in ('create', 'update') and place = written);
+                elsif written like E'%\\377item\\377'::bytea then
+                    pages := pages || array(select row(0, 'only', place, name, null, null, null)::ha.page
+                        from unnest(round.steps) where kind = 'create' and place = written);
+                end if;
             end loop;
         end loop;
     end if;

@@ -12,7 +12,7 @@
 --   02, then rank   the rows with a lower priority
 --
 -- A rank is one byte, 127 minus the priority. An urgent row with a key also has a *pointer* among the
--- urgent rows. The id of a pointer is the byte FF, and its payload is the group of the key.
+-- urgent rows. The id of a pointer is the byte FF and the key, and its payload is the group of the key.
 
 -- Headers as the core stores them behind a payload: a line feed, then their JSON as white space.
 create or replace function ha.encode_headers(headers jsonb) returns bytea language plpgsql stable as $$
@@ -77,7 +77,8 @@ begin
         end if;
         if not ha.has_keys(base) then
             raise object_not_in_prerequisite_state using
-                message = format('an item has a key, but the work-set %s has no keys', to_json(work_set)),
+                message = format('an item has a key, but the work-set %s of the namespace %s has no keys',
+                    to_json(work_set), to_json(namespace)),
                 hint = 'First call enable_keys, or run `hactl work-set configure` with `--keys block`.';
         end if;
         by_key := base || E'\\x01'::bytea || convert_to(key, 'UTF8');
@@ -95,7 +96,7 @@ begin
     insert into ha.outbox (work_set, id, payload)
     values (coalesce(by_key, by_rank, base), convert_to(add.id, 'UTF8'), json || ha.encode_headers(headers));
     if key is not null and priority > 0 then
-        insert into ha.outbox (work_set, id, payload) values (by_rank, E'\\xff', by_key);
+        insert into ha.outbox (work_set, id, payload) values (by_rank, E'\\xff'::bytea || convert_to(key, 'UTF8'), by_key);
     end if;
 end $$;
 
@@ -117,7 +118,18 @@ begin
         order by position limit most);
 end $$;
 
--- The rows that a call needs, because it reads the items `ids`. A row with a key needs the earlier rows
+-- A time as the names of lists have it.
+create or replace function ha.hex_millis(at timestamptz) returns text language sql immutable as $$
+    select lpad(to_hex(ha.micros(at - to_timestamp(0)) / 1000), 12, '0')
+$$;
+
+-- Whether the stored item `value` has ended, and its retention is over.
+create or replace function ha.has_expired(value bytea) returns bool language sql stable as $$
+    select case when ha.has_ended(value) then (ha.read_item(value)).until < '0000' || ha.hex_millis(now()) collate "C"
+        else false end
+$$;
+
+-- The rows that a call needs, because it reads or creates the items `ids`. A row with a key needs the earlier rows
 -- of that key, unless it is a duplicate.
 create or replace function ha.rows_of_ids(base bytea, ids bytea[]) returns ha.outbox[] language plpgsql as $$
 declare rows ha.outbox[] := '{}'; one ha.outbox;
@@ -127,11 +139,12 @@ begin
             select * from ha.outbox where id = name and work_set >= base and work_set < base || E'\\x03'::bytea
             limit 1) o
     loop
-        if substr(one.work_set, length(base) + 1, 1) <> E'\\x01' then
-            rows := rows || one;
-        elsif not exists (select from ha.entry where place = base || ha.place('keyed', 'item') and name = one.id) then
+        if substr(one.work_set, length(base) + 1, 1) = E'\\x01' and not exists (select from ha.entry
+            where place = base || ha.place('keyed', 'item') and name = one.id and not ha.has_expired(value))
+        then
             return rows || ha.rows_up_to(one.work_set, one.position, 100);
         end if;
+        rows := rows || one;
     end loop;
     return rows;
 end $$;
@@ -153,21 +166,33 @@ begin
     end loop;
     rows := array(select o from unnest(groups) of_key, lateral (
         select o from ha.outbox o where work_set = of_key and position > 0
-        order by position limit most / cardinality(groups)) first order by (o).position);
+        order by position limit most / greatest(cardinality(groups), 1)) first order by (o).position);
     if cardinality(groups) < most then after := ''; end if;
 end $$;
 
--- The next rows by priority, and the group of the last key that has had its turn.
-create or replace function ha.next_rows(base bytea, inout last_key bytea, out rows ha.outbox[])
+-- The first urgent rows. Each pointer comes behind the first rows of its key, and only once.
+create or replace function ha.urgent_rows(base bytea, out rows ha.outbox[], out first ha.outbox)
 language plpgsql as $$
-declare one ha.outbox; of_keys record;
+declare one ha.outbox; pointers bytea[] := '{}';
 begin
     rows := '{}';
     foreach one in array ha.first_rows(base || E'\\x00'::bytea, base || E'\\x00ff'::bytea, 100) loop
-        rows := rows || case when one.id = E'\\xff' then ha.rows_up_to(one.payload, one.position, 10) end || one;
+        if cardinality(rows) = 0 then first := one; end if;
+        continue when one.id = any (pointers);
+        if get_byte(one.id, 0) = 255 then
+            pointers := pointers || one.id;
+            rows := rows || ha.rows_up_to(one.payload, one.position, 10);
+        end if;
+        rows := rows || one;
         exit when cardinality(rows) >= 100;
     end loop;
-    if cardinality(rows) > 0 then return; end if;
+end $$;
+
+-- The next rows that are not urgent, and the group of the last key that has had its turn.
+create or replace function ha.ordinary_rows(base bytea, inout last_key bytea, out rows ha.outbox[])
+language plpgsql as $$
+declare of_keys record;
+begin
     rows := ha.first_rows(base, base, 100);
     of_keys := ha.rows_of_next_keys(base, last_key, greatest(100 - cardinality(rows), 50));
     last_key := of_keys.after;
@@ -194,12 +219,25 @@ begin
     return false;
 end $$;
 
--- Admitting rows -----------------------------------------------------------------------------------
+-- The next rows by priority, and the group of the last key that has had its turn. With `is_lazy`, rows
+-- wait while enough items are ready.
+create or replace function ha.next_rows(base bytea, is_lazy bool, inout last_key bytea, out rows ha.outbox[])
+language plpgsql as $$
+declare urgent record := ha.urgent_rows(base); ordinary record;
+begin
+    rows := urgent.rows;
+    if is_lazy and cardinality(rows) > 0 and ha.has_enough_ready(base, urgent.first) then
+        rows := '{}';
+    elsif cardinality(rows) < 100 then
+        ordinary := ha.ordinary_rows(base, last_key);
+        if cardinality(ordinary.rows) > 0 and not (is_lazy and ha.has_enough_ready(base, ordinary.rows[1])) then
+            rows := rows || ordinary.rows;
+            last_key := ordinary.last_key;
+        end if;
+    end if;
+end $$;
 
--- A time as the names of lists have it.
-create or replace function ha.hex_millis(at timestamptz) returns text language sql immutable as $$
-    select lpad(to_hex(ha.micros(at - to_timestamp(0)) / 1000), 12, '0')
-$$;
+-- Admitting rows -----------------------------------------------------------------------------------
 
 -- The place below which the work-set at `base` has its items and lists.
 create or replace function ha.items_base(base bytea) returns bytea language sql stable as $$
@@ -238,6 +276,21 @@ begin
     into rows, is_first from deleted;
 end $$;
 
+-- Deletes the pointers to a key whose first rows were just admitted. If they point at more rows, a new one
+-- goes to the end of their group. Returns by how many rows the outbox has shrunk.
+create or replace function ha.take_pointers(pointer ha.outbox) returns bigint language plpgsql as $$
+declare rows bigint; last bigint;
+begin
+    with deleted as (
+        delete from ha.outbox where ctid = any (array(
+            select ctid from ha.outbox where id = pointer.id and work_set = pointer.work_set limit 10000))
+        returning position
+    ) select count(*), max(position) into rows, last from deleted;
+    if cardinality(ha.rows_up_to(pointer.payload, last, 1)) = 0 then return rows; end if;
+    insert into ha.outbox (work_set, id, payload) values (pointer.work_set, pointer.id, pointer.payload);
+    return rows - 1;
+end $$;
+
 -- Puts `id` at the end of the queue of `key`, whose tail has the value `tail`. A full tail becomes a page.
 create or replace function ha.append_to_queue(keyed bytea, key bytea, tail bytea, id bytea, revision bigint)
 returns void language plpgsql as $$
@@ -264,9 +317,8 @@ begin
     on conflict do nothing returning created into born;
     is_renewed := not found;
     if is_renewed then
-        update ha.entry e set value = item, modified = revision where place = items and name = id
-          and case when ha.has_ended(e.value)
-              then (ha.read_item(e.value)).until < '0000' || ha.hex_millis(clock_timestamp()) collate "C" end
+        update ha.entry e set value = item, modified = revision
+        where place = items and name = id and ha.has_expired(e.value)
         returning created into born;
     end if;
 end $$;
@@ -289,9 +341,8 @@ begin
     select 0, 0, 0, 0 into taken, ready, done, dead;
     foreach new in array rows loop
         exit when cardinality(ids) = 100 or bytes + length(new.payload) > 512 * 1024;
-        if new.id = E'\\xff' then
-            delete from ha.outbox where (id, work_set, position) = (new.id, new.work_set, new.position);
-            taken := taken + 1;
+        if get_byte(new.id, 0) = 255 then
+            taken := taken + ha.take_pointers(new);
             continue;
         end if;
         removed := ha.take_row(base, new);
@@ -378,7 +429,7 @@ end $$;
 -- Admits one batch of rows. `must_go_on` says that the call may need more of them, and `may_go_on` that
 -- more are useful.
 --
--- First come the rows of the `ids` that the call reads. Then come those of the `keys` whose tails it writes,
+-- First come the rows of the `ids` that the call names. Then come those of the `keys` whose tails it writes,
 -- until one of those tails has changed: the call then has a conflict, and so cannot overtake them. Then come
 -- the other rows by priority. In a backlog they wait while enough items are ready, unless `is_eager`.
 --
@@ -403,12 +454,10 @@ begin
     must_go_on := cardinality(rows) > 0;
     may_go_on := false;
     if not must_go_on then
-        chosen := ha.next_rows(base, last_key);
+        chosen := ha.next_rows(base, mark is not null and not is_eager, last_key);
         rows := chosen.rows;
         last_key := chosen.last_key;
-        if mark is not null and not is_eager and cardinality(rows) > 0 and ha.has_enough_ready(base, rows[1]) then
-            return;
-        end if;
+        if cardinality(rows) = 0 and cardinality(ha.first_rows(base, base || E'\\x03'::bytea, 1)) > 0 then return; end if;
     end if;
     revision := nextval('ha.revision');
     admitted := ha.admit_rows(base, rows, revision);
@@ -434,8 +483,8 @@ end $$;
 
 -- Admits rows for the call that reads `pages`. It begins and ends with the namespace locked in `mode`.
 --
--- A commit has a page of the sort `commit`, and one of the sort `tail` for each tail that it writes. It
--- admits one batch, so that a worker goes on at its pace. Other calls admit for a quarter of a second.
+-- A commit has a page of the sort `commit`, and one for each tail that it writes and each item that it
+-- creates. It admits one batch, so that a worker goes on at its pace. Other calls admit for a quarter of a second.
 create or replace procedure ha.admit(caller ha.caller, base bytea, mode text, inout state ha.call_state,
     fence_locks bigint[], pages ha.page[]) language plpgsql as $$
 declare

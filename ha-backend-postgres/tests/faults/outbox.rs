@@ -17,6 +17,9 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::outbox",
     bad_keys_and_reserved_names_are_refused,
     a_row_whose_work_set_has_lost_its_keys_becomes_a_dead_letter,
     an_urgent_row_passes_a_bulk,
+    a_busy_key_holds_up_no_other_addition_or_result,
+    a_removed_item_does_not_come_back_from_a_duplicate_row,
+    the_id_of_a_row_that_waits_is_known,
     rows_that_wait_are_open_work,
 );
 
@@ -68,17 +71,51 @@ async fn a_library_call_does_not_overtake_the_rows_of_its_key() {
 }
 
 async fn a_key_with_many_rows_holds_up_no_other() {
+    for priority in [0, 1] {
+        let server = shop();
+        let worker = node(&server.url(), "worker", LONG).await;
+        let jobs = jobs(&worker);
+        jobs.enable_keys(OnDeadLetter::Block).await.unwrap();
+        let long = bulk("a", 20_000, &format!(", key => 'a', priority => {priority}"));
+        sql(&server, &format!("{long}; {}", bulk("b", 1, ", key => 'b'")));
+        let mut claims = Vec::new();
+        while claims.len() < 2 {
+            claims.extend(soon("an item is claimed", jobs.next(9)).await.unwrap());
+        }
+        assert_eq!([claims[0].id(), claims[1].id()], ["a1", "b1"]);
+        assert_eq!(sql(&server, "select count(*) > 10000 from ha.outbox where id like 'a%'"), "t");
+    }
+}
+
+async fn a_busy_key_holds_up_no_other_addition_or_result() {
     let server = shop();
     let worker = node(&server.url(), "worker", LONG).await;
     let jobs = jobs(&worker);
     jobs.enable_keys(OnDeadLetter::Block).await.unwrap();
-    sql(&server, &format!("{}; {}", bulk("a", 20_000, ", key => 'a'"), bulk("b", 1, ", key => 'b'")));
-    let mut claims = Vec::new();
-    while claims.len() < 2 {
-        claims.extend(soon("an item is claimed", jobs.next(9)).await.unwrap());
+    jobs.add_all(["x", "y"].map(|id| Item::new(id, 0))).await.unwrap();
+    let claims = jobs.claim(2).await.unwrap();
+    sql(&server, &bulk("a", 20_000, ", key => 'a'"));
+    let item = |id, key| [Item::new(id, 0).key(key)];
+    let hindered =
+        async { tokio::join!(jobs.add_all(item("p", "a")), claims[0].complete_and_add(&0, item("q", "a"))) };
+    let others = async { tokio::try_join!(jobs.add_all(item("r", "b")), claims[1].complete(&0)) };
+    tokio::select! {
+        biased;
+        _ = hindered => panic!("the other calls have waited for the busy key"),
+        others = others => assert!(others.unwrap().1.is_applied()),
     }
-    assert_eq!([claims[0].id(), claims[1].id()], ["a1", "b1"]);
     assert_eq!(sql(&server, "select count(*) > 10000 from ha.outbox"), "t");
+}
+
+async fn a_removed_item_does_not_come_back_from_a_duplicate_row() {
+    let server = shop();
+    let worker = node(&server.url(), "worker", LONG).await;
+    let jobs = jobs(&worker);
+    jobs.enable_keys(OnDeadLetter::Block).await.unwrap();
+    jobs.add_all([Item::new("a20000", 0).key("a")]).await.unwrap();
+    sql(&server, &bulk("a", 20_000, ", key => 'a'"));
+    assert_eq!(jobs.remove(["a20000"]).await.unwrap(), [true]);
+    assert!(jobs.get("a20000").await.unwrap().is_none());
 }
 
 async fn an_item_with_a_key_is_completed_in_a_transaction() {
@@ -125,11 +162,26 @@ async fn an_urgent_row_passes_a_bulk() {
     let server = shop();
     let worker = node(&server.url(), "worker", LONG).await;
     let jobs = jobs(&worker);
+    jobs.enable_keys(OnDeadLetter::Block).await.unwrap();
+    jobs.add_all((0..500).map(|at| Item::new(format!("ready{at}"), 0))).await.unwrap();
     sql(&server, &bulk("a", 30_000, ""));
-    let _first = soon("an item is claimed", jobs.next(1)).await.unwrap();
-    sql(&server, &bulk("urgent", 1, ", priority => 100"));
-    assert_eq!(soon("an item is claimed", jobs.next(1)).await.unwrap()[0].id(), "urgent1");
+    let mut claims = soon("an item is claimed", jobs.next(1)).await.unwrap();
+    for (prefix, key) in [("plain", "null"), ("keyed", "'k'")] {
+        sql(&server, &bulk(prefix, 1, &format!(", priority => 100, key => {key}")));
+        claims.extend(soon("an item is claimed", jobs.next(1)).await.unwrap());
+    }
+    assert_eq!([claims[1].id(), claims[2].id()], ["plain1", "keyed1"]);
     assert_eq!(sql(&server, "select count(*) > 10000 from ha.outbox"), "t");
+}
+
+async fn the_id_of_a_row_that_waits_is_known() {
+    let server = shop();
+    let worker = node(&server.url(), "worker", LONG).await;
+    let jobs = jobs(&worker);
+    assert!(jobs.add("first", &0).await.unwrap().is_new());
+    sql(&server, &bulk("a", 3_000, ""));
+    assert!(!jobs.add("a3000", &7).await.unwrap().is_new());
+    assert_eq!(jobs.get("a3000").await.unwrap().unwrap().payload().unwrap(), Some(0));
 }
 
 async fn rows_that_wait_are_open_work() {

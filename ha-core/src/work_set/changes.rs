@@ -19,7 +19,8 @@ impl<T: Serialize> WorkSet<T> {
     /// long.
     ///
     /// If both have the same [key](Item::key), the new item takes the place of one that waits or that
-    /// blocks its key. Otherwise it goes to the end of its key's queue.
+    /// blocks its key. Otherwise it goes to the end of its key's queue. An item with a key cannot be
+    /// replaced by one without, unless it is done.
     ///
     /// # Guarantees
     /// A worker gets the old item or the new one. After [`Replaced::Waiting`], no worker gets the

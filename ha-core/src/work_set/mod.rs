@@ -528,11 +528,7 @@ impl<T> WorkSet<T> {
     pub async fn wait_for(&self, id: &str) -> Result<Option<Status>, Error> {
         let name = Name::parse(id)?;
         let is_open = |entry: &Entry| matches!(Record::view(entry).stage, Stage::Open { .. });
-        let status = |entry: Option<Entry>| entry.map(|entry| Status::of(&Record::read(&entry), false));
-        let (keys, entry) = self.with_retries(|| self.find(&name)).await?;
-        if !entry.as_ref().is_some_and(is_open) {
-            return Ok(status(entry));
-        }
+        let keys = self.likely_keys();
         let (key, mut view) = (keys.items.key(name.clone()), View::default());
         let mut watch = Watch::open(self.engine.shared(), WatchTarget::Entry(key.clone()));
         while let Some(event) = watch.next().await {
@@ -542,10 +538,10 @@ impl<T> WorkSet<T> {
                 // A watch can lag behind the call that has added or replaced the item.
                 let (now, entry) = self.with_retries(|| self.find(&name)).await?;
                 if !entry.as_ref().is_some_and(is_open) {
-                    return Ok(status(entry));
+                    return Ok(entry.map(|entry| Status::of(&Record::read(&entry), false)));
                 }
                 if now.items != keys.items {
-                    // The item was a stray, which a worker has moved.
+                    // The item is in the other collection, or a worker has moved it there.
                     return Box::pin(self.wait_for(id)).await;
                 }
             }
@@ -598,13 +594,18 @@ impl<T> WorkSet<T> {
 
     /// Reads an item, and returns it with the collections of the work-set.
     async fn find(&self, id: &Name) -> Result<(Keys, Option<Entry>), Error> {
-        let guess = Keys::of(self.engine.name(), self.engine.callers.had_keys.load(Ordering::Relaxed));
+        let guess = self.likely_keys();
         if let Some(entry) = self.read(&guess.items, id).await? {
             return Ok((guess, Some(entry)));
         }
         let keys = self.read_keys().await?;
         let entry = if keys.items == guess.items { None } else { self.read(&keys.items, id).await? };
         Ok((keys, entry))
+    }
+
+    /// The collections of the work-set as a reader has last seen them.
+    fn likely_keys(&self) -> Keys {
+        Keys::of(self.engine.name(), self.engine.callers.had_keys.load(Ordering::Relaxed))
     }
 
     /// Reads whether the work-set has keys, and returns its collections.

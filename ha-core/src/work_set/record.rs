@@ -14,7 +14,7 @@ use super::queues::{InQueue, Place, Queues, Turn};
 use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
 use crate::names::{Collection, Key, Name};
-use crate::spi::Entry;
+use crate::spi::{Conflict, Entry};
 
 /// The first byte of every value: the version of its format.
 pub(super) const FORMAT: u8 = 1;
@@ -116,6 +116,12 @@ impl Keys {
 
     pub(super) fn queues(&self) -> Option<&Queues> {
         self.queues.as_deref()
+    }
+
+    /// Whether `conflict` names the tail of `key`.
+    pub(super) fn is_tail_in(&self, conflict: &Conflict, key: &Name) -> bool {
+        let is_tail = |it: &Key| self.queues().is_some_and(|queues| *it.collection() == queues.tails);
+        conflict.keys.iter().any(|it| it.name() == key && is_tail(it))
     }
 
     /// The collection that lists an open item with this due time.

@@ -14,6 +14,8 @@ use crate::report::Reading;
 use crate::session::Client;
 use crate::spi::{Entry, Page, Txn};
 
+const ENABLE: &str = "enable the keys of";
+
 /// The settings of a work-set that apply to all nodes. Each is off by default.
 ///
 /// They are stored as this JSON object, in which a missing field is off.
@@ -49,7 +51,7 @@ pub enum OnDeadLetter {
 ///
 /// With keys, `max_running` holds a sentence and its value has another name. Workers of earlier
 /// releases cannot read such settings, so they claim nothing and log an error.
-#[derive(Clone, Default, PartialEq)]
+#[derive(Clone, Default)]
 struct Fields(Map<String, Value>);
 
 impl Fields {
@@ -60,9 +62,10 @@ impl Fields {
 
     fn decode(entry: &Entry) -> Result<Self, serde_json::Error> {
         let mut fields = Self(serde_json::from_slice(entry.value())?);
-        if fields.has_keys() {
+        let most = fields.0.remove(Self::MAX_RUNNING_WITH_KEYS);
+        // Without the sentence, an earlier release has set or lifted the limit.
+        if fields.has_keys() && fields.0.get(Self::MAX_RUNNING).is_some_and(Value::is_string) {
             fields.0.remove(Self::MAX_RUNNING);
-            let most = fields.0.remove(Self::MAX_RUNNING_WITH_KEYS);
             fields.0.extend(most.map(|most| (Self::MAX_RUNNING.into(), most)));
         }
         Ok(fields)
@@ -163,18 +166,33 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// The setting may or may not be changed.
     pub async fn enable_keys(&self, on_dead_letter: OnDeadLetter) -> Result<(), Error> {
-        const ENABLE: &str = "enable the keys of";
+        self.refuse_observer(ENABLE)?;
+        if !self.confirm_no_plain_items().await? {
+            // A process that has added items before learns of the keys when the write of its tally fails.
+            let shared = self.engine.shared();
+            for tally in Reading::begin(shared).all(&self.keys().tallies).await? {
+                let txn = Txn::new().update(tally.stamp().clone(), tally.value().clone());
+                drop(Client::of(shared).commit(txn).await?);
+            }
+            self.confirm_no_plain_items().await?;
+        }
+        self.set(ENABLE, Fields::KEYS, serde_json::to_value(on_dead_letter).ok()).await
+    }
+
+    /// Returns whether the work-set has keys. If not, it must have no items.
+    async fn confirm_no_plain_items(&self) -> Result<bool, Error> {
         let (reading, name) = (Reading::begin(self.engine.shared()), self.engine.name());
         let mut has_items = false;
         for keys in [false, true].map(|has_keys| Keys::of(name, has_keys)) {
             has_items |= !reading.page(&keys.items, Page::by_name(1)).await?.items.is_empty();
         }
         // The settings are read last, because another process may enable keys and add items.
-        if has_items && !read(&reading, name).await?.1.has_keys() {
+        let has_keys = read(&reading, name).await?.1.has_keys();
+        if has_items && !has_keys {
             let reason = "it has items that were added without keys; use a new work-set, or delete this one";
             return Err(self.error(ErrorKind::InUse, ENABLE, reason));
         }
-        self.set(ENABLE, Fields::KEYS, serde_json::to_value(on_dead_letter).ok()).await
+        Ok(has_keys)
     }
 
     /// Lets all workers together hold at most `most` items at once. `None` lifts the limit.
@@ -248,15 +266,14 @@ impl<T> WorkSet<T> {
         let (shared, key) = (self.engine.shared(), self.keys().settings);
         loop {
             let entry = Reading::begin(shared).one(&key).await?;
-            let stored = entry.as_ref().and_then(|entry| Fields::decode(entry).ok());
-            let mut fields = stored.clone().unwrap_or_default();
+            let mut fields = entry.as_ref().and_then(|entry| Fields::decode(entry).ok()).unwrap_or_default();
             match value.clone() {
                 Some(value) => fields.0.insert(field.into(), value),
                 None => fields.0.remove(field),
             };
             // Each start of a service may set the same again. A write would disturb the workers.
             let txn = match entry {
-                _ if stored.as_ref() == Some(&fields) => return Ok(()),
+                Some(entry) if *entry.value() == fields.clone().encode() => return Ok(()),
                 None if fields.0.is_empty() => return Ok(()),
                 None => Txn::new().create(key.clone(), fields.encode()),
                 Some(entry) if fields.0.is_empty() => {

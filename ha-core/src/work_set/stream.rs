@@ -78,9 +78,12 @@ impl<T: DeserializeOwned> Claims<T> {
             self.futures.get_mut().unwrap_or_else(PoisonError::into_inner);
         loop {
             while in_flight.poll_next_unpin(cx) == Poll::Ready(Some(())) {}
+            waiting.poll_patience(cx);
+            if self.work.engine.shared().is_shutting_down() {
+                waiting.give_back();
+            }
             let room = self.max_in_flight - in_flight.len();
             if room == 0 {
-                waiting.poll_patience(cx);
                 return Poll::Pending;
             }
             while waiting.may_begin() {

@@ -334,7 +334,7 @@ class Node(Handle[M]):
         retention: Duration | None = None,
         retention_count: int | None = None,
         deadline: Duration | None = None,
-        prefetch: int = 0,
+        prefetch: int | None = None,
     ) -> WorkSet[M]:
         """The work-set of this name. An item follows the options of the handle that claims it.
 
@@ -348,7 +348,7 @@ class Node(Handle[M]):
             deadline: How long a claim may last. Default: as long as the session. A handler of
                 ``run`` that misses it has failed. A manual claim counts as abandoned.
             prefetch: How many items ``run`` claims beyond its free handlers. Use it for handlers
-                that take less time than a request to the store.
+                that take less time than a request to the store. Default: 0.
         """
         counts = {
             "max_failures": max_failures,
@@ -361,7 +361,7 @@ class Node(Handle[M]):
             "backoff_max": span(backoff_max),
             "retention": span(retention),
             "deadline": span(deadline),
-            "prefetch": whole("prefetch", prefetch),
+            "prefetch": whole("prefetch", prefetch or 0),
         }
         return WorkSet(self, name, options)
 

@@ -38,6 +38,8 @@ pub(super) struct Adder {
     /// How many of the first calls are sent one by one. After a conflict that shows whose ids to
     /// read.
     one_by_one: usize,
+    /// How many of the first calls are sent without the later ones, whose keys were busy.
+    unhindered: usize,
 }
 
 #[derive(Debug)]
@@ -101,7 +103,8 @@ impl Adder {
     fn next_items(&self, core: &Core) -> impl Iterator<Item = (&Call, usize)> {
         let is_alone = self.one_by_one > 0 || self.calls.front().is_some_and(|call| call.mode != Mode::Write);
         let has_keys = core.keys.has_keys();
-        let calls = self.calls.iter().take(if is_alone { 1 } else { usize::MAX });
+        let together = if self.unhindered > 0 { self.unhindered } else { usize::MAX };
+        let calls = self.calls.iter().take(if is_alone { 1 } else { together });
         let calls = calls.take_while(move |call| has_keys || !call.has_keys);
         calls.flat_map(|call| call.writable().map(move |at| (call, at))).take(core.limits.items)
     }
@@ -206,6 +209,15 @@ impl Adder {
     fn on_conflict(&mut self, conflict: &Conflict, core: &Core) {
         let is_queue = |key: &Key| core.keys.queues().is_some_and(|it| it.all().contains(&key.collection()));
         if conflict.keys.iter().all(is_queue) {
+            // A busy key can defeat a call many times, which must not hold up the others.
+            let is_hindered = |call: &Call| {
+                let mut keys =
+                    call.writable().take(core.limits.items).filter_map(|at| call.items[at].1.key());
+                keys.any(|key| core.keys.is_tail_in(conflict, key))
+            };
+            let (hindered, others): (VecDeque<_>, _) = self.calls.drain(..).partition(is_hindered);
+            (self.unhindered, self.calls) = (others.len(), others);
+            self.calls.extend(hindered);
             return;
         }
         self.one_by_one = self.calls.len();
@@ -218,6 +230,7 @@ impl Adder {
     pub(super) fn answer_finished(&mut self, out: &mut Outputs) {
         while let Some(call) = pop_if(&mut self.calls, Call::is_finished) {
             self.one_by_one = self.one_by_one.saturating_sub(1);
+            self.unhindered = self.unhindered.saturating_sub(1);
             out.push(call.answer());
         }
     }
@@ -241,7 +254,7 @@ impl Adder {
     }
 
     fn fail(&mut self, error: &Error, is_meant: impl Fn(u64) -> bool, out: &mut Outputs) {
-        self.one_by_one = 0;
+        (self.one_by_one, self.unhindered) = (0, 0);
         for call in std::mem::take(&mut self.calls) {
             if !is_meant(call.caller) {
                 self.calls.push_back(call);

@@ -111,6 +111,17 @@ impl Edit {
         }
     }
 
+    /// The error for a replacement without a key of an item that has one. The new item would run
+    /// beside the others of that key.
+    fn drops_key(&self, items: &Items) -> Option<Error> {
+        let Self::Replace(Record { queue: None, .. }) = self else { return None };
+        let (id, key) = items.iter().find_map(|(id, (_, record))| Some((id, record.key()?)))?;
+        let error = Error::new(ErrorKind::InvalidInput, "replace item").on(format_args!("\"{id}\""));
+        Some(error.because(format_args!(
+            "it has the key \"{key}\"; give the new item a key too, or remove this one"
+        )))
+    }
+
     /// Whether the edit ends claims, so that their workers have to be notified.
     fn ends_claims(&self) -> bool {
         matches!(self, Self::Cancel(_) | Self::Remove)
@@ -250,6 +261,9 @@ impl Editor {
         let keys = call.edit.keys(&batch.items);
         if !keys.is_empty() && !core.keys.has_keys() {
             return self.fail_first(&has_no_keys("replace an item of", &core.name), out);
+        }
+        if let Some(error) = call.edit.drops_key(&batch.items) {
+            return self.fail_first(&error, out);
         }
         // Only its list shows whether an open item is claimed. An edit also takes the id out of it.
         let list_of = |(_, record): &(Stamp, Record)| match record.stage {

@@ -523,7 +523,7 @@ impl State {
             held.doubt_lists();
             self.rescuer.notice_doubts(held);
         }
-        if matches!(purpose, Purpose::Add(_) | Purpose::Edit(_) | Purpose::Adopt(_))
+        if matches!(purpose, Purpose::Add(_) | Purpose::Edit(_) | Purpose::Adopt(_) | Purpose::Settle(_))
             && conflict.keys.contains(&keys.settings)
         {
             // Only a join reads again whether the work-set has keys.
@@ -600,7 +600,7 @@ impl State {
                 let settings = committed.reads.pop().and_then(|listing| listing.into_entries().pop());
                 self.use_keys(has_keys(settings.as_ref()), out);
                 self.core.workers.on_joined(joining, committed, settings.map(|entry| entry.stamp().clone()));
-                if self.core.control.has_keys() {
+                if self.core.control.is_known() && self.core.control.has_keys() {
                     // The watch may have shown newer settings than the join has read.
                     self.core.on_settings_changed();
                 }

@@ -524,7 +524,13 @@ impl Settler {
                     .for_each(Successors::on_conflict);
             }
         }
-        self.requeue(settlements);
+        // A busy key can defeat a completion many times, which must not hold up the others.
+        let is_hindered = |it: &Settlement| {
+            it.successors().is_some_and(|next| next.keys().any(|key| core.keys.is_tail_in(conflict, key)))
+        };
+        let (hindered, others): (Vec<_>, _) = settlements.into_iter().partition(is_hindered);
+        self.requeue(others);
+        self.queue.extend(hindered);
     }
 
     fn on_successors_read(&mut self, mut settlements: Vec<Settlement>, mut committed: Committed, now: u64) {

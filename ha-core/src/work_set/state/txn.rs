@@ -362,8 +362,8 @@ impl<'a> Draft<'a> {
         let mut writes = OwnWrites::default();
         self.finish_queues(&mut writes);
         if self.creates_items && self.me.tally_stamp.is_none() {
-            // Keys may have been enabled since this process joined. Once it has counted an item, they
-            // cannot be enabled, and a deletion of the work-set makes the write of its tally fail.
+            // Keys may have been enabled since this process joined. Once it has a tally, the write of
+            // that fails instead: `enable_keys` changes all tallies, and a deletion removes them.
             match &self.me.settings {
                 Some(settings) => self.require_unchanged(settings.clone()),
                 None => self.require_absent(self.keys.settings.clone()),

@@ -1,5 +1,6 @@
 //! How a busy runner saves requests: it settles and claims at once, and it can prefetch.
 
+use ha_core::ErrorKind;
 use ha_core::work_set::{Failure, Retry};
 use tokio::sync::watch;
 
@@ -8,6 +9,7 @@ use super::{add, beside, counts, drained, seen, work};
 use crate::cases::common::{COMMITS, counted_node, panic_quietly, script_commits};
 use crate::faults::CommitFault;
 use crate::fixtures::{Context, HOUR};
+use crate::verbs::refused;
 
 crate::case::cases! {
     "work_set_batching";
@@ -132,6 +134,13 @@ async fn a_stream_prefetches_too(cx: Context) {
     cx.until("the others are back", 20, async || counts(&work).await == [8, 1, 0, 0]).await;
     assert!(first.complete(&()).await.unwrap().is_applied());
     assert!(work.claim(9).await.unwrap().iter().all(|claim| claim.attempt() == 1));
+
+    let mut claims = work.stream(2);
+    let _running = claims.next().await.unwrap();
+    let shutdown = tokio::spawn(async move { node.shutdown(HOUR).await });
+    cx.until("the shutdown begins", 20, async || work.claim(1).await.is_err()).await;
+    refused(claims.next().await, ErrorKind::Closed);
+    shutdown.abort();
 }
 
 async fn the_items_that_a_dead_worker_had_prefetched_run_side_by_side(cx: Context) {

@@ -11,9 +11,9 @@ use ha_core::work_set::{Added, Claim, Failure, Item, OnDeadLetter, Replaced, Ret
 use ha_core::{Coordinator, ErrorKind};
 
 use super::handlers::{Handlers, stop};
-use super::{NAME, beside, counts, drained, ids, seen, take, work};
-use crate::cases::common::{COMMITS, counted_node, script_commits};
-use crate::faults::CommitFault;
+use super::{NAME, beside, counts, drained, ids, part, seen, take, work};
+use crate::cases::common::{COMMITS, EXPIRE, counted_node, script_commits};
+use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, HOUR, name, outlasting_stalls};
 use crate::verbs::{Verbs, refused};
 
@@ -33,9 +33,11 @@ crate::case::cases! {
     cancelled_items_are_passed_over { guarantee: "G348" }
     the_next_item_waits_for_the_work_of_a_cancelled_one { guarantee: "G348" }
     a_long_queue_costs_other_keys_nothing_and_leaves_nothing { guarantee: "G349" }
+    turns_of_many_long_keys_all_move_on { guarantee: "G349" }
     a_work_set_with_keys_can_be_deleted { guarantee: "G349" }
     keys_have_to_be_enabled_before_the_first_item { guarantee: "G350" }
     a_process_that_has_joined_earlier_notices_the_keys { guarantee: "G350" }
+    a_former_worker_adds_to_a_work_set_that_has_lost_its_keys { guarantee: "G350", needs: [EXPIRE] }
     the_items_of_a_release_without_keys_are_taken_over { guarantee: "G353" }
 }
 
@@ -212,6 +214,7 @@ async fn a_replaced_item_keeps_its_place_unless_its_key_changes(cx: Context) {
     let work = keyed(&node).await;
     add(&work, ["a1", "a2", "a3", "b1", "b2"]).await;
     let replace = async |id, key| work.replace(Item::new(id, 7).key(key)).await.unwrap();
+    refused(work.replace(Item::new("a2", 7)).await, ErrorKind::InvalidInput);
     assert_eq!(replace("a2", "a").await, Replaced::Waiting);
     assert_eq!(replace("b2", "a").await, Replaced::Waiting);
     assert_eq!(replace("b1", "a").await, Replaced::Waiting);
@@ -326,6 +329,22 @@ async fn a_long_queue_costs_other_keys_nothing_and_leaves_nothing(cx: Context) {
     queues_end(&cx).await;
 }
 
+async fn turns_of_many_long_keys_all_move_on(cx: Context) {
+    let node = cx.node("node").await;
+    let work = keyed(&node).await;
+    let ids = |step| Vec::from_iter((0..400).map(|key| format!("{key:0180}-{step}")));
+    for step in 0..3 {
+        let items = ids(step).into_iter().map(|id| Item::new(&id, step).key(&id[..180]));
+        assert!(work.add_all(items).await.unwrap().iter().all(Added::is_new));
+    }
+    // Each turn has to skip an item, so it takes two batches.
+    for step in [1, 0] {
+        assert_eq!(work.remove(ids(step).iter().map(String::as_str)).await.unwrap(), [true; 400]);
+    }
+    let ready = async || node.inspect().backlog(NAME).await.unwrap().found.unwrap().ready;
+    cx.until("each key has gone on", 60, async || ready().await == 400).await;
+}
+
 async fn a_work_set_with_keys_can_be_deleted(cx: Context) {
     let node = cx.node("node").await;
     let work = keyed(&node).await;
@@ -370,17 +389,33 @@ async fn keys_have_to_be_enabled_before_the_first_item(cx: Context) {
 async fn a_process_that_has_joined_earlier_notices_the_keys(cx: Context) {
     let (node, producer, mut handlers) = (cx.node("node").await, cx.node("other").await, Handlers::new(&cx));
     handlers.spawn(work(&node), 2);
-    assert_nothing_is_ready(&work(&producer)).await;
+    // The producer has written before, and watches nothing.
+    assert!(work(&producer).add_all([Item::new("gone", 0).after(HOUR)]).await.unwrap()[0].is_new());
+    assert_eq!(work(&producer).remove(["gone"]).await.unwrap(), [true]);
     handlers.assert_none_begins("a handler without items").await;
     keyed(&cx.node("operator").await).await;
     assert!(work(&producer).add("plain", &0).await.unwrap().is_new());
+    assert!(work(&producer).get("plain").await.unwrap().is_some() && part(&cx, "item").await.is_empty());
+    handlers.next().await.finish();
     add(&work(&producer), ["a1", "a2"]).await;
-    for id in ["plain", "a1", "a2"] {
+    for id in ["a1", "a2"] {
         let handler = handlers.next().await;
         assert_eq!(handler.attempt.id(), id);
         handler.finish();
     }
     assert_eq!(drained(&cx, &work(&producer)).await, [0, 0, 3, 0]);
+}
+
+async fn a_former_worker_adds_to_a_work_set_that_has_lost_its_keys(cx: Context) {
+    let (node, operator) = (cx.mortal_node("node").await, cx.node("operator").await);
+    let work = keyed(&node).await;
+    add(&work, ["a1"]).await;
+    complete(&cx, &work, ["a1"]).await;
+    let session = part(&cx, "worker").await[0].owner().unwrap().clone();
+    cx.inject(Fault::Expire(session)).await;
+    cx.until("the work-set is deleted", 20, async || super::work(&operator).delete().await.is_ok()).await;
+    cx.until("the node is back", 20, async || work.add("plain", &0).await.is_ok()).await;
+    assert_eq!(take(&work).await.id(), "plain");
 }
 
 async fn the_items_of_a_release_without_keys_are_taken_over(cx: Context) {

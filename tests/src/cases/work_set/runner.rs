@@ -408,8 +408,8 @@ async fn a_runner_claims_less_while_results_wait_and_a_shutdown_stores_all(cx: C
         Ok(())
     });
     let stop = async {
-        finished.subscribe().wait_for(|count| *count >= 100).await.unwrap();
-        let (finished, [_, _, done, _]) = (*finished.borrow(), counts(&producing).await);
+        let finished = *finished.subscribe().wait_for(|count| *count >= 100).await.unwrap();
+        let [_, _, done, _] = counts(&producing).await;
         let most = (CONCURRENCY + WorkSet::<u32>::UNSTORED_RESULTS) as u64;
         assert!(finished <= done + most, "{finished} have finished, but {done} are stored");
         node.shutdown(HOUR).await

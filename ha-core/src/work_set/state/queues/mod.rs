@@ -126,7 +126,7 @@ impl Sequencer {
     fn next_request(&mut self, core: &mut Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         if self.batch.is_none() {
             let width = (core.limits.steps / 2).min(core.limits.items) >> self.conflicts;
-            self.batch = Batch::take(&mut core.turns, width.max(1));
+            self.batch = Batch::take(&mut core.turns, width.max(1), core.limits.batch);
         }
         let (batch, queues) = (self.batch.as_ref()?, core.keys.queues()?);
         let Some(ahead) = &batch.ahead else {
@@ -180,13 +180,15 @@ impl Sequencer {
 }
 
 impl Batch {
-    /// Takes the first lists, until they have `width` turns.
-    fn take(waiting: &mut VecDeque<TurnList>, width: usize) -> Option<Self> {
+    /// Takes the first lists, until they have `width` turns. The unused turns go into one list, so
+    /// several lists have at most `most` together.
+    fn take(waiting: &mut VecDeque<TurnList>, width: usize, most: usize) -> Option<Self> {
         let (mut lists, mut keys) = (Vec::<TurnList>::new(), BTreeSet::new());
         // Two lists name the same key only if one of them is gone. The write shows which.
         while let Some(list) = pop_if(waiting, |list| {
             let is_repeated = lists.iter().any(|other| other.stamp.key() == list.stamp.key());
             keys.len().max(lists.len()) < width
+                && (lists.is_empty() || keys.len() + list.turns.len() <= most)
                 && !is_repeated
                 && !list.turns.iter().any(|turn| keys.contains(&turn.key))
         }) {
