@@ -13,8 +13,15 @@ use crate::operation::Operation;
 use crate::value::{Data, Result, variant};
 use crate::work_set::Filter;
 
-const ITEM_STATES: &[ItemState] =
-    &[ItemState::Ready, ItemState::Delayed, ItemState::Claimed, ItemState::Done, ItemState::Dead];
+const ITEM_STATES: &[ItemState] = &[
+    ItemState::Ready,
+    ItemState::Delayed,
+    ItemState::Queued,
+    ItemState::Claimed,
+    ItemState::Done,
+    ItemState::Dead,
+    ItemState::Cancelled,
+];
 
 #[pyclass(frozen, module = "hatk._native")]
 pub(crate) struct Inspect(Home<Inspector>);

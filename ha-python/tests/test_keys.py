@@ -51,6 +51,7 @@ def test_a_dead_letter_blocks_its_key_unless_it_is_skipped(local):
         assert work.wait_for("first", PATIENCE).state == "dead"
         assert node.inspect.work_set("orders")["blocked_keys"] == [{"key": "k", "id": "first"}]
         assert (work.get("second").key, work.get("second").attempts) == ("k", 0)
+        assert [item["id"] for item in node.inspect.items("orders", "queued")] == ["second"]
         work.enable_keys("skip")
         assert work.wait_for("second", PATIENCE).state == "done"
         assert work.limits().keys == "skip"

@@ -90,12 +90,17 @@ pub(crate) fn benchmark(workspace: &Workspace, script: Benchmark) -> Result<Comm
         Benchmark::Workers => ("workers", &["redis-server"], peers_environment(workspace)?),
     };
     setup::fetch(workspace, servers)?;
-    command::run(&mut workspace.cargo(["build", "--locked", "--release", "--package", FOLDER]))?;
-    let path = [lay_out(workspace, "release")?, workspace.root().join(FOLDER).join("tests")];
+    let path = [release(workspace)?, workspace.root().join(FOLDER).join("tests")];
     let mut python = python_for_tests(workspace, &environment);
     python.env("PYTHONPATH", std::env::join_paths(path).map_err(Failure::because("set PYTHONPATH"))?);
     python.arg(format!("benches/{script}.py"));
     Ok(python)
+}
+
+/// Builds the package for benchmarks, and returns its folder for `PYTHONPATH`.
+pub(crate) fn release(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    command::run(&mut workspace.cargo(["build", "--locked", "--release", "--package", FOLDER]))?;
+    lay_out(workspace, "release")
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -13,7 +13,7 @@ from ._values import Duration, span, whole
 Kind = Literal[
     "election", "lock", "group", "partitions", "work-set", "slots", "job", "collection", "node"
 ]
-ItemState = Literal["ready", "delayed", "claimed", "done", "dead"]
+ItemState = Literal["ready", "delayed", "queued", "claimed", "done", "dead", "cancelled"]
 Report = Optional[dict[str, Any]]
 
 

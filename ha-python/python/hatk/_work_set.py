@@ -280,7 +280,9 @@ class WorkSet(Handle[M]):
         facts = await self._call(self._set.settings())
         millis = facts.get("dead_retention_ms")
         retention = None if millis is None else timedelta(milliseconds=millis)
-        return Limits(facts.get("max_running"), facts.get("rate_limit"), retention, facts.get("keys"))
+        return Limits(
+            facts.get("max_running"), facts.get("rate_limit"), retention, facts.get("keys")
+        )
 
     @waits
     async def enable_keys(self, on_dead_letter: Literal["block", "skip"] = "block") -> None:

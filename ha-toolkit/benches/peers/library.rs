@@ -11,7 +11,7 @@
 //! | `contend COUNT MILLIS` | lets `COUNT` further clients take and release one lock in a loop | changes of the holder, seconds |
 //! | `acquire NAME` | waits for a lock, and then keeps it alive | `ok` |
 //! | `stop` | releases what it holds, and closes its clients | `ok` |
-//! | `fill QUEUE ITEMS` | adds items | `ok` |
+//! | `fill QUEUE ITEMS [KEYS]` | adds items, which share this many keys in turn | `ok` |
 //! | `drain QUEUE ITEMS CONCURRENCY` | runs a worker with empty handlers until all are completed | items, seconds |
 //! | `completed QUEUE` | asks the server | the number of completed items |
 //! | `work QUEUE CONCURRENCY` | runs such a worker until it has been idle for half a second | items, and the seconds since 1970 of the first and the last |
@@ -31,8 +31,10 @@ use crate::{folder, ours};
 pub(crate) enum Library {
     /// On PostgreSQL its runner prefetches, as graphile-worker does.
     Ours,
-    /// Ours without prefetching.
+    /// Ours without prefetching and without keys.
     OursPlain,
+    /// Ours in Python.
+    Hatk,
     Go,
     Curator,
     RedisPy,
@@ -50,6 +52,7 @@ impl Library {
         match self {
             Self::Ours => "ours",
             Self::OursPlain => "plain",
+            Self::Hatk => "hatk",
             Self::Graphile => "graphile",
             Self::Go => "go",
             Self::Curator => "curator",
@@ -68,7 +71,7 @@ impl Library {
             (Self::Ours, Store::Etcd) => format!("etcd://{address}"),
             (Self::Ours, Store::ZooKeeper) => format!("zk://{address}"),
             // Otherwise the first grants of a new namespace wait for one ttl.
-            (Self::Ours, Store::Redis) => format!("redis://{address}?first_use=grant"),
+            (Self::Ours | Self::OursPlain, Store::Redis) => format!("redis://{address}?first_use=grant"),
             (Self::Ours, Store::Kubernetes) => {
                 format!("kubernetes://?first_use=grant&kubeconfig={}", kubeconfig.display())
             }

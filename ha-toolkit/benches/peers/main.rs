@@ -11,7 +11,7 @@
 mod counts;
 mod library;
 mod ours;
-mod postgres;
+mod queues;
 mod results;
 mod speed;
 mod store;
@@ -26,7 +26,8 @@ use library::{Library, Process};
 use speed::Work;
 use store::{Server, Store};
 
-const PARTS: [&str; 8] = ["lock", "many", "contended", "items", "wake", "counts", "stop", "kill"];
+const PARTS: [&str; 10] =
+    ["lock", "many", "contended", "items", "keys", "hatk", "wake", "counts", "stop", "kill"];
 /// Our default. Every library gets it.
 const TTL: Duration = Duration::from_secs(10);
 
@@ -48,13 +49,14 @@ fn main() -> Result<(), Failure> {
     let (mut stores, parts) = (chosen(&Store::ALL, Store::name, &words), chosen(&PARTS, |part| part, &words));
     // No peer has locks there.
     if stores.pop_if(|store| *store == Store::Postgres).is_some() {
-        postgres::measure(&parts)?;
+        queues::on_postgres(&parts)?;
     }
     for store in &stores {
         measure_locks(*store, &parts)?;
     }
     if stores.contains(&Store::Redis) {
         measure_queues(&parts)?;
+        queues::on_redis(&parts)?;
     }
     if parts.contains(&"kill") {
         takeover::after_kill(&stores)?;
@@ -74,7 +76,7 @@ fn chosen<T: Copy>(all: &[T], name: impl Fn(T) -> &'static str, words: &[&str]) 
 
 /// The processes live through all parts, as a service would.
 fn measure_locks(store: Store, parts: &[&str]) -> Result<(), Failure> {
-    if parts.iter().all(|part| ["items", "wake", "kill"].contains(part)) {
+    if parts.iter().all(|part| ["items", "keys", "hatk", "wake", "kill"].contains(part)) {
         return Ok(());
     }
     let server = Server::start(store)?;

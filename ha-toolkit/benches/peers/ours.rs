@@ -6,7 +6,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use ha::Coordinator;
 use ha::lock::{Mutex, MutexGuard};
-use ha::work_set::{Attempt, Item, WorkSet};
+use ha::work_set::{Attempt, Item, OnDeadLetter, WorkSet};
 use ha_conformance::figures::{Failure, failed};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
@@ -56,6 +56,14 @@ impl Service<'_> {
             ["fill", queue, items] => {
                 let items = (0..items.parse()?).map(|number| Item::new(format!("item-{number:08}"), number));
                 drop(self.node()?.work_set::<u32>(queue)?.add_all(items).await?);
+            }
+            ["fill", queue, items, keys] => {
+                let (work, keys) = (self.node()?.work_set::<u32>(queue)?, keys.parse::<u32>()?);
+                let item = |number: u32| {
+                    Item::new(format!("item-{number:08}"), number).key((number % keys).to_string())
+                };
+                work.enable_keys(OnDeadLetter::Block).await?;
+                drop(work.add_all((0..items.parse()?).map(item)).await?);
             }
             ["drain", queue, items, concurrency] => {
                 return timed(drain(self.node()?, queue, items.parse()?, concurrency.parse()?)).await;

@@ -144,7 +144,7 @@ impl Worker<'_> {
                 self.control.stop(Signal::TERM);
             }
         };
-        claims.for_each_concurrent(None, |claim| handle(claim)).await;
+        claims.for_each_concurrent(None, &handle).await;
         failure.take().map_or(Ok(()), Err)
     }
 

@@ -99,6 +99,7 @@ pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, 
         peers.python()?;
     }
     peers.javascript()?;
+    peers.hatk()?;
     peers.rust("others", &["rslock", "apalis"])?;
     Ok(peers.folder)
 }
@@ -157,6 +158,12 @@ impl Peers<'_> {
         ["redis-py", "tooz"]
             .iter()
             .try_for_each(|name| self.add_launcher(name, &[&python.get_program(), &"-E", &script, name]))
+    }
+
+    fn hatk(&self) -> Result<(), Failure> {
+        let path = format!("PYTHONPATH={}", hatk::release(self.workspace)?.display());
+        let script = self.workspace.root().join(hatk::FOLDER).join("benches/peer.py");
+        self.add_launcher("hatk", &[&"env", &path, &"python3", &script])
     }
 
     fn javascript(&self) -> Result<(), Failure> {

@@ -31,9 +31,15 @@ function start(queue, concurrentJobs, handler) {
 /**
  * @param {string} identifier
  * @param {number} items
+ * @param {number} keys The number of named queues, which run their jobs one at a time; 0 for none.
  */
-async function fill(identifier, items) {
-  await client.addJobs(Array.from({ length: items }, (_, number) => ({ identifier, payload: { number } })));
+async function fill(identifier, items, keys) {
+  const job = (/** @type {number} */ number) => ({
+    identifier,
+    payload: { number },
+    queueName: keys > 0 ? `key-${number % keys}` : undefined,
+  });
+  await client.addJobs(Array.from({ length: items }, (_, number) => job(number)));
   // So the dead rows of earlier rounds do not slow it down.
   await client.withPgClient((pg) => pg.query("vacuum analyze graphile_worker._private_jobs"));
   return "ok";
@@ -88,13 +94,13 @@ async function left() {
 
 /** @param {string} line */
 async function obey(line) {
-  const [command, queue, count] = line.split(" ");
+  const [command, queue, count, keys = 0] = line.split(" ");
   switch (command) {
     case "connect":
       await client.migrate();
       return "ok";
     case "fill":
-      return fill(queue, Number(count));
+      return fill(queue, Number(count), Number(keys));
     case "work":
       return work(queue, Number(count));
     case "wake":
