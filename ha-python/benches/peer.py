@@ -1,10 +1,11 @@
-"""A worker of hatk with threads, prefetching and empty handlers.
+"""A worker of hatk with prefetching and empty handlers, on `tasks` or `threads`.
 
 It takes the commands of ha-toolkit/benches/peers/library.rs.
 """
 
 from __future__ import annotations
 
+import asyncio
 import sys
 import threading
 import time
@@ -12,18 +13,19 @@ from typing import Any
 
 import hatk
 
+PREFETCH = 200
 IDLE = 0.5
 """A worker that has had no item for this many seconds takes the queue for empty."""
 
 
-def work(url: str, ttl: int, queue: str, concurrency: int) -> str:
+def on_threads(url: str, ttl: int, queue: str, concurrency: int) -> list[float]:
     calls: list[float] = []
 
     def handler(_: hatk.Attempt[Any]) -> None:
         calls.append(time.time())
 
-    with hatk.connect(url, node="worker", ttl=ttl) as node:
-        items = node.work_set(queue, prefetch=200)
+    with hatk.connect(url, node="threads", ttl=ttl) as node:
+        items = node.work_set(queue, prefetch=PREFETCH)
         runner = threading.Thread(target=lambda: items.run(handler, concurrency))
         runner.start()
         before = -1
@@ -31,18 +33,37 @@ def work(url: str, ttl: int, queue: str, concurrency: int) -> str:
             time.sleep(IDLE)
         node.stop(ttl)
         runner.join()
-    return f"{len(calls)} {min(calls, default=0)} {max(calls, default=0)}"
+    return calls
 
 
-def main(url: str, ttl: int) -> None:
-    with hatk.connect(url, node="producer", ttl=ttl) as node:
+async def on_tasks(url: str, ttl: int, queue: str, concurrency: int) -> list[float]:
+    calls: list[float] = []
+
+    async def handler(_: hatk.Attempt[Any]) -> None:
+        calls.append(time.time())
+
+    async with hatk.connect(url, node="tasks", ttl=ttl) as node:
+        items = node.work_set(queue, prefetch=PREFETCH)
+        runner = asyncio.ensure_future(items.run(handler, concurrency))
+        before = -1
+        while before != (before := len(calls)):
+            await asyncio.sleep(IDLE)
+        node.stop(ttl)
+        await runner
+    return calls
+
+
+def main(mode: str, url: str, ttl: int) -> None:
+    with hatk.connect(url, node=f"producer-of-{mode}", ttl=ttl) as node:
         for line in sys.stdin:
             answer, (command, *words) = "ok", line.split()
             if command == "fill":
                 items = (hatk.Item(f"item-{number:08}", number) for number in range(int(words[1])))
                 node.work_set(words[0]).add_all(items)
             elif command == "work":
-                answer = work(url, ttl, words[0], int(words[1]))
+                work = (url, ttl, words[0], int(words[1]))
+                calls = on_threads(*work) if mode == "threads" else asyncio.run(on_tasks(*work))
+                answer = f"{len(calls)} {min(calls, default=0)} {max(calls, default=0)}"
             elif command == "left":
                 stats = node.work_set(words[0]).stats()
                 answer = str(stats.ready + stats.claimed + stats.dead)
@@ -52,4 +73,4 @@ def main(url: str, ttl: int) -> None:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1], int(sys.argv[2]))
+    main(sys.argv[1], sys.argv[2], int(sys.argv[3]))

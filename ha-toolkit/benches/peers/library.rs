@@ -33,8 +33,9 @@ pub(crate) enum Library {
     Ours,
     /// Ours without prefetching and without keys.
     OursPlain,
-    /// Ours in Python.
+    /// Ours in Python, with asyncio.
     Hatk,
+    HatkThreads,
     Go,
     Curator,
     RedisPy,
@@ -53,6 +54,7 @@ impl Library {
             Self::Ours => "ours",
             Self::OursPlain => "plain",
             Self::Hatk => "hatk",
+            Self::HatkThreads => "threads",
             Self::Graphile => "graphile",
             Self::Go => "go",
             Self::Curator => "curator",

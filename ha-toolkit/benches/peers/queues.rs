@@ -31,7 +31,8 @@ pub(crate) fn on_postgres(parts: &[&str]) -> Result<(), Failure> {
         compare(&server, "keys_24", &all, 1, &targets, |workers| items_with_keys(workers, 24))?;
     }
     if parts.contains(&"hatk") {
-        let (all, targets) = ([Library::Hatk, Library::Graphile], [(Library::Graphile, ">= 0.7")]);
+        let all = [Library::Hatk, Library::Graphile, Library::HatkThreads];
+        let targets = [(Library::Graphile, ">= 0.7")];
         compare(&server, "hatk_24", &all, 1, &targets, |workers| items(workers, 24))?;
     }
     if parts.contains(&"wake") {

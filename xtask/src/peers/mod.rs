@@ -163,7 +163,9 @@ impl Peers<'_> {
     fn hatk(&self) -> Result<(), Failure> {
         let path = format!("PYTHONPATH={}", hatk::release(self.workspace)?.display());
         let script = self.workspace.root().join(hatk::FOLDER).join("benches/peer.py");
-        self.add_launcher("hatk", &[&"env", &path, &"python3", &script])
+        [("hatk", "tasks"), ("threads", "threads")]
+            .iter()
+            .try_for_each(|(name, mode)| self.add_launcher(name, &[&"env", &path, &"python3", &script, mode]))
     }
 
     fn javascript(&self) -> Result<(), Failure> {

@@ -13,6 +13,9 @@ const connectionString = process.argv[2];
 const logger = new Logger(() => () => {});
 const client = await makeWorkerUtils({ connectionString, logger });
 
+/** Whether the last `fill` has used named queues. */
+let hasKeys = false;
+
 /** Seconds since 1970. */
 const now = () => (performance.timeOrigin + performance.now()) / 1000;
 
@@ -23,7 +26,9 @@ const now = () => (performance.timeOrigin + performance.now()) / 1000;
  * @param {() => void} handler
  */
 function start(queue, concurrentJobs, handler) {
-  const batching = { localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 };
+  const fastest = { localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 };
+  // With a local queue, several jobs of one named queue run at once. So keys get the defaults.
+  const batching = hasKeys ? {} : fastest;
   const worker = { connectionString, concurrentJobs, maxPoolSize: concurrentJobs + 1, ...batching };
   return run({ preset: { worker }, taskList: { [queue]: handler }, logger, noHandleSignals: true });
 }
@@ -34,6 +39,7 @@ function start(queue, concurrentJobs, handler) {
  * @param {number} keys The number of named queues, which run their jobs one at a time; 0 for none.
  */
 async function fill(identifier, items, keys) {
+  hasKeys = keys > 0;
   const job = (/** @type {number} */ number) => ({
     identifier,
     payload: { number },

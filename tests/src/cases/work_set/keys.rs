@@ -34,6 +34,7 @@ crate::case::cases! {
     the_next_item_waits_for_the_work_of_a_cancelled_one { guarantee: "G348" }
     a_long_queue_costs_other_keys_nothing_and_leaves_nothing { guarantee: "G349" }
     turns_of_many_long_keys_all_move_on { guarantee: "G349" }
+    skipped_dead_letters_share_their_requests { guarantee: "G346" }
     a_work_set_with_keys_can_be_deleted { guarantee: "G349" }
     keys_have_to_be_enabled_before_the_first_item { guarantee: "G350" }
     a_process_that_has_joined_earlier_notices_the_keys { guarantee: "G350" }
@@ -343,6 +344,18 @@ async fn turns_of_many_long_keys_all_move_on(cx: Context) {
     }
     let ready = async || node.inspect().backlog(NAME).await.unwrap().found.unwrap().ready;
     cx.until("each key has gone on", 60, async || ready().await == 400).await;
+}
+
+async fn skipped_dead_letters_share_their_requests(cx: Context) {
+    let (node, requests) = counted_node(&cx, "node").await;
+    let work = work(&node);
+    work.enable_keys(OnDeadLetter::Skip).await.unwrap();
+    let items = (0..600).map(|at| Item::new(at.to_string(), at).key((at % 100).to_string()));
+    assert!(work.add_all(items).await.unwrap().iter().all(Added::is_new));
+    let before = requests.commits();
+    let runner = work.run(100, |_| async { Err::<(), _>(Failure::permanent("never")) });
+    beside(runner, async { drop(cx.within("every item ends", 120, work.wait_drained()).await) }).await;
+    assert!(requests.commits() - before < 400, "it took {} requests", requests.commits() - before);
 }
 
 async fn a_work_set_with_keys_can_be_deleted(cx: Context) {

@@ -59,6 +59,7 @@ use crate::names::{Key, Name};
 use crate::spi::{Committed, Conflict, Entry, Listing, Page, Stamp, Txn};
 use crate::work_set::queues::{InQueue, PAGE, Place, Queues, Tail, Turn};
 use crate::work_set::record::{Counted, Record, Stage};
+use writes::Tails;
 
 /// A stored list of turns.
 #[derive(Debug)]
@@ -67,8 +68,8 @@ pub(super) struct TurnList {
     pub(super) turns: Vec<Turn>,
 }
 
-/// Moves the turns of [`Core::turns`] on. A batch takes three requests: it reads the queues, reads
-/// the next items, and writes. Other parts send in between, so the next batch grows meanwhile.
+/// Moves the turns of [`Core::turns`] on. A batch reads the tails, then the pages if a queue is long,
+/// then the next items, and writes. Other parts send in between, so the next batch grows meanwhile.
 #[derive(Debug, Default)]
 pub(super) struct Sequencer {
     batch: Option<Batch>,
@@ -80,8 +81,10 @@ pub(super) struct Sequencer {
 
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Reads the tail and the page of each turn.
-    ReadQueues,
+    /// Reads the tail of each turn.
+    ReadTails,
+    /// Reads the pages of the turns that are before their tails.
+    ReadPages,
     /// Reads the items at the next positions.
     ReadItems,
     /// Replaces the lists of the batch by what their turns lead to.
@@ -105,6 +108,8 @@ enum Ahead {
     Ids { entry: Stamp, ids: Vec<Name> },
     /// The queue ends with this tail.
     End(Stamp),
+    /// The position is in this page, which is still to be read.
+    Unread(Key),
     /// The page is not there, although the tail is behind it.
     NoPage(Key),
     /// The queue was deleted by hand.
@@ -125,17 +130,20 @@ impl Sequencer {
 
     fn next_request(&mut self, core: &mut Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         if self.batch.is_none() {
-            let width = (core.limits.steps / 2).min(core.limits.items) >> self.conflicts;
+            let width = core.limits.items >> self.conflicts;
             self.batch = Batch::take(&mut core.turns, width.max(1), core.limits.batch);
         }
         let (batch, queues) = (self.batch.as_ref()?, core.keys.queues()?);
         let Some(ahead) = &batch.ahead else {
-            let read = |txn: Txn, Turn { key, position }: &Turn| {
-                txn.read_back(queues.tails.clone(), Page::only(key.clone()))
-                    .read_back(queues.pages.clone(), Page::only(queues.page(key, *position).name().clone()))
-            };
-            return Some((Step::ReadQueues, batch.turns().take(batch.width).fold(Txn::new(), read)));
+            let keys = batch.turns().take(batch.width).map(|turn| &turn.key);
+            return Some((Step::ReadTails, Tails::read(Txn::new(), &core.keys, keys)));
         };
+        let mut pages = ahead.iter().filter_map(Ahead::unread_page).peekable();
+        if pages.peek().is_some() {
+            let read =
+                |txn: Txn, page: &Key| txn.read_back(queues.pages.clone(), Page::only(page.name().clone()));
+            return Some((Step::ReadPages, pages.fold(Txn::new(), read)));
+        }
         if batch.items.is_none() && ahead.iter().any(|it| !it.ids().is_empty()) {
             return Some((
                 Step::ReadItems,
@@ -151,7 +159,7 @@ impl Sequencer {
     pub(super) fn on_reply(&mut self, step: Step, reply: Reply, core: &mut Core) {
         let Some(mut batch) = self.batch.take() else { return };
         match (step, reply) {
-            (Step::ReadQueues, Reply::Committed(committed)) => {
+            (Step::ReadTails | Step::ReadPages, Reply::Committed(committed)) => {
                 let depth = if self.has_skipped { (core.limits.items / batch.width).max(1) } else { 1 };
                 batch.ahead = core.keys.queues().map(|queues| batch.find_ahead(committed, queues, depth));
                 self.batch = Some(batch);
@@ -161,6 +169,8 @@ impl Sequencer {
                 self.batch = Some(batch);
             }
             (Step::Write(own), Reply::Committed(committed)) => {
+                // A sweep may have found the lists of the batch again.
+                core.turns.retain(|list| !batch.lists.iter().any(|it| it.stamp.key() == list.stamp.key()));
                 core.on_written(&own, &committed);
                 self.conflicts = self.conflicts.saturating_sub(1);
             }
@@ -172,8 +182,11 @@ impl Sequencer {
 
     /// A producer or an edit was faster, or another worker has taken a list over.
     fn on_conflict(&mut self, batch: Batch, conflict: &Conflict, core: &mut Core) {
-        self.conflicts = (self.conflicts + 1).min(8);
-        for list in batch.lists.into_iter().rev().filter(|list| !conflict.keys.contains(list.stamp.key())) {
+        let is_gone = |list: &TurnList| conflict.keys.contains(list.stamp.key());
+        if !batch.lists.iter().any(is_gone) {
+            self.conflicts = (self.conflicts + 1).min(8);
+        }
+        for list in batch.lists.into_iter().rev().filter(|list| !is_gone(list)) {
             core.turns.push_front(list);
         }
     }
@@ -205,12 +218,17 @@ impl Batch {
         self.lists.iter().flat_map(|list| &list.turns)
     }
 
-    /// Takes the answer to [`Step::ReadQueues`], and keeps up to `depth` ids for each turn.
-    fn find_ahead(&self, committed: Committed, queues: &Queues, depth: usize) -> Vec<Ahead> {
+    /// Takes the tails or the pages that were read, and keeps up to `depth` ids for each turn.
+    fn find_ahead(&mut self, committed: Committed, queues: &Queues, depth: usize) -> Vec<Ahead> {
         let mut entries = committed.reads.into_iter().map(|listing| Listing::into_entries(listing).pop());
+        let mut known = self.ahead.take().into_iter().flatten();
         let find = |turn| {
-            let (tail, page) = (entries.next().flatten(), entries.next().flatten());
-            Ahead::new(turn, tail.as_ref(), page.as_ref(), queues, depth)
+            let missing = match known.next() {
+                None => Ahead::NoTail,
+                Some(Ahead::Unread(page)) => Ahead::NoPage(page),
+                Some(ahead) => return ahead,
+            };
+            entries.next().flatten().map_or(missing, |entry| Ahead::new(turn, &entry, queues, depth))
         };
         self.turns().take(self.width).map(find).collect()
     }
@@ -236,12 +254,11 @@ impl Batch {
 }
 
 impl Ahead {
-    /// The two entries may be of different instants. The write checks what it concludes from them.
-    fn new(turn: &Turn, tail: Option<&Entry>, page: Option<&Entry>, queues: &Queues, depth: usize) -> Self {
-        let Some(entry) = page.or(tail) else { return Self::NoTail };
+    /// `entry` is a tail or a page. The write checks what it concludes from them.
+    fn new(turn: &Turn, entry: &Entry, queues: &Queues, depth: usize) -> Self {
         let Tail { start, ids } = Tail::decode(entry.value()).unwrap_or_default();
         let Some(passed) = turn.position.checked_sub(start) else {
-            return Self::NoPage(queues.page(&turn.key, turn.position));
+            return Self::Unread(queues.page(&turn.key, turn.position));
         };
         let passed = usize::try_from(passed).unwrap_or(usize::MAX);
         let ids: Vec<Name> = ids.into_iter().skip(passed).take(depth).collect();
@@ -252,8 +269,12 @@ impl Ahead {
     fn ids(&self) -> &[Name] {
         match self {
             Self::Ids { ids, .. } => ids,
-            Self::End(_) | Self::NoPage(_) | Self::NoTail => &[],
+            Self::End(_) | Self::Unread(_) | Self::NoPage(_) | Self::NoTail => &[],
         }
+    }
+
+    fn unread_page(&self) -> Option<&Key> {
+        if let Self::Unread(page) = self { Some(page) } else { None }
     }
 }
 
@@ -281,6 +302,7 @@ impl Mover<'_, '_> {
             Ahead::End(tail) if planted(Bug::QueueEndedUnguarded) => self.draft.delete_in_any_state(tail),
             Ahead::End(tail) => drop(self.draft.delete(tail)),
             Ahead::NoTail => self.draft.require_absent(self.queues.tails.key(self.turn.key.clone())),
+            Ahead::Unread(_) => return false,
             Ahead::NoPage(page) => {
                 self.draft.require_absent(page.clone());
                 self.turn.position = (self.turn.position / PAGE + 1).saturating_mul(PAGE);
