@@ -27,8 +27,9 @@ const now = () => (performance.timeOrigin + performance.now()) / 1000;
  */
 function start(queue, concurrentJobs, handler) {
   const fastest = { localQueue: { size: 500 }, completeJobBatchDelay: 0, failJobBatchDelay: 0 };
-  // With a local queue, several jobs of one named queue run at once. So keys get the defaults.
-  const batching = hasKeys ? {} : fastest;
+  // With a local queue, several jobs of one named queue run at once. So keys get the defaults, but
+  // the last jobs must not wait two seconds for a poll.
+  const batching = hasKeys ? { pollInterval: 100 } : fastest;
   const worker = { connectionString, concurrentJobs, maxPoolSize: concurrentJobs + 1, ...batching };
   return run({ preset: { worker }, taskList: { [queue]: handler }, logger, noHandleSignals: true });
 }
