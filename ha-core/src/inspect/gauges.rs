@@ -76,11 +76,22 @@ impl Gauges {
     pub(super) fn values(&self) -> Values {
         let mut values = Values::from([(Series { name: READ_AT, labels: Vec::new() }, seconds(self.time))]);
         for (work_set, backlog) in &self.work_sets {
-            let Backlog { ready, delayed, queued, uncounted, claimed, dead, since, workers, paused } =
-                *backlog;
+            let Backlog {
+                ready,
+                delayed,
+                queued,
+                uncounted,
+                claimed,
+                dead,
+                since,
+                workers,
+                paused,
+                has_keys,
+            } = *backlog;
             let own = ("work_set", work_set.clone());
             let states = ["ready", "delayed", "queued", "uncounted", "running", "dead"];
-            for (state, items) in states.into_iter().zip([ready, delayed, queued, uncounted, claimed, dead]) {
+            let states = states.into_iter().zip([ready, delayed, queued, uncounted, claimed, dead]);
+            for (state, items) in states.filter(|(state, _)| has_keys || *state != "queued") {
                 let labels = vec![own.clone(), ("state", state.to_owned())];
                 values.insert(Series { name: "ha_work_set_items", labels }, float(items));
             }

@@ -53,6 +53,8 @@ pub struct Backlog {
     pub workers: u64,
     /// Whether an operator has paused the work-set.
     pub paused: bool,
+    #[serde(skip)]
+    pub(crate) has_keys: bool,
 }
 
 /// Reads the backlog of `name`. Returns `None` if there is no such work-set.
@@ -72,7 +74,18 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlo
     // The age does not rely on the tallies, so it stays right if one of them was deleted by hand.
     let since = oldest(reading, &keys).await?.map(Timestamp::from_millis);
     let uncounted = waiting - ready - delayed - queued;
-    Ok(Some(Backlog { ready, delayed, queued, uncounted, claimed, dead, since, workers, paused }))
+    Ok(Some(Backlog {
+        ready,
+        delayed,
+        queued,
+        uncounted,
+        claimed,
+        dead,
+        since,
+        workers,
+        paused,
+        has_keys: keys.has_keys(),
+    }))
 }
 
 #[derive(Default)]

@@ -32,6 +32,7 @@ fn the_commands_of_a_key_run_in_order_and_a_dead_letter_blocks_it(site: &Site) {
         (&status["blocked_keys"], &status["backlog"]["queued"]),
         (&json!([{ "key": "a", "id": "a2" }]), &json!(1))
     );
+    assert!(site.ok("hactl metrics").contains("state=\"queued\"} 1"));
     assert_eq!(site.json("work-set list w --state queued")["id"], "a3");
     assert_eq!(site.json("work-set show w a3")["key"], "a");
     site.fails("hactl work-set wait w --timeout 100ms", 1, "the dead letter \"a2\" blocks the key \"a\"");

@@ -48,15 +48,16 @@ async fn an_item_has_the_time_the_worker_and_the_reason_of_five_attempts(cx: Con
     let (a, b, start) = (clock.node(&cx, "a").await, clock.node(&cx, "b").await, clock.millis());
     let eager = |node| work(node).retry(Retry::default().max_failures(9).backoff(Duration::ZERO));
     assert!(work(&a).add("item", &0).await.unwrap().is_new());
-    for number in 1..=4 {
-        assert!(claim(&eager(&a)).await.fail(format!("error {number}")).await.unwrap().is_applied());
+    // The last reason looks like the stored form of a history.
+    let reason = "busy\u{1e}[{";
+    for reason in ["error 1", "error 2", "error 3", reason] {
+        assert!(claim(&eager(&a)).await.fail(reason).await.unwrap().is_applied());
         clock.advance(HOUR);
     }
-    // The reason looks like the stored form of a history.
-    let reason = "busy\u{1e}[{";
-    assert!(claim(&eager(&b)).await.retry_after(Duration::ZERO, reason).await.unwrap().is_applied());
+    assert!(claim(&eager(&b)).await.retry_after(Duration::ZERO, "later").await.unwrap().is_applied());
     let open = work(&a).get("item").await.unwrap().unwrap();
     assert_eq!((open.reason(), open.history().len()), (reason, 5));
+    assert_eq!((open.history()[0].end, &*open.history()[0].reason), (AttemptEnd::Postponed, "later"));
     clock.advance(HOUR);
     assert!(claim(&eager(&b)).await.bury("hopeless").await.unwrap().is_applied());
 
@@ -66,10 +67,10 @@ async fn an_item_has_the_time_the_worker_and_the_reason_of_five_attempts(cx: Con
     });
     let expected = [
         (6, 5, Some("b"), AttemptEnd::Failed, "hopeless"),
-        (5, 4, Some("b"), AttemptEnd::Postponed, reason),
-        (4, 3, Some("a"), AttemptEnd::Failed, "error 4"),
+        (4, 3, Some("a"), AttemptEnd::Failed, reason),
         (3, 2, Some("a"), AttemptEnd::Failed, "error 3"),
         (2, 1, Some("a"), AttemptEnd::Failed, "error 2"),
+        (1, 0, Some("a"), AttemptEnd::Failed, "error 1"),
     ];
     assert_eq!(Vec::from_iter(found), expected);
 }
