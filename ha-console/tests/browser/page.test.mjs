@@ -252,7 +252,7 @@ describe("the page", { concurrency: 3 }, () => {
     await visit(page, "Work-sets", "deployments");
     await page.getByRole("link", { name: "Queued 1" }).click();
     await shows(row(region(page, "Items"), "step-2"), "shop");
-    await shows(row(region(page, "Blocked keys"), "shop"), "step-1");
+    await shows(row(region(page, "Blocked keys"), "step-1"), "shop");
     await act(page, "Redrive step-1", /as if it had never failed/, /Done/);
     await page.getByRole("link", { name: "Done" }).click();
     await shows(region(page, "Items"), /step-1.*step-2/);
