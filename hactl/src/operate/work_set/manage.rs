@@ -1,5 +1,6 @@
 //! `hactl work-set configure` and `delete`: the commands for a work-set as a whole.
 
+use std::fmt::Display;
 use std::time::Duration;
 
 use ha::rate::Rate;
@@ -91,8 +92,10 @@ impl Configure {
             stored.keys.as_ref().map(output::word),
         ]
         .map(|value| value.unwrap_or_else(|| OFF.into()));
-        let mut table = Table::new(&["MAX RUNNING", "RATE LIMIT", "DEAD RETENTION", "KEYS"]);
-        table.row(&[&most, &rate, &time, &keys]);
+        let columns = if stored.keys.is_some() { 4 } else { 3 };
+        let mut table = Table::new(&["MAX RUNNING", "RATE LIMIT", "DEAD RETENTION", "KEYS"][..columns]);
+        let cells: [&dyn Display; 4] = [&most, &rate, &time, &keys];
+        table.row(&cells[..columns]);
         operator.show(output::json(&stored), table)
     }
 }
