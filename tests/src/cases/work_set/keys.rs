@@ -333,9 +333,9 @@ async fn a_long_queue_costs_other_keys_nothing_and_leaves_nothing(cx: Context) {
 async fn turns_of_many_long_keys_all_move_on(cx: Context) {
     let node = cx.node("node").await;
     let work = keyed(&node).await;
-    let ids = |step| Vec::from_iter((0..400).map(|key| format!("{key:0180}-{step}")));
+    let ids = |step| Vec::from_iter((0..400).map(|key| format!("{key:03}-{step}")));
     for step in 0..3 {
-        let items = ids(step).into_iter().map(|id| Item::new(&id, step).key(&id[..180]));
+        let items = ids(step).into_iter().map(|id| Item::new(&id, step).key(id[..3].repeat(60)));
         assert!(work.add_all(items).await.unwrap().iter().all(Added::is_new));
     }
     // Each turn has to skip an item, so it takes two batches.
