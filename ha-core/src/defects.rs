@@ -172,7 +172,7 @@ defects! {
     QueueJumped,
     /// A retry gives the turn of its key to the next item.
     RetryPassesTurn,
-    /// A dead letter lets the next item of its key run, whatever the settings say.
+    /// A dead letter lets the next item of its key run, even if the settings say to block it.
     DeadLetterPassesTurn,
     /// The next item of a key may run as soon as the running one is cancelled.
     CancellationPassesTurn,

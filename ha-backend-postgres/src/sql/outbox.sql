@@ -129,8 +129,8 @@ create or replace function ha.has_expired(value bytea) returns bool language sql
         else false end
 $$;
 
--- The rows that a call needs, because it reads or creates the items `ids`. A row with a key needs the earlier rows
--- of that key, unless it is a duplicate.
+-- The rows that a call needs, because it reads or creates the items `ids`. A row with a key
+-- needs the earlier rows of that key, unless it is a duplicate.
 create or replace function ha.rows_of_ids(base bytea, ids bytea[]) returns ha.outbox[] language plpgsql as $$
 declare rows ha.outbox[] := '{}'; one ha.outbox;
 begin
@@ -484,7 +484,8 @@ end $$;
 -- Admits rows for the call that reads `pages`. It begins and ends with the namespace locked in `mode`.
 --
 -- A commit has a page of the sort `commit`, and one for each tail that it writes and each item that it
--- creates. It admits one batch, so that a worker goes on at its pace. Other calls admit for a quarter of a second.
+-- creates. It admits one batch, so that a worker goes on at its pace. Other calls admit for a
+-- quarter of a second.
 create or replace procedure ha.admit(caller ha.caller, base bytea, mode text, inout state ha.call_state,
     fence_locks bigint[], pages ha.page[]) language plpgsql as $$
 declare

@@ -100,7 +100,7 @@ impl Holdings {
         !self.stopping.is_empty()
     }
 
-    /// The ids of `list` that keep their keys, whatever has become of their items.
+    /// The ids of `list` that keep their keys, even if their items were cancelled or removed.
     pub(super) fn in_use(&self, list: &Name) -> impl Iterator<Item = &Name> {
         let held = self.in_list(list).filter(|held| held.is_in_use).map(|held| &held.id);
         held.chain(self.stopping_in(list))
