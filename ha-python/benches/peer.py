@@ -13,7 +13,8 @@ from typing import Any
 
 import hatk
 
-PREFETCH = 200
+PREFETCH = 500
+"""As much as the local queue of graphile-worker."""
 IDLE = 0.5
 """A worker that has had no item for this many seconds takes the queue for empty."""
 

@@ -370,13 +370,16 @@ impl<T: DeserializeOwned> WorkSet<T> {
     fn settle_for_tickets(
         &self,
         endings: Vec<Ending>,
-        limit: usize,
+        ask: Ask,
     ) -> BoxFuture<'static, Result<Vec<Ticket>, Error>> {
         let (engine, policy) = (Arc::clone(&self.engine), self.policy);
-        let request = move |caller| Request::SettleAndClaim {
-            endings,
-            want: Want { caller, limit, waits: true, policy },
+        let want = move |caller| match ask {
+            Ask::Room(limit) => Want { caller, limit, waits: true, policy },
+            Ask::Refill(prefetch) => {
+                Want { caller, limit: 0, waits: false, policy: Policy { prefetch, ..policy } }
+            }
         };
+        let request = move |caller| Request::SettleAndClaim { endings, want: want(caller) };
         let cancel = |caller| Request::Cancel { caller };
         Box::pin(async move {
             engine.call_or_cancel("claim items", &engine.callers.claims, request, cancel).await
@@ -670,6 +673,15 @@ impl<T> fmt::Debug for WorkSet<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("WorkSet").field("name", &self.name()).finish_non_exhaustive()
     }
+}
+
+/// How many items a runner asks for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Ask {
+    /// One for each free handler, and its prefetch. The call waits until there is an item.
+    Room(usize),
+    /// What is missing of its prefetch. The call does not wait for items.
+    Refill(usize),
 }
 
 async fn claim_tickets(

@@ -2,7 +2,8 @@
 //!
 //! The runner is one future, which polls all handlers. So when it is dropped, each handler is gone
 //! before its item is given back (R4). Each poll starts handlers for new claims, settles the claims
-//! of those that have ended, and asks for as many items as there is room for.
+//! of those that have ended, and asks for as many items as there is room for. With prefetch it also
+//! asks once half of that is used up, so that the handlers work while the request is under way.
 //!
 //! The runner waits for its settlements only before it returns. The machine sends all that have
 //! come together in one request, and retries it for as long as the session lives. It sends no claim
@@ -23,7 +24,7 @@ use tracing::{Instrument, Span};
 use super::claim::Ticket;
 use super::state::{Request, Successors, Verdict};
 use super::unstarted::Unstarted;
-use super::{Attempt, Failure, WorkSet, encode};
+use super::{Ask, Attempt, Failure, WorkSet, encode};
 use crate::contain::{Contained, Panic, contain};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
@@ -216,13 +217,17 @@ where
     }
 }
 
+type Claiming = BoxFuture<'static, Result<Vec<Ticket>, Error>>;
+
 /// The claims of a runner that have no handler yet.
 struct Runner<T> {
     work: WorkSet<T>,
     concurrency: usize,
     /// The handle's deadline. It begins with the handler, not while a claim is in `waiting`.
     deadline: Option<Duration>,
-    claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
+    claiming: Option<(Ask, Claiming)>,
+    /// Whether the last claim brought items. Otherwise a refill would be in vain.
+    has_supply: bool,
     waiting: Unstarted,
     /// Wakes the runner for a shutdown while its handler is not ready, or while claims wait.
     closing: Option<BoxFuture<'static, ()>>,
@@ -239,6 +244,7 @@ impl<T: DeserializeOwned> Runner<T> {
             concurrency,
             deadline,
             claiming: None,
+            has_supply: false,
             waiting: Unstarted::default(),
             closing: None,
             end: None,
@@ -276,12 +282,10 @@ impl<T: DeserializeOwned> Runner<T> {
         if self.waiting.may_begin() {
             self.stop_at_shutdown(cx);
         }
-        let room = self.concurrency - running;
-        let is_served = self.end.is_some() || self.claiming.is_some() || !self.waiting.is_empty();
-        if is_served || room == 0 || !self.is_ready(handler, cx) {
+        let Some(ask) = self.next_ask(running).filter(|_| self.is_ready(handler, cx)) else {
             return Ticket::settle_all_in_background(ended);
-        }
-        self.claiming = Some(self.work.settle_for_tickets(Ticket::end_all(ended), room));
+        };
+        self.claiming = Some((ask, self.work.settle_for_tickets(Ticket::end_all(ended), ask)));
         self.poll_claims(cx);
         if self.claiming.is_none() {
             // The store has answered at once. Other tasks get their turn before the next round.
@@ -289,14 +293,27 @@ impl<T: DeserializeOwned> Runner<T> {
         }
     }
 
+    fn next_ask(&self, running: usize) -> Option<Ask> {
+        if self.end.is_some() || self.claiming.is_some() {
+            return None;
+        }
+        let (room, prefetch) = (self.concurrency - running, self.work.policy.prefetch());
+        match self.waiting.len() {
+            0 => (room > 0).then_some(Ask::Room(room)),
+            left => (self.has_supply && left <= prefetch / 2).then(|| Ask::Refill(prefetch - left)),
+        }
+    }
+
     fn poll_claims(&mut self, cx: &mut Context<'_>) {
-        let Some(Poll::Ready(claimed)) = self.claiming.as_mut().map(|it| it.as_mut().poll(cx)) else {
-            return;
-        };
+        let Some((ask, claiming)) = &mut self.claiming else { return };
+        let (ask, Poll::Ready(claimed)) = (*ask, claiming.as_mut().poll(cx)) else { return };
         self.claiming = None;
-        match claimed {
-            Ok(tickets) => self.waiting.extend(tickets),
-            Err(error) => self.stop(Err(error)),
+        self.has_supply = claimed.as_ref().is_ok_and(|tickets| !tickets.is_empty());
+        match (claimed, ask) {
+            (Ok(tickets), _) => self.waiting.extend(tickets),
+            // A refill does not wait through an outage. The next claim does, or reports the error.
+            (Err(_), Ask::Refill(_)) => {}
+            (Err(error), Ask::Room(_)) => self.stop(Err(error)),
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::claim::Ticket;
 use super::state::Verdict;
-use crate::runtime::BoxFuture;
+use crate::runtime::{BoxFuture, Instant};
 use crate::session::commands::Restraint;
 
 /// Claims that have waited for this long are given back. Other workers can then take them, and the
@@ -15,7 +15,9 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub(super) struct Unstarted {
-    tickets: VecDeque<Ticket>,
+    /// Each claim, and when its patience ends.
+    tickets: VecDeque<(Ticket, Instant)>,
+    /// It ends with the patience of the first claim, or of one that has begun since.
     timer: Option<BoxFuture<'static, ()>>,
 }
 
@@ -24,14 +26,19 @@ impl Unstarted {
         self.tickets.is_empty()
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.tickets.len()
+    }
+
     pub(super) fn extend(&mut self, tickets: Vec<Ticket>) {
-        self.tickets.extend(tickets);
-        self.timer = None;
+        let Some(first) = tickets.first() else { return };
+        let until = first.engine.shared().runtime().now() + PATIENCE;
+        self.tickets.extend(tickets.into_iter().map(|ticket| (ticket, until)));
     }
 
     /// Returns whether a claim waits. A drain or a pause gives all of them back.
     pub(super) fn may_begin(&mut self) -> bool {
-        let is_stopped = |first: &Ticket| {
+        let is_stopped = |(first, _): &(Ticket, _)| {
             first.engine.shared().commands().of_work_set(first.engine.name()) == Restraint::Stopped
         };
         if self.tickets.front().is_some_and(is_stopped) {
@@ -42,22 +49,29 @@ impl Unstarted {
 
     /// Takes the first claim that is still valid. A lost one may belong to another worker by now.
     pub(super) fn pop(&mut self) -> Option<Ticket> {
-        std::iter::from_fn(|| self.tickets.pop_front()).find(|ticket| ticket.grant.is_valid())
+        std::iter::from_fn(|| Some(self.tickets.pop_front()?.0)).find(|ticket| ticket.grant.is_valid())
     }
 
-    /// Gives the claims back once they have waited for too long.
+    /// Gives the claims back once the first has waited for too long.
     pub(super) fn poll_patience(&mut self, cx: &mut Context<'_>) {
-        let Some(first) = self.tickets.front() else { return self.timer = None };
-        let runtime = first.engine.shared().runtime();
-        let timer = self.timer.get_or_insert_with(|| runtime.sleep_until(runtime.now() + PATIENCE));
-        if timer.as_mut().poll(cx).is_ready() {
-            self.give_back();
+        while let Some((first, until)) = self.tickets.front() {
+            let runtime = first.engine.shared().runtime();
+            let timer = self.timer.get_or_insert_with(|| runtime.sleep_until(*until));
+            if timer.as_mut().poll(cx).is_pending() {
+                return;
+            }
+            self.timer = None;
+            if runtime.now() >= *until {
+                self.give_back();
+            }
         }
+        self.timer = None;
     }
 
     pub(super) fn give_back(&mut self) {
         self.timer = None;
-        Ticket::settle_all_in_background(self.tickets.drain(..).map(|it| (it, Verdict::Return)).collect());
+        let endings = self.tickets.drain(..).map(|(ticket, _)| (ticket, Verdict::Return));
+        Ticket::settle_all_in_background(endings.collect());
     }
 }
 

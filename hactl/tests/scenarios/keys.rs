@@ -95,6 +95,7 @@ pub(crate) fn a_release_without_keys_neither_breaks_the_order_nor_loses_an_item(
     site.write("lines", "{\"id\":\"dead\"}\n{\"id\":\"next\",\"payload\":1}\n");
     site.ok("sh -c 'hactl work-set add w --key k <lines'");
     let mut old = site.start("a", "hactl work-set run w --max-failures 1 -- sh work a");
+    site.wait("the release has joined", || site.ok("hactl status nodes").contains("a/"));
     sleep(Duration::from_secs(2));
     assert_eq!(site.read("journal"), "", "unsafe: the release has claimed an item with a key");
     old.signal(Signal::TERM);

@@ -23,7 +23,7 @@ use super::sort::{self, Sorter, is_backlog};
 use super::take::Settling;
 use super::throttle::{Throttle, Toll};
 use super::txn::{millis, read_items, read_settings};
-use super::{Core, Delivery, Outputs, Purpose, READY_WATCH, Reply, take};
+use super::{Core, Delivery, Outputs, Purpose, READY_WATCH, Reply, pop_if, take};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, SAMPLE, invariant};
 use crate::error::{Error, ErrorKind};
@@ -50,6 +50,7 @@ const SEARCH_LASTS: Duration = Duration::from_millis(50);
 #[derive(Clone, Copy, Debug)]
 pub(in crate::work_set) struct Want {
     pub(in crate::work_set) caller: u64,
+    /// How many items can begin at once. It is 0 for a *refill*, which only prefetches.
     pub(in crate::work_set) limit: usize,
     /// Whether it waits for an item. Otherwise it is *non-blocking*.
     pub(in crate::work_set) waits: bool,
@@ -57,6 +58,10 @@ pub(in crate::work_set) struct Want {
 }
 
 impl Want {
+    fn is_refill(&self) -> bool {
+        self.limit == 0
+    }
+
     /// The most items that it gets of one claim list.
     fn most(&self, is_prefetched: bool) -> usize {
         self.limit.saturating_add(if is_prefetched { self.policy.prefetch() } else { 0 })
@@ -238,8 +243,7 @@ impl Claimer {
 
     /// What the first callers want. They share a claim if they agree on its [`Terms`].
     pub(super) fn demand(&self, core: &Core) -> Demand {
-        // A limit counts claims, so an item that waits for a handler would distort it.
-        let may_prefetch = !core.control.settings().has_limit() && !self.has_survivors;
+        let may_prefetch = self.may_prefetch(core);
         let terms_of = |want: &Want| Terms {
             max_abandons: want.policy.retry.max_abandons,
             is_prefetched: may_prefetch && want.policy.prefetch() > 0 && want.limit < core.limits.batch,
@@ -248,7 +252,14 @@ impl Claimer {
         let sharing = self.wants.iter().take_while(|want| terms_of(want) == terms);
         let items = sharing.map(|want| want.most(terms.is_prefetched)).fold(0_usize, usize::saturating_add);
         let most = if terms.is_prefetched { core.limits.batch } else { core.limits.items };
-        Demand { items: items.min(most), terms, takes_suspect: core.held.admits_suspect() }
+        // A suspect must not wait for a handler.
+        let is_refill = self.wants.front().is_some_and(Want::is_refill);
+        Demand { items: items.min(most), terms, takes_suspect: core.held.admits_suspect() && !is_refill }
+    }
+
+    fn may_prefetch(&self, core: &Core) -> bool {
+        // A limit counts claims, so an item that waits for a handler would distort it.
+        !core.control.settings().has_limit() && !self.has_survivors
     }
 
     /// Answers the non-blocking callers while this process may claim nothing.
@@ -263,6 +274,9 @@ impl Claimer {
         } else if core.restraint == Restraint::Stopped {
             // The node is drained, or the work-set is paused.
             self.answer_where(|want| !want.waits, nothing, out);
+        } else if !self.may_prefetch(core) {
+            let refills = std::iter::from_fn(|| pop_if(&mut self.wants, Want::is_refill));
+            out.extend(refills.map(|want| Output::Deliver(nothing(want))));
         }
     }
 

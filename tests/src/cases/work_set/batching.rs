@@ -16,6 +16,7 @@ crate::case::cases! {
     a_result_and_the_next_claim_share_a_request { guarantee: "G334" }
     the_counts_stay_exact_if_such_requests_are_lost { guarantee: "G334", needs: [COMMITS] }
     prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back { guarantee: "G335" }
+    a_runner_refills_once_half_of_its_prefetch_has_begun { guarantee: "G335" }
     a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item { guarantee: "G335" }
     a_runner_does_not_prefetch_where_each_claim_has_to_count { guarantee: "G335" }
     a_death_counts_against_a_prefetched_item_only_from_its_next_attempt_on { guarantee: "G335" }
@@ -78,6 +79,27 @@ async fn prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back(cx: 
     assert_eq!(counts(&work(&producer)).await, [6, 0, 3, 0]);
     let attempts = work(&producer).claim(9).await.unwrap().into_iter().map(|claim| claim.attempt());
     assert_eq!(attempts.max(), Some(1), "a claim that no handler has seen is no attempt");
+}
+
+async fn a_runner_refills_once_half_of_its_prefetch_has_begun(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    let watched = work(&producer);
+    add(&watched, 9).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node).prefetch(4), 1);
+    handlers.next().await.finish();
+    let second = handlers.next().await;
+    cx.until("the first is done", 20, async || counts(&watched).await == [4, 4, 1, 0]).await;
+    second.finish();
+    let third = handlers.next().await;
+    cx.until("the prefetch is full again", 20, async || counts(&watched).await == [2, 5, 2, 0]).await;
+    // Under a limit a refill gets nothing, and must not stand in the way of the next claim.
+    watched.set_max_running(Some(9)).await.unwrap();
+    third.finish();
+    for _ in 0..6 {
+        handlers.next().await.finish();
+    }
+    assert_eq!(drained(&cx, &watched).await, [0, 0, 9, 0]);
 }
 
 async fn a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item(cx: Context) {

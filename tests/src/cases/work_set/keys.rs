@@ -12,9 +12,11 @@ use ha_core::{Coordinator, ErrorKind};
 
 use super::handlers::{Handlers, stop};
 use super::{NAME, beside, counts, drained, ids, part, seen, take, work};
-use crate::cases::common::{COMMITS, EXPIRE, counted_node, script_commits};
+use crate::cases::common::{
+    COMMITS, EXPIRE, YIELDS, counted_node, panic_quietly, script_commits, slow_and_quick,
+};
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, HOUR, name, outlasting_stalls};
+use crate::fixtures::{Context, HOUR, abandon_after, name, outlasting_stalls, polls_of};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -22,6 +24,8 @@ crate::case::cases! {
     the_items_of_a_key_run_one_at_a_time_and_in_order_on_all_nodes { guarantee: "G344" }
     other_keys_and_items_without_one_run_beside_a_key { guarantee: "G344" }
     lost_requests_and_replies_keep_the_order { guarantee: "G344", needs: [COMMITS] }
+    calls_that_are_dropped_at_any_point_keep_the_order { guarantee: "G344", needs: [YIELDS] }
+    a_handler_that_panics_or_calls_back_in_a_shutdown_keeps_the_order { guarantee: "G345" }
     a_retry_and_a_delay_hold_up_their_key { guarantee: "G345" }
     the_item_of_a_dead_worker_runs_again_before_the_next { guarantee: "G345" }
     a_dead_letter_blocks_its_key_until_it_is_redriven_or_removed { guarantee: "G346" }
@@ -149,6 +153,44 @@ async fn lost_requests_and_replies_keep_the_order(cx: Context) {
     assert_eq!(drained(&cx, &producer).await, [0, 0, 8, 0]);
     queues_end(&cx).await;
     stop(runner).await;
+}
+
+async fn calls_that_are_dropped_at_any_point_keep_the_order(cx: Context) {
+    const ROUNDS: usize = 8;
+    let (slow, quick) = slow_and_quick(&cx).await;
+    let (slow, quick) = (keyed(&slow).await, work(&quick));
+    for round in 0..ROUNDS {
+        let (polls, ids) = (polls_of(round, ROUNDS), [1, 2, 3].map(|number| format!("a{round}{number}")));
+        drop(abandon_after(polls, slow.add_all([item(&ids[0])])).await);
+        slow.add_all(ids.iter().map(|id| item(id))).await.unwrap();
+        drop(abandon_after(polls, slow.next(1)).await);
+        let first = next(&cx, &slow, &ids[0]).await;
+        drop(abandon_after(polls, first.complete(&())).await);
+        let _applied_or_done = first.complete(&()).await.unwrap();
+        drop(abandon_after(polls, slow.cancel(&ids[1])).await);
+        let _cancelled_or_gone = slow.cancel(&ids[1]).await.unwrap();
+        complete(&cx, &quick, [&ids[2]]).await;
+    }
+    queues_end(&cx).await;
+}
+
+async fn a_handler_that_panics_or_calls_back_in_a_shutdown_keeps_the_order(cx: Context) {
+    let (node, other) = (cx.node("node").await, cx.node("other").await);
+    let (own, other) = (&keyed(&node).await, work(&other));
+    add(&other, ["a1", "a2"]).await;
+    let (has_begun, shutting_down) = (&tokio::sync::Notify::new(), || node.shutting_down());
+    let runner = own.run::<_, _, ()>(2, |_| async move {
+        has_begun.notify_one();
+        shutting_down().await;
+        add(own, ["a3"]).await;
+        panic_quietly()
+    });
+    let stop = async {
+        has_begun.notified().await;
+        node.shutdown(HOUR).await
+    };
+    cx.within("the shutdown ends", 60, async { tokio::try_join!(runner, stop) }).await.unwrap();
+    complete(&cx, &other, ["a1", "a2", "a3"]).await;
 }
 
 async fn a_retry_and_a_delay_hold_up_their_key(cx: Context) {
