@@ -26,6 +26,7 @@
  * @property {number | null} ended
  * @property {string} end
  * @property {string | null} reason
+ * @property {{reported_by: string, time: number}} [crash]
  */
 
 /**
@@ -169,6 +170,7 @@
  * @property {"got" | "lost" | "released" | "ended"} verb
  * @property {string} node
  * @property {string | null} from The previous holder.
+ * @property {string | null} reported_by The node that reported the crash of the holder.
  * @property {string[]} names One, or the first few of several locks.
  * @property {number} count
  * @property {number[]} parts The numbers of partitions or slots.

@@ -48,6 +48,8 @@ struct Details {
     count: usize,
     parts: Vec<u32>,
     token: u64,
+    /// The node that reported the crash of the holder.
+    reported_by: Option<Arc<str>>,
 }
 
 /// The changes that one round of a reader has found.
@@ -75,7 +77,8 @@ impl Changes {
                 Some(Predecessor::Released { node }) if **node == *grant.node => Verb::Released,
                 _ => Verb::Ended,
             };
-            self.note(verb, name, grant, None);
+            let crash = new.crash.clone().filter(|(token, _)| *token == grant.token);
+            self.note(verb, name, grant, None).reported_by = crash.map(|(_, node)| node);
             if grant.part != Part::Shared {
                 last.insert(grant.part, Arc::clone(&grant.node));
             }
@@ -85,7 +88,7 @@ impl Changes {
         }
     }
 
-    fn note(&mut self, verb: Verb, name: &Arc<str>, grant: &Grant, from: Option<Arc<str>>) {
+    fn note(&mut self, verb: Verb, name: &Arc<str>, grant: &Grant, from: Option<Arc<str>>) -> &mut Details {
         let own = (self.kind != Kind::Lock).then(|| Arc::clone(name));
         let subject = Subject { verb, node: Arc::clone(&grant.node), from, name: own };
         let details = self.events.entry(subject).or_default();
@@ -97,6 +100,7 @@ impl Changes {
         }
         details.count += 1;
         details.token = grant.token;
+        details
     }
 }
 
@@ -137,11 +141,13 @@ impl History {
 
     pub(crate) fn record(&mut self, now: u64, changes: Changes) {
         let Changes { kind, events } = changes;
-        for (Subject { verb, node, from, .. }, Details { names, count, parts, token }) in events {
+        for (Subject { verb, node, from, .. }, details) in events {
+            let Details { names, count, parts, token, reported_by } = details;
             let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
             let event = json!({
                 "at": now, "kind": kind, "verb": verb, "node": &*node, "from": from.as_deref(),
                 "names": names, "count": count, "parts": parts, "token": token.to_string(),
+                "reported_by": reported_by.as_deref(),
             });
             self.log_of(kind).push(now, &event);
         }
@@ -242,6 +248,21 @@ mod tests {
         );
         let expected = json!([["a", "lost", null], ["b", "got", "a"]]);
         assert_eq!(events(&history, &["node", "verb", "from"]), expected);
+    }
+
+    #[test]
+    fn a_leader_that_crashed_has_the_node_that_reported_it() {
+        let mut history = History::new(0);
+        let after_crash =
+            |node, token| Facts { crash: Some((1, "c".into())), ..held(node, Part::Whole, token) };
+        play(
+            &mut history,
+            1,
+            Kind::Election,
+            &[held("a", Part::Whole, 1), after_crash("b", 2), after_crash("a", 3)],
+        );
+        let expected = json!([["a", "c"], ["b", null], ["b", null], ["a", null]]);
+        assert_eq!(events(&history, &["node", "reported_by"]), expected);
     }
 
     #[test]

@@ -32,6 +32,8 @@ pub(crate) struct Facts {
     pub(crate) grants: BTreeSet<Grant>,
     /// How the last term of an election ended.
     pub(crate) last_term: Option<Predecessor>,
+    /// The node that reported the crash of the last leader, with the token of that term.
+    pub(crate) crash: Option<(u64, Arc<str>)>,
     /// The token that the last waiter of a lock will get.
     pub(crate) last_waiter: Option<u64>,
 }
@@ -106,7 +108,10 @@ fn election(info: &ElectionInfo) -> Description {
         json["candidates"][index]["outranked_by"] = info.outranking(candidate).map(|(node, _)| node).into();
     }
     let facts = Facts::of(info.leader.iter().map(|leader| Grant::of(leader, Part::Whole)));
-    Description::new(&json, Facts { last_term: info.last_term.clone(), ..facts })
+    let last = info.terms.get(info.leader.iter().len());
+    let crash =
+        last.and_then(|term| Some((term.token?.as_u64(), term.crash.as_ref()?.reported_by.as_str().into())));
+    Description::new(&json, Facts { last_term: info.last_term.clone(), crash, ..facts })
 }
 
 fn lock(info: &LockInfo) -> Description {

@@ -57,6 +57,14 @@ defects! {
     /// A reader passes writers.
     ReadersPassWriters,
 
+    // Crash detection.
+    /// A neighbour that cannot be seen alive counts as crashed.
+    MissingPidProvesCrash,
+    /// A report ends the session that has the name of the crashed node by then.
+    CrashEndsNewSession,
+    /// The oldest neighbour counts as the reporter, also after it has exited.
+    DeadReporterAwaited,
+
     // The election.
     /// A candidate withdraws while its bid is under way, and forgets the bid.
     WithdrawnWhileGranted,

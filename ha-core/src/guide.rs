@@ -20,6 +20,7 @@ pages! {
     timing: "Configuration and timing" in "docs/operating/configuration.md",
     fencing: "Fencing" in "docs/guides/fencing.md",
     failure_modes: "Failure modes" in "docs/operating/failure-modes.md",
+    crashes: "Crash detection" in "docs/operating/crashes.md",
     your_code: "Your code" in "docs/guides/your-code.md",
     operating: "Monitoring" in "docs/operating/monitoring.md",
     steering: "Inspecting and steering" in "docs/operating/steering.md",

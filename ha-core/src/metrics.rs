@@ -118,6 +118,11 @@ pub const ALL: &[Metric] = &[
         &["partitions"],
         "times at which the planner panicked or took too long",
     ),
+    counter(
+        "ha_crashes_reported_total",
+        &[],
+        "crashes of other processes on this host that this node reported",
+    ),
     counter("ha_overruns_total", &[], "times at which guarded work went on after its grant was lost"),
     gauge(
         "ha_gauges_read_timestamp_seconds",
@@ -215,6 +220,7 @@ mod tests {
             "ha_partitions_unplaced{partitions}",
             "ha_partition_work_ended_total{partitions,how}",
             "ha_planner_failures_total{partitions}",
+            "ha_crashes_reported_total{}",
             "ha_overruns_total{}",
             "ha_gauges_read_timestamp_seconds{}",
             "ha_work_set_items{work_set,state}",

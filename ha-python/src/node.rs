@@ -35,6 +35,7 @@ pub(crate) struct Settings {
     connect_timeout: Option<Duration>,
     capabilities: Vec<String>,
     require: Option<String>,
+    crash_detection: Option<bool>,
     observer: bool,
     heartbeat: Option<Duration>,
 }
@@ -47,6 +48,7 @@ impl Settings {
         config.node = self.node.or(config.node);
         config.ttl = self.ttl.or(config.ttl);
         config.connect_timeout = self.connect_timeout.or(config.connect_timeout);
+        config.crash_detection = self.crash_detection.unwrap_or(config.crash_detection);
         config.capabilities.extend(self.capabilities);
         if self.has_password_function || self.password.is_some() || self.password_file.is_some() {
             (config.password, config.password_file) = (self.password.map(Secret::new), self.password_file);
@@ -183,6 +185,7 @@ fn details(event: Event) -> Value {
         }
         Event::Overrun { what } => json!({ "what": what }),
         Event::PlannerFailed { name, cause } => json!({ "name": name, "cause": cause }),
+        Event::CrashReported { node, session } => json!({ "node": node, "session": session }),
         Event::Missed(count) => json!({ "count": count }),
         _ => json!({}),
     }

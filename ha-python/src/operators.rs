@@ -99,6 +99,11 @@ impl Inspect {
         Ok(Operation::of(async move { Ok(inspector.gauges().await?.found.to_string()) }))
     }
 
+    fn crashes(&self) -> Result<Operation> {
+        let inspector = self.0.get()?.clone();
+        Ok(Operation::of(async move { Ok(Data::of(inspector.crashes().await?.found)) }))
+    }
+
     fn commands(&self) -> Result<Operation> {
         let inspector = self.0.get()?.clone();
         Ok(Operation::of(async move { Ok(Data::of(inspector.commands().await?.found)) }))

@@ -62,11 +62,16 @@ class Cluster:
                 node.close(0)
 
 
+@pytest.fixture
+def cluster_of(server_of):
+    with contextlib.ExitStack() as stack:
+        yield lambda store: stack.enter_context(contextlib.closing(Cluster(server_of(store))))
+
+
 @pytest.fixture(params=STORES)
-def cluster(request, server_of):
+def cluster(request, cluster_of):
     """Each store in turn."""
-    with contextlib.closing(Cluster(server_of(request.param))) as cluster:
-        yield cluster
+    return cluster_of(request.param)
 
 
 @pytest.fixture

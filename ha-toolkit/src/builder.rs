@@ -126,6 +126,12 @@ impl Builder {
         self.set(CoordinatorBuilder::exclusive_identity)
     }
 
+    /// Lets other nodes take over at once when this process crashes; see
+    /// [`CoordinatorBuilder::crash_detection`].
+    pub fn crash_detection(self) -> Self {
+        self.set(CoordinatorBuilder::crash_detection)
+    }
+
     /// Holds all grants on behalf of another process on this host; see
     /// [`CoordinatorBuilder::on_behalf_of`].
     pub fn on_behalf_of(self, pid: u32) -> Self {

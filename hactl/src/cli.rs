@@ -147,9 +147,9 @@ impl Command {
         match self {
             Self::Run(options) => options.is_service(),
             Self::Render(options) => options.keeps_running(),
-            Self::Serve(_) | Self::Console(_) | Self::Operate(operate::Command::Doctor(_)) => true,
-            Self::Install(_) | Self::Operate(operate::Command::Rollout(_)) => true,
-            _ => false,
+            Self::Serve(_) | Self::Console(_) | Self::Install(_) => true,
+            Self::Operate(command) => command.is_talkative(),
+            Self::Completions { .. } | Self::Man { .. } => false,
         }
     }
 }

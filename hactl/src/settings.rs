@@ -1,5 +1,6 @@
 //! Where the store is and who this process is: from flags, variables and a file, in this order.
 
+use std::ffi::OsString;
 use std::io::Read;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -53,6 +54,10 @@ pub(crate) struct Flags {
     /// [variable: HA_EXCLUSIVE_IDENTITY]
     #[arg(long, global = true)]
     exclusive_identity: bool,
+    /// Lets other nodes take over at once when this process crashes, as soon as its commands are
+    /// proven dead [variable: HA_CRASH_DETECTION]
+    #[arg(long, global = true)]
+    crash_detection: bool,
     /// The configuration file; default: /etc/hactl.toml [variable: HA_CONFIG]
     #[arg(long, short, global = true, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -104,6 +109,7 @@ impl Flags {
                 .map_err(|error| Failure::usage(format_args!("cannot use {flag}: {}", error.reason())))?;
         }
         config.exclusive_identity |= self.exclusive_identity;
+        config.crash_detection |= self.crash_detection;
         Ok(config)
     }
 }
@@ -222,6 +228,8 @@ pub(crate) enum Role {
     Observer,
     /// It has the node name `<machine>/<task>`. Its grants outlive it until the process `guard` is gone.
     Node { task: String, guard: Option<u32> },
+    /// It holds nothing, and reports the crashes of other processes.
+    CrashWatcher,
 }
 
 impl Role {
@@ -264,14 +272,19 @@ impl Settings {
         self.config.connect_timeout.unwrap_or(DEFAULT_CONNECT_TIMEOUT)
     }
 
+    /// The variables that stand for the flags of this process.
+    pub(crate) fn variables(&self) -> impl Iterator<Item = (&'static str, OsString)> {
+        let file = self.file.as_ref().and_then(|file| std::path::absolute(file).ok());
+        let flags = self.flags.variables().map(|(variable, value)| (variable, value.into()));
+        flags.chain(file.map(|file| ("HA_CONFIG", file.into())))
+    }
+
     /// Lets `command` reach the same store. It reads the rest where this process has read it.
     pub(crate) fn pass_on(&self, command: &mut Command, with_password: bool) {
-        command.envs(self.flags.variables());
-        if let Some(file) = self.file.as_ref().and_then(|file| std::path::absolute(file).ok()) {
-            command.env("HA_CONFIG", file);
-        }
-        // A command that uses the toolkit itself would claim the name of its parent.
-        for variable in ["HA_NODE"].into_iter().chain(systemd::VARIABLES) {
+        command.envs(self.variables());
+        // A command that uses the toolkit itself would claim the name of its parent. And only the
+        // command can know whether crash detection is safe for it.
+        for variable in ["HA_NODE", "HA_CRASH_DETECTION"].into_iter().chain(systemd::VARIABLES) {
             command.env_remove(variable);
         }
         // The assertion is about the name of this process, also if it stands in the file.
@@ -290,7 +303,9 @@ impl Settings {
     pub(crate) async fn connect(&self, role: &Role) -> std::result::Result<Coordinator, ha::Error> {
         let mut config = self.config.clone();
         // Only a process with a guard replaces another. `doctor` tries the names of live ones.
-        config.exclusive_identity &= matches!(role, Role::Node { guard: Some(_), .. });
+        let has_guard = matches!(role, Role::Node { guard: Some(_), .. });
+        config.exclusive_identity &= has_guard;
+        config.crash_detection &= has_guard;
         let (builder, url) = config.into_builder()?;
         let builder = match role {
             // A name outside of the machine's, so that a drain of the machine does not wait for it.
@@ -301,6 +316,7 @@ impl Settings {
                 let builder = builder.node(format!("{}/{task}", self.machine()));
                 guard.iter().fold(builder, |builder, pid| builder.on_behalf_of(*pid))
             }
+            Role::CrashWatcher => builder.node(format!("{}/crash-watcher", self.machine())).crash_detection(),
         };
         builder.own_signals().connect_to(&url).await
     }

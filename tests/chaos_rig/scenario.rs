@@ -29,6 +29,8 @@ pub(super) trait Cluster {
     const NAMES: &'static [&'static str];
     /// The group in which each node has a member.
     const GROUP: &'static str;
+    /// Whether the nodes have `crash_detection`.
+    const DETECTS_CRASHES: bool = false;
 
     fn start(&self, name: &'static str) -> Result<Self::Node, Failure>;
     fn begin_work(&mut self);
@@ -136,7 +138,11 @@ async fn watch(members: Group, timeline: Timeline) {
 
 impl<C: Cluster> Scenario<C> {
     async fn kill_the_leader(&mut self) -> Option<&'static str> {
-        self.announce("The leader of the timers is killed.");
+        self.announce(if C::DETECTS_CRASHES && !self.site.store.sees_deaths() {
+            "The leader of the timers is killed. Its machine is up, so crash detection saves the ttl."
+        } else {
+            "The leader of the timers is killed."
+        });
         let leader = self.leader().await?;
         let name = leader.name();
         // Record the fault first: a store that detects the death of a process grants a successor at
@@ -173,7 +179,9 @@ impl<C: Cluster> Scenario<C> {
             self.announce("No node is cut off: the nodes connect directly to the servers of this store.");
             return;
         }
-        self.announce("The next leader can no longer reach the store.");
+        self.announce(
+            "The next leader can no longer reach the store. That takes the ttl, as a lost host does.",
+        );
         let Some(leader) = self.leader().await else { return };
         leader.set_cut(&self.site.store, true);
         self.fault(leader.name(), Fault::CutOff);

@@ -1,5 +1,5 @@
 #!/bin/sh
-# soak.sh ROOT PACKAGE NEWER-PACKAGE: boots a copy of the Debian in ROOT, and runs trial.sh in it.
+# soak.sh ROOT PACKAGE NEWER-PACKAGE ETCD: boots a copy of the Debian in ROOT, and runs trial.sh in it.
 set -eu
 here=$(dirname "$0")
 unified=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET)
@@ -22,6 +22,7 @@ trap 'exit 1' INT TERM
 cp -a "$1/." "$copy"
 cp "$2" "$copy/opt/old.deb"
 cp "$3" "$copy/opt/new.deb"
+cp "$4" "$copy/opt/etcd"
 cp "$here/trial.sh" "$copy/opt/"
 mkdir "$group"
 sh -c 'echo 0 >"$0/cgroup.procs" && exec "$@"' "$group" \

@@ -44,7 +44,7 @@ dpkg --install /opt/old.deb
 holds [ "$(dpkg-query --showformat '${Depends}' --show hactl | sed 's/ ([^)]*)//')" = "libc6, libgcc-s1" ]
 holds [ -z "$(dpkg --verify hactl)" ]
 holds [ "$(systemctl is-active hactl)/$(systemctl is-enabled hactl)" = inactive/disabled ]
-holds systemd-analyze verify --man=no hactl.service hactl@any.service
+holds systemd-analyze verify --man=no hactl.service hactl@any.service hactl-crashes.service
 holds zgrep -q partitions /usr/share/man/man1/hactl-run.1.gz
 holds bash -c '. /usr/share/bash-completion/completions/hactl && complete -p hactl >/dev/null'
 
@@ -81,6 +81,35 @@ for blow in "2 KILL" "3 STOP"; do
     soon started own "${blow% *}"
     holds is_gone "$command"
 done
+
+step "on a server, the unit of a killed hactl ends its session, and so does the watcher"
+systemd-run --quiet --unit store /opt/etcd --data-dir /srv/etcd
+printf '[store]\nurl = "etcd://127.0.0.1"\nttl = "10m"\n[[run]]\nlead = "far"\ncommand = "/srv/service far"\n' \
+    >/etc/hactl/far.toml
+far() { hactl --config /etc/hactl/far.toml "$@"; }
+has_crashed() { far crashes list | grep -q "$1"; }
+is_watched() { grep -qsx "Pid:.$1" "/proc/$(main_process hactl-crashes)"/fdinfo/*; }
+holds systemctl start hactl@far
+soon started far 1
+# With all three stopped, none can clean up after the others.
+processes=$(cat /sys/fs/cgroup/system.slice/system-hactl.slice/hactl@far.service/cgroup.procs)
+for signal in STOP KILL; do
+    for process in $processes; do
+        ! grep -qsx 'hactl\|ha-guard\|ha-keeper' "/proc/$process/comm" || kill "-$signal" "$process" || true
+    done
+done
+soon has_crashed "/far "
+soon started far 2
+systemctl set-environment HA_CONFIG=/etc/hactl/far.toml
+holds systemctl enable --quiet --now hactl-crashes
+HA_NODE=alone hactl --config /etc/hactl/far.toml crashes watch &
+soon is_watched $!
+kill -KILL $!
+soon has_crashed "alone/crash-watcher"
+systemctl unset-environment HA_CONFIG
+holds systemctl stop hactl@far
+holds [ "$(far crashes list | wc -l)" -eq 3 ]
+rm /etc/hactl/far.toml
 
 step "an upgrade leaves the commands running"
 old=$(main_process hactl)

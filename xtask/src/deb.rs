@@ -9,11 +9,14 @@ use serde_json::Value;
 use crate::apt::{self, Apt, create_directory};
 use crate::failure::Failure;
 use crate::workspace::Workspace;
-use crate::{command, manual};
+use crate::{command, manual, setup};
 
 /// The beginnings of the names of the libraries in glibc and libgcc.
 const LIBRARIES: [&str; 7] =
     ["ld-linux", "libc.so", "libdl.so", "libgcc_s.so", "libm.so", "libpthread.so", "librt.so"];
+
+/// The systemd units in `hactl/systemd`.
+pub(crate) const UNITS: [&str; 3] = ["hactl.service", "hactl@.service", "hactl-crashes.service"];
 
 /// The files and folders of the repository that the package has, and where.
 const FILES: [(&str, &str); 6] = [
@@ -50,6 +53,8 @@ pub(crate) fn soak(workspace: &Workspace, arguments: &[&str]) -> Result<(), Fail
         [pack_native(workspace, &binary, 1, &folder)?, pack_native(workspace, &binary, 2, &folder)?];
     let mut soak = Command::new("sh");
     soak.arg(workspace.root().join("xtask/deb/soak.sh")).arg(debian(workspace)?).args(packages);
+    setup::fetch(workspace, &["etcd"])?;
+    soak.arg(workspace.target().join("tools/packages/etcd/usr/bin/etcd"));
     command::run(&mut soak)
 }
 
@@ -152,7 +157,7 @@ fn fill(workspace: &Workspace, contents: &Contents<'_>, tree: &Path) -> Result<(
     for (from, to) in FILES {
         command::run(Command::new("cp").arg("-R").arg(workspace.root().join(from)).arg(tree.join(to)))?;
     }
-    for unit in ["hactl.service", "hactl@.service"] {
+    for unit in UNITS {
         let text = read(&workspace.root().join("hactl/systemd").join(unit))?;
         write(
             &tree.join("usr/lib/systemd/system").join(unit),

@@ -7,7 +7,7 @@ use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables};
 
-const RECIPES: [&str; 11] = [
+const RECIPES: [&str; 12] = [
     "mutex",
     "election",
     "shared",
@@ -19,6 +19,7 @@ const RECIPES: [&str; 11] = [
     "steering",
     "service",
     "keys",
+    "crashes",
 ];
 /// How many digits of the commit choose the first seed: the product with the seeds of a run stays a seed.
 const DIGITS: usize = 10;

@@ -110,10 +110,16 @@ function terms(election) {
       "End",
       (term) => (term.end === "ongoing" ? stateBadge("election", ending(term)) : badge(...ending(term))),
     ],
-    ["Reason", (term) => term.reason && reason(term.reason), "long"],
+    ["Reason", why, "long"],
   ];
   const content = table(election.terms, columns, { none: "No node has led yet.", page: "terms", size: 15 });
   return card("Terms", content, faint("the newest first"));
+}
+
+/** @param {Term} term */
+function why(term) {
+  if (term.crash) return ["reported by ", link("node", term.crash.reported_by)];
+  return term.reason && reason(term.reason);
 }
 
 /**
@@ -138,6 +144,7 @@ const ENDS = {
 };
 
 /** @type {(term: Term) => [Tone, string]} */
-function ending({ end }) {
+function ending({ end, crash }) {
+  if (crash) return ["bad", "crashed"];
   return ENDS[end] ?? ["idle", "ended"];
 }

@@ -128,13 +128,14 @@ export function sentence(change, namesTerm = true) {
 }
 
 /** @type {(change: Change, namesTerm: boolean) => Child} */
-function predicate({ kind, verb, names, count, parts, token: term }, namesTerm) {
+function predicate({ kind, verb, names, count, parts, token: term, reported_by: reporter }, namesTerm) {
   const [got, thing] = [verb === "got", link(kind, names[0])];
   switch (kind) {
     case "node":
       return got ? "connected" : "left";
     case "election":
       if (verb === "got") return ["took the lead of ", thing, namesTerm && [" in term ", token(term)]];
+      if (reporter) return ["crashed as the leader of ", thing, ", reported by ", link("node", reporter)];
       return [
         { lost: "vanished as the leader of ", released: "stepped down from ", ended: "no longer leads " }[
           verb

@@ -125,6 +125,27 @@ impl CoordinatorBuilder {
         self
     }
 
+    /// Lets other nodes take over at once when this process crashes, instead of after the ttl.
+    ///
+    /// Processes with this setting watch each other if they share a host, a pid namespace and a
+    /// namespace of the store. When one exits without a shutdown, another ends its session. Without
+    /// such a neighbour, or outside Linux, the ttl applies.
+    ///
+    /// It is off by default, because the children of a dead process and the requests that it had sent
+    /// may still act. The ttl no longer gives them time to end. See
+    /// [Crash detection](crate::guide::crashes).
+    ///
+    /// # Guarantees
+    /// * No session of a living process is ended, also if it is stopped, traced or frozen. Copies of
+    ///   a running virtual machine or process are not supported.
+    /// * A process without this setting keeps its ttl.
+    /// * Neighbours never end a session that is held [on behalf of](Self::on_behalf_of) another
+    ///   process. Only [`Coordinator::report_crashes`] does.
+    pub fn crash_detection(mut self) -> Self {
+        self.options.detects_crashes = true;
+        self
+    }
+
     /// Holds all grants on behalf of the process `pid` on this host, which does the work.
     ///
     /// * If this process is killed, its grants stay until the other process has exited too, or

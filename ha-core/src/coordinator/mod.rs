@@ -25,14 +25,14 @@ use futures_core::Stream;
 use crate::election::Election;
 use crate::error::{Error, ErrorKind};
 use crate::group::Group;
-use crate::inspect::{Inspector, TaskInfo};
+use crate::inspect::{Crash, Inspector, Neighbour, TaskInfo};
 use crate::job::{Job, Schedule};
 use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
 use crate::rate::{Rate, RateLimit};
 use crate::runtime::Runtime;
-use crate::session::{Connection, Events, Shared, Standing, closed, format};
+use crate::session::{Connection, Events, Shared, Standing, closed, crashes, format};
 use crate::slots::Slots;
 use crate::spi::{Backend, Capabilities};
 use crate::steer::Steering;
@@ -274,6 +274,27 @@ impl Coordinator {
     /// The last report stays until the session ends.
     pub async fn report_tasks(&self, changes: impl Stream<Item = Vec<TaskInfo>>) -> Result<(), Error> {
         crate::report::task::keep_current(self.shared(), changes).await
+    }
+
+    /// Ends the sessions on this host for which `is_dead` returns true, and records their crashes.
+    ///
+    /// It is for a supervisor that knows more than the exit of one process, for example that a
+    /// control group is empty. `is_dead` gets each other process in this pid namespace that has
+    /// [crash detection](CoordinatorBuilder::crash_detection). **The toolkit cannot check its
+    /// answer.** A wrong one gives two holders for up to a ttl.
+    ///
+    /// # Errors
+    /// `Unsupported` on an observer, outside Linux, and if the store cannot end sessions.
+    /// `Unavailable` while the store cannot be reached; the call can be repeated.
+    ///
+    /// # Cancel safety
+    /// Each of those sessions may or may not be ended.
+    pub async fn report_crashes(&self, is_dead: impl FnMut(&Neighbour) -> bool) -> Result<Vec<Crash>, Error> {
+        let Some(own) = self.0.connection.process().filter(|_| self.capabilities().ends_sessions) else {
+            return Err(Error::new(ErrorKind::Unsupported, "report crashes")
+                .because("this coordinator is an observer, or its store cannot end sessions"));
+        };
+        crashes::report_where(self.shared(), own, is_dead).await
     }
 
     /// Returns a handle that asks other nodes to hand over, release, drain or pause.

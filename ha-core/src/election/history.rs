@@ -11,6 +11,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::record::{Ending, TenureRecord, TermEnd, decode, encode};
+use crate::session::crashes::{Crash, CrashRecord};
 use crate::spi::Entry;
 use crate::time::Timestamp;
 use crate::token::Token;
@@ -35,6 +36,11 @@ pub struct TermInfo {
     pub end: TermEnd,
     /// Why the term ended, if the leader has recorded that.
     pub reason: Option<String>,
+    /// The report, if the leader has vanished because it
+    /// [crashed](crate::CoordinatorBuilder::crash_detection). The store keeps the latest 256 crashes
+    /// of a namespace.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub crash: Option<Crash>,
 }
 
 impl TermInfo {
@@ -42,7 +48,8 @@ impl TermInfo {
     fn of_tenure(tenure: TenureRecord) -> Self {
         let end = if tenure.released { TermEnd::Resigned } else { TermEnd::Vanished };
         let Ending { end, reason } = tenure.ending.unwrap_or(Ending { end, reason: None });
-        Self { node: tenure.node, token: None, since: tenure.since, ended: tenure.ended, end, reason }
+        let TenureRecord { node, since, ended, .. } = tenure;
+        Self { node, token: None, since, ended, end, reason, crash: None }
     }
 }
 
@@ -60,6 +67,7 @@ pub(super) fn with_new_term(
         ended: None,
         end: TermEnd::Ongoing,
         reason: None,
+        crash: None,
     };
     let (latest, older) = split(history, tenure);
     let mut lines = Vec::with_capacity(BYTES_MAX);
@@ -80,6 +88,26 @@ pub(super) fn terms(history: Option<&Entry>, tenure: Option<&Entry>) -> Vec<Term
     let (mut terms, older) = split(history, tenure);
     terms.extend(older.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()));
     terms
+}
+
+/// Gives each vanished term the crash that ended it. Tokens lack the token base.
+///
+/// That crash is of a session that began before the term. It was recorded while the session
+/// existed, and so before the next term.
+pub(super) fn add_crashes(terms: &mut [TermInfo], crashes: &[CrashRecord]) {
+    let mut next_began = u64::MAX;
+    for term in terms {
+        let Some(began) = term.token.map(Token::as_u64) else { continue };
+        let has_ended_it = |record: &&CrashRecord| {
+            record.crash.node == term.node
+                && Some(record.since) <= term.since
+                && (began..next_began).contains(&record.revision.as_u64())
+        };
+        if term.end == TermEnd::Vanished {
+            term.crash = crashes.iter().find(has_ended_it).map(|record| record.crash.clone());
+        }
+        next_began = began;
+    }
 }
 
 /// Returns the terms that need the tenure to be complete, and the lines of the older ones.

@@ -13,6 +13,7 @@ use crate::report::{Holder, Reading};
 use crate::session::Kind;
 use crate::spi::Stamp;
 use crate::time::Timestamp;
+use crate::token::Token;
 
 /// The leader and the candidates of an election.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -76,14 +77,12 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
     let tenure = record.iter().find(|entry| *entry.key() == keys.tenure);
     let last_term = Some(tenure.map_or(Predecessor::First, predecessor));
     let history = record.iter().find(|entry| Some(entry.key()) == keys.history.as_ref());
-    let with_base =
-        |term: TermInfo| TermInfo { token: term.token.map(|it| reading.token(it.as_u64())), ..term };
     let mut info = ElectionInfo {
         leader: None,
         address: None,
         candidates: Vec::new(),
         last_term,
-        terms: history::terms(history, tenure).into_iter().map(with_base).collect(),
+        terms: history::terms(history, tenure),
         leader_priority: None,
     };
     if let Some(entry) = record.iter().find(|entry| *entry.key() == keys.leader) {
@@ -93,9 +92,15 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
         info.leader = Some(reading.holder(entry.clone(), node, since, note));
         (info.address, info.last_term) = (address, after);
         if let Some(present) = info.terms.first_mut() {
-            let token = Some(reading.token(entry.created().as_u64()));
+            let token = Some(Token::new(entry.created().as_u64()));
             (present.token, present.since, present.end) = (token, since, TermEnd::Ongoing);
         }
+    }
+    if info.terms.iter().any(|term| term.end == TermEnd::Vanished && term.token.is_some()) {
+        history::add_crashes(&mut info.terms, reading.crashes().await?);
+    }
+    for token in info.terms.iter_mut().filter_map(|term| term.token.as_mut()) {
+        *token = reading.token(token.as_u64());
     }
     let hint = tenure.and_then(handover);
     standing.sort_by_cached_key(|entry| rank(entry, hint));

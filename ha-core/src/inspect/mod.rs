@@ -10,6 +10,7 @@ mod problems;
 mod recording;
 mod rules;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_core::Stream;
@@ -25,6 +26,7 @@ pub use crate::report::{
     AsOf, Cause, EntryInfo, Holder, Paged, Problem, ProcessInfo, Report, Severity, TaskInfo, TaskState,
 };
 pub use crate::session::Kind;
+pub use crate::session::crashes::{Crash, Neighbour};
 pub use crate::slots::report::SlotsInfo;
 pub use crate::time::Timestamp;
 pub use crate::work_set::backlog::Backlog;
@@ -113,6 +115,20 @@ impl Inspector {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("election", name)?);
         let found = election::report::read(&reading, Kind::Election, &name).await?;
         judged(&reading, &name, found).await
+    }
+
+    /// The crashes that [crash detection](crate::CoordinatorBuilder::crash_detection) has reported, the
+    /// newest first. The store keeps at least the latest 256 reports.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn crashes(&self) -> Result<Report<Vec<Crash>>, Error> {
+        let (reading, mut sessions) = (Reading::begin(&self.shared), BTreeSet::new());
+        let crashes = reading.crashes().await?.iter().map(|record| &record.crash);
+        // Two nodes can report one crash.
+        let mut found: Vec<_> = crashes.filter(|crash| sessions.insert(&crash.session)).cloned().collect();
+        found.reverse();
+        Ok(reading.report(found))
     }
 
     /// The holders and waiters of a lock of any kind. It takes two requests for up to a thousand of

@@ -12,6 +12,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::runtime::BoxFuture;
 use crate::session::commands::{self, Command};
+use crate::session::crashes::{CrashRecord, crashes};
 use crate::session::{Client, Kind, Shared, registration};
 use crate::spi::{CollectionPage, Entry, Page};
 use crate::time::Timestamp;
@@ -27,6 +28,7 @@ pub(crate) struct Reading {
     revision: AtomicU64,
     token_base: AtomicU64,
     commands: OnceCell<Vec<Command>>,
+    crashes: OnceCell<Vec<CrashRecord>>,
     processes: OnceCell<Vec<ProcessInfo>>,
 }
 
@@ -38,6 +40,7 @@ impl Reading {
             revision: AtomicU64::new(0),
             token_base: AtomicU64::new(0),
             commands: OnceCell::new(),
+            crashes: OnceCell::new(),
             processes: OnceCell::new(),
         }
     }
@@ -95,6 +98,17 @@ impl Reading {
         let read =
             async { Ok(self.all(&commands::collection()).await?.iter().filter_map(Command::of).collect()) };
         self.commands.get_or_try_init(|| read).await.map(Vec::as_slice)
+    }
+
+    /// The reported crashes, the oldest first.
+    pub(crate) async fn crashes(&self) -> Result<&[CrashRecord], Error> {
+        let read = async {
+            let mut records: Vec<_> =
+                self.all(&crashes()).await?.iter().filter_map(CrashRecord::of).collect();
+            records.sort_by_key(|record| record.revision);
+            Ok(records)
+        };
+        self.crashes.get_or_try_init(|| read).await.map(Vec::as_slice)
     }
 
     /// The process that has the name `node`.

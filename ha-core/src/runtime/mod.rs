@@ -5,7 +5,7 @@
 //! runtime of the service delays no renewal. A second thread, its
 //! [watchdog](Runtime::watchdog), ends grants at their deadlines even if the first one is stuck.
 //!
-//! [`Processes`] does the same for the processes of this machine: it proves that a predecessor is
+//! [`Processes`] does the same for the processes of this machine: it proves that another one is
 //! dead. [`within`] and [`Backoff`] give backends timeouts and pauses on the clock of a runtime.
 
 mod clock;
@@ -26,7 +26,7 @@ pub(crate) use feed::Feed;
 pub(crate) use inline::{begin, wake, wake_others};
 pub use io_thread::{IoThread, TokioRuntime};
 pub use processes::{ForkGuard, LocalProcesses, Process, Processes};
-pub(crate) use processes::{is_gone, is_same};
+pub(crate) use processes::{is_gone, is_same, watch};
 pub use waiting::{Backoff, within};
 
 /// A boxed future that can be moved between threads.

@@ -1,5 +1,7 @@
 //! The identity of processes: whether another one is dead, and whether this one is a fork.
 
+#[cfg(all(target_os = "linux", not(ha_portable)))]
+mod exits;
 #[cfg(all(test, target_os = "linux", not(ha_portable)))]
 mod tests;
 
@@ -7,7 +9,12 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::BoxFuture;
 use crate::contain::contain;
+use crate::error::{Error, ErrorKind};
+
+/// The operation in the errors of [`Processes::watch`].
+const WATCH: &str = "watch process";
 
 /// The identity of a process, which lets a later process on the same machine determine whether it
 /// is gone. It is stored with the name of the node.
@@ -97,6 +104,28 @@ pub trait Processes: Send + Sync + fmt::Debug + 'static {
     fn find(&self, _pid: u32) -> Option<Process> {
         None
     }
+
+    /// Verifies that `process` is alive now, and returns a future that completes once all of its
+    /// threads have exited. [Crash detection](crate::CoordinatorBuilder::crash_detection) takes that
+    /// as proof, so the future stays pending when in doubt. Neither may block.
+    ///
+    /// # Errors
+    /// `InvalidInput` if the process cannot be seen alive; `Unavailable` if resources have run out;
+    /// `Unsupported` if no process can be watched, which is the default.
+    fn watch(&self, _process: &Process) -> Result<BoxFuture<'static, ()>, Error> {
+        Err(Error::new(ErrorKind::Unsupported, WATCH).because("that needs Linux"))
+    }
+
+    /// The control group of the calling process, as its cgroup namespace followed by its path.
+    fn cgroup(&self) -> Option<String> {
+        None
+    }
+}
+
+/// Calls [`Processes::watch`]. A probe that panics watches nothing.
+pub(crate) fn watch(processes: &dyn Processes, process: &Process) -> Result<BoxFuture<'static, ()>, Error> {
+    contain(|| processes.watch(process))
+        .unwrap_or_else(|panic| Err(Error::new(ErrorKind::Unsupported, WATCH).because(panic)))
 }
 
 /// Whether `process` is proven to be gone. A probe that panics proves nothing.
@@ -111,7 +140,8 @@ pub(crate) fn is_gone(processes: &dyn Processes, process: &Process) -> bool {
 /// * A running process is never reported as gone. That holds if `/proc` hides it, and if it is in
 ///   another container, pid namespace or time namespace. It also holds if its first thread has
 ///   ended before the others.
-/// * A process that has ended is not gone until its parent has reaped it.
+/// * A process that has ended is not gone until its parent has reaped it. A [watch](Processes::watch)
+///   does not wait for that.
 ///
 /// # Not promised
 /// Two copies of one running virtual machine have the same boot and the same processes. If you copy
@@ -175,6 +205,15 @@ impl Processes for LocalProcesses {
         let comparable = process.time_namespace == linux::namespace("time") && linux::shows_own_processes();
         let now = linux::started(pid).filter(|_| comparable);
         matches!((now, process.started), (Some(now), Some(started)) if now != started)
+    }
+
+    fn watch(&self, process: &Process) -> Result<BoxFuture<'static, ()>, Error> {
+        exits::watch(process)
+    }
+
+    fn cgroup(&self) -> Option<String> {
+        let groups = std::fs::read_to_string("/proc/self/cgroup").ok()?;
+        Some(linux::namespace("cgroup")? + groups.lines().find_map(|line| line.strip_prefix("0::"))?)
     }
 }
 

@@ -28,6 +28,8 @@ pub(crate) struct Connection {
     dropped: CancellationToken,
     /// For an observer: how to open a session that can write the command of an operator.
     writer: Option<Options>,
+    /// This process; `None` for an observer.
+    process: Option<Process>,
 }
 
 impl Connection {
@@ -37,6 +39,10 @@ impl Connection {
 
     pub(crate) fn writer(&self) -> Option<&Options> {
         self.writer.as_ref()
+    }
+
+    pub(crate) fn process(&self) -> Option<&Process> {
+        self.process.as_ref()
     }
 
     /// See [`Coordinator::shutdown`](crate::Coordinator::shutdown).
@@ -82,6 +88,7 @@ pub(crate) struct Options {
     pub(crate) processes: Arc<dyn Processes>,
     pub(crate) assertions: Assertions,
     pub(crate) on_behalf_of: Option<u32>,
+    pub(crate) detects_crashes: bool,
 }
 
 impl Options {
@@ -103,6 +110,7 @@ impl Options {
             processes: Arc::new(LocalProcesses::new()),
             assertions: Assertions::default(),
             on_behalf_of: None,
+            detects_crashes: false,
         }
     }
 
@@ -135,8 +143,9 @@ impl Options {
         let written = self.namespace_as_written.and_then(|written| Name::parse(&written).ok());
         let written = written
             .map(|written| SessionRequest::observer(written, request.node.clone(), Arc::clone(&runtime)));
-        let settings =
-            Settings { connect_timeout: self.connect_timeout, overrun: self.overrun, identified, written };
+        let process = identified.as_ref().map(|it| it.process().clone());
+        let Self { connect_timeout, overrun, detects_crashes, .. } = self;
+        let settings = Settings { connect_timeout, overrun, identified, detects_crashes, written };
         let writer = self.observer.then(|| Self {
             namespace: self.namespace,
             ttl: self.ttl,
@@ -146,7 +155,7 @@ impl Options {
         });
         let supervisor =
             Supervisor::new(Arc::clone(&shared), self.backend, request, settings, controls, io_thread);
-        let connection = Connection { shared, dropped: CancellationToken::new(), writer };
+        let connection = Connection { shared, dropped: CancellationToken::new(), writer, process };
         let (connected, result) = oneshot::channel();
         runtime.spawn("supervisor", connection.shared.in_span(supervisor.run(connected)));
         result.await.map_err(|_gone| closed("connect", "coordinator"))??;

@@ -134,6 +134,14 @@ pub enum Event {
         /// What went wrong.
         cause: String,
     },
+    /// Another process on this host has [crashed](crate::CoordinatorBuilder::crash_detection), and
+    /// this node ends its session.
+    CrashReported {
+        /// The node that crashed.
+        node: String,
+        /// The backend's id of its session.
+        session: String,
+    },
 }
 
 /// A [`Stream`] of the events of one coordinator, starting at the call to `events()`.

@@ -9,6 +9,7 @@
 //! | `connection` | starts the supervisor, and stops it when the last handle is dropped |
 //! | `supervisor` | opens a session, keeps it, and opens the next after a loss |
 //! | `format`, `registration` | check the namespace, and take the name of the node |
+//! | `crashes` | ends the session of a process on the same host when it exits |
 //! | `keepalive` | sends renewals and sets the deadline: how a dead or frozen node is noticed |
 //! | `lifetime`, `grant` | what a holder sees: a token, validity, and the reason of a loss |
 //! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
@@ -22,6 +23,7 @@
 mod client;
 pub(crate) mod commands;
 mod connection;
+pub(crate) mod crashes;
 mod events;
 pub(crate) mod format;
 mod grant;

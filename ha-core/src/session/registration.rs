@@ -17,14 +17,16 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::crashes::Neighbour;
 use super::events::Event;
 use super::keepalive::Validity;
 use super::shared::Shared;
+use crate::contain::contain;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::{Collection, Key, Name};
-use crate::runtime::{Instant, Process, Processes, is_gone, is_same};
+use crate::runtime::{BoxFuture, Instant, Process, Processes, is_gone, is_same, watch};
 use crate::spi::{
     Entry, Lineage, Naming, Outcome, Page, Session, SessionId, Txn, WatchEvent, WatchStream, WatchTarget,
 };
@@ -354,6 +356,25 @@ impl Identified {
             Some(served) => Record { helper: Some(own), ..Record::new(ttl, served.clone()) },
             None => Record::new(ttl, own),
         }
+    }
+
+    pub(crate) fn process(&self) -> &Process {
+        &self.process
+    }
+
+    /// The value of this process's entry among the neighbours of its host.
+    pub(super) fn neighbour(&self, shared: &Shared) -> Neighbour {
+        Neighbour {
+            node: shared.identity().node.as_str().to_owned(),
+            process: self.process.clone(),
+            on_behalf_of: self.served.clone(),
+            cgroup: contain(|| self.processes.cgroup()).ok().flatten(),
+            since: shared.timestamp(),
+        }
+    }
+
+    pub(super) fn watch(&self, process: &Process) -> Result<BoxFuture<'static, ()>, Error> {
+        watch(&*self.processes, process)
     }
 
     /// The proof that the process of `record` is dead, if there is one.

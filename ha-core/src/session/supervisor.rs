@@ -48,6 +48,7 @@ pub(crate) struct Settings {
     pub(crate) overrun: OverrunPolicy,
     /// The identity of this process; `None` for an observer, which registers no name.
     pub(crate) identified: Option<Identified>,
+    pub(crate) detects_crashes: bool,
     /// Opens the namespace under its untrimmed name, if that differs. It has to be empty.
     pub(crate) written: Option<SessionRequest>,
 }
@@ -485,6 +486,10 @@ impl Supervisor {
     /// Lets the engines use the session.
     fn announce(&mut self, life: &Arc<Lifetime>) {
         self.announced = true;
+        if let Some(identified) = self.settings.identified.as_ref().filter(|_| self.settings.detects_crashes)
+        {
+            super::crashes::detect(&self.shared, life, identified);
+        }
         self.shared.session_up(Arc::clone(life));
         if !self.shared.identity().observer {
             super::commands::obey(&self.shared, life);

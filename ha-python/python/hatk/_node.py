@@ -44,6 +44,7 @@ def connect(
     require: Literal["threads", "processes", "hosts"] | None = None,
     observer: bool = False,
     heartbeat: Duration | None = None,
+    crash_detection: bool | None = None,
 ) -> Connecting:
     """Connects this process to a store. Use the result in ``with`` or in ``async with``.
 
@@ -65,6 +66,9 @@ def connect(
         observer: Only reads and watches, and can hold nothing.
         heartbeat: Gives up all grants while `Node.feed` was not called for this long. Without it, a
             process whose Python hangs keeps them, because renewals do not need Python.
+        crash_detection: If this process crashes, another on this host with the same setting ends
+            its session at once. It is off by default, because child processes and pending requests
+            may outlive this process.
     """
     function = password if callable(password) else None
     return Connecting(
@@ -81,6 +85,7 @@ def connect(
             "require": require,
             "observer": observer,
             "heartbeat": span(heartbeat),
+            "crash_detection": crash_detection,
         },
         function,
     )

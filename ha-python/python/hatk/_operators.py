@@ -122,6 +122,11 @@ class Inspector(Handle[M]):
         return list(await self._call(self._inspect.problems()))
 
     @waits
+    async def crashes(self) -> list[dict[str, Any]]:
+        """The latest crashes that crash detection has reported, the newest first."""
+        return list(await self._call(self._inspect.crashes()))
+
+    @waits
     async def commands(self) -> list[dict[str, Any]]:
         """The pending commands of operators, and all drains and pauses."""
         return list(await self._call(self._inspect.commands()))

@@ -31,7 +31,7 @@ use crate::{folder, ours};
 pub(crate) enum Library {
     /// On PostgreSQL its runner prefetches, as graphile-worker does.
     Ours,
-    /// Ours without prefetching and without keys.
+    /// Ours without prefetching, keys and crash detection.
     OursPlain,
     /// Ours in Python, with asyncio.
     Hatk,
@@ -70,11 +70,11 @@ impl Library {
     /// The address of a server, as this library writes it.
     fn address(self, Endpoint { store, address, kubeconfig }: Endpoint<'_>) -> String {
         match (self, store) {
-            (Self::Ours, Store::Etcd) => format!("etcd://{address}"),
-            (Self::Ours, Store::ZooKeeper) => format!("zk://{address}"),
+            (Self::Ours | Self::OursPlain, Store::Etcd) => format!("etcd://{address}"),
+            (Self::Ours | Self::OursPlain, Store::ZooKeeper) => format!("zk://{address}"),
             // Otherwise the first grants of a new namespace wait for one ttl.
             (Self::Ours | Self::OursPlain, Store::Redis) => format!("redis://{address}?first_use=grant"),
-            (Self::Ours, Store::Kubernetes) => {
+            (Self::Ours | Self::OursPlain, Store::Kubernetes) => {
                 format!("kubernetes://?first_use=grant&kubeconfig={}", kubeconfig.display())
             }
             (_, Store::Kubernetes) => kubeconfig.display().to_string(),
@@ -104,14 +104,24 @@ pub(crate) struct Process {
 impl Process {
     /// Starts the process, and waits until it has connected.
     pub(crate) fn start(library: Library, endpoint: Endpoint<'_>, ttl: Duration) -> Result<Self, Failure> {
-        let mut program = if matches!(library, Library::Ours | Library::OursPlain) {
-            let mut program = Command::new(std::env::current_exe()?);
+        Self::start_under(&["env"], library, endpoint, ttl)
+    }
+
+    /// Like [`start`](Self::start), as the arguments of the program in `words`.
+    pub(crate) fn start_under(
+        words: &[&str],
+        library: Library,
+        endpoint: Endpoint<'_>,
+        ttl: Duration,
+    ) -> Result<Self, Failure> {
+        let mut program = Command::new(words[0]);
+        program.args(&words[1..]);
+        if matches!(library, Library::Ours | Library::OursPlain) {
             let prefetches = library == Library::Ours && endpoint.store == Store::Postgres;
-            program.args([ours::ROLE, if prefetches { "200" } else { "0" }]);
-            program
+            program.arg(std::env::current_exe()?).args([ours::ROLE, if prefetches { "200" } else { "0" }]);
         } else {
-            Command::new(folder()?.join("bin").join(library.name()))
-        };
+            program.arg(folder()?.join("bin").join(library.name()));
+        }
         program.args([library.address(endpoint), ttl.as_secs().to_string()]);
         let mut process = Self { library, script: Script::start(&mut program)?, command: String::new() };
         process.order("connect")?;

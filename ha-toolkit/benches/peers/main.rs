@@ -26,8 +26,8 @@ use library::{Library, Process};
 use speed::Work;
 use store::{Server, Store};
 
-const PARTS: [&str; 10] =
-    ["lock", "many", "contended", "items", "keys", "hatk", "wake", "counts", "stop", "kill"];
+const PARTS: [&str; 11] =
+    ["lock", "many", "contended", "items", "keys", "hatk", "wake", "counts", "stop", "kill", "crash"];
 /// Our default. Every library gets it.
 const TTL: Duration = Duration::from_secs(10);
 
@@ -47,6 +47,9 @@ fn main() -> Result<(), Failure> {
         return Ok(());
     }
     let (mut stores, parts) = (chosen(&Store::ALL, Store::name, &words), chosen(&PARTS, |part| part, &words));
+    if parts.contains(&"crash") {
+        takeover::after_crash(&stores)?;
+    }
     // No peer has locks there.
     if stores.pop_if(|store| *store == Store::Postgres).is_some() {
         queues::on_postgres(&parts)?;
@@ -76,7 +79,7 @@ fn chosen<T: Copy>(all: &[T], name: impl Fn(T) -> &'static str, words: &[&str]) 
 
 /// The processes live through all parts, as a service would.
 fn measure_locks(store: Store, parts: &[&str]) -> Result<(), Failure> {
-    if parts.iter().all(|part| ["items", "keys", "hatk", "wake", "kill"].contains(part)) {
+    if parts.iter().all(|part| ["items", "keys", "hatk", "wake", "kill", "crash"].contains(part)) {
         return Ok(());
     }
     let server = Server::start(store)?;

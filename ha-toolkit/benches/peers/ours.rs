@@ -89,7 +89,9 @@ impl Service<'_> {
 
     async fn connect(&mut self) -> Result<(), Failure> {
         let name = format!("node-{}-{}", std::process::id(), self.nodes.len());
-        self.nodes.push(ha::builder().node(name).ttl(self.ttl).connect(self.url).await?);
+        let (builder, url) =
+            ha::Config::from_env()?.with_flags([format!("--url={}", self.url)])?.0.into_builder()?;
+        self.nodes.push(builder.node(name).ttl(self.ttl).connect_to(&url).await?);
         Ok(())
     }
 

@@ -1,4 +1,5 @@
-//! The parts `stop` and `kill`: the time from the end of a holder until a waiter has its lock.
+//! The parts `stop`, `kill` and `crash`: the time from the end of a holder until a waiter has its
+//! lock.
 //!
 //! Holder and waiter are two processes. This program tells the holder to stop, or kills it, and
 //! waits for the answer of the waiter.
@@ -50,28 +51,87 @@ pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(),
     row.save()
 }
 
-/// The holder gets `SIGKILL`. The rounds mostly wait, so all libraries on all stores run at once.
+/// The holder gets `SIGKILL`, and the waiter waits for the ttl.
 pub(crate) fn after_kill(stores: &[Store]) -> Result<(), Failure> {
+    for (store, figures) in at_once(stores, |store| store.lock_libraries().to_vec(), kill_holders)? {
+        let row = Row { part: "kill", store, targets: vec![(Library::KubeLeaderElection, "<= 1")], figures };
+        row.print(&format!("ms at a ttl of {SHORT_TTL:?}"));
+        row.save()?;
+    }
+    Ok(())
+}
+
+/// The holder gets `SIGKILL` at the default ttl. Ours has crash detection, and `plain` has not.
+pub(crate) fn after_crash(stores: &[Store]) -> Result<(), Failure> {
+    let libraries = |store: Store| {
+        let peers = store.lock_libraries().iter().copied().skip(1);
+        [Library::Ours, Library::OursPlain].into_iter().chain(peers).collect()
+    };
+    for (store, figures) in at_once(stores, libraries, crash_holders)? {
+        let targets = figures.iter().skip(1).map(|(library, _)| (*library, "<= 0.01")).collect();
+        let row = Row { part: "crash", store, targets, figures };
+        row.print(&format!("ms at a ttl of {TTL:?}"));
+        row.save()?;
+    }
+    Ok(())
+}
+
+type Figures = Vec<(Library, Vec<f64>)>;
+
+/// The rounds mostly wait, so all libraries on all stores run at once.
+fn at_once(
+    stores: &[Store],
+    libraries: impl Fn(Store) -> Vec<Library>,
+    rounds: fn(Library, Endpoint<'_>) -> Result<Vec<f64>, Failure>,
+) -> Result<Vec<(Store, Figures)>, Failure> {
     let servers = stores.iter().map(|store| Server::start(*store)).collect::<Result<Vec<_>, _>>()?;
     thread::scope(|scope| {
         let begin = |index: usize| -> Vec<_> {
             let endpoint = servers[index].endpoint();
-            let libraries = endpoint.store.lock_libraries().iter().copied();
-            libraries.map(|library| (library, scope.spawn(move || kill_holders(library, endpoint)))).collect()
+            let libraries = libraries(endpoint.store).into_iter();
+            libraries.map(|library| (library, scope.spawn(move || rounds(library, endpoint)))).collect()
         };
         let running: Vec<_> = (0..servers.len()).map(begin).collect();
+        let mut rows = Vec::new();
         for (store, threads) in stores.iter().zip(running) {
-            let targets = vec![(Library::KubeLeaderElection, "<= 1")];
-            let mut row = Row { part: "kill", store: *store, targets, figures: Vec::new() };
+            let mut figures = Vec::new();
             for (library, thread) in threads {
-                let figures = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
-                row.figures.push((library, figures));
+                figures
+                    .push((library, thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?));
             }
-            row.print(&format!("ms at a ttl of {SHORT_TTL:?}"));
-            row.save()?;
+            rows.push((*store, figures));
         }
-        Ok(())
+        Ok(rows)
     })
+}
+
+/// The waiter is in another PID namespace, as on another host. A third process is the neighbour.
+fn crash_holders(library: Library, endpoint: Endpoint<'_>) -> Result<Vec<f64>, Failure> {
+    const ELSEWHERE: [&str; 7] =
+        ["unshare", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc", "env"];
+    let settings = [
+        format!("HA_CRASH_DETECTION={}", library == Library::Ours),
+        format!("HA_NAMESPACE={}", library.name()),
+    ];
+    let settings = settings.each_ref().map(String::as_str);
+    let start = |under: &[&str]| Process::start_under(&[under, &settings].concat(), library, endpoint, TTL);
+    let (_neighbour, mut waiter) = (start(&["env"])?, start(&ELSEWHERE)?);
+    let (acquire, mut figures) = (format!("acquire crashed-{}", library.name()), Vec::new());
+    for round in 0..ROUNDS {
+        let mut holder = start(&["env"])?;
+        holder.order(&acquire)?;
+        let late = share(TTL / 3, round * 4 % ROUNDS);
+        thread::sleep(late);
+        waiter.send(&acquire)?;
+        thread::sleep((TTL / 3).saturating_sub(late) + share(TTL / 3, round));
+        let killed = Instant::now();
+        drop(holder);
+        waiter.wait()?;
+        figures.push(killed.elapsed().as_secs_f64() * 1e3);
+        waiter.order("stop")?;
+        waiter.order("connect")?;
+    }
+    Ok(figures)
 }
 
 fn kill_holders(library: Library, endpoint: Endpoint<'_>) -> Result<Vec<f64>, Failure> {

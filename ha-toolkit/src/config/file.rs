@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::de::{Deserialize, DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
-use super::{Config, SETTINGS, SWITCH};
+use super::{Config, SETTINGS, SWITCHES};
 
 const FIELDS: &[&str] = &{
     let mut fields = [""; SETTINGS.len()];
@@ -107,7 +107,7 @@ impl<'de> DeserializeSeed<'de> for Field {
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Said, D::Error> {
         // A text is asked for where one is meant: YAML then gives `node: 007` as it is written.
-        if self.is_list() || self.0 == SWITCH {
+        if self.is_list() || SWITCHES.contains(&self.0) {
             deserializer.deserialize_any(self)
         } else {
             deserializer.deserialize_option(self)
@@ -122,7 +122,7 @@ impl<'de> Visitor<'de> for Field {
         f.write_str(match self {
             field if field.is_list() => "a list of texts",
             field if field.is_duration() => "a number with its unit, in quotes, like \"10s\"",
-            Self(SWITCH) => "true or false",
+            Self(field) if SWITCHES.contains(field) => "true or false",
             _ => "a text in quotes",
         })
     }
@@ -140,7 +140,7 @@ impl<'de> Visitor<'de> for Field {
     }
 
     fn visit_bool<E: Error>(self, is_on: bool) -> Result<Said, E> {
-        if self.0 != SWITCH {
+        if !SWITCHES.contains(&self.0) {
             return Err(E::invalid_type(serde::de::Unexpected::Bool(is_on), &self));
         }
         Ok(Said::Text(is_on.to_string()))

@@ -2,14 +2,14 @@
 
 use ha_core::{Error, ErrorKind};
 
-use super::{Config, SETTINGS, SWITCH};
+use super::{Config, SETTINGS, SWITCHES};
 
 impl Config {
     /// Overrides the settings with command-line flags, and returns the remaining arguments.
     ///
     /// Each field has a flag, such as `--url URL` or `--connect-timeout=5s`. The password has none,
     /// because every user of a machine can read command lines. Everything after `--` is returned.
-    /// `--exclusive-identity` needs no value, and `--exclusive-identity=false` undoes it.
+    /// `--exclusive-identity` and `--crash-detection` need no value, and `=false` undoes them.
     ///
     /// ```
     /// # fn main() -> Result<(), ha::Error> {
@@ -44,7 +44,7 @@ impl Config {
             if field == "password" {
                 return Err(refuse("other users could read it; use --password-file"));
             }
-            let value = value.or((field == SWITCH).then_some("true"));
+            let value = value.or(SWITCHES.contains(&field).then_some("true"));
             let next = || arguments.next().filter(|value| !value.starts_with("--"));
             let value = value.map(str::to_owned).or_else(next).ok_or_else(|| refuse("it needs a value"))?;
             self.set(field, &value).map_err(|reason| refuse(&reason))?;
@@ -77,6 +77,7 @@ mod tests {
     fn a_switch_takes_no_argument_for_its_value() {
         let (config, others) = read("--exclusive-identity a").unwrap();
         assert!(config.exclusive_identity && others == ["a"]);
+        assert!(read("--crash-detection a").unwrap().0.crash_detection && !config.crash_detection);
         assert!(!read("--exclusive-identity --exclusive-identity=false").unwrap().0.exclusive_identity);
     }
 

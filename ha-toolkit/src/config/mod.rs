@@ -35,6 +35,7 @@ use crate::builder::{Builder, builder};
 /// | `capabilities` | `HA_CAPABILITIES` | the capabilities of this node, for elections that require them: a list, or a comma-separated string |
 /// | `require` | `HA_REQUIRE` | `threads`, `processes` or `hosts`: rejects a store with a narrower scope |
 /// | `exclusive_identity` | `HA_EXCLUSIVE_IDENTITY` | `true` ends the session of the last process with this name at once, as a restarted container requires. If that process is still alive, both hold the same grants for up to a ttl: see [`CoordinatorBuilder::exclusive_identity`] |
+/// | `crash_detection` | `HA_CRASH_DETECTION` | `true` lets other nodes take over at once when this process crashes: see [`CoordinatorBuilder::crash_detection`] |
 ///
 /// Omitted settings have the defaults of [`CoordinatorBuilder`]. Unknown fields in a file are
 /// rejected. A `Config` can be deserialized but not serialized. Its `Debug` output shows neither
@@ -77,12 +78,14 @@ pub struct Config {
     pub require: Option<Scope>,
     /// Whether a supervisor makes sure that no other live process has the name of this node.
     pub exclusive_identity: bool,
+    /// Whether another process on this host ends the session as soon as this process crashes.
+    pub crash_detection: bool,
     /// The namespace with what surrounds it in its setting, which a release may have taken for a part of it.
     namespace_as_written: Option<String>,
 }
 
 /// The settings, by their names in a file and in the environment.
-const SETTINGS: [(&str, &str); 10] = [
+const SETTINGS: [(&str, &str); 11] = [
     ("url", "HA_URL"),
     ("namespace", "HA_NAMESPACE"),
     ("node", "HA_NODE"),
@@ -93,11 +96,12 @@ const SETTINGS: [(&str, &str); 10] = [
     ("connect_timeout", "HA_CONNECT_TIMEOUT"),
     ("capabilities", "HA_CAPABILITIES"),
     ("require", "HA_REQUIRE"),
-    (SWITCH, "HA_EXCLUSIVE_IDENTITY"),
+    ("exclusive_identity", "HA_EXCLUSIVE_IDENTITY"),
+    ("crash_detection", "HA_CRASH_DETECTION"),
 ];
 
-/// The setting that is true or false.
-const SWITCH: &str = "exclusive_identity";
+/// The settings that are true or false.
+const SWITCHES: [&str; 2] = ["exclusive_identity", "crash_detection"];
 
 impl Config {
     /// Some of the variables that [`from_env`](Self::from_env) reads.
@@ -171,7 +175,8 @@ impl Config {
             "capabilities" => {
                 self.capabilities = text.split(',').map(parse_name).collect::<Result<_, _>>()?;
             }
-            SWITCH => self.exclusive_identity = parse_switch(text)?,
+            "exclusive_identity" => self.exclusive_identity = parse_switch(text)?,
+            "crash_detection" => self.crash_detection = parse_switch(text)?,
             _ => self.require = Some(parse_scope(text)?),
         }
         Ok(())
@@ -224,6 +229,9 @@ impl Config {
         }
         if self.exclusive_identity {
             builder = builder.exclusive_identity();
+        }
+        if self.crash_detection {
+            builder = builder.crash_detection();
         }
         let builder = self.capabilities.into_iter().fold(builder, Builder::capability);
         Ok((builder, url))

@@ -1,18 +1,19 @@
-//! A control group for one command, where this user may make one (`Delegate=yes`).
-//!
-//! It is the only way to kill a descendant that became another user, as by `sudo`.
+//! Control groups: one for each command, and that of the systemd unit.
 
-use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
+use ha::runtime::{LocalProcesses, Processes};
 use rustix::process::{Pid, geteuid, getpid};
 
 use super::tree::ignore;
+use crate::failure::{Cause, Failure, Result};
 
 /// Where the unified hierarchy is mounted: alone, or beside the old ones.
 const MOUNTS: [&str; 2] = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"];
 
-/// Removed when it is dropped.
+/// The group of one command, where this user may make one (`Delegate=yes`). It is the only way to
+/// kill a descendant that became another user, as by `sudo`. It is removed when it is dropped.
 #[derive(Debug)]
 pub(super) struct Cgroup(PathBuf);
 
@@ -46,9 +47,73 @@ impl Drop for Cgroup {
     }
 }
 
+/// The group of the unit that this process belongs to.
+#[derive(Debug)]
+pub(crate) struct UnitGroup {
+    /// As [`Processes::cgroup`] writes it.
+    name: String,
+    folder: PathBuf,
+}
+
+impl UnitGroup {
+    /// With `Delegate=yes`, systemd runs `ExecStopPost` in this subgroup of the unit.
+    const CONTROL: &str = ".control";
+
+    pub(crate) fn of_this_process() -> Result<Self> {
+        let Some((name, mut folder)) = LocalProcesses::new().cgroup().zip(own_folder()) else {
+            return Err(Failure::new(Cause::Denied, "cannot report crashes: this host has no cgroup v2"));
+        };
+        if folder.ends_with(Self::CONTROL) {
+            folder.pop();
+        }
+        let name = name.strip_suffix(Self::CONTROL).unwrap_or(&name).trim_end_matches('/').to_owned();
+        Ok(Self { name, folder })
+    }
+
+    /// Whether `group` is this one, or below it.
+    pub(crate) fn contains(&self, group: &str) -> bool {
+        group.strip_prefix(&self.name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+
+    /// Fails if the group or a subgroup has any process but this one.
+    pub(crate) fn require_empty(&self) -> Result<()> {
+        let found = other_process(&self.folder, &getpid().as_raw_pid().to_string());
+        let Some(pid) = found.map_err(Failure::own(format!("read {}", self.folder.display())))? else {
+            return Ok(());
+        };
+        Err(Failure::new(
+            Cause::No,
+            format_args!(
+                "cannot report crashes: process {pid} still runs in {}; run this as `ExecStopPost` of a \
+                 unit with `KillMode=mixed` or `control-group`, and without a shell",
+                self.folder.display()
+            ),
+        ))
+    }
+}
+
+fn other_process(group: &Path, own: &str) -> io::Result<Option<String>> {
+    if let Some(other) = fs::read_to_string(group.join("cgroup.procs"))?.lines().find(|pid| *pid != own) {
+        return Ok(Some(other.to_owned()));
+    }
+    for entry in fs::read_dir(group)? {
+        let entry = entry?;
+        if entry.file_type()?.is_dir()
+            && let Some(other) = other_process(&entry.path(), own)?
+        {
+            return Ok(Some(other));
+        }
+    }
+    Ok(None)
+}
+
 fn path(keeper: Pid) -> Option<PathBuf> {
+    Some(own_folder()?.join(format!("hactl-{}", keeper.as_raw_pid())))
+}
+
+fn own_folder() -> Option<PathBuf> {
     let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
     let own = groups.lines().find_map(|line| line.strip_prefix("0::/"))?;
     let mount = MOUNTS.iter().map(PathBuf::from).find(|mount| mount.join("cgroup.controllers").exists())?;
-    Some(mount.join(own).join(format!("hactl-{}", keeper.as_raw_pid())))
+    Some(mount.join(own))
 }

@@ -11,6 +11,7 @@
 //!   command ends, and when `hactl` is gone.
 //! * The *guard* outlives all keepers, and ends what a dead keeper has left. The session is held on
 //!   its behalf: only when its process id is free may a grant be freed before its ttl (rule R13).
+//!   With crash detection, the guard has the session of a dead `hactl` ended once it has no child.
 //! * `hactl` ends what a dead guard has left, and reaps the guard last.
 //!
 //! A stopped keeper or guard is continued by its parent at once.
@@ -41,16 +42,17 @@ use tokio::net::UnixDatagram;
 use tokio::net::unix::pipe;
 use tokio::sync::watch;
 
+pub(crate) use cgroup::UnitGroup;
 pub(crate) use place::{Identity, Place};
 pub(crate) use protocol::{Addressee, Deadlines, Ended, Reason, Status};
 
 use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
-use crate::settings::Settings;
+use crate::settings::{LogForm, Settings};
 use crate::setup::Setup;
 use crate::{capture, output, signals};
-use protocol::{Launch, Nanos, Order, Received, Report, Request, Socket};
+use protocol::{Launch, Nanos, Order, Received, Report, Reporter, Request, Socket};
 
 const GUARD: &str = "ha-guard";
 const KEEPER: &str = "ha-keeper";
@@ -258,6 +260,9 @@ impl Guard {
             for variable in headers.chain(TOLD.map(String::from)) {
                 guard.env_remove(variable);
             }
+            if settings.config.crash_detection {
+                socket.send(&Request::ReportCrash, &[reporter(settings)?.as_fd()])?;
+            }
             let pid = Pid::from_child(&guard.spawn()?);
             GUARD_PID.get_or_init(|| pid);
             let (tell, gone) = watch::channel(false);
@@ -285,6 +290,7 @@ impl Guard {
 
     /// Ends the guard with all commands, and frees its process id.
     pub(crate) async fn dismiss(&self) {
+        tree::ignore(self.0.socket.send(&Request::Dismiss, &[]));
         self.0.socket.close();
         self.gone().await;
         tree::reap(self.0.pid);
@@ -324,6 +330,20 @@ impl Guard {
         };
         spawn().map_err(Failure::own(format!("start {:?}", line.program)))
     }
+}
+
+/// The file of a [`Reporter`] with the settings of this process.
+fn reporter(settings: &Settings) -> io::Result<OwnedFd> {
+    let flags = [("--log=json", settings.flags.log == LogForm::Json), ("--quiet", settings.flags.quiet)];
+    let overrides = settings.variables().map(|(variable, value)| (variable.into(), value));
+    // `--password-file` wins over the variable, but the variable would win over `HA_PASSWORD_FILE`.
+    let has_file = settings.config.password_file.is_some();
+    let inherited = std::env::vars_os().filter(|(variable, _)| !(has_file && variable == "HA_PASSWORD"));
+    let reporter = Reporter {
+        flags: flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned()).collect(),
+        environment: inherited.chain(overrides).collect(),
+    };
+    protocol::memory_file(&serde_json::to_vec(&reporter)?)
 }
 
 /// Keeps the guard running until it dies, then ends all that it has left. The guard is not reaped.

@@ -1,15 +1,18 @@
 //! The guard process: starts keepers, and ends only when nothing runs below it.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, BufReader};
 use std::os::fd::{AsFd, OwnedFd};
+use std::process::Stdio;
 use std::time::Duration;
 
+use ha::runtime::{LocalProcesses, Processes};
 use nix::sys::signalfd::SignalFd;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, Signal, WaitStatus, kill_process};
 
 use super::cgroup::Cgroup;
-use super::protocol::{Received, Report, Request, Socket};
+use super::protocol::{Received, Report, Reporter, Request, Socket};
 use super::tree::{self, Left, ignore};
 use crate::{clock, output};
 
@@ -34,7 +37,7 @@ struct Keepers {
 pub(super) fn run() -> io::Result<()> {
     let children = tree::supervise(c"ha-guard")?;
     let hactl = Socket::from_parent()?;
-    let mut keepers = Keepers::default();
+    let (mut keepers, mut reporter) = (Keepers::default(), None);
     loop {
         let is_tidy = keepers.tidy(&children);
         match hactl.receive() {
@@ -42,6 +45,8 @@ pub(super) fn run() -> io::Result<()> {
                 files.into_iter().for_each(|it| keepers.keep(id, it))
             }
             Received::Message(Request::Abandon(id), _) => keepers.abandon(id),
+            Received::Message(Request::ReportCrash, mut files) => reporter = files.pop(),
+            Received::Message(Request::Dismiss, _) => reporter = None,
             Received::Nothing => wait(&[&hactl, &children], (!is_tidy).then_some(Duration::from_millis(1))),
             Received::Closed => break,
         }
@@ -52,7 +57,18 @@ pub(super) fn run() -> io::Result<()> {
         keepers.tidy(&children);
     }
     tree::kill_all(|child, status| keepers.changed(child, status));
-    Ok(())
+    reporter.map_or(Ok(()), report_crash)
+}
+
+/// Starts a process that ends the session of `hactl`. Call it only when no command is left (R13).
+///
+/// The guard does not wait for the store itself, because a restart of `hactl` waits for the guard.
+fn report_crash(reporter: OwnedFd) -> io::Result<()> {
+    let Reporter { flags, environment } = serde_json::from_reader(BufReader::new(File::from(reporter)))?;
+    let guard = serde_json::to_string(&LocalProcesses::new().process())?;
+    let mut command = super::myself("hactl");
+    command.args(["crashes", "report", "--guard", &guard]).args(flags).env_clear().envs(environment);
+    command.stdin(Stdio::null()).spawn().map(drop)
 }
 
 /// Waits until one of `sources` can be read.

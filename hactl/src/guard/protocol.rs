@@ -27,6 +27,18 @@ pub(super) enum Request {
     Keep(u64),
     /// Kills that keeper, and all below it.
     Abandon(u64),
+    /// If `hactl` dies, starts the [`Reporter`] in the file that comes along.
+    ReportCrash,
+    /// `hactl` is about to close the socket in good order.
+    Dismiss,
+}
+
+/// How the guard starts the `hactl` that ends the session of a dead one. The guard's own variables
+/// are those of the commands, which lack the password.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Reporter {
+    pub(super) flags: Vec<String>,
+    pub(super) environment: Vec<(OsString, OsString)>,
 }
 
 /// What a keeper starts. It comes as a file, because arguments can be longer than a packet.

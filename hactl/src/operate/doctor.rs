@@ -7,7 +7,7 @@ use ha::spi::{Capabilities, Scope, Txn};
 use serde_json::json;
 
 use super::promises::{self, Promise};
-use super::{Operator, bench};
+use super::{Operator, bench, crashes};
 use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, Table};
 use crate::settings::{self, Role, Settings, name};
@@ -176,8 +176,33 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
             if is_shared { vip::check_ttl(ttl, capabilities.validity_per_mille) } else { Err(not_shared) };
         findings.push(("address", fits.map(|()| Passed::Fine("store and ttl fit".to_owned()))));
     }
+    findings.push(("crashes", Ok(crash_detection(operator))));
     if node.health().recovering {
         findings.push(("grants", Ok(Passed::Warning(wait_for_grants(operator).await))));
+    }
+}
+
+/// Says whether crash detection works on this host. That is a warning only if it is wanted.
+fn crash_detection(operator: &Operator) -> Passed {
+    if scheme(&operator.settings) == Some(Scheme::Local) {
+        return Passed::Fine("a file detects crashes without `crash_detection`".to_owned());
+    }
+    let obstacle = if operator.node.capabilities().ends_sessions {
+        crashes::check_host().err()
+    } else {
+        Some("crashes cannot be detected, because this store cannot end sessions".to_owned())
+    };
+    let mounts = std::fs::read_to_string("/proc/self/mounts").unwrap_or_default();
+    let hides = mounts.lines().any(|line| line.contains(" /proc proc ") && line.contains("hidepid="));
+    let limit =
+        if hides { "; /proc has `hidepid`, so only root can watch the processes of other users" } else { "" };
+    match (operator.settings.config.crash_detection, obstacle) {
+        (true, None) => Passed::Fine(format!("detection is on, and works on this host{limit}")),
+        (false, None) => Passed::Fine(format!(
+            "detection is off, so a crash takes the ttl; --crash-detection would work{limit}"
+        )),
+        (true, Some(obstacle)) => Passed::Warning(format!("{obstacle}; a crash takes the ttl")),
+        (false, Some(obstacle)) => Passed::Fine(format!("detection is off; {obstacle}")),
     }
 }
 

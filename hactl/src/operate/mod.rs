@@ -1,6 +1,7 @@
 //! The commands of operators: look, steer, and use work-sets and the store from a script.
 
 mod bench;
+mod crashes;
 mod doctor;
 mod job;
 mod json_text;
@@ -58,6 +59,9 @@ pub(crate) enum Command {
     /// Reads and writes small values in the key-value store
     #[command(subcommand)]
     Store(store::Command),
+    /// Lists crashes, or detects those of a process that is alone on its host
+    #[command(subcommand)]
+    Crashes(crashes::Command),
     /// Checks the store, the settings and the permissions, and suggests fixes
     Doctor(doctor::Options),
     /// Measures commit, lock handover and failover times on this store
@@ -74,6 +78,11 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// Whether it logs its steps without `--verbose`.
+    pub(crate) fn is_talkative(&self) -> bool {
+        matches!(self, Self::Doctor(_) | Self::Rollout(_) | Self::Crashes(crashes::Command::Watch))
+    }
+
     pub(crate) async fn run(self, settings: Settings) -> Result<Exit> {
         let done = match self {
             Self::Status(options) => {
@@ -88,6 +97,7 @@ impl Command {
             Self::Rate(command) => Operator::write(settings, async |it| command.run(it).await).await,
             Self::Rollout(command) => Box::pin(command.run(settings)).await,
             Self::Store(command) => command.run(settings).await,
+            Self::Crashes(command) => Box::pin(command.run(settings)).await,
             Self::Doctor(options) => doctor::run(settings, options).await,
             Self::Bench(options) => {
                 Operator::write(settings, async |it| bench::run(it, &options).await).await

@@ -344,6 +344,9 @@ impl Rows for ElectionInfo {
             let mut end = output::word(&term.end);
             end.extend(term.ended.map(|time| format!(" at {}", second(time))));
             end.extend(term.reason.as_ref().map(|reason| format!(": {}", without_colours(reason))));
+            end.extend(term.crash.as_ref().map(|crash| {
+                format!(": crashed at {}, reported by {}", second(crash.time), crash.reported_by)
+            }));
             table.row(&[
                 &name,
                 &"led",

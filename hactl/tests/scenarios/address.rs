@@ -201,7 +201,8 @@ impl Network {
 
     fn start(&self, site: &Site, at: usize) -> Running {
         let line = format!("hactl {} --ttl 6s run --lead e --vip {V4}@eth0 --vip {V6}@eth0", self.store);
-        site.start(HOSTS[at], &self.hosts[at].line(&line))
+        // With crash detection a kill frees the grant at once, while the address is still there.
+        site.start(HOSTS[at], &format!("HA_CRASH_DETECTION={} {}", at == 0, self.hosts[at].line(&line)))
     }
 
     /// The leader and the number of candidates behind it.

@@ -14,7 +14,7 @@ crate::scenarios! {
     the_assertion_reaches_neither_a_command_nor_doctor on FILE,
 }
 
-const CONTAINER: &str = "unshare --pid --fork --kill-child --mount-proc";
+pub(crate) const CONTAINER: &str = "unshare --pid --fork --kill-child --mount-proc";
 
 /// With this variable the test program is a service of the library. It names the file that the
 /// service waits for after each attempt to connect.
@@ -40,7 +40,7 @@ pub(crate) fn play_service() -> Option<ExitCode> {
     Some(ExitCode::from(u8::from(ended.is_err())))
 }
 
-fn first_process(container: &Running) -> u32 {
+pub(crate) fn first_process(container: &Running) -> u32 {
     let id = container.0.id();
     std::fs::read_to_string(format!("/proc/{id}/task/{id}/children")).unwrap().trim().parse().unwrap()
 }

@@ -10,6 +10,7 @@ mod address;
 mod answers;
 mod broker;
 mod containers;
+mod crashes;
 mod dead_letters;
 mod deploy;
 mod failover;
@@ -100,6 +101,7 @@ fn main() -> ExitCode {
         ("address", address::SCENARIOS),
         ("answers", answers::SCENARIOS),
         ("containers", containers::SCENARIOS),
+        ("crashes", crashes::SCENARIOS),
         ("dead_letters", dead_letters::SCENARIOS),
         ("deploy", deploy::SCENARIOS),
         ("failover", failover::SCENARIOS),

@@ -10,6 +10,7 @@ use libtest_mimic::Trial;
 
 use crate::Scenario;
 use crate::address::an_address_is_never_on_two_hosts_and_the_client_follows;
+use crate::crashes::a_release_without_crash_detection_keeps_its_ttl;
 use crate::keys::a_release_without_keys_neither_breaks_the_order_nor_loses_an_item;
 use crate::old_worker::a_released_worker_beside_new_ones_loses_nothing;
 use crate::operator::{
@@ -86,6 +87,9 @@ pub(crate) fn trials() -> Vec<Trial> {
     };
     for store in ALL_AND_POSTGRES {
         add("keys", *store, Half::Odd, a_release_without_keys_neither_breaks_the_order_nor_loses_an_item);
+    }
+    for store in ALL_AND_POSTGRES.iter().filter(|store| **store != Store::File) {
+        add("crashes", *store, Half::Odd, a_release_without_crash_detection_keeps_its_ttl);
     }
     let pinned = "the_release_itself_answers_as_it_is_pinned";
     if is_2ca5d23 {

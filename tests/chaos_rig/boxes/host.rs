@@ -58,6 +58,7 @@ impl Host {
         let (start, ttl) = (site.clock.beginning().since_start().as_nanos(), site.ttl.as_millis());
         command.args([DAEMON, role, &start.to_string(), "--node", name, "--ttl", &format!("{ttl}ms")]);
         command.args(["--namespace", &site.namespace, "--config"]).arg(site.folder.join(SETTINGS));
+        command.args((!site.store.sees_deaths()).then_some("--crash-detection"));
         command.env("HA_URL", site.store.url(name)).env("HA_DATABASE", shared.place.location_for(name));
         command.stderr(File::options().create(true).append(true).open(shared.log(name, role))?);
         let (process, output) = Process::spawn(command)?;

@@ -84,6 +84,7 @@ impl Cluster for Boxes {
 
     const NAMES: &'static [&'static str] = &BOXES;
     const GROUP: &'static str = TIMERS;
+    const DETECTS_CRASHES: bool = true;
 
     fn start(&self, name: &'static str) -> Result<Host, Failure> {
         Host::start(&self.shared, name)

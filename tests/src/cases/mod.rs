@@ -69,6 +69,7 @@ const REGISTRY: &[&[Case]] = &[
     election::terms::CASES,
     election::leadership::CASES,
     session::takeover::CASES,
+    session::crashes::CASES,
     group::membership::CASES,
     group::views::CASES,
     group::faults::CASES,

@@ -57,6 +57,10 @@ counters! {
     ShutDown = "nodes shut down cleanly",
     /// An administrator deleted an entry.
     Deleted = "entries deleted by an administrator",
+    /// A neighbour ended the session of a process that had exited.
+    CrashReported = "crashes reported by a neighbour",
+    /// Such a request arrived after the node had started again.
+    CrashReportedLate = "crashes reported after the restart",
     /// A node crashed.
     Crashed = "nodes crashed",
     /// A crashed node came back under its name.

@@ -93,7 +93,7 @@ impl Defect {
     /// Whether the workload `subject` can reveal this defect. A search skips the others to save
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
-        let Self::Core(bug) = self else { return subject != Subject::Keys };
+        let Self::Core(bug) = self else { return ![Subject::Keys, Subject::Crashes].contains(&subject) };
         if let Some(workload) = workload_with_items(bug) {
             return subject == workload;
         }
@@ -140,6 +140,9 @@ impl Defect {
             | Bug::PlannerPanicSticks
             | Bug::PayloadPanicUnwinds
             | Bug::ShutdownInOnePhase => subject == Subject::Service,
+            Bug::MissingPidProvesCrash | Bug::CrashEndsNewSession | Bug::DeadReporterAwaited => {
+                subject == Subject::Crashes
+            }
             Bug::PendingOutlivesSession => true,
             _ => [Subject::Mutex, Subject::Shared, Subject::Election].contains(&subject),
         }

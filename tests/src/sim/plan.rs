@@ -45,6 +45,10 @@ pub(super) struct Plan {
     pub(super) cuts_leader_data: bool,
     /// Whether the members of partitions restart them, leave together and try to delete them.
     pub(super) deletes_partitions: bool,
+    /// Whether the nodes have crash detection.
+    pub(super) detects_crashes: bool,
+    /// Whether crashes are the only fault, and come in quick succession.
+    pub(super) only_crashes: bool,
     /// Whether the run has no faults at all. Only a workload that needs such runs obeys this.
     pub(super) fault_free: bool,
 }
@@ -146,6 +150,8 @@ impl Plan {
             uses_old_primary: random.chance(500),
             cuts_leader_data: false,
             deletes_partitions: false,
+            detects_crashes: false,
+            only_crashes: false,
         };
         plan.faults.extend(choose(random, FaultKind::LATER));
         plan
@@ -169,6 +175,17 @@ impl Plan {
     /// which they do not deliver values at once.
     pub(super) fn watches_tell_touches(&self) -> bool {
         !self.watches_tell_values() && self.clock_rate / 4 % 2 == 0
+    }
+
+    /// Turns crash detection on, and adds crashes. With `only_crashes`, removes all other faults.
+    pub(super) fn with_crash_detection(mut self, only_crashes: bool) -> Self {
+        (self.detects_crashes, self.only_crashes) = (true, only_crashes);
+        if only_crashes {
+            (self.faults, self.conditions, self.leave_one_broken) = (Vec::new(), Conditions::ideal(), false);
+            self.pause /= 8;
+        }
+        self.faults.push((FaultKind::Crash, 3));
+        self
     }
 
     /// Removes all faults from the plan if it was drawn as `fault_free`.

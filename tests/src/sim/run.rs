@@ -11,7 +11,7 @@ use super::defects::{Defect, Planted};
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    election, group, keys, mutex, partitions, service, shared, slots, steering, store, work, workers,
+    crashes, election, group, keys, mutex, partitions, service, shared, slots, steering, store, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -43,6 +43,8 @@ pub enum Subject {
     Service,
     /// The nodes run items with keys, and work off a burst.
     Keys,
+    /// The nodes share a host and have crash detection, in an election or with a mutex.
+    Crashes,
 }
 
 impl Subject {
@@ -59,6 +61,7 @@ impl Subject {
         Self::Steering,
         Self::Service,
         Self::Keys,
+        Self::Crashes,
     ];
 
     /// The events that a large batch of this workload must see.
@@ -77,6 +80,7 @@ impl Subject {
             Self::Steering => &[Counter::OF_STEERING],
             Self::Service => &[Counter::OF_SERVICE],
             Self::Keys => &[Counter::OF_KEYS],
+            Self::Crashes => &[Counter::OF_RECIPES, &[Counter::CrashReported, Counter::CrashReportedLate]],
         };
         let drops = (self != Self::Service).then_some(&Counter::OF_DROPS);
         [Counter::COMMON].iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
@@ -118,6 +122,7 @@ impl Subject {
             Self::Steering => steering::program(),
             Self::Service => service::program(),
             Self::Keys => keys::program(),
+            Self::Crashes => crashes::program(),
         }
     }
 
@@ -143,6 +148,9 @@ impl Subject {
             Self::Workers | Self::Service | Self::Keys => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
+            Self::Crashes => {
+                return [Self::Mutex, Self::Election].into_iter().flat_map(Self::collections).collect();
+            }
         };
         segments.iter().filter_map(|segments| Collection::parse(segments).ok()).collect()
     }
@@ -162,6 +170,7 @@ impl Subject {
             Self::Steering => "steering",
             Self::Service => "service",
             Self::Keys => "keys",
+            Self::Crashes => "crashes",
         }
     }
 }
@@ -227,6 +236,9 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         // A rate allows for clocks that are fast by a thousandth. This keeps the lowest three bits,
         // from which other options are derived.
         plan.clock_rate %= 1_000;
+    }
+    if subject == Subject::Crashes {
+        plan = plan.with_crash_detection(seed.is_multiple_of(5));
     }
     plan.cuts_leader_data = subject == Subject::Election && !plan.uses_old_primary && seed.is_multiple_of(2);
     let _planted = Planted::new(settings.defect);

@@ -173,7 +173,7 @@ impl<'a> Builder<'a> {
     /// Packs the files of the Debian package, for `/usr/local`.
     fn archive(&self, processor: Processor, files: &Path) -> Result<PathBuf, Failure> {
         let mut units = Command::new("cp");
-        units.args(["hactl.service", "hactl@.service"]).arg(files.join("lib/systemd/system"));
+        units.args(deb::UNITS).arg(files.join("lib/systemd/system"));
         command::run(units.current_dir(self.workspace.root().join("hactl/systemd")))?;
         let name = format!("hactl-{}-{}-linux", self.version, processor.rust);
         let (archive, mut tar) = (self.out.join(format!("{name}.tar.gz")), Command::new("tar"));

@@ -22,7 +22,9 @@ pub(super) const HELP: &str = "\
 
 The store also takes --namespace, --ttl, --password-file, --connect-timeout, --capabilities and
 --require. With --exclusive-identity a restarted container takes its name over at once; if the old
-process still lives, both work for up to a ttl. Exit codes: 0 stopped, 1 failed, 2 bad settings.";
+process still lives, both work for up to a ttl. With --crash-detection another daemon of the box ends
+the session of one that crashes; the runner and the sensors ignore it, because they start commands.
+Exit codes: 0 stopped, 1 failed, 2 bad settings.";
 
 /// The settings that have a flag and a variable, besides those of the store.
 const FLAGS: [&str; 6] = ["config", "database", "listen", "advertise", "stop-timeout", "log"];
@@ -85,6 +87,8 @@ impl Settings {
         let host = || rustix::system::uname().nodename().to_string_lossy().into_owned();
         // Each process needs a name of its own. A drain of `box-1` covers all names `box-1/…`.
         store.node = Some(format!("{}/{role}", store.node.take().unwrap_or_else(host)));
+        // Their commands outlive a crash for a moment, so a successor has to wait for the ttl.
+        store.crash_detection &= !["runner", "sensors"].contains(&role);
         drop(store.clone().into_builder()?);
 
         let database = given("database").or(common.database).unwrap_or("records.db".into());

@@ -1,3 +1,5 @@
+use futures_util::FutureExt;
+
 use super::{LocalProcesses, Process, Processes, linux};
 
 #[test]
@@ -61,6 +63,29 @@ fn a_process_of_which_too_little_is_known_is_not_gone() {
     assert!(!Process::unknown().shares_pids_with(&Process::unknown()));
     assert!(!me.shares_pids_with(&Process { boot: Some("another".into()), ..me.clone() }));
     assert!(!me.shares_pids_with(&Process { pid_namespace: Some("pid:[1]".into()), ..me.clone() }));
+}
+
+#[tokio::test]
+async fn only_a_process_that_is_seen_alive_is_watched() {
+    let processes = LocalProcesses::new();
+    let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
+    let process = processes.find(child.id()).unwrap();
+    let earlier_owner_of_the_id = Process { started: process.started.map(|it| it - 1), ..process.clone() };
+    for other in [
+        earlier_owner_of_the_id,
+        Process { started: None, ..process.clone() },
+        Process { pid_namespace: Some("pid:[1]".into()), ..process.clone() },
+        Process { time_namespace: Some("time:[1]".into()), ..process.clone() },
+    ] {
+        assert!(processes.watch(&other).is_err(), "{other:?}");
+    }
+    let mut exit = processes.watch(&process).unwrap();
+    assert!(exit.as_mut().now_or_never().is_none());
+    child.kill().unwrap();
+    exit.await;
+    assert!(processes.watch(&process).is_err(), "it is a zombie");
+    child.wait().unwrap();
+    assert!(processes.watch(&process).is_err(), "its id is free");
 }
 
 #[test]

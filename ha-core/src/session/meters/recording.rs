@@ -58,6 +58,7 @@ impl Meters {
             Event::PlannerFailed { name, .. } => {
                 add("ha_planner_failures_total", self.with("partitions", name.clone()), 1);
             }
+            Event::CrashReported { .. } => add("ha_crashes_reported_total", self.labels(), 1),
             Event::Drained | Event::Undrained => {}
             Event::Closed => self.down(),
             Event::Joined { group, .. } => set("ha_member", self.with("group", group.clone()), 1.0),

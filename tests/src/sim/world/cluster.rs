@@ -20,6 +20,7 @@ use crate::sim::plan::{FaultKind, Plan};
 use crate::sim::recorder::Recorder;
 use crate::sim::recorder::items::Items;
 use crate::sim::recorder::steps::Steps;
+use crate::sim::workloads::crashes;
 
 /// The namespace of every run.
 pub(crate) const NAMESPACE: &str = "sim";
@@ -166,13 +167,18 @@ impl Cluster {
     }
 
     /// The store as `process` reaches it.
-    pub(crate) fn backend(&self, process: &Process) -> Arc<SimBackend> {
+    pub(crate) fn backend(self: &Arc<Self>, process: &Process) -> Arc<SimBackend> {
         let (recorder, steps, owner) = (Arc::clone(&self.recorder), Arc::clone(&self.steps), process.clone());
         let opened = Arc::new(move |session: &SessionId| {
             recorder.opened(&owner, session);
             steps.opened(&owner, session);
         });
-        Arc::new(SimBackend::new(&self.server, &self.network, &process.link, &self.plan, opened))
+        let mut backend = SimBackend::new(&self.server, &self.network, &process.link, &self.plan, opened);
+        if self.plan.detects_crashes {
+            let (cluster, ender) = (Arc::clone(self), process.clone());
+            backend.ending = Some(Arc::new(move |session| crashes::on_ending(&cluster, &ender, session)));
+        }
+        Arc::new(backend)
     }
 
     /// Connects a coordinator for `process`, and retries until that succeeds.
@@ -194,7 +200,8 @@ impl Cluster {
                 .ttl(self.plan.ttl)
                 .connect_timeout(Duration::from_secs(5))
                 .runtime(process.runtime.clone())
-                .processes(Arc::new(ProcessTable::new(process, &self.ended)));
+                .processes(Arc::new(ProcessTable::new(process, &self.plan, &self.ended)));
+            let builder = if self.plan.detects_crashes { builder.crash_detection() } else { builder };
             match adjust(builder).connect().await {
                 Ok(coordinator) => {
                     let living = self.server.memory().faults().sessions(NAMESPACE, &process.name);

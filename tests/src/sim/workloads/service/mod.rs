@@ -54,7 +54,7 @@ pub(crate) fn program() -> Program {
         let running = Arc::clone(&running);
         Box::pin(async move {
             let io = Arc::new(Thread::new(Role::Io, &cluster, &process));
-            let probe = Arc::new(BadProbe(ProcessTable::new(&process, &cluster.ended)));
+            let probe = Arc::new(BadProbe(ProcessTable::new(&process, &cluster.plan, &cluster.ended)));
             let coordinator =
                 cluster.connect_with(&process, |it| it.runtime(io.clone()).processes(probe.clone())).await;
             Node { cluster, process, coordinator, running }.start();

@@ -36,11 +36,13 @@ const RENEWAL_TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) struct SimBackend {
     pub(crate) wire: Wire,
     capabilities: Arc<Capabilities>,
-    opened: Opened,
+    /// Is called for each session that is opened.
+    opened: OnSession,
+    /// Is called when the store applies a request to end a session.
+    pub(crate) ending: Option<OnSession>,
 }
 
-/// A callback for every session that is opened.
-type Opened = Arc<dyn Fn(&SessionId) + Send + Sync>;
+type OnSession = Arc<dyn Fn(&SessionId) + Send + Sync>;
 
 /// The parts that a request passes through.
 #[derive(Clone)]
@@ -65,7 +67,7 @@ impl SimBackend {
         network: &Arc<Network>,
         link: &Arc<Link>,
         plan: &Plan,
-        opened: Opened,
+        opened: OnSession,
     ) -> Self {
         let mut capabilities = Capabilities::new("sim", Scope::Hosts);
         capabilities.ttl_min = Duration::from_millis(100);
@@ -76,7 +78,7 @@ impl SimBackend {
         capabilities.watches_tell_values = plan.watches_tell_values();
         capabilities.watches_tell_touches = plan.watches_tell_touches();
         let wire = Wire { server: Arc::clone(server), network: Arc::clone(network), link: Arc::clone(link) };
-        Self { wire, capabilities: Arc::new(capabilities), opened }
+        Self { wire, capabilities: Arc::new(capabilities), opened, ending: None }
     }
 }
 
@@ -160,6 +162,7 @@ impl Backend for SimBackend {
             wire: self.wire.clone(),
             runtime,
             at_server,
+            ending: self.ending.clone(),
             epoch: AtomicU64::new(0),
             next_op: AtomicU64::new(1),
             seen: AtomicU64::new(0),
@@ -172,6 +175,7 @@ impl Backend for SimBackend {
 struct SimSession(Arc<Client>);
 
 pub(crate) struct Client {
+    ending: Option<OnSession>,
     pub(crate) wire: Wire,
     pub(crate) runtime: Arc<dyn Runtime>,
     pub(crate) at_server: Arc<ServerSession>,
@@ -419,7 +423,10 @@ impl Session for SimSession {
 
     async fn end(&self, other: &SessionId) -> Result<(), Error> {
         let (session, other) = (Arc::clone(&self.0.at_server), other.clone());
-        let ended = async move { session.inner.end(&other).await };
+        let ending = self.0.ending.clone();
+        let ended = async move {
+            session.inner.end(&other).await.inspect(|()| ending.iter().for_each(|report| report(&other)))
+        };
         self.0.wire.call(&*self.0.runtime, ended).await.ok_or_else(|| unavailable("end a session"))?
     }
 

@@ -1,0 +1,196 @@
+//! Crash detection with real processes. No session expires during these scenarios, so only a report
+//! can end one.
+
+use std::fs;
+use std::path::PathBuf;
+use std::thread::sleep;
+use std::time::Duration;
+
+use rustix::process::Signal;
+use serde_json::json;
+
+use crate::containers::{CONTAINER, first_process};
+use crate::site::{Running, Site, is_running, rounds, send};
+
+crate::scenarios! {
+    the_guard_of_a_killed_hactl_has_its_session_ended_once_the_commands_are_dead on ETCD,
+    a_hactl_that_dies_with_its_helpers_waits_for_an_empty_control_group on ETCD needs ["root"],
+    a_watcher_sees_its_own_pid_namespace_and_no_other on ETCD needs ["root"],
+    a_crash_among_many_costs_two_reports_at_most_and_one_survivor_is_enough on ETCD,
+    doctor_says_whether_it_works_and_no_command_inherits_it on ETCD,
+}
+
+const DETECTS: &str = "HA_CRASH_DETECTION=true HA_TTL=5m";
+
+/// The time in which a report that must not come would have come.
+const QUIET: Duration = Duration::from_secs(1);
+
+fn candidate(site: &Site, node: &str, before: &str) -> Running {
+    site.start(node, &format!("{DETECTS} {before} hactl run --lead e -- sh service {node}"))
+}
+
+/// Starts a watcher, and waits until it takes part.
+fn watcher(site: &Site, node: &str, before: &str) -> Running {
+    let watcher = site.start(node, &format!("{DETECTS} {before} hactl --verbose crashes watch"));
+    site.wait_for_text(&format!("{node}.log"), "crash detection is on");
+    watcher
+}
+
+/// Waits until the process `watcher` has a pidfd for the process `watched`.
+fn wait_until_watched(site: &Site, watcher: u32, watched: u32) {
+    let is_pidfd = |file: fs::DirEntry| {
+        fs::read_to_string(file.path()).is_ok_and(|it| it.contains(&format!("\nPid:\t{watched}\n")))
+    };
+    site.wait("the watch", || {
+        fs::read_dir(format!("/proc/{watcher}/fdinfo")).unwrap().flatten().any(is_pidfd)
+    });
+}
+
+/// The nodes whose crashes are recorded.
+fn crashed(site: &Site) -> Vec<String> {
+    let list = site.json("crashes list");
+    list["crashes"].as_array().unwrap().iter().map(|it| it["node"].as_str().unwrap().to_owned()).collect()
+}
+
+fn the_guard_of_a_killed_hactl_has_its_session_ended_once_the_commands_are_dead(site: &Site) {
+    let mut a = candidate(site, "a", "");
+    site.wait_for_start(0);
+    let mut b = candidate(site, "b", "");
+    site.wait_until_standing("b");
+    a.0.kill();
+    assert_eq!(site.wait_for_start(1).predecessor, "vanished a/e");
+    let term = &site.json("status elections e")["elections"][0]["terms"][1];
+    assert_eq!((&term["end"], &term["crash"]["node"]), (&json!("vanished"), &json!("a/e")));
+    assert!(site.ok("hactl status elections e").contains("reported by a/hactl/"));
+    site.wait_for_text("a.log", "has crashed");
+    b.signal(Signal::TERM);
+    b.code(site);
+    assert_eq!(crashed(site), ["a/e"]);
+}
+
+/// A control group that stands for a unit of systemd.
+struct Unit(PathBuf);
+
+impl Unit {
+    fn new() -> Self {
+        let mounts = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"].map(PathBuf::from);
+        let mount = mounts.iter().find(|mount| mount.join("cgroup.controllers").exists()).unwrap();
+        let own = fs::read_to_string("/proc/self/cgroup").unwrap();
+        let own = own.lines().find_map(|line| line.strip_prefix("0::/")).unwrap();
+        let unit = Self(mount.join(own).join(format!("hactl-unit-{}", std::process::id())));
+        fs::create_dir_all(unit.0.join(".control")).unwrap();
+        unit
+    }
+
+    /// The words that run a program in a `subgroup`.
+    fn enter(&self, subgroup: &str) -> String {
+        format!("sh -c 'echo 0 >$0/cgroup.procs && exec \"$@\"' {}", self.0.join(subgroup).display())
+    }
+
+    fn kill(&self) {
+        for pid in fs::read_to_string(self.0.join("cgroup.procs")).unwrap().lines() {
+            send(pid.parse().unwrap(), Signal::KILL);
+        }
+    }
+}
+
+impl Drop for Unit {
+    fn drop(&mut self) {
+        fs::write(self.0.join("cgroup.kill"), "1").ok();
+        fs::remove_dir(self.0.join(".control")).and_then(|()| fs::remove_dir(&self.0)).ok();
+    }
+}
+
+fn a_hactl_that_dies_with_its_helpers_waits_for_an_empty_control_group(site: &Site) {
+    let (unit, neighbour) = (Unit::new(), watcher(site, "w", ""));
+    let mut a = candidate(site, "a", &unit.enter(""));
+    let first = site.wait_for_start(0);
+    let _b = candidate(site, "b", "");
+    site.wait_until_standing("b");
+    wait_until_watched(site, neighbour.0.id(), a.0.id());
+    // Each of the three would clean up after the others, and continue its stopped child.
+    let (guard, keeper) = (a.guard(), a.keeper());
+    a.0.stop();
+    for pid in [guard, keeper] {
+        send(pid, Signal::STOP);
+        site.wait("the stop", || fs::read_to_string(format!("/proc/{pid}/stat")).unwrap().contains(") T "));
+    }
+    [keeper, guard].into_iter().for_each(|pid| send(pid, Signal::KILL));
+    a.0.kill();
+    site.wait("the end of the command", || !is_running(first.pid));
+
+    let report = format!("{} hactl crashes report", unit.enter(".control"));
+    site.fails(&report, 1, "still runs");
+    sleep(QUIET);
+    assert!(is_running(first.grandchild) && site.starts().len() == 1 && crashed(site).is_empty());
+    unit.kill();
+    site.wait("the report", || site.run(&report).status.success());
+    assert_eq!(site.wait_for_start(1).node, "b");
+    assert_eq!(crashed(site), ["a/e"]);
+}
+
+/// As in a pod with `shareProcessNamespace`, whose containers each have their own `/proc`.
+fn a_watcher_sees_its_own_pid_namespace_and_no_other(site: &Site) {
+    let _on_host = watcher(site, "host", "");
+    let pod = site.start("pod", &format!("{CONTAINER} sh -c 'echo >paused; sleep 3600 & wait'"));
+    site.wait_for_text("paused", "\n");
+    let enter = format!("nsenter --target {} --pid unshare --mount-proc", first_process(&pod));
+    let [sidecar, service] = ["sidecar", "service"].map(|node| watcher(site, node, &enter));
+    let alone = watcher(site, "alone", CONTAINER);
+    wait_until_watched(site, first_process(&sidecar), first_process(&service));
+    for container in [&alone, &service] {
+        send(first_process(container), Signal::KILL);
+    }
+    site.wait("the report", || !crashed(site).is_empty());
+    send(first_process(&sidecar), Signal::KILL);
+    sleep(QUIET);
+    assert_eq!(crashed(site), ["service/crash-watcher"]);
+    let nodes = site.ok("hactl status nodes");
+    assert!(nodes.contains("alone/") && nodes.contains("sidecar/") && !nodes.contains("service/"), "{nodes}");
+}
+
+fn a_crash_among_many_costs_two_reports_at_most_and_one_survivor_is_enough(site: &Site) {
+    let nodes = Vec::from_iter((0..rounds(6, 200)).map(|number| format!("n{number}")));
+    let mut processes = Vec::from_iter(nodes.iter().map(|node| watcher(site, node, "")));
+    let pids = Vec::from_iter(processes.iter().map(|process| process.0.id()));
+    // Each process notices the others in the order in which they have started.
+    for watcher in [pids[0], pids[pids.len() / 2]] {
+        wait_until_watched(site, watcher, *pids.last().unwrap());
+    }
+    drop(processes.pop());
+    site.wait("the report", || crashed(site).len() == 1);
+    sleep(QUIET);
+    let reporters = nodes.iter().filter(|node| site.read(&format!("{node}.log")).contains("has crashed"));
+    assert!(reporters.into_iter().all(|node| nodes[..2].contains(node)));
+
+    let _survivor = processes.remove(nodes.len() / 2);
+    processes.iter_mut().for_each(|process| process.signal(Signal::KILL));
+    site.wait("one node is left", || site.ok("hactl status nodes").matches("/crash-watcher").count() == 1);
+    assert!(crashed(site).len() > 1);
+}
+
+fn doctor_says_whether_it_works_and_no_command_inherits_it(site: &Site) {
+    assert!(site.ok("hactl doctor").contains("--crash-detection would work"));
+    assert!(site.ok("hactl --crash-detection doctor").contains("detection is on, and works on this host"));
+    let printed =
+        site.ok("HA_CRASH_DETECTION=True hactl run --lock l -- sh -c 'echo ${HA_CRASH_DETECTION-unset}'");
+    assert_eq!(printed, "unset\n");
+    site.fails("HA_CRASH_DETECTION=maybe hactl status", 2, "true or false");
+    site.fails("hactl crashes report", 1, "ExecStopPost");
+    assert!(crashed(site).is_empty());
+}
+
+/// `a` runs a release without crash detection. `w` and the operator run today's program.
+pub(crate) fn a_release_without_crash_detection_keeps_its_ttl(site: &Site) {
+    let (_watcher, mut new) = (watcher(site, "watcher", ""), candidate(site, "b", ""));
+    site.wait_for_start(0);
+    let mut old = candidate(site, "a", "");
+    site.wait_until_standing("a");
+    new.0.kill();
+    assert_eq!(site.wait_for_start(1).predecessor, "vanished b/e");
+    assert_eq!(site.start("a", "hactl status").code(site), 0);
+    old.0.kill();
+    sleep(QUIET);
+    assert!(site.ok("hactl status elections").contains(" leads "));
+    assert_eq!(crashed(site), ["b/e"]);
+}
