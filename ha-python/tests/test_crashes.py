@@ -6,7 +6,6 @@ import os
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
@@ -105,7 +104,8 @@ def test_a_process_that_lives_keeps_its_session(host):
     assert [name for name in names if host.holds(name)] == names
 
     for process in processes:
-        process.kill()
+        # `Popen.kill` would take the stop of the traced one for its end.
+        os.kill(process.pid, signal.SIGKILL)
     until(lambda: not any(map(host.holds, names)))
 
 
@@ -146,13 +146,10 @@ def test_other_users_are_watched_unless_proc_hides_them(host):
     hide = 'mount -t proc -o hidepid=2 proc /proc && exec "$@"'
     blind = host.start("blind", before=["unshare", "--mount", "sh", "-c", hide, "sh"], user=[60001])
     hidden = host.start("hidden", user=[60002])
-    watcher = host.start("watcher", user=[60003])
-    until(lambda: {hidden.pid} <= set(pidfds_of(watcher.pid)) and watcher.pid in pidfds_of(hidden.pid))
-    assert hidden.pid not in pidfds_of(blind.pid)
-    watcher.kill()
-    until(lambda: not host.holds("watcher"))
+    host.kill_a_witness(hidden, user=[60003])
+    host.kill_a_witness(blind, user=[60001])
     hidden.kill()
-    time.sleep(1)
+    host.kill_a_witness(blind, user=[60001])
     assert host.holds("hidden")
 
 

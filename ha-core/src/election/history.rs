@@ -37,7 +37,7 @@ pub struct TermInfo {
     /// Why the term ended, if the leader has recorded that.
     pub reason: Option<String>,
     /// The report, if the leader has vanished because it
-    /// [crashed](crate::CoordinatorBuilder::crash_detection). The store keeps the latest 256 crashes
+    /// [crashed](crate::CoordinatorBuilder::crash_detection). The store keeps the latest 64 crashes
     /// of a namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crash: Option<Crash>,

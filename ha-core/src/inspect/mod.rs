@@ -118,7 +118,7 @@ impl Inspector {
     }
 
     /// The crashes that [crash detection](crate::CoordinatorBuilder::crash_detection) has reported, the
-    /// newest first. The store keeps at least the latest 256 reports.
+    /// newest first. The store keeps at least the latest 64 reports.
     ///
     /// # Errors
     /// As [all reports](Self#errors).

@@ -30,13 +30,16 @@ use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::failure::Next;
 use crate::log;
-use crate::runtime::BoxFuture;
+use crate::runtime::{BoxFuture, Instant};
 use crate::session::{AttemptMeters, LossReason, guarded};
 use crate::sync::lock;
 use crate::visible::Visible;
 
 /// The operation in errors.
 const RUN: &str = "run work-set";
+/// After this long, a runner uses its prefetch up. A refill takes no suspect, so under a backlog those
+/// would starve.
+const REFILLING: Duration = Duration::from_secs(1);
 
 impl<T: DeserializeOwned> WorkSet<T> {
     /// Calls `handler` for each item that this process claims, for at most `concurrency` at once.
@@ -226,8 +229,9 @@ struct Runner<T> {
     /// The handle's deadline. It begins with the handler, not while a claim is in `waiting`.
     deadline: Option<Duration>,
     claiming: Option<(Ask, Claiming)>,
-    /// Whether the last claim brought items. Otherwise a refill would be in vain.
-    has_supply: bool,
+    may_refill: bool,
+    /// When the first of the present series of refills arrived.
+    refilling_since: Option<Instant>,
     waiting: Unstarted,
     /// Wakes the runner for a shutdown while its handler is not ready, or while claims wait.
     closing: Option<BoxFuture<'static, ()>>,
@@ -244,7 +248,8 @@ impl<T: DeserializeOwned> Runner<T> {
             concurrency,
             deadline,
             claiming: None,
-            has_supply: false,
+            may_refill: false,
+            refilling_since: None,
             waiting: Unstarted::default(),
             closing: None,
             end: None,
@@ -300,7 +305,7 @@ impl<T: DeserializeOwned> Runner<T> {
         let (room, prefetch) = (self.concurrency - running, self.work.policy.prefetch());
         match self.waiting.len() {
             0 => (room > 0).then_some(Ask::Room(room)),
-            left => (self.has_supply && left <= prefetch / 2).then(|| Ask::Refill(prefetch - left)),
+            left => (self.may_refill && left <= prefetch / 2).then(|| Ask::Refill(prefetch - left)),
         }
     }
 
@@ -308,12 +313,17 @@ impl<T: DeserializeOwned> Runner<T> {
         let Some((ask, claiming)) = &mut self.claiming else { return };
         let (ask, Poll::Ready(claimed)) = (*ask, claiming.as_mut().poll(cx)) else { return };
         self.claiming = None;
-        self.has_supply = claimed.as_ref().is_ok_and(|tickets| !tickets.is_empty());
-        match (claimed, ask) {
-            (Ok(tickets), _) => self.waiting.extend(tickets),
+        self.may_refill = claimed.as_ref().is_ok_and(|tickets| !tickets.is_empty());
+        if let Ask::Refill(_) = ask {
+            let now = self.work.engine.shared().runtime().now();
+            self.may_refill &= now < *self.refilling_since.get_or_insert(now) + REFILLING;
             // A refill does not wait through an outage. The next claim does, or reports the error.
-            (Err(_), Ask::Refill(_)) => {}
-            (Err(error), Ask::Room(_)) => self.stop(Err(error)),
+            return self.waiting.extend(claimed.unwrap_or_default());
+        }
+        self.refilling_since = None;
+        match claimed {
+            Ok(tickets) => self.waiting.extend(tickets),
+            Err(error) => self.stop(Err(error)),
         }
     }
 

@@ -8,6 +8,8 @@ import time
 
 import hatk
 
+PR_SET_DUMPABLE = 4
+
 
 def end_main_thread():
     threading.Thread(target=time.sleep, args=(600,)).start()
@@ -27,7 +29,10 @@ url, namespace, name, *user = sys.argv[1:]
 node = hatk.connect(url, namespace=namespace, node=name, ttl=300, crash_detection=True)
 if user:
     # The interpreter may be in a folder that only root can read, so all imports come first.
+    os.setgroups([])
+    os.setgid(int(user[0]))
     os.setuid(int(user[0]))
+    ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 1, 0, 0, 0)
 with node as opened, opened.mutex(name):
     print(os.getpid())
     command = sys.stdin.readline().strip()

@@ -187,10 +187,11 @@ fn crash_detection(operator: &Operator) -> Passed {
     if scheme(&operator.settings) == Some(Scheme::Local) {
         return Passed::Fine("a file detects crashes without `crash_detection`".to_owned());
     }
-    let obstacle = if operator.node.capabilities().ends_sessions {
-        crashes::check_host().err()
+    let login = operator.settings.config.url.as_ref().and_then(|url| url.option("auth"));
+    let obstacle = if login.is_some_and(|login| login.eq_ignore_ascii_case("kerberos")) {
+        Some("a ZooKeeper that requires Kerberos refuses to end the session of a crashed process".to_owned())
     } else {
-        Some("crashes cannot be detected, because this store cannot end sessions".to_owned())
+        crashes::check_host().err()
     };
     let mounts = std::fs::read_to_string("/proc/self/mounts").unwrap_or_default();
     let hides = mounts.lines().any(|line| line.contains(" /proc proc ") && line.contains("hidepid="));

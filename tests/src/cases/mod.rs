@@ -69,7 +69,7 @@ const REGISTRY: &[&[Case]] = &[
     election::terms::CASES,
     election::leadership::CASES,
     session::takeover::CASES,
-    session::crashes::CASES,
+    session::crash_detection::CASES,
     group::membership::CASES,
     group::views::CASES,
     group::faults::CASES,

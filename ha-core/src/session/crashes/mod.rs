@@ -46,6 +46,8 @@ use record::Listed;
 
 /// How long the second reporter waits for the first, since a neighbour last exited or left.
 const STAND_IN_AFTER: Duration = Duration::from_millis(250);
+/// How long it waits at most, while neighbours keep exiting and leaving.
+const STAND_IN_AT_LATEST: Duration = Duration::from_secs(1);
 
 /// Takes part in crash detection until the session is over.
 pub(super) fn detect(shared: &Arc<Shared>, life: &Arc<Lifetime>, identified: &Identified) {
@@ -96,7 +98,7 @@ enum State {
     Unseen,
     /// The future completes when the process exits.
     Running(Contained<BoxFuture<'static, ()>>),
-    Exited,
+    Exited(Instant),
     /// Dropping the guard ends the retries of the report.
     Reported {
         _retries: DropGuard,
@@ -104,9 +106,13 @@ enum State {
 }
 
 impl Watched {
-    /// The exit of a helper proves nothing about the work that it held grants for (R13).
-    fn has_crashed(&self) -> bool {
-        matches!(self.state, State::Exited) && self.listed.neighbour.on_behalf_of.is_none()
+    /// When the process crashed, if that is still to be reported. The exit of a helper proves nothing
+    /// about the work that it held grants for (R13).
+    fn crashed_at(&self) -> Option<Instant> {
+        match self.state {
+            State::Exited(at) if self.listed.neighbour.on_behalf_of.is_none() => Some(at),
+            _ => None,
+        }
     }
 }
 
@@ -159,7 +165,7 @@ impl Detector {
     fn begin_watching(&mut self, neighbour: &Neighbour) -> State {
         let error = match self.identified.watch(&neighbour.process) {
             Ok(exit) => return State::Running(Contained::new(exit)),
-            Err(_) if planted(Bug::MissingPidProvesCrash) => return State::Exited,
+            Err(_) if planted(Bug::MissingPidProvesCrash) => return State::Exited(self.now()),
             Err(error) => error,
         };
         if error.kind() == ErrorKind::Unavailable && !std::mem::replace(&mut self.has_warned, true) {
@@ -171,12 +177,12 @@ impl Detector {
 
     /// Is ready if a process has exited since the last call.
     fn poll_exits(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let mut progress = Poll::Pending;
+        let (mut progress, now) = (Poll::Pending, self.now());
         for Watched { state, .. } in self.neighbours.values_mut() {
             if let State::Running(exit) = state
                 && let Poll::Ready(ended) = Pin::new(exit).poll(cx)
             {
-                *state = if ended.is_ok() { State::Exited } else { State::Unseen };
+                *state = if ended.is_ok() { State::Exited(now) } else { State::Unseen };
                 progress = Poll::Ready(());
             }
         }
@@ -185,17 +191,17 @@ impl Detector {
 
     /// Reports the crashes if it is the turn of this process. Otherwise returns when that will be.
     fn report_when_due(&mut self) -> Option<Instant> {
-        if !self.neighbours.values().any(Watched::has_crashed) {
-            return None;
-        }
-        match self.living_elders() {
-            0 => {}
-            1 if self.now() >= self.changed_at + STAND_IN_AFTER => {}
-            1 => return Some(self.changed_at + STAND_IN_AFTER),
+        let first_crash = self.neighbours.values().filter_map(Watched::crashed_at).min()?;
+        let turn = match self.living_elders() {
+            0 => first_crash,
+            1 => (self.changed_at + STAND_IN_AFTER).min(first_crash + STAND_IN_AT_LATEST),
             _ => return None,
+        };
+        if self.now() < turn {
+            return Some(turn);
         }
         let mut reports = Vec::new();
-        for watched in self.neighbours.values_mut().filter(|watched| watched.has_crashed()) {
+        for watched in self.neighbours.values_mut().filter(|watched| watched.crashed_at().is_some()) {
             let gone = CancellationToken::new();
             reports.push(report::until_gone(Arc::clone(&self.client), watched.listed.clone(), gone.clone()));
             watched.state = State::Reported { _retries: gone.drop_guard() };
@@ -229,7 +235,12 @@ async fn join(client: Arc<Client>, key: Key, value: Vec<u8>) {
     let (runtime, mut backoff) = (&**client.shared().runtime(), Backoff::patient());
     let txn = Txn::new().create_owned(key, value, Naming::Reusable);
     while let Err(error) = client.commit(txn.clone()).await {
-        log::debug!(%error, "cannot join crash detection; trying again");
+        if !error.is_transient()
+            && error.kind() != ErrorKind::SessionLost
+            && error.kind() != ErrorKind::Closed
+        {
+            return log::warn!(%error, "a crash of this process will not be detected in this session");
+        }
         match error.until().filter(|until| *until > runtime.now()) {
             Some(until) => runtime.sleep_until(until).await,
             None => backoff.wait(runtime).await,

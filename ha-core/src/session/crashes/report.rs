@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::maybe_done;
 use tokio_util::sync::CancellationToken;
 
 use super::record::{Crash, CrashRecord, Listed, Neighbour, crashes, encode, host};
@@ -12,34 +13,31 @@ use crate::log;
 use crate::names::Name;
 use crate::runtime::{Backoff, Process, within};
 use crate::session::{Client, Event, Shared};
-use crate::spi::{Naming, Outcome, Page, Txn};
+use crate::spi::{Naming, Outcome, Page, Revision, Txn};
 use crate::visible::Visible;
 
 /// How long the end of a session waits for its record. No safety rests on the record.
-const RECORD_PATIENCE: Duration = Duration::from_millis(100);
-/// How many of the newest records stay.
-const KEPT: usize = 256;
+const RECORD_PATIENCE: Duration = Duration::from_millis(500);
+/// How many of the newest records stay. On Kubernetes each commit rewrites them all.
+const KEPT: usize = 64;
 /// One report in this many deletes older records. A reporter may live for one report only, so chance
 /// decides instead of a counter.
 const PRUNE_ODDS: u64 = 16;
 
 /// Reports the crash of `dead`, and retries until its entry is `gone`.
 pub(super) async fn until_gone(client: Arc<Client>, dead: Listed, gone: CancellationToken) {
-    let Some(Some(_)) = gone.run_until_cancelled(record(&client, &dead)).await else { return };
     if planted(Bug::CrashEndsNewSession) {
         return super::defects::end_by_name(&client, &dead.neighbour.node).await;
     }
-    let session = dead.session;
     let (runtime, mut backoff) = (&**client.shared().runtime(), Backoff::urgent());
-    while let Err(error) = client.end(session.clone()).await {
+    while let Err(error) = report(&client, &dead).await {
         if !error.is_transient() {
-            return log::warn!(%error, %session, "cannot end the session of a crashed process; its ttl applies");
+            return log::warn!(%error, "cannot end the session of a crashed process; its ttl applies");
         }
         if gone.run_until_cancelled(backoff.wait(runtime)).await.is_none() {
             return;
         }
     }
-    prune_sometimes(&client).await;
 }
 
 /// See [`Coordinator::report_crashes`](crate::Coordinator::report_crashes).
@@ -58,12 +56,8 @@ pub(crate) async fn report_where(
         let listing = client.list(host.clone(), asked).await?;
         let neighbours = listing.entries().iter().filter_map(Listed::of);
         for dead in neighbours.filter(|it| it.neighbour.process != *own) {
-            if is_dead(&dead.neighbour)
-                && let Some(crash) = record(&client, &dead).await
-            {
-                client.end(dead.session).await?;
-                prune_sometimes(&client).await;
-                reported.push(crash);
+            if is_dead(&dead.neighbour) {
+                reported.extend(report(&client, &dead).await?);
             }
         }
         let last = listing.entries().last().filter(|_| listing.has_more());
@@ -72,37 +66,53 @@ pub(crate) async fn report_where(
     Ok(reported)
 }
 
-/// Stores and logs the crash. Returns `None` if the session is over, as after a clean shutdown.
-async fn record(client: &Arc<Client>, dead: &Listed) -> Option<Crash> {
+/// Records the crash, and ends the session. Returns `None` if the session was over, as after a clean
+/// shutdown. It can be repeated.
+async fn report(client: &Arc<Client>, dead: &Listed) -> Result<Option<Crash>, Error> {
     let shared = client.shared();
+    let name = format!("{}-{}", dead.session, client.life("report a crash")?.session().id());
     let crash = Crash {
         node: dead.neighbour.node.clone(),
         session: dead.session.to_string(),
         reported_by: shared.identity().node.as_str().to_owned(),
         time: shared.timestamp(),
     };
-    let key = crashes().key(Name::internal(format!("{}-{}", dead.session, shared.life()?.session().id())));
-    let value = CrashRecord { crash, since: dead.neighbour.since, revision: dead.stamp.created() };
-    let txn = Txn::new().held(dead.stamp.clone()).create_persistent(key, encode(&value), Naming::Reusable);
-    match within(&**shared.runtime(), RECORD_PATIENCE, client.commit(txn)).await {
-        Some(Ok(Outcome::Conflict(_))) => return None,
-        Some(Err(error)) => log::debug!(%error, "cannot record a crash"),
-        Some(Ok(Outcome::Committed(_))) | None => {}
+    let mut finds_it_over = Box::pin(maybe_done(record(client, Name::internal(name), crash.clone(), dead)));
+    within(&**shared.runtime(), RECORD_PATIENCE, finds_it_over.as_mut()).await;
+    if finds_it_over.as_mut().output_mut() == Some(&mut true) {
+        return Ok(None);
     }
-    let Crash { node, session, reported_by, .. } = &value.crash;
-    log::warn!(
-        crashed = %Visible(node), pid = dead.neighbour.process.pid, %session, reported_by = %Visible(reported_by),
-        "a process on this host has crashed; ending its session"
-    );
-    shared.emit(Event::CrashReported { node: node.clone(), session: session.clone() });
-    Some(value.crash)
+    tokio::join!(biased; client.end(dead.session.clone()), finds_it_over).0?;
+    prune_sometimes(client).await;
+    Ok(Some(crash))
+}
+
+/// Stores the crash, and announces it if its session still existed. Returns whether that was over.
+async fn record(client: &Arc<Client>, name: Name, crash: Crash, dead: &Listed) -> bool {
+    let value = CrashRecord { crash, since: dead.neighbour.since, revision: Revision::default() };
+    let txn = Txn::new().held(dead.stamp.clone());
+    let txn = txn.create_persistent(crashes().key(name), encode(&value), Naming::Reusable);
+    let Crash { node, session, reported_by, .. } = value.crash;
+    match client.commit(txn).await {
+        Ok(Outcome::Committed(_)) => {
+            log::warn!(
+                crashed = %Visible(&node), pid = dead.neighbour.process.pid, %session,
+                reported_by = %Visible(&reported_by), "a process on this host has crashed; ending its session"
+            );
+            client.shared().emit(Event::CrashReported { node, session });
+        }
+        // Otherwise an earlier attempt has stored the record.
+        Ok(Outcome::Conflict(conflict)) => return conflict.keys.contains(dead.stamp.key()),
+        Err(error) => log::info!(%error, exited = %Visible(&node), "cannot record the exit of a neighbour"),
+    }
+    false
 }
 
 async fn prune_sometimes(client: &Arc<Client>) {
     if !client.shared().runtime().random().is_multiple_of(PRUNE_ODDS) {
         return;
     }
-    let page = Page::newest(KEPT + client.shared().capabilities().operations_max.min(KEPT));
+    let page = Page::newest(KEPT + client.shared().capabilities().operations_max.min(2 * KEPT));
     // After a failure, a later report deletes them.
     let Ok(listing) = client.list(crashes(), page).await else { return };
     let old = listing.entries().get(KEPT..).unwrap_or_default();

@@ -12,12 +12,12 @@
 //! | [`stuck`] | `stuck::` | deadlines while the I/O thread is stuck |
 //! | [`shutdown`] | `shutdown::` | what running work can still do in a shutdown and in a drain |
 //! | [`takeover`] | `takeover::` | the name of a node after a restart, and duplicates |
-//! | [`crashes`] | `crashes::` | a neighbour ends the session of a process that has exited |
+//! | [`crash_detection`] | `crash_detection::` | a neighbour ends the session of a process that has exited |
 //! | [`streams`] | `streams::` | observers as streams |
 
 pub(super) mod connecting;
 pub(super) mod coordinator;
-pub(super) mod crashes;
+pub(super) mod crash_detection;
 pub(super) mod grants;
 pub(super) mod shutdown;
 pub(super) mod streams;

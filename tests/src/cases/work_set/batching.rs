@@ -1,5 +1,7 @@
 //! How a busy runner saves requests: it settles and claims at once, and it can prefetch.
 
+use std::time::Duration;
+
 use ha_core::ErrorKind;
 use ha_core::work_set::{Failure, Retry};
 use tokio::sync::watch;
@@ -17,6 +19,7 @@ crate::case::cases! {
     the_counts_stay_exact_if_such_requests_are_lost { guarantee: "G334", needs: [COMMITS] }
     prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back { guarantee: "G335" }
     a_runner_refills_once_half_of_its_prefetch_has_begun { guarantee: "G335" }
+    the_item_of_a_dead_worker_does_not_starve_behind_refills { guarantee: "G335" }
     a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item { guarantee: "G335" }
     a_runner_does_not_prefetch_where_each_claim_has_to_count { guarantee: "G335" }
     a_death_counts_against_a_prefetched_item_only_from_its_next_attempt_on { guarantee: "G335" }
@@ -88,9 +91,7 @@ async fn a_runner_refills_once_half_of_its_prefetch_has_begun(cx: Context) {
     let mut handlers = Handlers::new(&cx);
     handlers.spawn(work(&node).prefetch(4), 1);
     handlers.next().await.finish();
-    let second = handlers.next().await;
-    cx.until("the first is done", 20, async || counts(&watched).await == [4, 4, 1, 0]).await;
-    second.finish();
+    handlers.next().await.finish();
     let third = handlers.next().await;
     cx.until("the prefetch is full again", 20, async || counts(&watched).await == [2, 5, 2, 0]).await;
     // Under a limit a refill gets nothing, and must not stand in the way of the next claim.
@@ -100,6 +101,23 @@ async fn a_runner_refills_once_half_of_its_prefetch_has_begun(cx: Context) {
         handlers.next().await.finish();
     }
     assert_eq!(drained(&cx, &watched).await, [0, 0, 9, 0]);
+}
+
+async fn the_item_of_a_dead_worker_does_not_starve_behind_refills(cx: Context) {
+    let (node, (dying, thread)) = (cx.node("node").await, cx.doomed_node("dying").await);
+    assert!(work(&node).add("suspect", &0).await.unwrap().is_new());
+    // A dead process gives nothing back.
+    std::mem::forget(work(&dying).next(1).await.unwrap());
+    let (own, has_run) = (&work(&node).prefetch(16), &watch::Sender::new(false));
+    add(own, 40).await;
+    thread.stop();
+    // Each handler adds an item, so the backlog never ends.
+    let runner = own.run(1, |attempt| async move {
+        has_run.send_modify(|has_run| *has_run |= attempt.id() == "suspect");
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        Ok(own.add(&format!("after-{}-{}", attempt.token(), attempt.item()), attempt.item()).await?.is_new())
+    });
+    beside(runner, cx.until("the suspect runs", 40, async || *has_run.borrow())).await;
 }
 
 async fn a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item(cx: Context) {

@@ -14,11 +14,11 @@ use ha_core::{Coordinator, CoordinatorBuilder, Event};
 
 use crate::cases::common::{COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, script_commits};
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, Counting, Counts, Machine, Running, name, stand};
+use crate::fixtures::{Context, Counting, Counts, Machine, Running, name, session_of, stand};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
-    "crashes";
+    "crash_detection";
     all_that_a_crashed_process_held_moves_at_once { guarantee: "G354", needs: [ENDS_SESSIONS] }
     one_survivor_reports_all_that_die_together { guarantee: "G354", needs: [ENDS_SESSIONS] }
     the_second_reporter_stands_in_for_a_frozen_one { guarantee: "G354", needs: [ENDS_SESSIONS] }
@@ -27,6 +27,7 @@ crate::case::cases! {
     a_session_keeps_its_ttl_without_an_observed_exit { guarantee: "G355", needs: [ENDS_SESSIONS] }
     a_late_report_spares_the_next_session_of_the_node { guarantee: "G355", needs: [ENDS_SESSIONS, CUT] }
     only_a_supervisor_ends_the_session_of_a_helper { guarantee: "G355", needs: [ENDS_SESSIONS] }
+    a_report_of_a_supervisor_can_be_repeated { guarantee: "G354", needs: [ENDS_SESSIONS] }
     a_crash_costs_two_requests_and_an_idle_node_none { guarantee: "G356", needs: [ENDS_SESSIONS] }
     old_records_of_crashes_are_deleted { guarantee: "G357", needs: [ENDS_SESSIONS] }
     the_history_names_the_reporter_of_a_crash { guarantee: "G357", needs: [ENDS_SESSIONS] }
@@ -235,6 +236,19 @@ async fn only_a_supervisor_ends_the_session_of_a_helper(cx: Context) {
     assert!(!has_session(&watcher, "helper").await);
 }
 
+async fn a_report_of_a_supervisor_can_be_repeated(cx: Context) {
+    let (machine, judge) = (Machine::started(), cx.session().await);
+    let [dying] = Peer::host(&cx, &machine, ["dying"]).await;
+    dying.crash().await;
+    let supervisor = Peer::start_with(&cx, &machine, "supervisor", |builder| builder).await;
+    // An earlier call was dropped after it had stored the record.
+    let sessions = [session_of(&cx, "dying").await, session_of(&cx, "supervisor").await];
+    let key = Collection::parse(&["_ha", "crashes"]).unwrap().key(name(&sessions.join("-")));
+    judge.apply(Txn::new().create(key, "{}")).await;
+    assert_eq!(supervisor.node.report_crashes(|_| true).await.unwrap().len(), 1);
+    assert!(!has_session(&supervisor, "dying").await);
+}
+
 async fn a_crash_costs_two_requests_and_an_idle_node_none(cx: Context) {
     let peers = Peer::host(&cx, &Machine::started(), ["first", "second", "third", "dying"]).await;
     let sent = || peers.each_ref().map(|peer| peer.requests.others() + peer.requests.ends());
@@ -253,7 +267,7 @@ async fn a_crash_costs_two_requests_and_an_idle_node_none(cx: Context) {
 async fn old_records_of_crashes_are_deleted(cx: Context) {
     let (machine, judge) = (Machine::started(), cx.session().await);
     let records = Collection::parse(&["_ha", "crashes"]).unwrap();
-    for batch in 0..6 {
+    for batch in 0..2 {
         let keys = (0..50).map(|number| records.key(name(&format!("old-{batch}-{number}"))));
         judge.apply(keys.fold(Txn::new(), |txn, key| txn.create(key, "{}"))).await;
     }
@@ -263,7 +277,7 @@ async fn old_records_of_crashes_are_deleted(cx: Context) {
     let dying = Peer::start(&cx, &machine, "dying").await;
     watcher.notices(&cx, &dying).await;
     dying.crash().await;
-    cx.until("the oldest are deleted", SOON, async || judge.all(&records).await.len() == 256).await;
+    cx.until("the oldest are deleted", SOON, async || judge.all(&records).await.len() == 64).await;
     assert_eq!(watcher.node.inspect().crashes().await.unwrap().found[0].node, "dying");
 }
 
