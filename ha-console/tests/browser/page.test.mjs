@@ -28,7 +28,8 @@ after(() => stage.close());
 /**
  * A test with a platform and a page of its own. It fails on any error of a script.
  * @param {string} name
- * @param {{token?: string, payloads?: boolean, below?: string}} setup With a token it is logged in.
+ * @param {{token?: string, payloads?: boolean, crashes?: boolean, below?: string}} setup
+ * With a token it is logged in.
  * @param {(page: Page, scene: Scene) => Promise<void>} body
  */
 function test(name, setup, body) {
@@ -115,6 +116,15 @@ describe("the page", { concurrency: 3 }, () => {
     await scene.play("kill", { node: "box-2/api" });
     await visit(page, "Overview");
     await shows(region(page, "Health"), "timers has no leader: box-2/api has vanished");
+  });
+
+  test("says that a leader crashed, and which node reported it", { crashes: true }, async (page, scene) => {
+    await goTo(page, scene, "elections/timers");
+    await inTurn(page, scene, ["lead", "timers"], ["box-1/api", "box-2/api"]);
+    await scene.play("crash", { node: "box-1/api", reporter: "box-1/watcher" });
+    await shows(row(region(page, "Terms"), "box-1/api"), /crashed.*reported by box-1\/watcher/);
+    await visit(page, "Timeline");
+    await shows(region(page, "Events"), "box-1/api crashed as the leader of timers, reported by box-1/watcher");
   });
 
   test("shows the queue of a lock, and what each node holds and waits for", {}, async (page, scene) => {

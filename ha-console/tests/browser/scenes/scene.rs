@@ -11,7 +11,7 @@ use futures_util::future::try_join_all;
 use ha::group::Profile;
 use ha::inspect::{TaskInfo, TaskState};
 use ha::job::Schedule;
-use ha::runtime::IoThread;
+use ha::runtime::{IoThread, Process, Processes};
 use ha::work_set::{Failure, Item, OnDeadLetter};
 use ha::{Coordinator, CoordinatorBuilder};
 use ha_console::{Console, Login};
@@ -34,6 +34,8 @@ pub(crate) struct Setup {
     /// Allows changes.
     token: Option<String>,
     payloads: bool,
+    /// The nodes have crash detection, and share one host.
+    crashes: bool,
     /// The path at which a service mounts the console.
     below: Option<String>,
 }
@@ -68,6 +70,11 @@ pub(crate) enum Step {
     /// The session of the node ends, and the node releases nothing.
     Kill {
         node: String,
+    },
+    /// The `reporter` ends the session of the node as that of a crashed process.
+    Crash {
+        node: String,
+        reporter: String,
     },
     /// The node shuts down.
     Leave {
@@ -122,6 +129,7 @@ pub(crate) struct Scene {
     /// All nodes share it, so that two hundred of them are cheap.
     thread: IoThread,
     store: Store,
+    detects_crashes: bool,
 }
 
 struct Node {
@@ -148,7 +156,8 @@ impl Scene {
         let (listener, mut server) = (TcpListener::bind("127.0.0.1:0").await?, JoinSet::new());
         let url = format!("http://{}{}", listener.local_addr()?, setup.below.as_deref().unwrap_or("/"));
         server.spawn(axum::serve(listener, routes).into_future());
-        Ok(Self { url, observer, server, nodes: BTreeMap::new(), thread: IoThread::start()?, store })
+        let (nodes, thread) = (BTreeMap::new(), IoThread::start()?);
+        Ok(Self { url, observer, server, nodes, thread, store, detects_crashes: setup.crashes })
     }
 
     pub(crate) fn store_url(&self) -> Option<&str> {
@@ -184,6 +193,16 @@ impl Scene {
                 self.nodes.remove(&node).context("no such node")?.leave().await;
                 faults.heal(&node);
             }
+            Step::Crash { node, reporter } => {
+                let (reporter, faults) =
+                    (self.node(&reporter).await?.coordinator.clone(), self.store.faults()?);
+                faults.cut(&node);
+                anyhow::ensure!(
+                    reporter.report_crashes(|it| it.node == node).await?.len() == 1,
+                    "not reported"
+                );
+                self.nodes.remove(&node).context("no such node")?.leave().await;
+            }
             Step::Leave { node } => self.nodes.remove(&node).context("no such node")?.leave().await,
             Step::Cut => self.store.faults()?.cut(CONSOLE),
             Step::Heal => self.store.faults()?.heal(CONSOLE),
@@ -201,7 +220,11 @@ impl Scene {
     async fn node(&mut self, name: &str) -> anyhow::Result<&mut Node> {
         if !self.nodes.contains_key(name) {
             let runtime = Arc::new(self.thread.runtime());
-            let coordinator = builder(&self.store, name)?.runtime(runtime).connect().await?;
+            let mut builder = builder(&self.store, name)?.runtime(runtime);
+            if self.detects_crashes {
+                builder = builder.crash_detection().processes(Arc::new(Pid(self.nodes.len().try_into()?)));
+            }
+            let coordinator = builder.connect().await?;
             self.nodes.insert(name.to_owned(), Node { coordinator, tasks: BTreeMap::new() });
         }
         self.nodes.get_mut(name).context("no such node")
@@ -210,6 +233,20 @@ impl Scene {
 
 fn builder(store: &Store, node: &str) -> anyhow::Result<CoordinatorBuilder> {
     Ok(Coordinator::builder(store.backend()?).namespace("shop").node(node).ttl(TTL))
+}
+
+/// The process of a node on a simulated host.
+#[derive(Debug)]
+struct Pid(u32);
+
+impl Processes for Pid {
+    fn process(&self) -> Process {
+        Process::unknown().in_boot("boot", "pids").with_pid(self.0, 0)
+    }
+
+    fn is_gone(&self, _: &Process) -> bool {
+        false
+    }
 }
 
 impl Node {

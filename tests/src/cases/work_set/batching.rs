@@ -106,8 +106,8 @@ async fn a_runner_refills_once_half_of_its_prefetch_has_begun(cx: Context) {
 async fn the_item_of_a_dead_worker_does_not_starve_behind_refills(cx: Context) {
     let (node, (dying, thread)) = (cx.node("node").await, cx.doomed_node("dying").await);
     assert!(work(&node).add("suspect", &0).await.unwrap().is_new());
-    // A dead process gives nothing back.
-    std::mem::forget(work(&dying).next(1).await.unwrap());
+    // A dead process gives nothing back. One of two allowed deaths makes the item a suspect.
+    std::mem::forget(work(&dying).retry(Retry::default().max_abandons(2)).next(1).await.unwrap());
     let (own, has_run) = (&work(&node).prefetch(16), &watch::Sender::new(false));
     add(own, 40).await;
     thread.stop();
