@@ -52,7 +52,9 @@ def pidfds_of(pid):
     pids = []
     for file in Path(f"/proc/{pid}/fdinfo").iterdir():
         with contextlib.suppress(OSError):
-            pids += [int(line[4:]) for line in file.read_text().splitlines() if line.startswith("Pid:")]
+            pids += [
+                int(line[4:]) for line in file.read_text().splitlines() if line.startswith("Pid:")
+            ]
     return pids
 
 
@@ -92,7 +94,8 @@ def test_a_segfault_moves_the_lock_although_no_parent_has_reaped_the_process(sto
 def test_a_process_that_lives_keeps_its_session(host):
     watcher = host.start("watcher")
     names = ["stopped", "traced", "end-main-thread", "exec", "fork"]
-    stopped, traced, headless, replaced, parent = processes = [host.watched(it, watcher) for it in names]
+    processes = [host.watched(name, watcher) for name in names]
+    stopped, traced, headless, replaced, parent = processes
     stopped.send_signal(signal.SIGSTOP)
     assert ctypes.CDLL(None).ptrace(PTRACE_ATTACH, traced.pid, None, None) == 0
     for process, command in zip(processes[2:], names[2:]):
@@ -156,7 +159,8 @@ def test_other_users_are_watched_unless_proc_hides_them(host):
 @pytest.mark.usefixtures("_as_root")
 def test_a_process_of_another_time_namespace_keeps_its_ttl(host):
     watcher = host.start("watcher")
-    shifted = host.start("shifted", before=["unshare", "--time", "--boottime=999", "--fork", "--kill-child"])
+    unshare = ["unshare", "--time", "--boottime=999", "--fork", "--kill-child"]
+    shifted = host.start("shifted", before=unshare)
     host.kill_a_witness(watcher)
     shifted.kill()
     host.kill_a_witness(watcher)

@@ -38,6 +38,8 @@ with node as opened, opened.mutex(name):
     command = sys.stdin.readline().strip()
     if command == "exec":
         os.execv("/bin/sleep", ["sleep", "600"])
-    {"end-main-thread": end_main_thread, "fork": fork, "segfault": lambda: ctypes.string_at(0)}[command]()
+    {"end-main-thread": end_main_thread, "fork": fork, "segfault": lambda: ctypes.string_at(0)}[
+        command
+    ]()
     print("done")
     time.sleep(600)
