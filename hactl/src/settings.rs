@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use ha::{Coordinator, ErrorKind, Scheme, StoreUrl, setting};
+use ha::{Coordinator, ErrorKind, Scheme, Secret, StoreUrl, setting};
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -118,6 +118,8 @@ impl Flags {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct File {
+    #[serde(skip)]
+    text: Option<Secret>,
     store: ha::Config,
     pub(crate) serve: Serving,
     pub(crate) run: Vec<toml::Table>,
@@ -181,7 +183,8 @@ impl File {
                 _ => {}
             }
         }
-        Self::deserialize(toml::Deserializer::from(document)).map_err(|error| describe(&error))
+        let file = Self::deserialize(toml::Deserializer::from(document)).map_err(|error| describe(&error))?;
+        Ok(Self { text: Some(Secret::new(text)), ..file })
     }
 }
 
@@ -219,6 +222,8 @@ pub(crate) struct Settings {
     pub(crate) config: ha::Config,
     pub(crate) flags: Flags,
     pub(crate) file: Option<PathBuf>,
+    /// What that file said at the start. It may hold the password.
+    pub(crate) file_text: Option<Secret>,
 }
 
 /// How a process takes part.
@@ -243,8 +248,8 @@ impl Settings {
     pub(crate) fn load(flags: Flags) -> Result<Self> {
         let named = flags.config.clone().or_else(|| std::env::var_os("HA_CONFIG").map(PathBuf::from));
         let file = named.or_else(|| Some(PathBuf::from(DEFAULT_FILE)).filter(|file| file.exists()));
-        let stored = file.as_deref().map(File::read).transpose()?.unwrap_or_default().store;
-        let config = flags.apply(stored.with_env()?)?;
+        let File { store, text, .. } = file.as_deref().map(File::read).transpose()?.unwrap_or_default();
+        let config = flags.apply(store.with_env()?)?;
         match config.url.as_ref().map(StoreUrl::scheme) {
             None => Err(Failure::usage(
                 "no store is named; give --url, set HA_URL, or write `url` below [store] in /etc/hactl.toml",
@@ -252,7 +257,7 @@ impl Settings {
             Some(Scheme::Memory) => Err(Failure::usage(
                 "no other process sees a `memory:` store; on one host use local:///var/lib/ha/store.db",
             )),
-            Some(_) => Ok(Self { config, flags, file }),
+            Some(_) => Ok(Self { config, flags, file, file_text: text }),
         }
     }
 

@@ -261,7 +261,9 @@ impl Guard {
                 guard.env_remove(variable);
             }
             if settings.config.crash_detection {
-                socket.send(&Request::ReportCrash, &[reporter(settings)?.as_fd()])?;
+                let text = settings.file_text.as_ref().map_or("", ha::Secret::expose);
+                let files = [reporter(settings)?, protocol::memory_file(text.as_bytes())?];
+                socket.send(&Request::ReportCrash, &files.each_ref().map(AsFd::as_fd))?;
             }
             let pid = Pid::from_child(&guard.spawn()?);
             GUARD_PID.get_or_init(|| pid);
@@ -334,15 +336,15 @@ impl Guard {
 
 /// The file of a [`Reporter`] with the settings of this process.
 fn reporter(settings: &Settings) -> io::Result<OwnedFd> {
-    let flags = [("--log=json", settings.flags.log == LogForm::Json), ("--quiet", settings.flags.quiet)];
+    // A report is useful for as long as the session lasts.
+    let mut flags = vec![format!("--connect-timeout={}ms", settings.ttl().as_millis())];
+    flags.extend((settings.flags.log == LogForm::Json).then(|| "--log=json".to_owned()));
+    flags.extend(settings.flags.quiet.then(|| "--quiet".to_owned()));
     let overrides = settings.variables().map(|(variable, value)| (variable.into(), value));
     // `--password-file` wins over the variable, but the variable would win over `HA_PASSWORD_FILE`.
     let has_file = settings.config.password_file.is_some();
     let inherited = std::env::vars_os().filter(|(variable, _)| !(has_file && variable == "HA_PASSWORD"));
-    let reporter = Reporter {
-        flags: flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned()).collect(),
-        environment: inherited.chain(overrides).collect(),
-    };
+    let reporter = Reporter { flags, environment: inherited.chain(overrides).collect() };
     protocol::memory_file(&serde_json::to_vec(&reporter)?)
 }
 

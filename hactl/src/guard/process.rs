@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::io::{self, BufReader};
 use std::os::fd::{AsFd, OwnedFd};
-use std::process::Stdio;
 use std::time::Duration;
 
 use ha::runtime::{LocalProcesses, Processes};
@@ -45,7 +44,7 @@ pub(super) fn run() -> io::Result<()> {
                 files.into_iter().for_each(|it| keepers.keep(id, it))
             }
             Received::Message(Request::Abandon(id), _) => keepers.abandon(id),
-            Received::Message(Request::ReportCrash, mut files) => reporter = files.pop(),
+            Received::Message(Request::ReportCrash, files) => reporter = files.try_into().ok(),
             Received::Message(Request::Dismiss, _) => reporter = None,
             Received::Nothing => wait(&[&hactl, &children], (!is_tidy).then_some(Duration::from_millis(1))),
             Received::Closed => break,
@@ -63,12 +62,12 @@ pub(super) fn run() -> io::Result<()> {
 /// Starts a process that ends the session of `hactl`. Call it only when no command is left (R13).
 ///
 /// The guard does not wait for the store itself, because a restart of `hactl` waits for the guard.
-fn report_crash(reporter: OwnedFd) -> io::Result<()> {
+fn report_crash([reporter, configuration]: [OwnedFd; 2]) -> io::Result<()> {
     let Reporter { flags, environment } = serde_json::from_reader(BufReader::new(File::from(reporter)))?;
     let guard = serde_json::to_string(&LocalProcesses::new().process())?;
     let mut command = super::myself("hactl");
-    command.args(["crashes", "report", "--guard", &guard]).args(flags).env_clear().envs(environment);
-    command.stdin(Stdio::null()).spawn().map(drop)
+    command.args(["crashes", "report", "--config=/dev/stdin", "--guard", &guard]).args(flags);
+    command.env_clear().envs(environment).stdin(configuration).spawn().map(drop)
 }
 
 /// Waits until one of `sources` can be read.

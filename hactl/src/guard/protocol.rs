@@ -27,7 +27,7 @@ pub(super) enum Request {
     Keep(u64),
     /// Kills that keeper, and all below it.
     Abandon(u64),
-    /// If `hactl` dies, starts the [`Reporter`] in the file that comes along.
+    /// If `hactl` dies, starts a [`Reporter`]. That comes as a file, and so does the configuration.
     ReportCrash,
     /// `hactl` is about to close the socket in good order.
     Dismiss,

@@ -47,7 +47,11 @@ impl Command {
                 let is_guard = |it: &Process| (it.pid, it.started) == (guard.pid, guard.started);
                 let is_dead =
                     |it: &Neighbour| it.on_behalf_of.iter().any(is_guard) && has_exited(&it.process);
-                Operator::write(settings, async |operator| report(operator, is_dead).await.map(drop)).await
+                let reported =
+                    Operator::write(settings, async |operator| report(operator, is_dead).await.map(drop));
+                reported.await.map_err(|failure| {
+                    failure.at("hactl has crashed, but its session has to wait for the ttl")
+                })
             }
             Self::Report { guard: None } => report_unit(settings).await,
         }
@@ -62,7 +66,12 @@ async fn list(operator: &Operator) -> Result<()> {
 fn show(operator: &Operator, crashes: &[Crash]) -> Result<()> {
     let mut table = Table::new(&["TIME", "NODE", "SESSION", "REPORTED BY"]);
     for crash in crashes {
-        table.row(&[&output::time(crash.time.as_millis()), &crash.node, &crash.session, &crash.reported_by]);
+        table.row(&[
+            &output::time(crash.time.as_millis() / 1_000 * 1_000),
+            &crash.node,
+            &crash.session,
+            &crash.reported_by,
+        ]);
     }
     operator.show(json!({ "crashes": output::json(&crashes) }), table)
 }

@@ -198,7 +198,9 @@ fn crash_detection(operator: &Operator) -> Passed {
     let limit =
         if hides { "; /proc has `hidepid`, so only root can watch the processes of other users" } else { "" };
     match (operator.settings.config.crash_detection, obstacle) {
-        (true, None) => Passed::Fine(format!("detection is on, and works on this host{limit}")),
+        (true, None) => Passed::Fine(format!(
+            "detection is on, and works on this host, except for process 1 of a container{limit}"
+        )),
         (false, None) => Passed::Fine(format!(
             "detection is off, so a crash takes the ttl; --crash-detection would work{limit}"
         )),

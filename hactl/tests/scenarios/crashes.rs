@@ -17,6 +17,7 @@ crate::scenarios! {
     a_hactl_that_dies_with_its_helpers_waits_for_an_empty_control_group on ETCD needs ["root"],
     a_watcher_sees_its_own_pid_namespace_and_no_other on ETCD needs ["root"],
     a_crash_among_many_costs_two_reports_at_most_and_one_survivor_is_enough on ETCD,
+    a_watcher_that_is_short_of_descriptors_says_so on ETCD needs ["prlimit"],
     doctor_says_whether_it_works_and_no_command_inherits_it on ETCD,
 }
 
@@ -57,8 +58,10 @@ fn the_guard_of_a_killed_hactl_has_its_session_ended_once_the_commands_are_dead(
     site.wait_for_start(0);
     let mut b = candidate(site, "b", "");
     site.wait_until_standing("b");
+    site.write("hactl.toml", "an edit that is half done");
     a.0.kill();
     assert_eq!(site.wait_for_start(1).predecessor, "vanished a/e");
+    site.write("hactl.toml", "");
     let term = &site.json("status elections e")["elections"][0]["terms"][1];
     assert_eq!((&term["end"], &term["crash"]["node"]), (&json!("vanished"), &json!("a/e")));
     assert!(site.ok("hactl status elections e").contains("reported by a/hactl/"));
@@ -167,6 +170,15 @@ fn a_crash_among_many_costs_two_reports_at_most_and_one_survivor_is_enough(site:
     processes.iter_mut().for_each(|process| process.signal(Signal::KILL));
     site.wait("one node is left", || site.ok("hactl status nodes").matches("/crash-watcher").count() == 1);
     assert!(crashed(site).len() > 1);
+}
+
+fn a_watcher_that_is_short_of_descriptors_says_so(site: &Site) {
+    let short = watcher(site, "short", "");
+    // A quarter of this limit would be enough, but only the pidfd still fits below it.
+    let open = fs::read_dir(format!("/proc/{}/fd", short.0.id())).unwrap().count();
+    site.ok(&format!("prlimit --pid {} --nofile={}", short.0.id(), open + 1));
+    let _other = watcher(site, "other", "");
+    site.wait_for_text("short.log", "some processes on this host are not watched");
 }
 
 fn doctor_says_whether_it_works_and_no_command_inherits_it(site: &Site) {

@@ -4,6 +4,7 @@
 //! last thread of that process has exited, before the parent reaps it. A stop, a debugger, a freezer
 //! and `exec` leave it unreadable.
 
+use std::fs::File;
 use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -20,12 +21,21 @@ use crate::runtime::BoxFuture;
 /// Every process watches every other, so the kernel's memory grows with the square of this.
 const WATCHED_MAX: u64 = 1_024;
 
+const SHORTAGE: &str = "no descriptor is left for it; a process watches at most 1,024 others, and \
+    uses at most a quarter of `ulimit -n` for that";
+
 /// How many pidfds this process has open.
 static WATCHED: AtomicU64 = AtomicU64::new(0);
 
 pub(super) fn watch(process: &Process) -> Result<BoxFuture<'static, ()>, Error> {
     let pid = process.pid.unwrap_or_default();
-    let refuse = |kind, reason: &str| Error::new(kind, WATCH).on(pid).because(reason);
+    let refuse = |kind, reason: &str| {
+        // Without a free descriptor, /proc seems to hide every process.
+        let is_short =
+            File::open("/proc").is_err_and(|error| Errno::from_io_error(&error) == Some(Errno::MFILE));
+        let (kind, reason) = if is_short { (ErrorKind::Unavailable, SHORTAGE) } else { (kind, reason) };
+        Error::new(kind, WATCH).on(pid).because(reason)
+    };
     let unseen = || refuse(ErrorKind::InvalidInput, "it has exited, or /proc hides it from this user");
     if !linux::shows_own_processes() {
         return Err(refuse(ErrorKind::Unsupported, "/proc is not of this pid namespace; mount its own"));
@@ -37,11 +47,7 @@ pub(super) fn watch(process: &Process) -> Result<BoxFuture<'static, ()>, Error> 
     if tokio::runtime::Handle::try_current().is_err() {
         return Err(refuse(ErrorKind::Unsupported, "the runtime of the coordinator is not Tokio"));
     }
-    let share = Share::take().ok_or_else(|| {
-        let reason =
-            "it watches 1,024 processes, or as many as a quarter of its open files; raise `ulimit -n`";
-        refuse(ErrorKind::Unavailable, reason)
-    })?;
+    let share = Share::take().ok_or_else(|| refuse(ErrorKind::Unavailable, SHORTAGE))?;
     let id = i32::try_from(pid).ok().and_then(Pid::from_raw).ok_or_else(unseen)?;
     let pidfd = pidfd_open(id, PidfdFlags::empty()).map_err(|error| match error {
         Errno::SRCH | Errno::INVAL | Errno::NOENT => unseen(),

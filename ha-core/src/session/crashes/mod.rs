@@ -56,7 +56,7 @@ pub(super) fn detect(shared: &Arc<Shared>, life: &Arc<Lifetime>, identified: &Id
         return log::warn!("crash detection is off, because this store cannot end sessions");
     }
     if let Err(error) = identified.watch(&own.process) {
-        log::warn!(%error, "this process cannot detect crashes");
+        log::warn!(reason = %error.reason(), "this process cannot detect crashes");
     }
     let Some(host) = record::host(&own.process) else { return };
     let watch = life.session().watch(WatchTarget::Collection(host.clone()));
@@ -169,9 +169,9 @@ impl Detector {
             Err(error) => error,
         };
         if error.kind() == ErrorKind::Unavailable && !std::mem::replace(&mut self.has_warned, true) {
-            log::warn!(%error, "some processes on this host are not watched for crashes");
+            log::warn!(reason = %error.reason(), "some processes on this host are not watched for crashes");
         }
-        log::info!(%error, neighbour = %Visible(&neighbour.node), "a neighbour is not watched for a crash");
+        log::info!(reason = %error.reason(), neighbour = %Visible(&neighbour.node), "a neighbour is not watched for a crash");
         State::Unseen
     }
 
