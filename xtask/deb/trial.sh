@@ -5,7 +5,7 @@ set -eu
 step() { echo "== $*"; }
 fail() {
     echo "failed: $*"
-    journalctl --no-pager --lines 40 --unit 'hactl*'
+    journalctl --no-pager --lines 40 --unit 'hactl*' --unit store
     exit 1
 }
 holds() { "$@" || fail "$*"; }
@@ -83,7 +83,8 @@ for blow in "2 KILL" "3 STOP"; do
 done
 
 step "on a server, the unit of a killed hactl ends its session, and so does the watcher"
-systemd-run --quiet --unit store /opt/etcd --data-dir /srv/etcd
+systemd-run --quiet --unit store /opt/etcd --data-dir /srv/etcd --listen-peer-urls http://127.0.0.1:2380 \
+    --listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379
 printf '[store]\nurl = "etcd://127.0.0.1"\nttl = "10m"\n[[run]]\nlead = "far"\ncommand = "/srv/service far"\n' \
     >/etc/hactl/far.toml
 far() { hactl --config /etc/hactl/far.toml "$@"; }

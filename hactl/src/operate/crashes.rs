@@ -1,6 +1,8 @@
 //! `hactl crashes`: ends the sessions of crashed processes for a host that has no other process to
 //! do so, and lists the reports.
 
+use std::time::Duration;
+
 use ha::inspect::{Crash, Neighbour};
 use ha::runtime::{LocalProcesses, Process, Processes};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -13,10 +15,13 @@ use crate::failure::{Cause, Failure, Result};
 use crate::guard::UnitGroup;
 use crate::output::{self, Table};
 use crate::settings::{self, Role, Settings};
-use crate::systemd;
+use crate::{clock, systemd};
 
 /// A dying process closes its files and leaves its control group a moment before it has exited.
 const LAST_STEPS: Timespec = Timespec { tv_sec: 1, tv_nsec: 0 };
+
+/// How long a guard that has survived gets to end its commands, and to report the crash itself.
+const CLEAN_UP: Duration = Duration::from_secs(2);
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -102,6 +107,11 @@ pub(super) fn check_host() -> std::result::Result<(), String> {
 
 async fn report_unit(settings: Settings) -> Result<()> {
     let group = UnitGroup::of_this_process()?;
+    // After its watchdog has fired, systemd runs this before it kills the rest of the unit.
+    let give_up = clock::now() + CLEAN_UP;
+    while group.require_empty().is_err() && clock::now() < give_up {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
     group.require_empty()?;
     let is_dead = |it: &Neighbour| {
         it.cgroup.as_ref().is_some_and(|cgroup| group.contains(cgroup))

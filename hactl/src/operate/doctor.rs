@@ -176,10 +176,10 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
             if is_shared { vip::check_ttl(ttl, capabilities.validity_per_mille) } else { Err(not_shared) };
         findings.push(("address", fits.map(|()| Passed::Fine("store and ttl fit".to_owned()))));
     }
-    findings.push(("crashes", Ok(crash_detection(operator))));
     if node.health().recovering {
         findings.push(("grants", Ok(Passed::Warning(wait_for_grants(operator).await))));
     }
+    findings.push(("crashes", Ok(crash_detection(operator))));
 }
 
 /// Says whether crash detection works on this host. That is a warning only if it is wanted.

@@ -174,9 +174,8 @@ fn a_crash_among_many_costs_two_reports_at_most_and_one_survivor_is_enough(site:
 
 fn a_watcher_that_is_short_of_descriptors_says_so(site: &Site) {
     let short = watcher(site, "short", "");
-    // A quarter of this limit would be enough, but only the pidfd still fits below it.
-    let open = fs::read_dir(format!("/proc/{}/fd", short.0.id())).unwrap().count();
-    site.ok(&format!("prlimit --pid {} --nofile={}", short.0.id(), open + 1));
+    // A quarter of this limit would be enough, but all descriptors below it are in use.
+    site.ok(&format!("prlimit --pid {} --nofile=8", short.0.id()));
     let _other = watcher(site, "other", "");
     site.wait_for_text("short.log", "some processes on this host are not watched");
 }

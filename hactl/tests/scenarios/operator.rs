@@ -219,7 +219,7 @@ fn watch_says_unknown_instead_of_an_old_answer(site: &Site) {
 }
 
 fn doctor_names_each_fault_with_its_remedy(site: &Site) {
-    assert_eq!(site.json("--ttl 1m doctor --lead e")["checks"].as_array().unwrap().len(), 3);
+    assert_eq!(site.json("--ttl 1m doctor --lead e")["checks"].as_array().unwrap().len(), 4);
     assert_eq!(site.json("store list hactl-bench")["entries"], json!([]));
     let _a = site.candidate("a", "");
     site.wait_for_start(0);

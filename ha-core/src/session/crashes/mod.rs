@@ -26,6 +26,7 @@ use std::time::Duration;
 
 use futures_util::future::OptionFuture;
 use tokio_util::sync::{CancellationToken, DropGuard};
+use tracing::Span;
 
 pub use record::{Crash, Neighbour};
 pub(crate) use record::{CrashRecord, crashes};
@@ -71,7 +72,7 @@ pub(super) fn detect(shared: &Arc<Shared>, life: &Arc<Lifetime>, identified: &Id
         changed_at: shared.runtime().now(),
         has_warned: false,
     };
-    shared.runtime().spawn("crash detection", shared.in_span(detector.run(watch)));
+    shared.runtime().spawn("crash detection", Box::pin(log::in_span(Span::current, detector.run(watch))));
 }
 
 struct Detector {
@@ -226,7 +227,7 @@ impl Detector {
         let task = async move {
             over.run_until_cancelled(task).await;
         };
-        shared.runtime().spawn("crash detection", shared.in_span(task));
+        shared.runtime().spawn("crash detection", Box::pin(log::in_span(Span::current, task)));
     }
 }
 
