@@ -26,7 +26,7 @@ def fork():
 
 
 url, namespace, name, *user = sys.argv[1:]
-node = hatk.connect(url, namespace=namespace, node=name, ttl=300, crash_detection=True)
+node = hatk.connect(url, namespace=namespace, node=name, ttl=120, crash_detection=True)
 if user:
     # The interpreter may be in a folder that only root can read, so all imports come first.
     os.setgroups([])

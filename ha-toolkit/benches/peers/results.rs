@@ -38,7 +38,7 @@ impl Row {
             let (name, ratio) =
                 (format!("{store}_{part}_to_{}", peer.name()), median(ours) / median(figures));
             match self.target(*peer) {
-                Some(target) => println!("figure {name} {ratio:.2} ratio target {target}"),
+                Some(target) => println!("figure {name} {ratio:.4} ratio target {target}"),
                 None => println!("{name}: {ratio:.2} ratio"),
             }
         }
