@@ -16,7 +16,7 @@ use ha_core::spi::{Backend, Name};
 use store::Server;
 
 /// The cases that list collections, watch touches, take, or need a store that forgets and goes on.
-const IGNORED: usize = 81;
+const IGNORED: usize = 82;
 
 fn main() -> ExitCode {
     ha_backend_tiny::register().unwrap();

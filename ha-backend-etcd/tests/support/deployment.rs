@@ -17,7 +17,7 @@ use super::{bare, url, wire};
 
 /// The cases that need a store that forgets and goes on, or watches of touches. A restored cluster
 /// ends all sessions instead, and its watches tell what was written.
-const IGNORED: usize = 48;
+const IGNORED: usize = 49;
 
 /// The path of a renewal.
 const KEEP_ALIVE: &str = "/etcdserverpb.Lease/LeaseKeepAlive";

@@ -16,7 +16,7 @@ use rusqlite::Connection;
 /// The ignored cases need a store that forgets commits and goes on, or watches that report touches.
 /// A file that goes back ends all sessions instead: `faults` tests a loss of power, and deleted or
 /// replaced files. Watches report values, since reading them costs no round trip.
-const IGNORED: usize = 48;
+const IGNORED: usize = 49;
 
 fn main() -> ExitCode {
     ha_conformance::run_short(LocalHarness, IGNORED)

@@ -18,7 +18,7 @@ const TTL: Duration = Duration::from_secs(3);
 
 /// The cases that need a store that forgets and goes on. A restored ensemble ends all sessions
 /// instead.
-const IGNORED: usize = 47;
+const IGNORED: usize = 48;
 
 /// Judges the backend on so many servers.
 pub(crate) fn run(name: &'static str, members: usize) -> ExitCode {

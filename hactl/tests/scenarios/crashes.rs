@@ -148,8 +148,9 @@ fn a_watcher_sees_its_own_pid_namespace_and_no_other(site: &Site) {
     send(first_process(&sidecar), Signal::KILL);
     sleep(QUIET);
     assert_eq!(crashed(site), ["service/crash-watcher"]);
+    site.wait("one session has ended", || !site.ok("hactl status nodes").contains("service/"));
     let nodes = site.ok("hactl status nodes");
-    assert!(nodes.contains("alone/") && nodes.contains("sidecar/") && !nodes.contains("service/"), "{nodes}");
+    assert!(nodes.contains("alone/") && nodes.contains("sidecar/"), "{nodes}");
 }
 
 fn a_crash_among_many_costs_two_reports_at_most_and_one_survivor_is_enough(site: &Site) {

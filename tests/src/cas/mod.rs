@@ -56,12 +56,13 @@ const BEYOND_LIMITS: &[(&str, &str)] = &[
 const LARGE: &[&str] = &[
     "backlog::a_long_backlog_costs_few_requests_and_says_what_is_uncounted",
     "work_set_in_trouble::thousands_of_claims_of_a_dead_worker_are_taken_back",
+    "work_set_keys::turns_of_many_long_keys_all_move_on",
     "work_set_successors::the_most_items_fit_and_more_are_refused",
 ];
 const LARGE_BYTES: usize = 1_000_000;
 
 /// The other ignored cases need a clock, touches, or sessions that outlive a rollback.
-const IGNORED: usize = BEYOND_LIMITS.len() + 55;
+const IGNORED: usize = BEYOND_LIMITS.len() + 56;
 
 /// Runs the suite on `setup`, as [`run_short`](crate::run_short) does.
 #[must_use]
