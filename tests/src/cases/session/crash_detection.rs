@@ -102,8 +102,7 @@ fn host() -> Collection {
 }
 
 async fn has_session(judge: &Peer, node: &str) -> bool {
-    let found = judge.node.inspect().node(node).await.unwrap().found;
-    found.is_some_and(|found| !found.processes.is_empty())
+    judge.node.inspect().process(node).await.unwrap().found.is_some()
 }
 
 async fn loses_session(cx: &Context, judge: &Peer, node: &str) {
