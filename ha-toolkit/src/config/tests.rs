@@ -36,10 +36,12 @@ fn a_file_and_the_environment_say_the_same_and_the_environment_wins() {
         ("HA_CAPABILITIES", "timers, rules"),
         ("HA_REQUIRE", "Processes"),
         ("HA_EXCLUSIVE_IDENTITY", "True\r\n"),
+        ("HA_CRASH_DETECTION", "true"),
     ];
     assert!(variables.iter().map(|(name, _)| *name).eq(Config::variables()), "each is tried here");
-    assert!(!config.exclusive_identity);
+    assert!(!config.exclusive_identity && !config.crash_detection);
     let config = with(config, &variables).unwrap();
+    assert!(config.crash_detection && file(r#"{ "crash_detection": true }"#).unwrap().crash_detection);
     assert!(
         config.exclusive_identity && file(r#"{ "exclusive_identity": true }"#).unwrap().exclusive_identity
     );
