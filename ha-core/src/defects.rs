@@ -280,11 +280,27 @@ defects! {
     NewHistoryGrantsAtOnce,
     /// A write without an answer counts as not applied once the state has moved on.
     LostAnswerMeansNotApplied,
+    /// A write without an answer counts as not applied, although a copy may still arrive.
+    LateSwapIgnored,
+    /// A state from a watch replaces a newer one.
+    StaleStateAdopted,
+    /// A denied request is not repeated.
+    DenialIsFinal,
+    /// The timeout of a request does not grow with the ttl.
+    TimeoutIgnoresTtl,
+    /// A session that loses races tries again at once.
+    LosersHurry,
+    /// The entries of sessions may fill the room that is reserved for new processes.
+    NoRoomForNewcomers,
+    /// A short program does not wait for dead sessions to expire.
+    DeadSessionsNotAwaited,
+    /// A node forgets the base of the tokens when the store does.
+    TokenBaseForgotten,
 }
 
 #[cfg(feature = "zoo")]
 impl Bug {
-    /// The defects of the compare-and-swap backend. Its scenarios catch them, not the simulator.
+    /// The defects of the compare-and-swap backend that its scenarios catch on each adapter.
     pub const OF_CAS: [Self; 5] = [
         Self::ExpiredWithoutMark,
         Self::MissingLeaseIsExpired,

@@ -202,6 +202,7 @@ impl Error {
             Some(source) => format!("{}: {}", inner.reason, Visible(source)),
             None => inner.reason.clone(),
         };
+        let reason = append_causes(reason, ": ", causes_of(self).skip(1).map(Visible));
         Self(Box::new(Inner {
             kind: inner.kind,
             effect: inner.effect,
@@ -342,5 +343,7 @@ mod tests {
         let again = error.duplicate();
         assert_eq!((again.kind(), again.effect()), (ErrorKind::Denied, Effect::Unknown));
         assert!(again.to_string().contains("token expired"));
+        let deep = Error::new(ErrorKind::Unavailable, "open a session").with_source(error);
+        assert!(deep.duplicate().to_string().contains("token expired"));
     }
 }

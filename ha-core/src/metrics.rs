@@ -155,6 +155,8 @@ pub const ALL: &[Metric] = &[
     gauge("ha_job_running", &["job_name"], "1 while a run goes on"),
     gauge("ha_job_paused", &["job_name"], "1 while an operator has paused the job"),
     gauge("ha_job_unreadable", &["job_name"], "1 while the record of the job is corrupt"),
+    gauge("ha_store_bytes", &[], "the size of the namespace, on a store that limits it"),
+    gauge("ha_store_limit_bytes", &[], "the size beyond which that store refuses new items and values"),
     gauge(
         "ha_problems",
         &["cause", "severity"],
@@ -233,6 +235,8 @@ mod tests {
             "ha_job_running{job_name}",
             "ha_job_paused{job_name}",
             "ha_job_unreadable{job_name}",
+            "ha_store_bytes{}",
+            "ha_store_limit_bytes{}",
             "ha_problems{cause,severity}",
             "ha_problems_read_timestamp_seconds{}",
             "ha_attempts_total{work_set,outcome}",

@@ -132,6 +132,11 @@ impl Node {
         })))
     }
 
+    fn catch_up(&self) -> Result<Operation> {
+        let coordinator = self.get()?.clone();
+        Ok(Operation::of(async move { coordinator.catch_up().await }))
+    }
+
     fn raise_token_base(&self, base: u64) -> Result<Operation> {
         let coordinator = self.get()?.clone();
         Ok(Operation::of(async move { coordinator.raise_token_base(base).await }))

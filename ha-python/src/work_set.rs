@@ -233,6 +233,11 @@ impl WorkSet {
         Ok(Operation::of(async move { set.redrive_dead_letters(&filter.build()).await }))
     }
 
+    fn remove_done(&self, age: Duration) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.remove_done(age).await }))
+    }
+
     fn remove_dead_letters(&self, filter: Filter) -> Result<Operation> {
         let set = self.0.get()?.clone();
         Ok(Operation::of(async move { set.remove_dead_letters(&filter.build()).await }))

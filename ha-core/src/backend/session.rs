@@ -12,7 +12,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Collection;
 use crate::spi::{
     Capabilities, ClockReading, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
-    SessionId, Txn, WatchStream, WatchTarget,
+    SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 /// What a session does on its store. [`CheckedSession`] makes a [`Session`] of it.
@@ -62,6 +62,16 @@ pub trait SessionProtocol: Send + Sync + fmt::Debug + Sized + 'static {
     /// See [`Session::clock`]. By default it is `Unsupported`.
     fn clock(self: &Arc<Self>) -> impl Future<Output = Result<ClockReading, Error>> + Send {
         std::future::ready(Err(ClockReading::unsupported()))
+    }
+
+    /// See [`Session::condition`]. By default there is none.
+    fn condition(self: &Arc<Self>) -> impl Future<Output = Result<Option<StoreCondition>, Error>> + Send {
+        std::future::ready(Ok(None))
+    }
+
+    /// See [`Session::catch_up`]. By default it returns at once.
+    fn catch_up(self: &Arc<Self>) -> impl Future<Output = Result<(), Error>> + Send {
+        std::future::ready(Ok(()))
     }
 
     /// See [`Session::watch`].
@@ -140,6 +150,15 @@ impl<P: SessionProtocol> Session for CheckedSession<P> {
     async fn clock(&self) -> Result<ClockReading, Error> {
         self.check_owner("read the store's clock")?;
         self.0.clock().await
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.0.check("examine the store")?;
+        self.0.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.0.catch_up().await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

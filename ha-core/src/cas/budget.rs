@@ -3,21 +3,25 @@
 //! The write rate is a leaky bucket that all nodes share. Its level, the *debt*, is stored in the
 //! state. A writer adds the size of its write, and subtracts what the rate has paid off since it first
 //! saw the state that it replaces. That needs no common clock, and a new process gets no fresh burst.
+//! A new process also subtracts the time since the last write, by the wall clocks.
 //!
 //! Swaps that lose a race count too: etcd logs each of them, and keeps that log in memory.
 //!
 //! A commit waits while the debt exceeds the burst. A [take-over](is_take_over) may overdraw the budget
-//! by the size of a full state, so busy writers do not delay the election of a leader.
+//! by the size of a full state, so busy writers do not delay the election of a leader. The first writes
+//! of a session may too, unless they add data, so that an operator can still delete it.
 
 use std::time::Duration;
 
 use super::CasSettings;
-use super::format::overhead;
+use super::layout::is_bookkeeping;
 use super::replica::Snapshot;
+use super::state::{State, overhead};
+use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::memory::Tables;
 use crate::runtime::Instant;
-use crate::spi::{Naming, Operation, Txn};
+use crate::spi::{Naming, Operation, SessionId, Txn};
 
 /// What a store keeps with each version beside its content.
 const METADATA_BYTES: usize = 1_024;
@@ -25,7 +29,75 @@ const METADATA_BYTES: usize = 1_024;
 /// A transaction that grows the state by no more than this can be bookkeeping, such as a new term.
 const BOOKKEEPING_BYTES: usize = 2_048;
 
+/// A session that owns no more than this can use the reserve: enough for a name and a few leaderships.
+const MODEST_BYTES: usize = 4_096;
+
+/// A session that owns no more than this can use the last reserve: enough to connect and to delete.
+const OPERATOR_BYTES: usize = 1_024;
+
+/// What a transaction needs room for. Each purpose has a higher limit than the one before.
+///
+/// So a queue that has filled the state can still be worked off, its results stop no election, and the
+/// locks of one process keep no other process out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// New items and values.
+    Addition,
+    /// Claims, results and changes of values.
+    Progress,
+    /// Locks, elections and the records of the toolkit.
+    Coordination,
+    /// The same, for a session that owns little.
+    Newcomer,
+    /// The same, for a session that owns next to nothing. A term is excluded: its record would stay.
+    Operator,
+    /// The row of a session in the state.
+    Session,
+}
+
+impl Purpose {
+    /// The purpose of `txn`, which grows the state by `growth`, regardless of its session.
+    pub(super) fn of(txn: &Txn, tables: &Tables, growth: usize) -> Self {
+        let has = |is_wanted: &dyn Fn(&Operation) -> bool| txn.operations().iter().any(is_wanted);
+        let coordinates = |operation: &Operation| match operation {
+            _ if is_bookkeeping(operation.key()) => true,
+            Operation::Create { owned, .. } => *owned,
+            other => tables.entry(other.key()).is_some_and(|entry| entry.owner().is_some()),
+        };
+        let is_small = growth <= BOOKKEEPING_BYTES;
+        if is_small && has(&coordinates) {
+            return Self::Coordination;
+        }
+        let is_addition = !txn.is_granting()
+            && !has(&|operation| matches!(operation, Operation::Delete { .. }))
+            && (!is_small || has(&|operation| matches!(operation, Operation::Create { .. })));
+        if is_addition { Self::Addition } else { Self::Progress }
+    }
+
+    /// The reserve that `session` may use for `txn`, once the room for coordination is used up.
+    fn of_session(txn: &Txn, state: &State, session: &SessionId) -> Self {
+        let is_term = is_take_over(txn) && txn.writes_persistent();
+        match state.bytes_of(session) {
+            _ if planted(Bug::NoRoomForNewcomers) => Self::Coordination,
+            ..=OPERATOR_BYTES if !is_term => Self::Operator,
+            ..=MODEST_BYTES => Self::Newcomer,
+            _ => Self::Coordination,
+        }
+    }
+}
+
 impl CasSettings {
+    /// Takes the time since the last write off the debt of a state that a new session has read.
+    pub(super) fn credit_idle_time(&self, state: &mut State, wall_ms: u64) {
+        let idle_ms = state.written_ms.map_or(0, |written_ms| wall_ms.saturating_sub(written_ms));
+        state.debt = state.debt.saturating_sub(idle_ms.saturating_mul(self.write_rate) / 1_000);
+    }
+
+    /// Whether the burst is as good as used up.
+    pub(super) fn is_throttled(&self, latest: &Snapshot, now: Instant) -> bool {
+        self.debt(latest, now) > self.write_burst - self.write_burst / 16
+    }
+
     /// The debt after a commit of `bytes`, which has waited for the budget, has replaced `base`.
     pub(super) fn debt_after_commit(&self, base: &Snapshot, bytes: usize, now: Instant) -> u64 {
         self.debt(base, now) + (bytes + METADATA_BYTES) as u64
@@ -38,8 +110,7 @@ impl CasSettings {
 
     /// Adds `bytes` that were sent without waiting for the budget.
     ///
-    /// What passes the overdraft is forgiven: a new process cannot know how old the debt is, and would
-    /// time out while it waits.
+    /// What passes the overdraft is forgiven, or a new process would time out while it waits.
     pub(super) fn add_unpaced(&self, debt: u64, bytes: usize) -> u64 {
         debt.saturating_add(bytes as u64).min(self.overdraft()).max(debt)
     }
@@ -78,55 +149,44 @@ impl CasSettings {
         ))
     }
 
-    /// Refuses a transaction that would grow a state of `bytes` by `growth` beyond its limit.
-    ///
-    /// Additions have the lowest limit, so a queue that has filled the state can still be worked off.
-    /// Sessions' own entries have the highest, so results stop no election and lock no operator out.
+    /// The size up to which the state may grow for `purpose`.
+    pub(super) fn limit(&self, purpose: Purpose) -> usize {
+        let reserve = match purpose {
+            Purpose::Addition => 4,
+            Purpose::Progress => 8,
+            Purpose::Coordination => 16,
+            Purpose::Newcomer => 64,
+            Purpose::Operator => 128,
+            Purpose::Session => 256,
+        };
+        self.bytes_max - self.bytes_max / reserve
+    }
+
+    /// Refuses `txn` of `session` if it would grow `state` to `bytes`, beyond the limit of its `purpose`.
     pub(super) fn admit_growth(
         &self,
-        txn: &Txn,
-        tables: &Tables,
+        (txn, mut purpose): (&Txn, Purpose),
+        state: &State,
+        session: &SessionId,
         bytes: usize,
-        growth: usize,
     ) -> Result<(), Error> {
-        let has = |is_wanted: &dyn Fn(&Operation) -> bool| txn.operations().iter().any(is_wanted);
-        let is_owned = |operation: &Operation| match operation {
-            Operation::Create { owned, .. } => *owned,
-            other => tables.entry(other.key()).is_some_and(|entry| entry.owner().is_some()),
-        };
-        let is_small = growth <= BOOKKEEPING_BYTES;
-        let is_addition = !txn.is_granting()
-            && !has(&|operation| matches!(operation, Operation::Delete { .. }))
-            && (!is_small || has(&|operation| matches!(operation, Operation::Create { .. })));
-        let sixteenths = if is_small && has(&is_owned) {
-            15
-        } else if is_addition {
-            12
-        } else {
-            14
-        };
-        let limit = self.bytes_max / 16 * sixteenths;
-        if growth == 0 || bytes + growth <= limit {
-            Ok(())
-        } else {
-            Err(self.full("commit", bytes + growth, limit))
+        if purpose == Purpose::Coordination && bytes > self.limit(purpose) {
+            purpose = Purpose::of_session(txn, state, session);
         }
+        self.admit("commit", purpose, bytes)
     }
 
-    /// Refuses a new session only beyond all other limits, so that an operator can still delete entries.
-    pub(super) fn admit_session(&self, operation: &'static str, bytes: usize) -> Result<(), Error> {
-        let limit = self.bytes_max / 64 * 63;
-        if bytes <= limit { Ok(()) } else { Err(self.full(operation, bytes, limit)) }
-    }
-
-    fn full(&self, operation: &'static str, bytes: usize, limit: usize) -> Error {
-        Error::new(ErrorKind::TooLarge, operation).because(format_args!(
-            "the namespace would have {} KiB, and its limit on {} is {} KiB; delete finished items and stored \
-             values, or use a store that is made for queues",
+    pub(super) fn admit(&self, operation: &'static str, purpose: Purpose, bytes: usize) -> Result<(), Error> {
+        if bytes <= self.limit(purpose) {
+            return Ok(());
+        }
+        Err(Error::new(ErrorKind::TooLarge, operation).because(format_args!(
+            "the namespace would have {} KiB, and its limit on {} is {} KiB; delete finished items \
+             (`hactl work-set remove NAME --done`) and stored values, or use a store that is made for queues",
             bytes.div_ceil(1_024),
             self.backend,
-            limit >> 10,
-        ))
+            self.limit(purpose) >> 10,
+        )))
     }
 }
 

@@ -1,30 +1,61 @@
-//! The requests of one session to its adapter, each with a timeout.
+//! The requests of one session to its adapter: their timeout, brief denials, and pauses that the store
+//! asks for.
 
+use std::collections::BTreeMap;
 use std::future::Future;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
 
 use super::{Object, ObjectId, Objects, Updates, Version, Watched};
+use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
-use crate::runtime::{Runtime, within};
+use crate::log;
+use crate::runtime::{Backoff, Instant, Runtime, within};
 use crate::spi::SessionId;
+use crate::sync::lock;
 
+const READ: &str = "read an object";
+const WRITE: &str = "write an object";
+
+/// Clones share what the store has said.
 #[derive(Clone, Debug)]
 pub(super) struct Client {
-    pub(super) objects: Arc<dyn Objects>,
+    objects: Arc<dyn Objects>,
     pub(super) runtime: Arc<dyn Runtime>,
-    pub(super) timeout: Duration,
+    timeout: Duration,
+    retries: Arc<Mutex<Retries>>,
+}
+
+#[derive(Debug, Default)]
+struct Retries {
+    /// The store is overloaded, and has asked for no request before this instant.
+    not_before: Option<Instant>,
+    /// For how long a denied request is repeated.
+    denial_grace: Duration,
+    is_denied: bool,
 }
 
 impl Client {
+    pub(super) fn new(objects: Arc<dyn Objects>, runtime: Arc<dyn Runtime>, timeout: Duration) -> Self {
+        Self { objects, runtime, timeout, retries: Arc::default() }
+    }
+
+    /// Repeats denied reads and swaps for up to `grace` from now on.
+    ///
+    /// An API server denies requests for some seconds after its restart, or while a Role is replaced.
+    /// The session calls this once it is open, so wrong rights still fail the opening at once.
+    pub(super) fn outlast_denials(&self, grace: Duration) {
+        lock(&self.retries).denial_grace = if planted(Bug::DenialIsFinal) { Duration::ZERO } else { grace };
+    }
+
     pub(super) async fn read(&self, id: &ObjectId) -> Result<Option<Object>, Error> {
-        self.timed("read an object", self.objects.read(id)).await
+        self.send_until_allowed(READ, || self.objects.read(id)).await
     }
 
     pub(super) async fn version(&self, id: &ObjectId) -> Result<Option<Version>, Error> {
-        self.timed("read an object", self.objects.version(id)).await
+        self.send_until_allowed(READ, || self.objects.version(id)).await
     }
 
     pub(super) async fn swap(
@@ -33,19 +64,28 @@ impl Client {
         expected: Option<&Version>,
         content: Bytes,
     ) -> Result<Option<Version>, Error> {
-        self.timed("write an object", self.objects.swap(id, expected, content)).await
+        self.send_until_allowed(WRITE, || self.objects.swap(id, expected, content.clone())).await
+    }
+
+    pub(super) async fn swap_state(
+        &self,
+        expected: &Version,
+        content: Bytes,
+        leaders: &BTreeMap<String, String>,
+    ) -> Result<Option<Version>, Error> {
+        self.send_until_allowed(WRITE, || self.objects.swap_state(expected, content.clone(), leaders)).await
     }
 
     pub(super) async fn delete_lease(&self, session: &SessionId) -> Result<(), Error> {
-        self.timed("delete a lease", self.objects.delete_lease(session)).await
+        self.send("delete a lease", self.objects.delete_lease(session)).await
     }
 
     pub(super) async fn leases(&self) -> Result<Vec<Object>, Error> {
-        self.timed("list the leases", self.objects.leases()).await
+        self.send("list the leases", self.objects.leases()).await
     }
 
     pub(super) async fn watch(&self, watched: Watched) -> Result<Updates, Error> {
-        self.timed("watch objects", self.objects.watch(watched)).await
+        self.send("watch objects", self.objects.watch(watched)).await
     }
 
     /// A random time below `limit`, so that nodes do not act in step.
@@ -57,14 +97,51 @@ impl Client {
         self.runtime.sleep_until(self.runtime.now() + pause).await;
     }
 
-    async fn timed<T>(
+    /// The store has not executed a denied request, so any request is safe to repeat.
+    async fn send_until_allowed<T, F: Future<Output = Result<T, Error>>>(
+        &self,
+        operation: &'static str,
+        request: impl Fn() -> F,
+    ) -> Result<T, Error> {
+        let grace = lock(&self.retries).denial_grace;
+        let (give_up, mut backoff) = (self.runtime.now() + grace, Backoff::urgent());
+        let mut is_reporter = false;
+        loop {
+            match self.send(operation, request()).await {
+                Err(error) if error.kind() == ErrorKind::Denied && self.runtime.now() < give_up => {
+                    if !std::mem::replace(&mut lock(&self.retries).is_denied, true) {
+                        is_reporter = true;
+                        log::warn!(%error, ?grace, "the store denies a request; trying again");
+                    }
+                    backoff.wait(&*self.runtime).await;
+                }
+                answer => {
+                    lock(&self.retries).is_denied &= !is_reporter;
+                    return answer;
+                }
+            }
+        }
+    }
+
+    async fn send<T>(
         &self,
         operation: &'static str,
         request: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
-        within(&*self.runtime, self.timeout, request).await.unwrap_or_else(|| {
+        let not_before = lock(&self.retries).not_before;
+        if let Some(not_before) = not_before.filter(|it| *it > self.runtime.now()) {
+            self.sleep(not_before.saturating_since(self.runtime.now()) + self.jitter(self.timeout / 10))
+                .await;
+        }
+        let answer = within(&*self.runtime, self.timeout, request).await.unwrap_or_else(|| {
             Err(Error::new(ErrorKind::Unavailable, operation)
                 .because(format_args!("no answer in {:?}; can the server be reached?", self.timeout)))
-        })
+        });
+        if let Some(until) = answer.as_ref().err().and_then(Error::until) {
+            // A longer pause could cost the session although the store has long recovered.
+            let (until, mut retries) = (until.min(self.runtime.now() + self.timeout), lock(&self.retries));
+            retries.not_before = retries.not_before.max(Some(until));
+        }
+        answer
     }
 }

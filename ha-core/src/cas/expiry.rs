@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::sync::Notify;
 
-use super::format::LeaseRecord;
+use super::format::{LeaseRecord, wall_ms};
 use super::replica::Replica;
 use super::state::State;
 use super::{Object, ObjectId, Update, Version, Watched};
@@ -42,6 +42,16 @@ pub(super) struct Expiry {
 struct Sighting {
     lease: Status,
     since: Instant,
+    /// Whether this session has seen a renewal, and so has timed the lease ever since its last one.
+    was_renewed: bool,
+}
+
+impl Sighting {
+    /// Whether the process was alive within its ttl, as far as this session can tell.
+    fn seems_alive(&self, wall_ms: u64) -> bool {
+        let Status::Live(_, record) = &self.lease else { return false };
+        self.was_renewed || record.age(wall_ms).is_some_and(|age| age < record.ttl())
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -63,6 +73,28 @@ impl Expiry {
             .filter(|(_, it)| matches!(it.lease, Status::Expired))
             .map(|(id, _)| id.clone())
             .collect()
+    }
+
+    /// Waits until the hold is over, and each session that seems dead has ended or has been renewed.
+    pub(super) async fn catch_up(&self, replica: &Replica) -> Result<(), Error> {
+        let mut suspects: Vec<SessionId> = replica.latest().state.sessions.keys().cloned().collect();
+        suspects.retain(|id| id != replica.context.id() && !planted(Bug::DeadSessionsNotAwaited));
+        loop {
+            let (state_changed, lease_changed) = (replica.changed(), self.changed.notified());
+            replica.context.end().check("wait for dead sessions to expire")?;
+            let (latest, wall_ms) = (replica.latest(), wall_ms(&*replica.client.runtime));
+            let seems_alive = |id: &_| lock(&self.leases).get(id).is_some_and(|it| it.seems_alive(wall_ms));
+            suspects.retain(|id| latest.state.sessions.contains_key(id) && !seems_alive(id));
+            if suspects.is_empty() && latest.state.hold.is_zero() {
+                return Ok(());
+            }
+            tokio::select! {
+                biased;
+                () = replica.context.end().begun() => {}
+                () = state_changed => {}
+                () = lease_changed => {}
+            }
+        }
     }
 
     /// Follows the leases, for as long as it is polled.
@@ -88,6 +120,8 @@ impl Expiry {
             let (state, hold) = (&replica.latest().state, replica.lineage().hold_until());
             let delay = spread * u32::try_from(state.sessions.len()).unwrap_or(0).min(100);
             let (due, next) = self.due(state, runtime.now(), delay);
+            let joining = self.joining(state);
+            replica.contention().set_joining(joining);
             if hold.is_none() && !(due.is_empty() && state.hold.is_zero()) {
                 match self.act(replica, due).await {
                     Ok(()) => backoff = Backoff::urgent(),
@@ -110,6 +144,14 @@ impl Expiry {
         }
     }
 
+    /// The sessions that have a lease, and have yet to join `state`.
+    fn joining(&self, state: &State) -> Vec<SessionId> {
+        let is_new = |(id, it): &(&SessionId, &Sighting)| {
+            matches!(it.lease, Status::Live(..)) && state.writes_of(id).is_none()
+        };
+        lock(&self.leases).iter().filter(is_new).map(|(id, _)| id.clone()).collect()
+    }
+
     /// The leases to act on `now`, and when the next one is due. Expiries wait for `delay` more.
     fn due(
         &self,
@@ -119,7 +161,11 @@ impl Expiry {
     ) -> (Vec<(SessionId, Status)>, Option<Instant>) {
         let mut leases = lock(&self.leases);
         for id in state.sessions.keys() {
-            leases.entry(id.clone()).or_insert(Sighting { lease: Status::Unread, since: now });
+            leases.entry(id.clone()).or_insert(Sighting {
+                lease: Status::Unread,
+                since: now,
+                was_renewed: false,
+            });
         }
         // A lease without a session is left from an opening or a closing that was interrupted.
         leases.retain(|id, it| {
@@ -190,14 +236,21 @@ impl Expiry {
     fn note(&self, id: ObjectId, lease: Status, now: Instant) {
         let ObjectId::Lease(session) = id else { return };
         let mut leases = lock(&self.leases);
-        let is_news = match (leases.get(&session).map(|known| &known.lease), &lease) {
+        let known = leases.get(&session);
+        let was_renewed = known.is_some_and(|known| match (&known.lease, &lease) {
+            (Status::Live(_, before), Status::Live(_, after)) => {
+                known.was_renewed || after.renewal > before.renewal
+            }
+            _ => false,
+        });
+        let is_news = match (known.map(|known| &known.lease), &lease) {
             (Some(Status::Expired), _) => false,
             (Some(Status::Missing), lease) => matches!(lease, Status::Expired),
             (Some(Status::Live(known, _)), Status::Live(version, _)) => known != version,
             _ => true,
         };
         if is_news {
-            leases.insert(session, Sighting { lease, since: now });
+            leases.insert(session, Sighting { lease, since: now, was_renewed });
             drop(leases);
             self.changed.notify_waiters();
         }

@@ -9,6 +9,9 @@
 //! collection  [segment], [entry]
 //! entry       name, owner (0, or the position of its session from 1), created, modified - created, value
 //! ```
+//!
+//! The last `ended` can be the time of the write instead: the id `t<revision>`, and the wall clock in
+//! ms. No session has such an id. Earlier releases copy it unchanged, so its revision no longer matches.
 
 use std::time::Duration;
 
@@ -19,9 +22,13 @@ use super::state::{Row, State};
 use super::{Object, Version};
 use crate::codec::{Reader, Writer};
 use crate::error::{Error, ErrorKind};
-use crate::spi::{Collection, Entry, Key, Name, Revision, SessionId, Stamp};
+use crate::runtime::Runtime;
+use crate::spi::{Collection, Entry, Name, Revision, SessionId, Stamp};
 
 const FORMAT: u64 = 1;
+
+/// Begins the id that marks the time of the write. The ids of sessions are hexadecimal.
+const TIME_PREFIX: &str = "t";
 
 /// No real revision or counter comes near this, and sums of smaller ones cannot overflow.
 const NUMBER_MAX: u64 = 1 << 62;
@@ -43,10 +50,14 @@ pub(super) fn encode(state: &State, base: &Version) -> Bytes {
         writer.number(millis(row.ttl));
         writer.number(row.writes);
     }
-    writer.number(state.ended.len() as u64);
+    writer.number(state.ended.len() as u64 + u64::from(state.written_ms.is_some()));
     for (id, writes) in &state.ended {
         writer.bytes(id.as_str().as_bytes());
         writer.number(*writes);
+    }
+    if let Some(written_ms) = state.written_ms {
+        writer.bytes(format!("{TIME_PREFIX}{}", state.revision).as_bytes());
+        writer.number(written_ms);
     }
     let sessions: Vec<&SessionId> = state.sessions.keys().collect();
     let entries: Vec<&Entry> = state.tables.entries().collect();
@@ -69,12 +80,6 @@ fn encode_collection(writer: &mut Writer, entries: &[&Entry], sessions: &[&Sessi
         writer.number(entry.stamp().modified().as_u64() - entry.created().as_u64());
         writer.bytes(entry.value());
     }
-}
-
-/// The most bytes that an entry at `key` needs beside its value.
-pub(super) fn overhead(key: &Key) -> usize {
-    let names = key.collection().segments().iter().chain([key.name()]);
-    names.map(|name| name.as_str().len() + 2).sum::<usize>() + 20
 }
 
 /// Decodes the state. An empty object has no history, and neither has a copy that was imported as
@@ -114,7 +119,11 @@ fn decode_state(reader: &mut Reader<'_>) -> Option<State> {
         state.sessions.insert(id, Row { ttl: duration(reader)?, writes: number(reader)? });
     }
     for _ in 0..reader.number()? {
-        state.ended.push_back((SessionId::parse(text(reader)?).ok()?, number(reader)?));
+        let (id, value) = (text(reader)?, number(reader)?);
+        match id.strip_prefix(TIME_PREFIX) {
+            Some(revision) => state.written_ms = (revision.parse() == Ok(state.revision)).then_some(value),
+            None => state.ended.push_back((SessionId::parse(id).ok()?, value)),
+        }
     }
     let sessions: Vec<SessionId> = state.sessions.keys().cloned().collect();
     for _ in 0..reader.number()? {
@@ -158,6 +167,11 @@ pub(super) fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos().div_ceil(1_000_000)).unwrap_or(MILLIS_MAX).min(MILLIS_MAX)
 }
 
+/// The wall clock, in the unit that the state and the leases store.
+pub(super) fn wall_ms(runtime: &dyn Runtime) -> u64 {
+    u64::try_from(runtime.wall_clock().as_millis()).unwrap_or(0).min(NUMBER_MAX - 1)
+}
+
 /// The content of a lease.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
@@ -167,6 +181,9 @@ pub(super) struct LeaseRecord {
     pub(super) ttl_ms: u64,
     /// Makes each renewal differ, because a store may ignore a write of the same content.
     pub(super) renewal: u64,
+    /// When that renewal was sent, on its wall clock. Earlier releases leave it out. It hints at a dead
+    /// process, and never ends a session.
+    pub(super) renewed_ms: Option<u64>,
     /// Another session has found the lease unchanged for its ttl. That is final.
     pub(super) expired: bool,
 }
@@ -179,6 +196,11 @@ impl LeaseRecord {
 
     pub(super) fn ttl(&self) -> Duration {
         Duration::from_millis(self.ttl_ms.min(MILLIS_MAX))
+    }
+
+    /// How far the last renewal is from `wall_ms`, in either direction.
+    pub(super) fn age(&self, wall_ms: u64) -> Option<Duration> {
+        self.renewed_ms.map(|renewed_ms| Duration::from_millis(renewed_ms.abs_diff(wall_ms)))
     }
 
     pub(super) fn encode(&self) -> Bytes {
@@ -205,6 +227,20 @@ mod tests {
         let version = Version::new("uid", 1);
         assert_eq!(encode(&sample(), &version), STORED);
         assert_eq!(encode(&decoded("uid", STORED).unwrap(), &version), STORED);
+    }
+
+    #[test]
+    fn the_time_of_a_write_counts_only_for_its_revision() {
+        let version = Version::new("uid", 1);
+        let timed = decoded("uid", &encode(&State { written_ms: Some(7), ..sample() }, &version)).unwrap();
+        assert_eq!((timed.written_ms, timed.ended), (Some(7), sample().ended));
+
+        // An earlier release takes the time for an ended session, and writes the next revision.
+        let mut later = sample();
+        later.ended.push_back((SessionId::parse(&format!("t{}", later.revision)).unwrap(), 7));
+        later.revision += 1;
+        let later = decoded("uid", &encode(&later, &version)).unwrap();
+        assert_eq!((later.written_ms, later.ended), (None, sample().ended));
     }
 
     #[test]

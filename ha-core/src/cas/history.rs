@@ -120,10 +120,11 @@ async fn begin(
     let clock = u64::try_from(client.runtime.wall_clock().as_micros()).unwrap_or(0);
     state.revision = clock.max(known.revision + 1).max(state.revision + 1);
     state.history = Some(state.revision);
+    state.written_ms = None;
 
     let content = format::encode(&state, &version);
     let bytes = content.len();
-    let Some(version) = client.swap(&ObjectId::State, Some(&version), content).await? else {
+    let Some(version) = client.swap_state(&version, content, &BTreeMap::new()).await? else {
         return Ok(None);
     };
     if !is_first_use {

@@ -1,8 +1,9 @@
 //! The lease of this session: its creation and its renewals.
 
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::format::{LeaseRecord, millis};
+use super::format::{LeaseRecord, millis, wall_ms};
 use super::replica::Replica;
 use super::{ObjectId, Version};
 use crate::backend::EndReason;
@@ -19,6 +20,8 @@ pub(super) struct Lease {
     record: Mutex<LeaseRecord>,
     /// The latest version that is known. It is `None` before the creation.
     version: Mutex<Option<Version>>,
+    /// The number of the latest renewal that the store has confirmed.
+    confirmed: AtomicU64,
 }
 
 impl Lease {
@@ -26,7 +29,7 @@ impl Lease {
         let ttl_ms = millis(replica.context.ttl().unwrap_or_default());
         let record = LeaseRecord { node: node.to_string(), ttl_ms, ..LeaseRecord::default() };
         let id = ObjectId::Lease(replica.context.id().clone());
-        Self { id, record: Mutex::new(record), version: Mutex::default() }
+        Self { id, record: Mutex::new(record), version: Mutex::default(), confirmed: AtomicU64::new(0) }
     }
 
     /// Writes the lease, and checks that the state still lists the session.
@@ -45,17 +48,22 @@ impl Lease {
     }
 
     /// Creates the lease, or gives it a new version. Several calls may be under way at once.
+    ///
+    /// Any write that is sent after a call has begun proves life for that call. So a call that has
+    /// lost a race against a later one is done too.
     pub(super) async fn write(&self, replica: &Replica) -> Result<(), Error> {
-        loop {
+        let (runtime, too_early) = (&*replica.client.runtime, lock(&self.record).renewal);
+        while self.confirmed.load(Ordering::SeqCst) <= too_early {
             let expected = lock(&self.version).clone();
-            let content = {
+            let (number, content) = {
                 let mut record = lock(&self.record);
-                record.renewal += 1;
-                record.encode()
+                (record.renewal, record.renewed_ms) = (record.renewal + 1, Some(wall_ms(runtime)));
+                (record.renewal, record.encode())
             };
             if let Some(version) = replica.client.swap(&self.id, expected.as_ref(), content).await? {
                 self.learn(expected.as_ref(), version);
-                return Ok(());
+                self.confirmed.fetch_max(number, Ordering::SeqCst);
+                break;
             }
             if *lock(&self.version) != expected {
                 continue;
@@ -74,6 +82,7 @@ impl Lease {
                 }
             }
         }
+        Ok(())
     }
 
     /// Notes the successor of `replaced`, unless another call has already moved on.

@@ -21,14 +21,17 @@
 // A call enters at `session`. The `writer` turns transactions into swaps of the `state`, within the
 // `budget`. The `replica` keeps the newest state that the session has seen, and serves its watches.
 // `lease` renews this session, `expiry` ends dead ones, and `history` begins anew after lost data.
+// `contention` spaces out the swaps of sessions that compete.
 
 mod budget;
 mod client;
+mod contention;
 mod expiry;
 mod format;
 #[cfg(test)]
 mod fuzz_test;
 mod history;
+mod layout;
 mod lease;
 mod replica;
 mod session;
@@ -45,6 +48,7 @@ use async_trait::async_trait;
 pub use store::{CasStore, Object, ObjectId, Objects, Update, Updates, Version, Watched};
 
 use crate::backend::check_ttl;
+use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::spi::{Backend, Capabilities, Scope, Session, SessionRequest};
 use history::Histories;
@@ -69,6 +73,9 @@ pub struct CasSettings {
     pub ttl_min: Duration,
     /// How long one request may take. The default is 3 s.
     pub timeout: Duration,
+    /// Whether a session raises that timeout to a third of its ttl, up to a minute. It does by default,
+    /// so that a longer ttl also outlasts a slower store.
+    pub timeout_follows_ttl: bool,
     /// The least time for which nothing is granted after the state was lost. The hold also covers the
     /// longest ttl that this process has seen, or that a remaining lease names.
     pub hold: Duration,
@@ -88,15 +95,25 @@ impl CasSettings {
             write_burst: 32 << 20,
             ttl_min: Duration::from_secs(2),
             timeout: Duration::from_secs(3),
+            timeout_follows_ttl: true,
             hold: Duration::ZERO,
             trusts_first_use: false,
         }
+    }
+
+    /// The settings of a session with `ttl`.
+    fn of_session(&self, ttl: Option<Duration>) -> Self {
+        let ttl = ttl.filter(|_| self.timeout_follows_ttl && !planted(Bug::TimeoutIgnoresTtl));
+        let timeout = self.timeout.max((ttl.unwrap_or_default() / 3).min(Duration::from_secs(60)));
+        Self { timeout, ..self.clone() }
     }
 
     fn capabilities(&self) -> Capabilities {
         let mut capabilities = Capabilities::new(self.backend, Scope::Hosts);
         capabilities.ttl_min = self.ttl_min;
         capabilities.ttl_step = Duration::from_millis(1);
+        // Each renewal reaches every node, and races the one before it. This outlasts a webhook of 3 s.
+        capabilities.renewal_timeout = Duration::from_secs(4);
         capabilities.expiry_slack = Duration::from_secs(2);
         capabilities.expiry_needs_session = true;
         capabilities.sessions_outlive_discontinuity = false;

@@ -4,17 +4,18 @@
 //! so it counts only if it is newer than the replica.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures_util::StreamExt;
 use tokio::sync::{Notify, futures::Notified};
 
 use super::client::Client;
+use super::contention::{Contention, Urgency};
 use super::history::History;
 use super::state::State;
 use super::watch::Watchers;
-use super::{CasSettings, Object, ObjectId, Update, Version, Watched, format};
+use super::{CasSettings, Object, ObjectId, Update, Version, Watched, format, layout};
 use crate::backend::{EndReason, Retry, SessionContext};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
@@ -64,6 +65,7 @@ pub(super) struct Replica {
     read_done: tokio::sync::Mutex<u64>,
     /// The size of this session's swaps that have lost a race. Its next win adds them to the debt.
     bytes_lost: Mutex<usize>,
+    contention: Mutex<Contention>,
 }
 
 #[derive(Debug)]
@@ -85,6 +87,8 @@ impl Replica {
         (first, generation): (Snapshot, u64),
     ) -> Self {
         let (entered_at, watchers) = (first.seen_at, Watchers::default());
+        let mut contention = Contention::default();
+        contention.saw(&first.state, &first.state, entered_at);
         let view = Mutex::new(View { latest: Arc::new(first), watchers, entered_at, is_over: false });
         let (changed, reads_begun, read_done, bytes_lost) = Default::default();
         Self {
@@ -98,11 +102,16 @@ impl Replica {
             reads_begun,
             read_done,
             bytes_lost,
+            contention: Mutex::new(contention),
         }
     }
 
     pub(super) fn latest(&self) -> Arc<Snapshot> {
         Arc::clone(&lock(&self.view).latest)
+    }
+
+    pub(super) fn contention(&self) -> MutexGuard<'_, Contention> {
+        lock(&self.contention)
     }
 
     /// Completes at the next change after this call, even if it is first polled later.
@@ -194,10 +203,12 @@ impl Replica {
     pub(super) async fn swap(&self, base: &Snapshot, next: &State) -> Result<bool, Error> {
         let Some(expected) = &base.version else { return Ok(false) };
         let lost = *lock(&self.bytes_lost);
-        let state = State { debt: self.settings.add_unpaced(next.debt, lost), ..next.clone() };
+        let (runtime, debt) = (&*self.client.runtime, self.settings.add_unpaced(next.debt, lost));
+        let state = State { debt, written_ms: Some(format::wall_ms(runtime)), ..next.clone() };
         let content = format::encode(&state, expected);
-        let bytes = content.len();
-        let version = self.client.swap(&ObjectId::State, Some(expected), content).await?;
+        let (bytes, sent) = (content.len(), runtime.now());
+        let version = self.client.swap_state(expected, content, &layout::leaders(&state)).await?;
+        self.contention().raced(version.is_some(), sent, runtime.now(), runtime.random());
         let mut bytes_lost = lock(&self.bytes_lost);
         if version.is_none() {
             *bytes_lost = bytes_lost.saturating_add(bytes);
@@ -218,9 +229,9 @@ impl Replica {
         edit: impl Fn(&mut State) -> bool,
     ) -> Result<(), Error> {
         let deadline = self.context.give_up_at();
-        let (mut losses, mut is_fresh) = (0, false);
+        let (mut outdated, mut is_fresh) = (None, false);
         loop {
-            let (base, sent) = (self.latest(), self.context.now());
+            let (changed, base, now) = (self.changed(), self.latest(), self.context.now());
             let mut next = base.state.clone();
             if !edit(&mut next) {
                 if std::mem::replace(&mut is_fresh, true) {
@@ -229,30 +240,26 @@ impl Replica {
                 self.refresh().await?;
                 continue;
             }
+            let wait = self.contention().wait(self.context.id(), Urgency::Urgent, now);
+            if !wait.is_zero() {
+                within(&*self.client.runtime, wait, changed).await;
+                continue;
+            }
+            // The watch has not shown the winner of the last race.
+            if outdated.take().is_some_and(|version| version == base.version) {
+                self.refresh().await?;
+                continue;
+            }
             next.revision += 1;
-            next.debt = self.settings.debt_after_edit(&base, sent);
+            next.debt = self.settings.debt_after_edit(&base, now);
             if self.swap(&base, &next).await? {
                 return Ok(());
             }
-            let round_trip = self.context.now().saturating_since(sent);
             if self.context.now() >= deadline {
                 return Err(contended(operation));
             }
-            if self.latest().version == base.version {
-                self.refresh().await?;
-            }
-            if losses > 0 {
-                self.give_way(losses, round_trip).await;
-            }
-            losses += 1;
+            outdated = Some(base.version.clone());
         }
-    }
-
-    /// Pauses, so that other nodes can write. The more races a write has lost, the shorter is its pause,
-    /// and the likelier it wins the next one.
-    pub(super) async fn give_way(&self, losses: u32, round_trip: Duration) {
-        let longest = (round_trip * 8).clamp(Duration::from_millis(4), Duration::from_millis(500));
-        self.client.sleep(self.client.jitter(longest / (1 + losses.min(7)))).await;
     }
 
     /// Adopts `next` if it is newer. `read_after` was the latest state when a linearizable read of `next`
@@ -261,7 +268,8 @@ impl Replica {
         self.history.saw(&next.state);
         let mut view = lock(&self.view);
         let old = Arc::clone(&view.latest);
-        let is_newer = next.state.revision > old.state.revision && next.state.continues(&old.state);
+        let is_newer = next.state.revision > old.state.revision && next.state.continues(&old.state)
+            || planted(Bug::StaleStateAdopted);
         if view.is_over || !(is_newer || read_after.is_some_and(|before| Arc::ptr_eq(before, &old))) {
             return;
         }
@@ -270,6 +278,7 @@ impl Replica {
         }
         let is_member = |state: &State| state.sessions.contains_key(self.context.id());
         view.is_over = is_member(&old.state) && !is_member(&next.state);
+        self.contention().saw(&old.state, &next.state, next.seen_at);
         view.latest = Arc::new(next);
         let lineage = self.lineage_of(&view);
         let View { latest, watchers, is_over, .. } = &mut *view;

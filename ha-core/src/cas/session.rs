@@ -7,20 +7,21 @@ use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
+use super::budget::Purpose;
 use super::client::Client;
 use super::expiry::{Expiry, delete_lease};
-use super::format::millis;
+use super::format::{LeaseRecord, millis, wall_ms};
 use super::lease::Lease;
 use super::replica::Replica;
 use super::state::{Row, State};
 use super::writer::Queue;
-use super::{CasBackend, watch};
+use super::{CasBackend, ObjectId, watch};
 use crate::backend::{CheckedSession, EndReason, Retry, SessionContext, SessionProtocol};
 use crate::error::{Error, ErrorKind};
 use crate::runtime::{Backoff, within};
 use crate::spi::{
     Capabilities, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
-    SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 const OPEN: &str = "open a session";
@@ -31,6 +32,7 @@ struct CasSession {
     replica: Arc<Replica>,
     capabilities: Capabilities,
     lease: Lease,
+    expiry: Arc<Expiry>,
     queue: Queue,
     /// Whether the caller has got the session. If not, nothing else would delete its lease soon.
     is_open: AtomicBool,
@@ -38,15 +40,16 @@ struct CasSession {
 }
 
 pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Result<Arc<dyn Session>, Error> {
-    let (runtime, settings) = (&request.runtime, backend.settings.clone());
+    let (runtime, settings) = (&request.runtime, backend.settings.of_session(request.ttl));
     let id =
         SessionId::parse(&format!("{:016x}{:08x}", runtime.random(), runtime.wall_clock().subsec_nanos()))?;
     let ttl = request.ttl.map(|ttl| Duration::from_millis(millis(ttl)));
     let context = SessionContext::new(id, ttl, Arc::clone(runtime)).with_attempt_timeout(settings.timeout);
     let objects = backend.store.connect(request).await?;
-    let client = Client { objects, runtime: Arc::clone(runtime), timeout: settings.timeout };
+    let client = Client::new(objects, Arc::clone(runtime), settings.timeout);
     let history = backend.histories.of(&request.namespace);
-    let first = retried(&context, request, || history.open(&client, &settings, ttl)).await?;
+    let mut first = retried(&context, request, || history.open(&client, &settings, ttl)).await?;
+    settings.credit_idle_time(&mut first.0.state, wall_ms(&**runtime));
 
     let replica = Arc::new(Replica::new(context, client, settings, history, first));
     let (expiry, dropped) = (Arc::new(Expiry::default()), CancellationToken::new());
@@ -54,6 +57,7 @@ pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Resu
         capabilities: backend.capabilities.clone(),
         lease: Lease::new(&replica, &request.node),
         queue: Queue::start(&replica, &expiry, dropped.clone()),
+        expiry: Arc::clone(&expiry),
         is_open: AtomicBool::new(false),
         dropped,
         replica,
@@ -61,15 +65,17 @@ pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Resu
     let checked = CheckedSession::new(Arc::clone(&session));
     session.spawn("follow-state", |replica| async move { replica.follow().await });
     if let Some(ttl) = ttl {
+        // It starts before the join, which needs to know its contenders, and may need room.
+        session.spawn("expire-sessions", |replica| async move {
+            tokio::join!(biased; expiry.follow(&replica), expiry.run(&replica));
+        });
         if let Err(error) = session.join(request, ttl).await {
             // The runtime may stop before `dropped` has deleted it.
             drop(session.replica.client.delete_lease(session.context().id()).await);
             return Err(error);
         }
-        session.spawn("expire-sessions", |replica| async move {
-            tokio::join!(biased; expiry.follow(&replica), expiry.run(&replica));
-        });
     }
+    session.replica.client.outlast_denials(ttl.unwrap_or(session.replica.settings.timeout));
     session.is_open.store(true, Ordering::Release);
     Ok(Arc::new(checked))
 }
@@ -108,10 +114,9 @@ impl CasSession {
     /// lease has lost it for good.
     async fn join(&self, request: &SessionRequest, ttl: Duration) -> Result<(), Error> {
         let Replica { context, client, settings, .. } = &*self.replica;
-        let latest = self.replica.latest();
-        settings.admit_session(OPEN, latest.bytes)?;
+        self.wait_for_room(request).await?;
         // Processes that restart in a loop keep to the write rate too.
-        client.sleep(settings.wait(&latest, context.now())).await;
+        client.sleep(settings.wait(&self.replica.latest(), context.now())).await;
         let add = |state: &mut State| {
             let is_new = state.writes_of(context.id()).is_none();
             is_new && state.sessions.insert(context.id().clone(), Row { ttl, writes: 0 }).is_none()
@@ -133,6 +138,41 @@ impl CasSession {
             ErrorKind::SessionLost => Error::new(ErrorKind::Unavailable, OPEN).because(error.reason()),
             _ => error,
         })
+    }
+
+    /// If the sessions of dead processes fill even the last reserve, ends them without having joined.
+    async fn wait_for_room(&self, request: &SessionRequest) -> Result<(), Error> {
+        let admit = || self.replica.settings.admit(OPEN, Purpose::Session, self.replica.latest().bytes);
+        if admit().is_ok() {
+            return Ok(());
+        }
+        request.attempt_failed(Error::new(ErrorKind::Unavailable, OPEN).because(
+            "the namespace is full of the sessions of dead processes; set a connect timeout above their ttl",
+        ));
+        self.expiry.catch_up(&self.replica).await?;
+        admit()
+    }
+
+    /// The nodes in `state` whose leases are long overdue.
+    async fn silent_nodes(&self, state: &State) -> Result<Vec<String>, Error> {
+        let (client, mut nodes) = (&self.replica.client, Vec::new());
+        let leases = match client.leases().await {
+            // An observer needs no right on leases.
+            Err(error) if error.kind() == ErrorKind::Denied => Vec::new(),
+            leases => leases?,
+        };
+        let wall_ms = wall_ms(&*client.runtime);
+        for lease in leases {
+            let record = LeaseRecord::of(&lease);
+            let is_listed = matches!(&lease.id, ObjectId::Lease(id) if state.sessions.contains_key(id));
+            let is_past = record.renewed_ms < Some(wall_ms);
+            if is_listed && is_past && record.age(wall_ms) > Some(record.ttl() * 2) {
+                nodes.push(record.node);
+            }
+        }
+        nodes.sort();
+        nodes.dedup();
+        Ok(nodes)
     }
 
     /// Runs a task until the session ends or is dropped.
@@ -157,7 +197,8 @@ impl CasSession {
 /// Removes this session from the state, and deletes its lease.
 async fn leave(replica: &Replica) {
     let (context, mut backoff) = (&replica.context, Backoff::urgent());
-    while !replica.is_over() && replica.edit(END, |state| state.end_session(context.id())).await.is_err() {
+    let end = |state: &mut State| state.end_session(context.id());
+    while !replica.is_over() && replica.edit(END, end).await.is_err() {
         backoff.wait(&**context.runtime()).await;
     }
     // A lease that stays is deleted by another session.
@@ -190,6 +231,24 @@ impl SessionProtocol for CasSession {
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         let latest = self.replica.fresh("list collections").await?;
         Ok(latest.state.contents(self.replica.lineage()).collections(&page))
+    }
+
+    async fn condition(self: &Arc<Self>) -> Result<Option<StoreCondition>, Error> {
+        let (latest, settings) = (self.replica.fresh("examine the store").await?, &self.replica.settings);
+        let mut condition =
+            StoreCondition::new(latest.bytes as u64, settings.limit(Purpose::Addition) as u64);
+        condition.is_throttled = settings.is_throttled(&latest, self.context().now());
+        condition.is_missing = latest.version.is_none();
+        // A member ends dead sessions by itself, without comparing wall clocks.
+        if self.context().ttl().is_none() {
+            condition.silent_nodes = self.silent_nodes(&latest.state).await?;
+        }
+        Ok(Some(condition))
+    }
+
+    async fn catch_up(self: &Arc<Self>) -> Result<(), Error> {
+        // An observer ends no session.
+        if self.context().ttl().is_none() { Ok(()) } else { self.expiry.catch_up(&self.replica).await }
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

@@ -23,6 +23,9 @@ pub(super) struct State {
     pub(super) hold: Duration,
     /// The bytes that were written beyond the write rate. See `budget`.
     pub(super) debt: u64,
+    /// When this revision was written, in milliseconds on the writer's wall clock. Only the budget
+    /// reads it. It is `None` if an earlier release wrote last.
+    pub(super) written_ms: Option<u64>,
     pub(super) sessions: BTreeMap<SessionId, Row>,
     /// The latest sessions that ended, with their final [`Row::writes`]. A session whose last write
     /// had no answer finds its outcome here.
@@ -61,6 +64,12 @@ impl State {
 
     pub(super) fn longest_ttl(&self) -> Duration {
         self.sessions.values().map(|row| row.ttl).max().unwrap_or_default()
+    }
+
+    /// The size of the entries that `session` owns.
+    pub(super) fn bytes_of(&self, session: &SessionId) -> usize {
+        let owned = self.tables.entries().filter(|entry| entry.owner() == Some(session));
+        owned.map(|entry| overhead(entry.key()) + entry.value().len()).sum()
     }
 
     /// Applies the operations of one transaction, whose preconditions hold, at the next revision.
@@ -114,6 +123,12 @@ impl State {
         let written = self.tables.entries().filter(is_new).map(|entry| Change::Put(entry.clone()));
         written.chain(earlier.tables.entries().filter(is_gone).map(|it| Change::Removed(it.stamp().clone())))
     }
+}
+
+/// The most bytes that an entry at `key` needs beside its value.
+pub(super) fn overhead(key: &Key) -> usize {
+    let names = key.collection().segments().iter().chain([key.name()]);
+    names.map(|name| name.as_str().len() + 2).sum::<usize>() + 20
 }
 
 #[cfg(test)]

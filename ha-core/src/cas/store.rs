@@ -1,5 +1,6 @@
 //! What an adapter implements.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -31,7 +32,9 @@ pub trait CasStore: Send + Sync + fmt::Debug + 'static {
 ///
 /// # Errors
 /// Return `Unavailable` whenever the store may have executed the request, or may still do so. Every
-/// other kind, such as `Denied`, tells the backend that the store has refused it.
+/// other kind, such as `Denied`, tells the backend that the store has refused it. If the store asks
+/// for a pause, as with `Retry-After`, add [`Error::with_until`]. The session then sends nothing
+/// until then, or for one timeout if that is shorter.
 #[async_trait]
 pub trait Objects: Send + Sync + fmt::Debug + 'static {
     /// Reads an object, or returns `None` if it does not exist.
@@ -56,6 +59,18 @@ pub trait Objects: Send + Sync + fmt::Debug + 'static {
         expected: Option<&Version>,
         content: Bytes,
     ) -> Result<Option<Version>, Error>;
+
+    /// Like [`swap`](Self::swap), for a state that exists. Override it to show `leaders` in the tools
+    /// of the store. It maps the first hundred elections to the nodes that lead them in `content`.
+    async fn swap_state(
+        &self,
+        expected: &Version,
+        content: Bytes,
+        leaders: &BTreeMap<String, String>,
+    ) -> Result<Option<Version>, Error> {
+        _ = leaders;
+        self.swap(&ObjectId::State, Some(expected), content).await
+    }
 
     /// Deletes the lease of `session`. It is no error if there is none.
     async fn delete_lease(&self, session: &SessionId) -> Result<(), Error>;

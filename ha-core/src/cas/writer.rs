@@ -13,7 +13,8 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use super::budget::{growth, is_take_over};
+use super::budget::{Purpose, growth, is_take_over};
+use super::contention::Urgency;
 use super::expiry::Expiry;
 use super::replica::{Replica, Snapshot, contended};
 use super::state::State;
@@ -33,14 +34,14 @@ const BATCH_MAX: usize = 256;
 /// could win a race against it.
 const STREAK_MAX: u32 = 8;
 
-/// For so long after it has lost two races in a row, the writer pauses after each win.
-const CONTENTION: Duration = Duration::from_secs(1);
-
 /// After so many take-overs in a row have overdrawn the budget, the next one waits like any commit.
 /// Otherwise a node that keeps taking names could use the whole write rate.
 const OVERDRAFTS_MAX: u32 = 8;
 
-/// How often the log says that commits are refused for their size.
+/// So many first writes of a session count as take-overs, unless they add data.
+const FIRST_WRITES: u64 = 8;
+
+/// How often the log says that commits are refused for their size, or wait for the budget.
 const WARNING_PERIOD: Duration = Duration::from_secs(60);
 
 type Answer = Result<Outcome, Error>;
@@ -72,11 +73,10 @@ impl Queue {
             queue,
             next: None,
             jobs: Vec::new(),
-            losses: 0,
-            lost_at: None,
             streak: 0,
             overdrafts: 0,
-            warned_at: None,
+            full: Warning::default(),
+            throttled: Warning::default(),
         };
         replica.context.spawn("cas-writer", writer.run());
         Self { replica: Arc::clone(replica), jobs }
@@ -143,14 +143,26 @@ struct Writer {
     next: Option<Job>,
     /// The batch. Between two rounds no copy of it is under way.
     jobs: Vec<Job>,
-    /// How many races it has lost in a row.
-    losses: u32,
-    lost_at: Option<Instant>,
     /// How many races it has won in a row, each just after the one before.
     streak: u32,
     /// How many of its writes in a row have overdrawn the budget.
     overdrafts: u32,
-    warned_at: Option<Instant>,
+    full: Warning,
+    throttled: Warning,
+}
+
+/// When a warning was last logged.
+#[derive(Default)]
+struct Warning(Option<Instant>);
+
+impl Warning {
+    fn is_due(&mut self, now: Instant) -> bool {
+        let is_due = self.0.is_none_or(|at| now >= at + WARNING_PERIOD);
+        if is_due {
+            self.0 = Some(now);
+        }
+        is_due
+    }
 }
 
 /// The result of a batch on one state.
@@ -161,6 +173,7 @@ struct Plan {
     bytes: usize,
     answers: Vec<Answer>,
     has_take_over: bool,
+    has_addition: bool,
 }
 
 /// What became of a swap.
@@ -201,7 +214,7 @@ impl Writer {
                 return Ok(());
             }
         }
-        if !self.wait_for_budget(&plan).await {
+        if !(self.wait_for_budget(&plan).await && self.wait_for_turn(&plan).await) {
             return Ok(());
         }
         let sent = replica.context.now();
@@ -211,26 +224,23 @@ impl Writer {
         match fate {
             Fate::Applied => {
                 self.answer(plan.answers);
-                self.losses = 0;
                 let is_overdraft = !replica.settings.wait(&plan.base, sent).is_zero();
                 self.overdrafts = if is_overdraft { self.overdrafts + 1 } else { 0 };
                 let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
                 self.streak = if is_back_to_back { self.streak + 1 } else { 0 };
-                if self.streak == STREAK_MAX || self.lost_at.is_some_and(|at| sent < at + CONTENTION) {
+                if self.streak == STREAK_MAX {
                     self.streak = 0;
-                    replica.give_way(0, round_trip).await;
+                    let longest =
+                        (round_trip * 8).clamp(Duration::from_millis(4), Duration::from_millis(500));
+                    replica.client.sleep(replica.client.jitter(longest)).await;
                 }
             }
             Fate::Superseded => {
                 replica.context.end().check(COMMIT)?;
                 self.fail_overdue(|| contended(COMMIT));
-                if self.losses > 0 {
-                    replica.give_way(self.losses, round_trip).await;
-                    self.lost_at = Some(sent);
-                }
-                self.losses += 1;
             }
-            Fate::Refused(error) => return Err(error),
+            // A denial that outlasts the session is an outage, which the next session waits out.
+            Fate::Refused(error) => return replica.context.end().check(COMMIT).and(Err(error)),
             Fate::Unknown => self.fail(|job| {
                 let effect = if job.txn.writes_persistent() { Effect::Unknown } else { Effect::NotApplied };
                 Some(EndReason::Lost.error(COMMIT).with_effect(effect))
@@ -244,7 +254,8 @@ impl Writer {
         self.replica.context.end().check(COMMIT)?;
         let lineage = self.replica.lineage();
         let (next, bytes) = (base.state.clone(), base.bytes);
-        let mut plan = Plan { base, next, bytes, answers: Vec::new(), has_take_over: false };
+        let mut plan =
+            Plan { base, next, bytes, answers: Vec::new(), has_take_over: false, has_addition: false };
         if lineage.hold_until().is_none() {
             plan.next.hold = Duration::ZERO;
         }
@@ -266,7 +277,9 @@ impl Writer {
     async fn wait_for_budget(&mut self, plan: &Plan) -> bool {
         let replica = Arc::clone(&self.replica);
         let (settings, changed) = (&replica.settings, replica.changed());
-        let may_overdraw = plan.has_take_over && self.overdrafts < OVERDRAFTS_MAX;
+        let is_new = plan.base.state.writes_of(replica.context.id()).is_some_and(|it| it < FIRST_WRITES);
+        let goes_first = plan.has_take_over || is_new && !plan.has_addition;
+        let may_overdraw = goes_first && self.overdrafts < OVERDRAFTS_MAX;
         let wait_after = |base: &Snapshot| {
             let now = replica.context.now();
             if may_overdraw { settings.wait_of_take_over(base, now) } else { settings.wait(base, now) }
@@ -274,6 +287,9 @@ impl Writer {
         let wait = wait_after(&plan.base);
         if wait.is_zero() {
             return true;
+        }
+        if self.throttled.is_due(replica.context.now()) {
+            log::warn!(?wait, "a commit waits: {}", settings.over_budget(COMMIT, plan.bytes).reason());
         }
         if Arc::ptr_eq(&replica.latest(), &plan.base) {
             // The first of the waiting nodes writes, and the others see that before they try.
@@ -288,6 +304,25 @@ impl Writer {
             self.fail_overdue(|| settings.over_budget(COMMIT, plan.bytes));
         }
         false
+    }
+
+    /// Like [`wait_for_budget`](Self::wait_for_budget), for the pause between two races.
+    async fn wait_for_turn(&mut self, plan: &Plan) -> bool {
+        let replica = Arc::clone(&self.replica);
+        let urgency = if plan.has_take_over { Urgency::Urgent } else { Urgency::Ordinary };
+        let (changed, wait) = (
+            replica.changed(),
+            replica.contention().wait(replica.context.id(), urgency, replica.context.now()),
+        );
+        if !wait.is_zero() && Arc::ptr_eq(&replica.latest(), &plan.base) {
+            // Another node may make the batch needless, as with the record of a new namespace.
+            tokio::select! {
+                biased;
+                _ = within(&**replica.context.runtime(), wait, changed) => {}
+                () = self.gather_until_take_over() => {}
+            }
+        }
+        wait.is_zero()
     }
 
     /// Moves new jobs into the batch, and returns only after a take-over.
@@ -317,6 +352,7 @@ impl Writer {
                 Ok(true) => return self.resolved(Fate::Applied, was_unanswered),
                 // A proxy may have sent it twice, and passed on the second answer.
                 Ok(false) => {}
+                Err(error) if planted(Bug::LateSwapIgnored) => return Fate::Refused(error),
                 Err(error) if is_first && error.kind() != ErrorKind::Unavailable => {
                     return Fate::Refused(error);
                 }
@@ -378,9 +414,7 @@ impl Writer {
 
     /// No caller sees the refusal of a commit in the background, such as the rescue of a dead worker's items.
     fn warn_if_full(&mut self, error: &Error) {
-        let now = self.replica.context.now();
-        if error.kind() == ErrorKind::TooLarge && self.warned_at.is_none_or(|at| now >= at + WARNING_PERIOD) {
-            self.warned_at = Some(now);
+        if error.kind() == ErrorKind::TooLarge && self.full.is_due(self.replica.context.now()) {
             log::warn!(%error, "the store has no room for a commit");
         }
     }
@@ -417,8 +451,13 @@ impl Plan {
         }
         let operations: Vec<&Operation> = txn.operations().iter().chain(&taken).collect();
         let growth = growth(&self.next.tables, &operations);
-        replica.settings.admit_growth(txn, &self.next.tables, self.bytes, growth)?;
+        let purpose = Purpose::of(txn, &self.next.tables, growth);
+        if growth > 0 {
+            let session = replica.context.id();
+            replica.settings.admit_growth((txn, purpose), &self.next, session, self.bytes + growth)?;
+        }
         self.bytes += growth;
+        self.has_addition |= purpose == Purpose::Addition;
         self.has_take_over |= is_take_over(txn);
         let stamps = self.next.apply(replica.context.id(), &operations);
         let contents = self.next.contents(lineage);

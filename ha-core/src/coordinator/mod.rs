@@ -506,12 +506,33 @@ impl Coordinator {
         self.0.termination.wait(&**self.shared().runtime()).await
     }
 
+    /// Waits until the sessions of processes that died before this node connected have ended. Call it
+    /// first in a short program that gives up when a lock is taken.
+    ///
+    /// It returns at once, except on a store whose
+    /// [sessions expire only while a node runs](crate::spi::Capabilities::expiry_needs_session), such as
+    /// Kubernetes. There it takes one ttl after a process was killed, and while a new store holds
+    /// grants back. Programs that all exit sooner would never get the lock of the dead process.
+    ///
+    /// # Errors
+    /// `Unavailable` or `SessionLost` without a session, and `Closed` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// It only waits.
+    pub async fn catch_up(&self) -> Result<(), Error> {
+        if !self.shared().capabilities().expiry_needs_session {
+            return Ok(());
+        }
+        crate::session::Client::of(self.shared()).catch_up().await
+    }
+
     /// Raises the number that is added to every token of the namespace to at least `base`, and
     /// returns the resulting base. The base never decreases. Use it after restoring a backup: the
     /// store then repeats revisions, and the base keeps tokens growing.
     ///
     /// A node reads the base when it opens a session. So raise it while no node runs, or restart
-    /// all nodes right after. Otherwise a node with the old base hands out smaller tokens.
+    /// all nodes right after. Otherwise a node with the old base hands out smaller tokens. If the
+    /// store loses the base, the nodes that have read it write it back.
     ///
     /// # Errors
     /// `Unavailable` while there is no session, and the errors of a commit.
@@ -524,14 +545,20 @@ impl Coordinator {
         let life = self.shared().life().ok_or_else(|| {
             Error::new(ErrorKind::Unavailable, operation).because("there is no session now; try again later")
         })?;
-        let (answer, result) = oneshot::channel();
+        let ((answer, result), shared) = (oneshot::channel(), Arc::clone(self.shared()));
         let task = async move {
-            let raised = format::raise_token_base(&**life.session(), base).await;
+            let raised = format::check(&**life.session(), base).await;
+            let raised = raised.map(|format| shared.saw_token_base(format.token_base));
             // The caller may have stopped waiting.
             drop(answer.send(raised));
         };
         self.shared().runtime().spawn("token base", Box::pin(task));
-        result.await.map_err(|_stopped| closed(operation, self.namespace()))?
+        let raised = result.await.map_err(|_stopped| closed(operation, self.namespace()))??;
+        if raised < base {
+            return Err(Error::new(ErrorKind::Unsupported, operation)
+                .because("this coordinator is an observer and can only read; connect without `observer()`"));
+        }
+        Ok(raised)
     }
 
     pub(crate) fn shared(&self) -> &Arc<Shared> {

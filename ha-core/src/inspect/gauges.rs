@@ -11,6 +11,7 @@ use crate::metrics;
 use crate::names::Name;
 use crate::report::{Reading, each};
 use crate::session::Kind;
+use crate::spi::StoreCondition;
 use crate::time::Timestamp;
 use crate::work_set::backlog::{self, Backlog};
 
@@ -34,6 +35,9 @@ pub struct Gauges {
     pub jobs: BTreeMap<String, JobInfo>,
     /// The jobs whose records are corrupt. They are missing from `jobs`.
     pub unreadable_jobs: Vec<String>,
+    /// The size of the namespace, on a store that limits it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub store: Option<StoreCondition>,
 }
 
 /// A gauge with its own labels.
@@ -53,6 +57,7 @@ impl Gauges {
             work_sets: BTreeMap::new(),
             jobs: BTreeMap::new(),
             unreadable_jobs: Vec::new(),
+            store: reading.condition().await?,
         };
         let names = all_names(reading, Kind::WorkSet).await?;
         let backlogs = each(&names, |name| Box::pin(backlog::read(reading, name))).await?;
@@ -109,6 +114,11 @@ impl Gauges {
             values.extend(job_gauges(info).map(|(name, value)| (of_job(name, job), value)));
         }
         values.extend(self.unreadable_jobs.iter().map(|job| (of_job("ha_job_unreadable", job), 1.0)));
+        let sizes = self
+            .store
+            .iter()
+            .flat_map(|it| [("ha_store_bytes", it.bytes), ("ha_store_limit_bytes", it.bytes_max)]);
+        values.extend(sizes.map(|(name, bytes)| (Series { name, labels: Vec::new() }, float(bytes))));
         values
     }
 }

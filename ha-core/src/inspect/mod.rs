@@ -28,6 +28,7 @@ pub use crate::report::{
 pub use crate::session::Kind;
 pub use crate::session::crashes::{Crash, Neighbour};
 pub use crate::slots::report::SlotsInfo;
+pub use crate::spi::StoreCondition;
 pub use crate::time::Timestamp;
 pub use crate::work_set::backlog::Backlog;
 pub use crate::work_set::dead_letters::DeadLetters;
@@ -115,6 +116,18 @@ impl Inspector {
         let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("election", name)?);
         let found = election::report::read(&reading, Kind::Election, &name).await?;
         judged(&reading, &name, found).await
+    }
+
+    /// How full and how busy the namespace is, with the problems that follow from that. It finds
+    /// `None` on a store without tight limits, which is any but Kubernetes and its like.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn store_condition(&self) -> Result<Report<Option<StoreCondition>>, Error> {
+        let reading = Reading::begin(&self.shared);
+        let found = reading.condition().await?;
+        let problems = problems::of_store(&reading, found.as_ref()).await?;
+        Ok(Report { problems, ..reading.report(found) })
     }
 
     /// The crashes that [crash detection](crate::CoordinatorBuilder::crash_detection) has reported, the

@@ -10,7 +10,9 @@ use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Cause, Problem, Reading, Severity, each};
 use crate::session::Kind;
+use crate::spi::StoreCondition;
 use crate::time::Timestamp;
+use crate::visible::first_few;
 use crate::work_set::backlog::{self, Backlog};
 use crate::work_set::samples::{self, Samples};
 use crate::{election, group, job, lock, partition};
@@ -51,6 +53,7 @@ impl Problems {
             problems.extend(found.into_iter().flatten());
         }
         let namespace = shared.identity().namespace.to_string();
+        problems.extend(of_store(reading, reading.condition().await?.as_ref()).await?);
         if shared.is_on_hold() {
             let message = "gets no new grants yet, because the store is new or may have lost data";
             problems.push(Problem::new(None, &namespace, Cause::Recovering, message.to_owned()));
@@ -74,6 +77,52 @@ impl fmt::Display for Problems {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_text(f, &self.namespace, self.values())
     }
+}
+
+/// The problems of the namespace as a whole, on a store with this `condition`.
+pub(super) async fn of_store(
+    reading: &Reading,
+    condition: Option<&StoreCondition>,
+) -> Result<Vec<Problem>, Error> {
+    let Some(StoreCondition { bytes, bytes_max, is_throttled, is_missing, silent_nodes }) = condition else {
+        return Ok(Vec::new());
+    };
+    let mut found = Vec::new();
+    if *bytes >= bytes_max / 2 {
+        let cause = if *bytes >= bytes_max - bytes_max / 10 { Cause::Full } else { Cause::Filling };
+        let (used, room, remedy) = (bytes >> 10, bytes_max >> 10, way_to_shrink(reading).await?);
+        found.push((
+            cause,
+            format!("uses {used} KiB, and takes no item or value beyond {room} KiB; {remedy}"),
+        ));
+    }
+    if *is_throttled {
+        let message = "has used up its write budget, so commits wait; commit less often, or store less";
+        found.push((Cause::Throttled, message.to_owned()));
+    }
+    if *is_missing {
+        let message = "does not exist in the store; check the url and the name, or see `hactl doctor`";
+        found.push((Cause::Missing, message.to_owned()));
+    }
+    if !silent_nodes.is_empty() {
+        let nodes = first_few(silent_nodes);
+        found
+            .push((Cause::Silent, format!("lists nodes that are dead, or whose clocks are behind: {nodes}")));
+    }
+    let namespace = reading.shared().identity().namespace.as_str();
+    Ok(found.into_iter().map(|(cause, message)| Problem::new(None, namespace, cause, message)).collect())
+}
+
+/// Names the work-set with the most done items, which are the usual cause of a full store.
+async fn way_to_shrink(reading: &Reading) -> Result<String, Error> {
+    let names = all_names(reading, Kind::WorkSet).await?;
+    let counts = each(&names, |name| Box::pin(backlog::count_done(reading, name))).await?;
+    Ok(match counts.into_iter().zip(&names).max().filter(|(done, _)| *done > 0) {
+        Some((done, name)) => {
+            format!("`hactl work-set remove {name:?} --done` deletes its done items, of which it has {done}")
+        }
+        None => "delete items or stored values".to_owned(),
+    })
 }
 
 /// Reads all that the rules need of a work-set.

@@ -34,7 +34,7 @@ pub struct Report<T> {
     /// The commands of operators that concern the thing.
     pub wishes: Vec<Wish>,
     /// What is wrong with the thing. Only the reports on an election, a lock, a group, partitions, a
-    /// job, a node or a process have it, and
+    /// job, a node, a process or the store have it, and
     /// [`backlog_with_problems`](crate::inspect::Inspector::backlog_with_problems).
     pub problems: Vec<Problem>,
 }

@@ -161,6 +161,16 @@ causes! {
     Recovering = "recovering", Warning;
     /// A dead letter keeps the later items of its key from running.
     BlockedKeys = "blocked-keys", Critical;
+    /// The namespace uses half of the room that its store has for items and values.
+    Filling = "filling", Warning;
+    /// The store refuses new items and values, or is about to.
+    Full = "full", Critical;
+    /// Commits wait, because the nodes write more than the store allows.
+    Throttled = "throttled", Warning;
+    /// The object that holds the namespace does not exist.
+    Missing = "missing", Warning;
+    /// Listed nodes no longer renew their sessions, and no node runs that would end them.
+    Silent = "silent", Critical;
 }
 
 impl Serialize for Cause {

@@ -14,7 +14,7 @@ use crate::runtime::BoxFuture;
 use crate::session::commands::{self, Command};
 use crate::session::crashes::{CrashRecord, crashes};
 use crate::session::{Client, Kind, Shared, registration};
-use crate::spi::{CollectionPage, Entry, Page};
+use crate::spi::{CollectionPage, Entry, Page, StoreCondition};
 use crate::time::Timestamp;
 use crate::token::Token;
 
@@ -98,6 +98,10 @@ impl Reading {
         let read =
             async { Ok(self.all(&commands::collection()).await?.iter().filter_map(Command::of).collect()) };
         self.commands.get_or_try_init(|| read).await.map(Vec::as_slice)
+    }
+
+    pub(crate) async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.client.condition().await
     }
 
     /// The reported crashes, the oldest first.

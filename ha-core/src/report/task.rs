@@ -72,7 +72,7 @@ pub enum TaskState {
     Unfit,
     /// The task kept failing, and lets other nodes go first.
     HeldBack,
-    /// The task waits for an operator.
+    /// The task waits for an operator, or for another task.
     Stalled,
     /// The task should do its work, and cannot. A state of a later release reads as this one.
     #[serde(other)]

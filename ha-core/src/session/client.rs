@@ -16,7 +16,7 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::runtime::BoxFuture;
 use crate::session::{Lifetime, Listener, Shared, Signal, closed};
-use crate::spi::{CollectionNames, CollectionPage, Listing, Outcome, Page, SessionId, Txn};
+use crate::spi::{CollectionNames, CollectionPage, Listing, Outcome, Page, SessionId, StoreCondition, Txn};
 
 /// How often a read is repeated because its answer was from before a rollback.
 const ROUNDS: usize = 8;
@@ -106,6 +106,18 @@ impl Client {
         let session = Arc::clone(self.life("end session")?.session());
         let ended = self.on_runtime("end session", async move { session.end(&other).await }).await;
         ended.map_err(|error| self.for_caller(error))
+    }
+
+    pub(crate) async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        let session = Arc::clone(self.life("examine the store")?.session());
+        let found = self.on_runtime("examine the store", async move { session.condition().await }).await;
+        found.map_err(|error| self.for_caller(error))
+    }
+
+    pub(crate) async fn catch_up(&self) -> Result<(), Error> {
+        let session = Arc::clone(self.life("catch up")?.session());
+        let done = self.on_runtime("catch up", async move { session.catch_up().await }).await;
+        done.map_err(|error| self.for_caller(error))
     }
 
     /// Makes a request where the backend expects it: on the runtime of the coordinator.

@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
-use crate::spi::{Backend, Entry, Lineage, Naming, Outcome, Page, Session, SessionRequest, Txn};
+use crate::spi::{Backend, Entry, Lineage, Naming, Page, Session, SessionRequest, Txn, WatchTarget};
+use crate::view::View;
 
 /// The format that this release writes. It reads `OLDEST_READ` up to this one.
 const FORMAT: u32 = 1;
@@ -62,18 +63,26 @@ async fn read(session: &dyn Session) -> Result<(Option<(Entry, Record)>, Lineage
 }
 
 /// Checks the format of the namespace, and writes it if the namespace is new.
-pub(crate) async fn check(session: &dyn Session) -> Result<Format, Error> {
+///
+/// `known_base` is the highest base that this process has seen. If the store has lost it, this writes
+/// it back, so that tokens keep growing.
+pub(crate) async fn check(session: &dyn Session, known_base: u64) -> Result<Format, Error> {
     for _ in 0..ROUNDS {
         let (found, lineage) = read(session).await?;
-        if let Some((_, record)) = found {
-            return Ok(Format { token_base: record.token_base, lineage });
+        let stored = found.as_ref().map(|(_, record)| record.token_base);
+        // An observer writes nothing; an empty namespace is in any format.
+        if stored >= Some(known_base) || session.ttl().is_none() {
+            return Ok(Format { token_base: stored.unwrap_or(0), lineage });
         }
-        if session.ttl().is_none() {
-            // An observer writes nothing; an empty namespace is in any format.
-            return Ok(Format { token_base: 0, lineage });
-        }
-        let record = Record { format: FORMAT, token_base: 0 };
-        let txn = Txn::new().absent(key()).create_persistent(key(), encode(&record), Naming::Reusable);
+        let txn = match found {
+            Some((entry, record)) => {
+                Txn::new().update(entry.stamp().clone(), encode(&Record { token_base: known_base, ..record }))
+            }
+            None => {
+                let record = Record { format: FORMAT, token_base: known_base };
+                Txn::new().absent(key()).create_persistent(key(), encode(&record), Naming::Reusable)
+            }
+        };
         // After a conflict another node has written the record. The next round reads it either way.
         drop(session.commit(txn).await?);
     }
@@ -86,23 +95,13 @@ async fn is_used(session: &dyn Session) -> Result<bool, Error> {
     Ok(!listing.entries().is_empty())
 }
 
-/// Raises the number that later sessions add to each token. It never goes down.
-pub(crate) async fn raise_token_base(session: &dyn Session, token_base: u64) -> Result<u64, Error> {
-    for _ in 0..ROUNDS {
-        let (found, _) = read(session).await?;
-        let Some((entry, record)) = found else {
-            check(session).await?;
-            continue;
-        };
-        if record.token_base >= token_base {
-            return Ok(record.token_base);
-        }
-        let txn = Txn::new().update(entry.stamp().clone(), encode(&Record { token_base, ..record }));
-        if let Outcome::Committed(_) = session.commit(txn).await? {
-            return Ok(token_base);
-        }
+/// Reports the base of each version of the record, until the watch ends.
+pub(crate) async fn follow(session: &dyn Session, report: impl Fn(u64)) {
+    let (mut watch, mut view) = (session.watch(WatchTarget::Entry(key())), View::default());
+    while let Some(event) = watch.next().await {
+        view.apply(event);
+        view.get(&key()).and_then(|entry| decode(entry).ok()).inspect(|record| report(record.token_base));
     }
-    Err(contended())
 }
 
 fn contended() -> Error {

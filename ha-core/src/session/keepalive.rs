@@ -21,7 +21,7 @@ use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::runtime::Instant;
-use crate::spi::Renewal;
+use crate::spi::{Capabilities, Renewal};
 
 /// Applies the answers to renewals to a [`Lifetime`].
 pub(super) struct Keepalive {
@@ -57,7 +57,7 @@ impl Keepalive {
         else {
             return;
         };
-        let validity = Validity::new(ttl, shared.capabilities().validity_per_mille);
+        let validity = Validity::on(shared.capabilities(), ttl);
         if planted(Bug::ShorterTtlIgnored) {
             return;
         }
@@ -150,8 +150,14 @@ impl Validity {
         let margin = (ttl / 50).max((ttl / 10).min(Duration::from_millis(100)));
         let margin = if planted(Bug::NoMargin) { Duration::ZERO } else { margin };
         // A renewal that hangs is sent again while most of the validity is left.
-        let attempt = (ttl / 6).min(Duration::from_secs(1));
+        let attempt = (ttl / 6).min(Capabilities::RENEWAL_TIMEOUT);
         Self { usable: proven.saturating_sub(margin), margin, attempt }
+    }
+
+    /// The validity of a session on a backend with these `capabilities`.
+    pub(crate) fn on(capabilities: &Capabilities, ttl: Duration) -> Self {
+        let attempt = (ttl / 6).min(capabilities.renewal_timeout.max(Duration::from_millis(10)));
+        Self { attempt, ..Self::new(ttl, capabilities.validity_per_mille) }
     }
 
     /// Until when grants are valid after a renewal that was sent at `sent`.

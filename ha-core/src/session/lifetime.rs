@@ -96,7 +96,7 @@ pub(crate) struct Lifetime {
     session: Arc<dyn Session>,
     runtime: Arc<dyn Runtime>,
     epoch: u64,
-    token_base: u64,
+    token_base: AtomicU64,
     /// The generation of the store in which the session was opened.
     generation: u64,
     /// Unique numbers for the names of the entries that this session creates.
@@ -130,7 +130,7 @@ impl Lifetime {
             session: Arc::clone(&session),
             runtime: Arc::clone(&runtime),
             epoch,
-            token_base: format.token_base,
+            token_base: AtomicU64::new(format.token_base),
             generation: format.lineage.generation(),
             numbers: AtomicU64::new(1),
             valid_until: AtomicU64::new(valid_until.nanos()),
@@ -173,7 +173,13 @@ impl Lifetime {
 
     /// The number that is added to a revision to make a token.
     pub(crate) fn token_base(&self) -> u64 {
-        self.token_base
+        self.token_base.load(Ordering::Acquire)
+    }
+
+    /// Adopts a higher base. The session must not have had a grant yet.
+    pub(crate) fn raise_token_base(&self, base: u64) {
+        self.lasting.iter().for_each(|lasting| lasting.raise_token_base(base));
+        self.token_base.fetch_max(base, Ordering::AcqRel);
     }
 
     /// The generation in which the session was opened. A later rollback may restore its entries.

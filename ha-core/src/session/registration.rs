@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::crashes::Neighbour;
 use super::events::Event;
+use super::format;
 use super::keepalive::Validity;
 use super::shared::Shared;
 use crate::contain::contain;
@@ -74,9 +75,12 @@ impl Registration {
         Self { shared, session, identified, own, key, record }
     }
 
-    /// Takes the name. `found` saves the first read if the supervisor has made it.
+    /// Takes the name. `found` is the supervisor's first read, which it does not repeat after a rollback.
     pub(super) async fn run(&self, mut found: Option<Found>) -> Result<(), Error> {
-        let mut rounds = 0;
+        if found.is_none() {
+            self.restore_token_base().await?;
+        }
+        let (mut rounds, mut has_caught_up) = (0, false);
         loop {
             rounds += 1;
             if rounds > ROUNDS {
@@ -97,9 +101,26 @@ impl Registration {
                 Ok(ControlFlow::Break(())) => return Ok(()),
                 Ok(ControlFlow::Continue(())) => {}
                 Err(error) if error.is_transient() => self.pause(&error).await,
+                // Dead processes may fill a store that ends their sessions only while a node runs.
+                Err(error) if error.kind() == ErrorKind::TooLarge && !has_caught_up => {
+                    log::warn!(%error, "there is no room for this node; waiting for dead sessions to expire");
+                    self.session.catch_up().await?;
+                    has_caught_up = true;
+                }
                 Err(error) => return Err(error),
             }
         }
+    }
+
+    /// Writes the base of tokens back after a rollback that this session has outlived.
+    async fn restore_token_base(&self) -> Result<(), Error> {
+        while self.shared.token_base() > 0 {
+            match format::check(&*self.session, self.shared.token_base()).await {
+                Err(error) if error.is_transient() => self.pause(&error).await,
+                checked => return checked.map(drop),
+            }
+        }
+        Ok(())
     }
 
     async fn pause(&self, error: &Error) {

@@ -134,6 +134,8 @@ pub(crate) struct Shared {
     /// The leaderships of this process, by term.
     leading: Mutex<BTreeMap<Token, Grant>>,
     own_commands: OwnCommands,
+    /// The highest base of tokens that any session has read.
+    token_base: AtomicU64,
     meters: Meters,
     reporter: OnceLock<Reporter>,
 }
@@ -167,6 +169,7 @@ impl Shared {
             state: Mutex::default(),
             leading: Mutex::default(),
             own_commands: OwnCommands::default(),
+            token_base: AtomicU64::new(0),
             meters,
             reporter: OnceLock::new(),
         };
@@ -442,6 +445,17 @@ impl Shared {
     /// counts.
     pub(crate) fn is_reconciling(&self) -> bool {
         !lock(&self.state).reconciling.is_empty()
+    }
+
+    /// The base of tokens that the store must not fall below.
+    pub(crate) fn token_base(&self) -> u64 {
+        if planted(Bug::TokenBaseForgotten) { 0 } else { self.token_base.load(Ordering::Acquire) }
+    }
+
+    /// Notes a base that the store has shown, and returns it.
+    pub(crate) fn saw_token_base(&self, base: u64) -> u64 {
+        self.token_base.fetch_max(base, Ordering::AcqRel);
+        base
     }
 
     // Shutting down -------------------------------------------------------------------------------

@@ -28,7 +28,7 @@ use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::runtime::{Instant, IoThread, Runtime};
-use crate::spi::{Backend, Session, SessionId, SessionRequest};
+use crate::spi::{Backend, Lineage, Session, SessionId, SessionRequest};
 use crate::visible::first_few;
 
 /// The back-off after the first failure to open a session. It doubles up to [`BACK_OFF_MAX`].
@@ -543,9 +543,11 @@ impl Supervisor {
             let prove = |sent| prove_if_late(&*session, &*runtime, sent, validity_per_mille);
             // Renew while reading. On a slow network the validity may not last for one after the
             // other.
-            let (sent, format, found) = tokio::join!(biased; prove(sent), format::check(&*session), found);
+            let format = format::check(&*session, shared.token_base());
+            let (sent, format, found) = tokio::join!(biased; prove(sent), format, found);
             let opened = async {
                 let (sent, format, found) = (sent?, format?, found?);
+                shared.saw_token_base(format.token_base);
                 Ok((prove(sent).await?, format, found))
             };
             match opened.await {
@@ -582,7 +584,26 @@ impl Supervisor {
         self.sessions.push(session.id().clone());
         let forgotten = self.sessions.len().saturating_sub(KNOWN_SESSIONS);
         self.sessions.drain(..forgotten);
-        Ok(Some((self.keepalive(sent, session, format), found)))
+        let keepalive = self.keepalive(sent, session, format);
+        self.follow_token_base(&keepalive.life, format.lineage);
+        Ok(Some((keepalive, found)))
+    }
+
+    /// Lets a session that opens during a hold learn the base of tokens, which a node that has outlived
+    /// the loss may only now write back.
+    fn follow_token_base(&self, life: &Arc<Lifetime>, lineage: Lineage) {
+        let Some(until) = lineage.hold_until().filter(|until| self.now() < *until) else { return };
+        let (shared, life) = (Arc::clone(&self.shared), Arc::clone(life));
+        let task = async move {
+            let adopt = |base| life.raise_token_base(shared.saw_token_base(base));
+            tokio::select! {
+                biased;
+                () = life.runtime().sleep_until(until) => {}
+                () = life.lasting().over().cancelled() => {}
+                () = format::follow(&**life.session(), adopt) => {}
+            }
+        };
+        self.shared.runtime().spawn("token base", Box::pin(task));
     }
 
     /// When the present attempt has to have a session.
@@ -610,7 +631,7 @@ impl Supervisor {
 
     fn keepalive(&self, sent: Instant, session: Arc<dyn Session>, format: Format) -> Keepalive {
         let granted = session.ttl();
-        let validity = granted.map(|ttl| Validity::new(ttl, self.shared.capabilities().validity_per_mille));
+        let validity = granted.map(|ttl| Validity::on(self.shared.capabilities(), ttl));
         let schedule = validity.map(|validity| Schedule::new(validity, sent));
         // An observer holds nothing that could be lost.
         let until = schedule.as_ref().map_or(Instant::from_nanos(u64::MAX), Schedule::deadline);

@@ -28,7 +28,7 @@ pub enum Scope {
 ///
 /// **Failure behaviour** describes what happens when a process or a server fails:
 /// [`validity_per_mille`](Self::validity_per_mille), [`expiry_slack`](Self::expiry_slack),
-/// [`expiry_needs_session`](Self::expiry_needs_session),
+/// [`renewal_timeout`](Self::renewal_timeout), [`expiry_needs_session`](Self::expiry_needs_session),
 /// [`linearizable_reads`](Self::linearizable_reads),
 /// [`survives_failover`](Self::survives_failover),
 /// [`exclusive_in_failover`](Self::exclusive_in_failover),
@@ -58,6 +58,9 @@ pub struct Capabilities {
     ///
     /// It is 1,000 if the authority that expires sessions starts a new ttl with each renewal.
     pub validity_per_mille: u32,
+    /// How long the core waits for a renewal before it sends another, up to a sixth of the ttl. Raise it
+    /// if repeated renewals would only add to the load of a slow store.
+    pub renewal_timeout: Duration,
     /// How much later than the ttl the backend may end the session of a dead process.
     pub expiry_slack: Duration,
     /// Whether sessions expire only while another session is open. An observer then sees the entries of
@@ -140,6 +143,8 @@ impl Capabilities {
     /// The size of a value that every backend must accept, in bytes.
     pub const VALUE_BYTES: usize = 64 * 1024;
 
+    pub(crate) const RENEWAL_TIMEOUT: Duration = Duration::from_secs(1);
+
     /// The capabilities of a plain linearizable server: any ttl from 1 s to a day, transactions on
     /// 120 entries, and values of 64 KiB. Set the fields that differ.
     #[must_use]
@@ -151,6 +156,7 @@ impl Capabilities {
             ttl_max: Duration::from_secs(24 * 60 * 60),
             ttl_step: Duration::from_nanos(1),
             validity_per_mille: 1_000,
+            renewal_timeout: Self::RENEWAL_TIMEOUT,
             expiry_slack: Duration::from_secs(1),
             expiry_needs_session: false,
             // A batch of a hundred entries, plus the records that go with it.

@@ -25,6 +25,7 @@
 mod backend;
 mod capabilities;
 mod clock;
+mod condition;
 mod entry;
 mod read;
 mod session;
@@ -35,6 +36,7 @@ mod watch;
 pub use backend::{Backend, SessionRequest};
 pub use capabilities::{Capabilities, Scope};
 pub use clock::ClockReading;
+pub use condition::StoreCondition;
 pub use entry::{Entry, Naming, Revision, SessionId, Stamp};
 pub use read::{CollectionNames, CollectionPage, Cursor, Listing, Order, Page};
 pub use session::{Renewal, Session};

@@ -8,8 +8,8 @@ use async_trait::async_trait;
 use crate::error::Error;
 use crate::names::Collection;
 use crate::spi::{
-    ClockReading, CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, SessionId, Txn,
-    WatchStream, WatchTarget,
+    ClockReading, CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, SessionId,
+    StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 /// A successful renewal. The authority that expires sessions considered the session alive when it
@@ -202,6 +202,38 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// The call changes no entry, so dropping it has no effect.
     async fn clock(&self) -> Result<ClockReading, Error> {
         Err(ClockReading::unsupported())
+    }
+
+    /// Reports how full and how busy the namespace is. It is `None` on a store without limits that a
+    /// service could reach.
+    ///
+    /// # Guarantees
+    /// It is only shown to operators, and nothing else depends on it.
+    ///
+    /// # Errors
+    /// As [`list`](Self::list).
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        Ok(None)
+    }
+
+    /// Waits for what the store could not do while no session was open. A backend implements it if
+    /// [expiry needs a session](super::Capabilities::expiry_needs_session).
+    ///
+    /// # Guarantees
+    /// After `Ok` the hold is over, and the sessions that had not been renewed for their ttl at the
+    /// call have ended. The backend may rely on wall clocks to tell which sessions to wait for, but
+    /// not to end them.
+    ///
+    /// # Errors
+    /// `SessionLost` or `Closed` once the session is over.
+    ///
+    /// # Cancel safety
+    /// The call only waits, so dropping it has no effect.
+    async fn catch_up(&self) -> Result<(), Error> {
+        Ok(())
     }
 
     /// Watches an entry or a collection until the stream is dropped or the session is over.

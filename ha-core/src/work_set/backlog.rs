@@ -88,6 +88,11 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlo
     }))
 }
 
+/// How many done and cancelled items `name` remembers.
+pub(crate) async fn count_done(reading: &Reading, name: &Name) -> Result<u64, Error> {
+    Ok(Stats::of(&reading.all(&Keys::of(name, false).tallies).await?).done)
+}
+
 #[derive(Default)]
 struct Split {
     ready: u64,

@@ -1,4 +1,4 @@
-//! Deletes a work-set.
+//! Deletes a work-set, or its done items.
 //!
 //! No lock keeps other processes out meanwhile, so each step is safe beside them:
 //!
@@ -14,7 +14,9 @@
 //! The steps repeat until nothing is left. A deletion that is cut short leaves a sound work-set.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
+use super::lists::{List, time_of};
 use super::queues::Queues;
 use super::record::{Keys, Record, Stage, Tally, Worker};
 use super::state::{Edit, Request};
@@ -29,6 +31,7 @@ use crate::spi::{Entry, Lineage, Naming, Page, Txn};
 
 /// The operation in errors.
 const DELETE: &str = "delete work-set";
+const REMOVE: &str = "remove done items";
 /// How often the steps are repeated while other processes go on writing.
 const ROUNDS: usize = 6;
 
@@ -63,6 +66,38 @@ impl<T> WorkSet<T> {
     /// As [`delete`](Self::delete).
     pub async fn delete_with_items(&self) -> Result<bool, Error> {
         self.delete_by(Edit::Remove).await
+    }
+
+    /// Deletes the done and cancelled items that are at least `age` old, before their
+    /// [retention](Self::retention) ends. Returns their number.
+    ///
+    /// Their ids are new again, so adding one runs it once more. Use this to make room on a small store.
+    ///
+    /// # Guarantees
+    /// No waiting item, running item or dead letter is deleted, even if its id was done before.
+    ///
+    /// # Errors
+    /// As [`remove`](Self::remove). After an error, call it again for the rest.
+    ///
+    /// # Cancel safety
+    /// Some of the items may be deleted.
+    pub async fn remove_done(&self, age: Duration) -> Result<u64, Error> {
+        self.refuse_observer(REMOVE)?;
+        let (reading, keys) = (Reading::begin(self.engine.shared()), self.read_keys().await?);
+        let time = reading.began().as_millis().saturating_sub(age.as_millis().try_into().unwrap_or(u64::MAX));
+        let (mut page, mut count) = (Page::by_name(Page::MAX_LIMIT / 10), 0);
+        loop {
+            let lineage = self.engine.shared().lineage();
+            // The lists are in the order of their times, and no item is younger than its list.
+            let mut lists = reading.page(&keys.done, page.clone()).await?.items;
+            lists.retain(|list| time_of(list.key().name()).is_some_and(|at| at <= time));
+            let Some(last) = lists.last() else { return Ok(count) };
+            page = Page::after(last.key().name().clone(), page.limit());
+            let ids = lists.iter().filter_map(|list| List::decode(list.value())).flat_map(|list| list.ids);
+            let found = self.edit(REMOVE, ids.collect(), Edit::RemoveDoneBy(time)).await?;
+            count += found.iter().flatten().count() as u64;
+            self.delete_rest(Rest { lists, ..Rest::default() }, &keys, lineage).await?;
+        }
     }
 
     async fn delete_by(&self, edit: Edit) -> Result<bool, Error> {

@@ -431,6 +431,15 @@ class Node(Handle[M]):
         self._node.feed()
 
     @waits
+    async def catch_up(self) -> None:
+        """Waits until the sessions of processes that died before this node connected have ended.
+
+        Call it first in a short program that gives up when a lock is taken. It returns at once,
+        except on Kubernetes: there it takes one ttl after a process was killed.
+        """
+        await self._call(self._node.catch_up())
+
+    @waits
     async def raise_token_base(self, base: int) -> int:
         """Makes all tokens larger than ``base``, after a restore. Returns the base in force.
 

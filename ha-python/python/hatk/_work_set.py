@@ -261,6 +261,14 @@ class WorkSet(Handle[M]):
         return int(await self._call(self._set.remove_dead_letters(chosen)))
 
     @waits
+    async def remove_done(self, *, older_than: Duration = 0) -> int:
+        """Deletes done and cancelled items before their retention ends, and returns their number.
+
+        Their ids are new again, so adding one runs it once more.
+        """
+        return int(await self._call(self._set.remove_done(span(older_than))))
+
+    @waits
     async def remove(self, id: ItemId) -> bool:
         """Deletes an item in any state, and returns whether it existed."""
         return bool(await self._call(self._set.remove(id_text(id))))

@@ -92,15 +92,19 @@ impl Command {
             Self::Watch(options) => watch::run(settings, options).await,
             Self::Steer(command) => Operator::look(settings, async |it| command.run(it).await).await,
             Self::WorkSet(command) => return command.run(settings).await,
-            Self::Job(command) => Operator::write(settings, async |it| command.run(it).await).await,
+            Self::Job(command) => {
+                Operator::write_after_hold(settings, async |it| command.run(it).await).await
+            }
             Self::Partitions(command) => Operator::look(settings, async |it| command.run(it).await).await,
-            Self::Rate(command) => Operator::write(settings, async |it| command.run(it).await).await,
+            Self::Rate(command) => {
+                Operator::write_after_hold(settings, async |it| command.run(it).await).await
+            }
             Self::Rollout(command) => Box::pin(command.run(settings)).await,
             Self::Store(command) => command.run(settings).await,
             Self::Crashes(command) => Box::pin(command.run(settings)).await,
             Self::Doctor(options) => doctor::run(settings, options).await,
             Self::Bench(options) => {
-                Operator::write(settings, async |it| bench::run(it, &options).await).await
+                Operator::write_after_hold(settings, async |it| bench::run(it, &options).await).await
             }
             #[cfg(feature = "postgres")]
             Self::PostgresSchema(options) => postgres_schema::run(&settings, &options),
@@ -133,6 +137,18 @@ impl Operator {
 
     async fn write(settings: Settings, work: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
         Self::session(settings, Role::passing("hactl"), work).await
+    }
+
+    /// Like [`write`](Self::write), for work that needs a grant. On Kubernetes each process counts the
+    /// hold of a new store anew, so giving up early would fail every time.
+    async fn write_after_hold(settings: Settings, work: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
+        Self::write(settings, async |operator| {
+            if operator.node.health().recovering {
+                operator.node.catch_up().await?;
+            }
+            work(operator).await
+        })
+        .await
     }
 
     async fn session(

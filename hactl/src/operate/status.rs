@@ -199,6 +199,7 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
     }
     let wishes = operator.settings.read(operator.node.inspect().wishes()).await?;
     let mut found: Vec<Problem> = sections.iter().flat_map(|section| section.problems.clone()).collect();
+    found.extend(operator.settings.read(operator.node.inspect().store_condition()).await?.problems);
     found.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
     let is_held_back = operator.node.health().recovering;
     let mut document = json!({

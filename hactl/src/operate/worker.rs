@@ -7,7 +7,7 @@ use std::num::NonZeroU16;
 use std::time::Duration;
 
 use futures_util::StreamExt;
-use ha::work_set::{Claim, Headers, InFlight, Retry, WorkSet};
+use ha::work_set::{Claim, Headers, InFlight, Retention, Retry, WorkSet};
 use rustix::process::Signal;
 use tokio::sync::{Semaphore, watch};
 
@@ -57,6 +57,9 @@ pub(crate) struct Options {
     /// The delay after the first failure; it doubles up to ten minutes
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1s")]
     backoff: Duration,
+    /// How long a done item is remembered, so that adding its id again does nothing; default: 1d
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    retention: Option<Duration>,
     /// Exits once every item is done or dead
     #[arg(long)]
     until_drained: bool,
@@ -117,6 +120,7 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
         }
         let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
         let work = daemon.node.work_set(&options.set)?.retry(retry).prefetch(options.prefetch.into());
+        let work = work.retention(options.retention.into_iter().fold(Retention::default(), Retention::time));
         let timing = Timing::of(&daemon.node, &options.stopping)?;
         let entry = daemon.board.enter(&options.set, Kind::Worker, None);
         entry.update(|task| task.is_healthy = true);

@@ -15,7 +15,7 @@ use crate::error::{Effect, Error};
 use crate::runtime::{Instant, Runtime};
 use crate::spi::{
     ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing, Outcome, Page, Renewal,
-    Revision, Session, SessionId, Txn, WatchEvent, WatchStream, WatchTarget,
+    Revision, Session, SessionId, StoreCondition, Txn, WatchEvent, WatchStream, WatchTarget,
 };
 use crate::sync::lock;
 
@@ -132,6 +132,14 @@ impl Session for Measured {
         let reading = self.session.clock().await;
         self.note("list", sent, &reading, "ok");
         reading
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.session.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.session.catch_up().await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

@@ -46,6 +46,8 @@ pub(in crate::work_set) enum Edit {
     Remove,
     /// Deletes done and cancelled items.
     RemoveDone,
+    /// Deletes the items that were done or cancelled by this time. All others count as absent.
+    RemoveDoneBy(u64),
     /// Redrives the items that are selected dead letters. All others count as absent.
     RedriveSelected(Selection),
     /// Deletes the items that are selected dead letters. All others count as absent.
@@ -86,7 +88,8 @@ impl Edit {
                 let (queue, history) = (record.key().cloned().map(InQueue::new), record.history.clone());
                 anew(Record { queue, history, ..Record::ready(record.priority, 0, record.payload.clone()) })
             }
-            (Self::Remove | Self::RemoveSelected(_), _) | (Self::RemoveDone, Counted::Done) => Change::Delete,
+            (Self::Remove | Self::RemoveSelected(_) | Self::RemoveDoneBy(_), _)
+            | (Self::RemoveDone, Counted::Done) => Change::Delete,
             _ => Change::Keep,
         }
     }
@@ -96,6 +99,7 @@ impl Edit {
         match self {
             Self::RemoveSelected(_) if planted(Bug::RedrivenItemRemoved) => true,
             Self::RedriveSelected(selection) | Self::RemoveSelected(selection) => selection.has(record),
+            Self::RemoveDoneBy(time) => matches!(record.stage, Stage::Done { at, .. } if at <= *time),
             _ => true,
         }
     }

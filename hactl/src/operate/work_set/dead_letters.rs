@@ -94,6 +94,32 @@ pub(crate) struct Choice {
     all: bool,
 }
 
+#[derive(Debug, clap::Args)]
+#[command(mut_arg("ids", |ids| ids.required_unless_present("done")))]
+pub(crate) struct Removal {
+    #[command(flatten)]
+    choice: Choice,
+    /// Selects the done and cancelled items instead, with --older-than only the old ones; adding
+    /// one of their ids then runs it again
+    #[arg(long, conflicts_with_all = ["ids", "reason", "newer_than", "all"])]
+    done: bool,
+}
+
+impl Removal {
+    pub(super) async fn run(&self, operator: &Operator) -> Result<()> {
+        let Choice { set, filter, .. } = &self.choice;
+        if !self.done {
+            return self.choice.run(operator, false).await;
+        }
+        set.find(operator).await?;
+        let work = set.open(operator)?;
+        let count = operator
+            .at_length(work.remove_done(filter.older_than.unwrap_or_default()), Cause::Unknown)
+            .await?;
+        operator.show(json!({ "removed": count }), format_args!("{count} removed"))
+    }
+}
+
 impl Choice {
     pub(super) async fn run(&self, operator: &Operator, redrives: bool) -> Result<()> {
         warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;

@@ -51,7 +51,7 @@ impl Configure {
     pub(super) async fn run(&self, settings: Settings) -> Result<()> {
         let has_limit = self.max_running.is_some() || self.rate_limit.is_some();
         if has_limit || self.dead_retention.is_some() || self.keys.is_some() {
-            return Operator::write(settings, async |it| self.set(it).await).await;
+            return Operator::write_after_hold(settings, async |it| self.set(it).await).await;
         }
         Operator::look(settings, async |it| {
             self.set.find(it).await?;

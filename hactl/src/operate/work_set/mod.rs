@@ -61,8 +61,8 @@ pub(crate) enum Command {
     DeadLetters(dead_letters::List),
     /// Retries dead letters; safe to interrupt and run again
     Redrive(dead_letters::Choice),
-    /// Removes items; the flags select dead letters
-    Remove(dead_letters::Choice),
+    /// Removes items; the flags select dead letters, or with --done the finished items
+    Remove(dead_letters::Removal),
     /// Waits until every item has ended; exits with 1 if one is dead or the work-set does not exist
     Wait {
         #[command(flatten)]
@@ -104,15 +104,23 @@ impl Command {
     pub(super) async fn run(self, settings: Settings) -> Result<Exit> {
         let done = match self {
             Self::Run(options) => return worker::run(settings, *options).await,
-            Self::Add(add) => Operator::write(settings, async |it| add.run(it).await).await,
-            Self::Cancel(items) => Operator::write(settings, async |it| items.cancel(it).await).await,
+            Self::Add(add) => Operator::write_after_hold(settings, async |it| add.run(it).await).await,
+            Self::Cancel(items) => {
+                Operator::write_after_hold(settings, async |it| items.cancel(it).await).await
+            }
             Self::Postpone { items, after } => {
-                Operator::write(settings, async |it| items.postpone(it, after).await).await
+                Operator::write_after_hold(settings, async |it| items.postpone(it, after).await).await
             }
             Self::Configure(configure) => configure.run(settings).await,
-            Self::Delete(delete) => Operator::write(settings, async |it| delete.run(it).await).await,
-            Self::Redrive(choice) => Operator::write(settings, async |it| choice.run(it, true).await).await,
-            Self::Remove(choice) => Operator::write(settings, async |it| choice.run(it, false).await).await,
+            Self::Delete(delete) => {
+                Operator::write_after_hold(settings, async |it| delete.run(it).await).await
+            }
+            Self::Redrive(choice) => {
+                Operator::write_after_hold(settings, async |it| choice.run(it, true).await).await
+            }
+            Self::Remove(removal) => {
+                Operator::write_after_hold(settings, async |it| removal.run(it).await).await
+            }
             Self::DeadLetters(list) => Operator::look(settings, async |it| list.run(it).await).await,
             Self::Stats(set) => Operator::look(settings, async |it| set.stats(it).await).await,
             Self::List { set, state } => Operator::look(settings, async |it| set.list(it, state).await).await,

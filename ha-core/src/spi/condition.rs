@@ -1,0 +1,30 @@
+//! What an operator should know about a store with tight limits.
+
+use serde::Serialize;
+
+/// How full and how busy a namespace is, on a store that limits both.
+///
+/// Start from [`new`](Self::new), and set the fields that differ.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct StoreCondition {
+    /// The size of the namespace.
+    pub bytes: u64,
+    /// The size beyond which the store refuses new items and values.
+    pub bytes_max: u64,
+    /// Whether commits wait, because the nodes write more than the store allows.
+    pub is_throttled: bool,
+    /// Whether the object that holds the namespace does not exist.
+    pub is_missing: bool,
+    /// The nodes that are still listed, but have not renewed their sessions for twice their ttl. This
+    /// compares wall clocks, so it is only a hint.
+    pub silent_nodes: Vec<String>,
+}
+
+impl StoreCondition {
+    /// A namespace of this size that has no other trouble.
+    #[must_use]
+    pub fn new(bytes: u64, bytes_max: u64) -> Self {
+        Self { bytes, bytes_max, is_throttled: false, is_missing: false, silent_nodes: Vec::new() }
+    }
+}
