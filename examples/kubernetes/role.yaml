@@ -6,7 +6,8 @@ metadata: {name: platform}
 # The state. It is created empty here, so that the service needs no right to create ConfigMaps.
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: ha-platform}
+# Without a label the API server tracks no owners of its fields, and `kubectl apply` may prune the state.
+metadata: {name: ha-platform, labels: {ha-toolkit-state: ha-platform}}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

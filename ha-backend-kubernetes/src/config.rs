@@ -8,10 +8,10 @@ use std::time::Duration;
 use ha_core::backend::UrlOptions;
 use ha_core::cas::CasSettings;
 use ha_core::{Error, ErrorKind, Scheme, StoreUrl};
-use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
+use kube::config::KubeconfigError;
 use kube::{Client, Config};
 
-use crate::{error, names};
+use crate::{client, kubeconfig, names};
 
 /// The most data that a ConfigMap holds.
 const BYTES_MAX: usize = 1 << 20;
@@ -79,11 +79,13 @@ impl KubernetesConfig {
         if config.namespace.as_deref().is_some_and(|namespace| !names::is_label(namespace)) {
             return Err(options.refuse("namespace", names::LABEL));
         }
-        let settings = &mut config.settings;
-        settings.timeout = options.duration("timeout")?.unwrap_or(settings.timeout);
-        if settings.timeout.is_zero() {
-            return Err(options.refuse("timeout", "it is a time above zero, such as 3s"));
+        if let Some(timeout) = options.duration("timeout")? {
+            if timeout.is_zero() {
+                return Err(options.refuse("timeout", "it is a time above zero, such as 3s"));
+            }
+            config = config.timeout(timeout);
         }
+        let settings = &mut config.settings;
         settings.hold = options.duration("hold")?.unwrap_or(settings.hold);
         settings.trusts_first_use =
             options.choice("first_use", &[("grant", true), ("hold", false)])? == Some(true);
@@ -114,9 +116,9 @@ impl KubernetesConfig {
         Self { namespace: Some(namespace.into()), ..self }
     }
 
-    /// Sets how long one request may take. The default is 3 s.
+    /// Sets how long one request may take. The default is a third of the ttl, from 3 s to a minute.
     pub fn timeout(mut self, timeout: Duration) -> Self {
-        self.settings.timeout = timeout;
+        (self.settings.timeout, self.settings.timeout_follows_ttl) = (timeout, false);
         self
     }
 
@@ -142,18 +144,12 @@ impl KubernetesConfig {
 
     pub(crate) async fn connection(&self) -> Result<Connection, Error> {
         let (client, is_verified) = match &self.client {
-            Some(client) => (client.clone(), None),
+            Some(client) => (client::wrap(client.clone(), None), None),
             None => {
-                let mut config = self.load().await?;
-                // The backend retries by itself, and knows which requests are safe to repeat.
-                config.default_retry = false;
+                let config = self.load().await?;
                 let is_verified =
                     config.cluster_url.scheme_str() == Some("https") && !config.accept_invalid_certs;
-                // This may run a login plugin, which must not block the thread of the renewals.
-                let built = tokio::task::spawn_blocking(|| Client::try_from(config)).await;
-                let built = built
-                    .map_err(|cause| Error::new(ErrorKind::Unavailable, CONFIGURE).with_source(cause))?;
-                (built.map_err(error::of_client)?, Some(is_verified))
+                (client::build(config).await?, Some(is_verified))
             }
         };
         let default = self.first_namespace.get_or_init(|| client.default_namespace().to_owned());
@@ -170,13 +166,10 @@ impl KubernetesConfig {
         let is_named = self.kubeconfig.is_some()
             || self.context.is_some()
             || std::env::var_os("KUBECONFIG").is_some_and(|files| !files.is_empty());
-        let read = self.kubeconfig.as_ref().map_or_else(Kubeconfig::read, Kubeconfig::read_from);
-        let loaded = match read {
-            Ok(kubeconfig) => {
-                let first = self.first_context.get().unwrap_or(&kubeconfig.current_context).clone();
-                let context = self.context.clone().or(first.clone());
-                let options = KubeConfigOptions { context, ..KubeConfigOptions::default() };
-                let loaded = Config::from_custom_kubeconfig(kubeconfig, &options).await;
+        let loaded = match kubeconfig::read(self.kubeconfig.as_deref()) {
+            Ok(read) => {
+                let first = self.first_context.get().unwrap_or(&read.current_context).clone();
+                let loaded = kubeconfig::choose(read, self.context.clone().or(first.clone())).await;
                 loaded.inspect(|_| drop(self.first_context.set(first)))
             }
             Err(KubeconfigError::ReadConfig(..) | KubeconfigError::FindPath) if !is_named => {

@@ -1,10 +1,13 @@
 //! Turns the errors of `kube` into those of the toolkit.
 
+use std::time::Duration;
+
 use ha_core::{Error, ErrorKind};
 use kube::client::AuthError;
 use kube::core::Status;
 
 use crate::Right;
+use crate::client::Overloaded;
 
 /// Whether the API server itself says that a named object does not exist. A proxy, or a server that is
 /// starting, answers 404 for objects that do.
@@ -36,6 +39,12 @@ pub(crate) fn is_of_login(error: &kube::Error) -> bool {
     }
 }
 
+/// The pause that the API server has asked for.
+pub(crate) fn retry_after(error: &kube::Error) -> Option<Duration> {
+    let kube::Error::Service(cause) = error else { return None };
+    cause.downcast_ref::<Overloaded>().map(|answer| answer.pause)
+}
+
 /// The error of a request that needed `right` in the Kubernetes `namespace`.
 pub(crate) fn of_request(right: &Right, namespace: &str, error: kube::Error) -> Error {
     let failed = |kind| {
@@ -49,11 +58,10 @@ pub(crate) fn of_request(right: &Right, namespace: &str, error: kube::Error) -> 
         kube::Error::Api(status) => status,
         kube::Error::Auth(_) => return no_credentials(),
         kube::Error::Service(cause) if cause.is::<AuthError>() => return no_credentials(),
-        error => {
-            return failed(ErrorKind::Unavailable)
-                .because("no answer from the API server")
-                .with_source(error);
+        kube::Error::Service(cause) if cause.is::<Overloaded>() => {
+            return failed(ErrorKind::Unavailable).because(cause);
         }
+        error => return failed(ErrorKind::Unavailable).because(unanswered(&error)),
     };
     let message = &status.message;
     match status.code {
@@ -74,22 +82,29 @@ pub(crate) fn of_request(right: &Right, namespace: &str, error: kube::Error) -> 
     }
 }
 
+/// Why a request has no answer. Only the innermost cause tells a closed port from a wrong certificate.
+fn unanswered(error: &(dyn std::error::Error + 'static)) -> String {
+    let cause =
+        std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string();
+    if cause.contains("certificate") {
+        format!("no secure connection to the API server: {cause}; check the certificates in the kubeconfig")
+    } else {
+        format!("no answer from the API server: {cause}")
+    }
+}
+
 /// The cause is left out, because it shows the environment and the output of a login plugin.
-fn no_credentials() -> Error {
+pub(crate) fn no_credentials() -> Error {
     Error::new(ErrorKind::Denied, "log in to Kubernetes")
         .because("the token file or the login plugin gives no credentials; `kubectl auth whoami` shows why")
 }
 
 /// The error of building a client.
 pub(crate) fn of_client(error: kube::Error) -> Error {
-    let failed = |kind| Error::new(kind, "set up the Kubernetes client");
     match error {
         kube::Error::Auth(_) => no_credentials(),
-        // These show the password of the proxy.
-        kube::Error::ProxyProtocolDisabled { .. } | kube::Error::ProxyProtocolUnsupported { .. } => {
-            failed(ErrorKind::Unsupported)
-                .because("only HTTP proxies are supported; check proxy-url and HTTPS_PROXY")
-        }
-        error => failed(ErrorKind::InvalidInput).because("check its certificates").with_source(error),
+        error => Error::new(ErrorKind::InvalidInput, "set up the Kubernetes client")
+            .because("check its certificates")
+            .with_source(error),
     }
 }

@@ -20,9 +20,13 @@
 //! `docs/stores/kubernetes.md` has the Role, the options and the limits.
 
 mod backend;
+mod client;
 mod config;
 mod error;
+mod kubeconfig;
+mod login;
 mod names;
+mod no_proxy;
 mod objects;
 mod rights;
 

@@ -3,11 +3,15 @@
 use ha_core::spi::{Name, SessionId};
 use sha2::{Digest, Sha256};
 
-/// The label of each Lease. Its value is the name of the ConfigMap.
+/// The label of each Lease. Its value is the name of the ConfigMap. On a ConfigMap with other data, it
+/// allows the backend to add its state.
 pub(crate) const OWNER_LABEL: &str = "ha-toolkit-state";
 
 /// The annotation of a Lease that has its content.
 pub(crate) const LEASE_KEY: &str = "ha-toolkit-session";
+
+/// The annotation of the ConfigMap that shows people who leads. The backend never reads it.
+pub(crate) const LEADERS_KEY: &str = "ha-toolkit-leaders";
 
 /// The key in the `binaryData` of the ConfigMap.
 pub(crate) const STATE_KEY: &str = "state";

@@ -4,31 +4,37 @@
 //! it drops the labels and owners that Helm or an operator have added, and it can create a deleted Lease
 //! again. No read names a resource version, since that would allow an answer from a stale cache.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::future::ready;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
+use ha_core::backend::lock;
 use ha_core::cas::{CasStore, Object, ObjectId, Objects, Update, Updates, Version, Watched};
+use ha_core::runtime::Runtime;
 use ha_core::spi::{SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
 use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry, MicroTime};
+use k8s_openapi::jiff::Timestamp;
 use kube::api::{
     DeleteParams, ListParams, ObjectMeta, Patch, PatchParams, PostParams, WatchEvent, WatchParams,
 };
-use kube::{Api, Resource};
+use kube::{Api, Resource, ResourceExt};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::json;
 
-use crate::names::{self, LEASE_KEY, OWNER_LABEL, STATE_KEY};
+use crate::names::{self, LEADERS_KEY, LEASE_KEY, OWNER_LABEL, STATE_KEY};
 use crate::{KubernetesConfig, Right, error};
 
-/// The name under which `managedFields` lists our writes.
+/// The name under which `managedFields` and the label `managed-by` list our writes.
 const MANAGER: &str = "ha-toolkit";
 
 #[async_trait]
@@ -38,7 +44,9 @@ impl CasStore for KubernetesConfig {
         let place = Place {
             namespace: connection.namespace,
             config_map: names::config_map(&request.namespace),
+            runtime: Arc::clone(&request.runtime),
             has_logged_in: Arc::default(),
+            untracked: Arc::default(),
         };
         let spec = LeaseSpec {
             holder_identity: Some(request.node.to_string()),
@@ -49,7 +57,7 @@ impl CasStore for KubernetesConfig {
         };
         let maps = Api::namespaced(connection.client.clone(), &place.namespace);
         let leases = Api::namespaced(connection.client, &place.namespace);
-        Ok(Arc::new(KubernetesObjects { maps, leases, place, spec }))
+        Ok(Arc::new(KubernetesObjects { maps, leases, place, spec, own_lease: OnceLock::new() }))
     }
 }
 
@@ -60,6 +68,58 @@ struct KubernetesObjects {
     place: Place,
     /// What `kubectl get leases` shows of this session. Nothing reads it.
     spec: LeaseSpec,
+    /// The Lease that this session has created.
+    own_lease: OnceLock<ObjectId>,
+}
+
+impl KubernetesObjects {
+    fn metadata(&self, id: &ObjectId, expected: Option<&Version>) -> ObjectMeta {
+        ObjectMeta {
+            name: Some(self.place.name(id)),
+            uid: expected.map(|version| version.incarnation.clone()),
+            resource_version: expected.map(|version| version.change.clone()),
+            ..ObjectMeta::default()
+        }
+    }
+
+    fn config_map(&self, expected: Option<&Version>, content: Bytes) -> ConfigMap {
+        let mut metadata = self.metadata(&ObjectId::State, expected);
+        if expected.is_some() && lock(&self.place.untracked).as_ref() == expected {
+            metadata.managed_fields = Some(vec![ownership_of_state()]);
+        }
+        let binary_data = Some([(STATE_KEY.to_owned(), ByteString(content.into()))].into());
+        ConfigMap { metadata, binary_data, ..ConfigMap::default() }
+    }
+
+    fn lease(&self, id: &ObjectId, expected: Option<&Version>, content: &[u8]) -> Lease {
+        let mut lease = Lease { metadata: self.metadata(id, expected), spec: None };
+        let labels = [(OWNER_LABEL, &*self.place.config_map), ("app.kubernetes.io/managed-by", MANAGER)];
+        lease.labels_mut().extend(labels.map(|(label, value)| (label.to_owned(), value.to_owned())));
+        lease.annotations_mut().insert(LEASE_KEY.to_owned(), String::from_utf8_lossy(content).into_owned());
+        let now = Some(MicroTime(Timestamp::now()));
+        if expected.is_none() {
+            self.own_lease.get_or_init(|| id.clone());
+            lease.spec = Some(LeaseSpec { acquire_time: now.clone(), renew_time: now, ..self.spec.clone() });
+        } else if self.own_lease.get() == Some(id) {
+            lease.spec = Some(LeaseSpec { renew_time: now, ..LeaseSpec::default() });
+        }
+        lease
+    }
+}
+
+/// Makes the API server record that the state is ours.
+///
+/// It tracks no owners for a ConfigMap that was created without any field. A later `kubectl apply` would
+/// adopt the state, and `apply --server-side` would then prune it.
+fn ownership_of_state() -> ManagedFieldsEntry {
+    ManagedFieldsEntry {
+        manager: Some(MANAGER.to_owned()),
+        operation: Some("Update".to_owned()),
+        api_version: Some("v1".to_owned()),
+        fields_type: Some("FieldsV1".to_owned()),
+        fields_v1: Some(FieldsV1(json!({ "f:binaryData": { ".": {}, format!("f:{STATE_KEY}"): {} } }))),
+        ..ManagedFieldsEntry::default()
+    }
 }
 
 #[async_trait]
@@ -85,24 +145,21 @@ impl Objects for KubernetesObjects {
         expected: Option<&Version>,
         content: Bytes,
     ) -> Result<Option<Version>, Error> {
-        let mut metadata = ObjectMeta {
-            name: Some(self.place.name(id)),
-            uid: expected.map(|version| version.incarnation.clone()),
-            resource_version: expected.map(|version| version.change.clone()),
-            ..ObjectMeta::default()
-        };
-        if *id == ObjectId::State {
-            let binary_data = Some([(STATE_KEY.to_owned(), ByteString(content.into()))].into());
-            return self
-                .place
-                .write(&self.maps, &ConfigMap { metadata, binary_data, ..ConfigMap::default() })
-                .await;
+        match id {
+            ObjectId::State => self.place.write(&self.maps, &self.config_map(expected, content)).await,
+            ObjectId::Lease(_) => self.place.write(&self.leases, &self.lease(id, expected, &content)).await,
         }
-        metadata.labels = Some([(OWNER_LABEL.to_owned(), self.place.config_map.clone())].into());
-        metadata.annotations =
-            Some([(LEASE_KEY.to_owned(), String::from_utf8_lossy(&content).into_owned())].into());
-        let spec = expected.is_none().then(|| self.spec.clone());
-        self.place.write(&self.leases, &Lease { metadata, spec }).await
+    }
+
+    async fn swap_state(
+        &self,
+        expected: &Version,
+        content: Bytes,
+        leaders: &BTreeMap<String, String>,
+    ) -> Result<Option<Version>, Error> {
+        let mut map = self.config_map(Some(expected), content);
+        map.annotations_mut().insert(LEADERS_KEY.to_owned(), json!(leaders).to_string());
+        self.place.write(&self.maps, &map).await
     }
 
     async fn delete_lease(&self, session: &SessionId) -> Result<(), Error> {
@@ -142,6 +199,11 @@ trait Kind:
     /// It is `None` for an object that is not ours.
     fn id(&self, place: &Place) -> Option<ObjectId>;
 
+    /// Whether something else keeps its data in the object.
+    fn is_foreign(&self) -> bool {
+        false
+    }
+
     fn into_content(self) -> Vec<u8>;
 }
 
@@ -152,6 +214,12 @@ impl Kind for ConfigMap {
 
     fn id(&self, _: &Place) -> Option<ObjectId> {
         Some(ObjectId::State)
+    }
+
+    fn is_foreign(&self) -> bool {
+        let keys = || self.binary_data.iter().flat_map(BTreeMap::keys);
+        let has_data = keys().chain(self.data.iter().flat_map(BTreeMap::keys)).next().is_some();
+        has_data && !keys().any(|key| key == STATE_KEY) && !self.labels().contains_key(OWNER_LABEL)
     }
 
     fn into_content(self) -> Vec<u8> {
@@ -178,15 +246,31 @@ impl Kind for Lease {
 struct Place {
     namespace: String,
     config_map: String,
+    runtime: Arc<dyn Runtime>,
     /// Whether the API server has accepted the credentials of this session.
     has_logged_in: Arc<AtomicBool>,
+    /// The latest version of the ConfigMap that had no `managedFields`.
+    untracked: Arc<Mutex<Option<Version>>>,
 }
 
 impl Place {
     async fn read<K: Kind>(&self, api: &Api<K>, id: &ObjectId) -> Result<Option<Object>, Error> {
         let found = error::if_present(api.get(&self.name(id)).await).map_err(self.failed::<K>("get"))?;
         self.has_logged_in.store(true, Ordering::Relaxed);
+        if found.as_ref().is_some_and(K::is_foreign) {
+            return Err(self.foreign());
+        }
         Ok(found.and_then(|found| self.object(found)))
+    }
+
+    fn foreign(&self) -> Error {
+        let Self { namespace, config_map, .. } = self;
+        Error::new(ErrorKind::Incompatible, "use the ConfigMap")
+            .on(format_args!("{config_map:?} in the Kubernetes namespace {namespace:?}"))
+            .because(format_args!(
+                "it holds the data of something else; choose another HA_NAMESPACE, or share it by giving it \
+                 the label {OWNER_LABEL}={config_map}"
+            ))
     }
 
     /// Patches the version that `object` names, or else creates it.
@@ -226,7 +310,11 @@ impl Place {
     }
 
     fn object<K: Kind>(&self, found: K) -> Option<Object> {
-        Some(Object::new(found.id(self)?, version(found.meta()), found.into_content()))
+        let (id, version) = (found.id(self)?, version(found.meta()));
+        if id == ObjectId::State && found.managed_fields().is_empty() {
+            *lock(&self.untracked) = Some(version.clone());
+        }
+        Some(Object::new(id, version, found.into_content()))
     }
 
     fn name(&self, id: &ObjectId) -> String {
@@ -244,7 +332,9 @@ impl Place {
         move |cause| {
             // The token may be rotating, and `Denied` would end the calls that wait.
             let may_pass = error::is_of_login(&cause) && self.has_logged_in.load(Ordering::Relaxed);
+            let until = error::retry_after(&cause).map(|pause| self.runtime.now() + pause);
             let error = error::of_request(&K::right(verb, self), &self.namespace, cause);
+            let error = until.into_iter().fold(error, Error::with_until);
             if !may_pass {
                 return error;
             }

@@ -1,8 +1,10 @@
 //! `hactl` on a real API server, as a service account with the Role of the manual.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
+use std::io::Read;
 use std::path::Path;
-use std::process::{Command, ExitCode};
+use std::process::{Command, ExitCode, Stdio};
+use std::time::Duration;
 
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::{Test, need, run_trials, trials};
@@ -10,17 +12,26 @@ use ha_conformance::servers::{Test, need, run_trials, trials};
 const ROLE: &str = include_str!("../../examples/kubernetes/role.yaml");
 
 fn main() -> ExitCode {
-    let tests: &[Test] =
-        ha_conformance::tests!("kubernetes": doctor_names_the_missing_rule_and_then_a_command_leads);
+    let tests: &[Test] = ha_conformance::tests!("kubernetes":
+        doctor_names_the_missing_rule_and_then_a_command_leads,
+        short_programs_run_on_a_new_store_and_after_a_kill,
+        a_missing_store_and_a_wrong_address_are_reported_briefly,
+    );
     run_trials(1, trials(&[], &[tests]))
+}
+
+fn command(kubeconfig: &Path, line: &str) -> Command {
+    let mut hactl = Command::new(env!("CARGO_BIN_EXE_hactl"));
+    // As for kubectl, a file of the list may be absent, and no proxy is used for this host.
+    hactl.env_clear().env("KUBECONFIG", format!("/missing:{}", kubeconfig.display()));
+    hactl.env("HTTPS_PROXY", "http://127.0.0.1:1").env("HA_URL", "kubernetes://");
+    hactl.env("HA_NAMESPACE", "platform").env("HA_TTL", "4s").args(line.split(' '));
+    hactl
 }
 
 /// Returns whether it has succeeded, and all that it has printed.
 fn hactl(kubeconfig: &Path, line: &str) -> (bool, String) {
-    let mut hactl = Command::new(env!("CARGO_BIN_EXE_hactl"));
-    hactl.env_clear().env("KUBECONFIG", kubeconfig).env("HA_URL", "kubernetes://");
-    let output =
-        hactl.env("HA_NAMESPACE", "platform").env("HA_TTL", "4s").args(line.split(' ')).output().unwrap();
+    let output = command(kubeconfig, line).output().unwrap();
     (output.status.success(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
 }
 
@@ -47,4 +58,39 @@ fn doctor_names_the_missing_rule_and_then_a_command_leads() {
     assert!(is_fine && !said.contains("warning"), "{said}");
     let (is_fine, said) = hactl(&kubeconfig, "status");
     assert!(is_fine && said.contains("task") && said.contains("a dead node stays listed"), "{said}");
+}
+
+/// Each command would give up after 3 s, long before the ttl.
+fn short_programs_run_on_a_new_store_and_after_a_kill() {
+    let cluster = need(Kubernetes::start());
+    let succeeds = |line: &str| {
+        let (has_succeeded, said) =
+            hactl(cluster.administrator(), &format!("--connect-timeout 3s --ttl 6s {line}"));
+        assert!(has_succeeded, "{line}: {said}");
+        said
+    };
+    succeeds("--namespace first work-set add mails a");
+    assert!(succeeds("run --job backup --once-per 1s -- /bin/echo ran").contains("ran"));
+
+    for grant in ["--job sync --once-per 1s", "--lock migration --try", "--lock migration --wait 1s"] {
+        let mut holder = command(cluster.administrator(), &format!("--ttl 6s run {grant} -- /bin/sh -c"));
+        let mut holder = holder.arg("echo; exec /bin/sleep 60").stdout(Stdio::piped()).spawn().unwrap();
+        holder.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+        holder.kill().and_then(|()| holder.wait()).unwrap();
+        std::thread::sleep(Duration::from_secs(13));
+        let (is_well, said) = hactl(cluster.administrator(), "status --check");
+        assert!(!is_well && said.contains("silent"), "{said}");
+        assert!(succeeds(&format!("run {grant} -- /bin/echo ran")).contains("ran"), "{grant}");
+    }
+}
+
+fn a_missing_store_and_a_wrong_address_are_reported_briefly() {
+    let cluster = need(Kubernetes::start());
+    for url in ["kubernetes://", "kubernetes://?namespace=absent"] {
+        let (is_well, said) = hactl(cluster.administrator(), &format!("--url {url} status --check"));
+        assert!(!is_well && said.contains("does not exist"), "{said}");
+    }
+    cluster.server().kill();
+    let (_, said) = hactl(cluster.administrator(), "--connect-timeout 2s status");
+    assert!(said.lines().count() == 1 && said.contains("refused"), "{said}");
 }

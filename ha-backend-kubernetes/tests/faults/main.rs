@@ -4,6 +4,10 @@
 //! theirs, so each starts one.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
+mod migration;
+// The library has no unit tests, which would need a further build of `kube`.
+#[path = "../../src/no_proxy.rs"]
+mod no_proxy;
 mod objects;
 mod outages;
 mod released;
@@ -51,7 +55,7 @@ fn main() -> ExitCode {
     let cluster = Kubernetes::start().map(Arc::new);
     let mut chosen =
         cas::scenarios(&cluster.clone().map(|it| Arc::new(support::Setup(it)) as Arc<dyn CasSetup>));
-    for (name, test) in [rights::TESTS, objects::TESTS, released::TESTS, HOLDERS].concat() {
+    for (name, test) in [rights::TESTS, objects::TESTS, migration::TESTS, released::TESTS, HOLDERS].concat() {
         let cluster = cluster.clone();
         chosen.push(trial(name, &[], move || test(need(cluster).as_ref())));
     }

@@ -1,5 +1,6 @@
 //! The objects as administrators and other tools see and change them.
 
+use std::net::TcpListener;
 use std::sync::Arc;
 
 use ha_backend_kubernetes::{KubernetesBackend, KubernetesConfig};
@@ -14,6 +15,10 @@ use crate::{Shared, TTL, backend, fresh, node, url};
 
 pub(crate) const TESTS: &[Shared] = ha_conformance::tests!("objects":
     labels_and_other_keys_stay_and_cost_no_grant,
+    a_config_map_of_something_else_is_refused,
+    no_sequence_of_kubectl_apply_prunes_the_state,
+    kubectl_shows_the_leaders_and_the_renewals,
+    a_slow_webhook_costs_no_grant,
     each_namespace_has_a_fixed_name,
     a_backend_stays_in_its_first_context_and_namespace,
     a_client_of_the_service_excludes_the_default_one,
@@ -24,6 +29,7 @@ fn labels_and_other_keys_stay_and_cost_no_grant(cluster: &Kubernetes) {
     let url = fresh(cluster, "labels");
     let kubectl = |line: &str| cluster.kubectl(&format!("{line} --namespace labels"));
     kubectl("create configmap ha-platform --from-literal note=kept");
+    kubectl("label configmap ha-platform ha-toolkit-state=ha-platform");
     testbed::run(async {
         let holder = node(&url, "holder").connect().await.unwrap();
         let held = holder.mutex("m").unwrap().acquire().await.unwrap();
@@ -36,6 +42,79 @@ fn labels_and_other_keys_stay_and_cost_no_grant(cluster: &Kubernetes) {
             "blue,kept"
         );
         assert_eq!(kubectl("get leases --selector team=blue --output jsonpath={..holderIdentity}"), "holder");
+    });
+}
+
+fn a_config_map_of_something_else_is_refused(cluster: &Kubernetes) {
+    let url = fresh(cluster, "foreign");
+    cluster.kubectl("create configmap ha-platform --from-literal haproxy.cfg=global --namespace foreign");
+    let error = testbed::run(node(&url, "node").connect()).unwrap_err();
+    assert!(error.kind() == ErrorKind::Incompatible && error.to_string().contains("HA_NAMESPACE"), "{error}");
+    assert_eq!(
+        cluster.kubectl("get configmap ha-platform --namespace foreign --output jsonpath={.binaryData}"),
+        ""
+    );
+}
+
+/// The manifest has no label, like those that are installed already.
+fn no_sequence_of_kubectl_apply_prunes_the_state(cluster: &Kubernetes) {
+    let (url, folder) = (fresh(cluster, "apply"), Folder::new("manifest"));
+    let file = folder.path().join("state.yaml");
+    std::fs::write(&file, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ha-platform}\n").unwrap();
+    let kubectl =
+        |verb: &str| cluster.kubectl(&format!("{verb} --namespace apply --filename {}", file.display()));
+    kubectl("create");
+    testbed::run(async {
+        let node = node(&url, "node").connect().await.unwrap();
+        assert!(node.store().collection("cursors").unwrap().create("orders", "17").await.unwrap().is_done());
+        node.shutdown(LONG).await.unwrap();
+    });
+    let state = || kubectl("get --output jsonpath={.binaryData.state}");
+    let before = state();
+    for verb in ["apply", "apply --server-side", "apply", "apply --server-side --force-conflicts"] {
+        kubectl(verb);
+        assert!(!before.is_empty() && state() == before, "after {verb}");
+    }
+}
+
+fn kubectl_shows_the_leaders_and_the_renewals(cluster: &Kubernetes) {
+    let url = fresh(cluster, "shown");
+    let get = |what: &str, path: &str| {
+        cluster.kubectl(&format!("get {what} --namespace shown --output jsonpath={path}"))
+    };
+    let leaders = || get("configmap ha-platform", "{.metadata.annotations.ha-toolkit-leaders}");
+    testbed::run(async {
+        let node = node(&url, "pod-1").connect().await.unwrap();
+        let leadership = node.election("timers").unwrap().campaign().await.unwrap();
+        assert_eq!(leaders(), r#"{"timers":"pod-1"}"#);
+        let renewed = get("leases", "{..renewTime}");
+        tokio::time::sleep(TTL).await;
+        assert!(!renewed.is_empty() && get("leases", "{..renewTime}") > renewed);
+        leadership.resign().await.unwrap();
+        assert_eq!(leaders(), "{}");
+    });
+}
+
+/// With Gatekeeper's defaults, each write succeeds after 3 s while the webhook does not answer.
+fn a_slow_webhook_costs_no_grant(cluster: &Kubernetes) {
+    let (url, silent) = (fresh(cluster, "webhook"), TcpListener::bind("127.0.0.1:0").unwrap());
+    let webhook = format!(
+        "apiVersion: admissionregistration.k8s.io/v1\nkind: ValidatingWebhookConfiguration\nmetadata: {{name: slow}}\n\
+         webhooks:\n- {{name: slow.example.org, failurePolicy: Ignore, timeoutSeconds: 3, sideEffects: None,\n  \
+         admissionReviewVersions: [v1], clientConfig: {{url: 'https://{}/'}},\n  \
+         namespaceSelector: {{matchLabels: {{kubernetes.io/metadata.name: webhook}}}},\n  \
+         rules: [{{apiGroups: ['*'], apiVersions: ['*'], operations: [CREATE, UPDATE], resources: ['*']}}]}}\n",
+        silent.local_addr().unwrap()
+    );
+    testbed::run(async {
+        let holder = node(&url, "holder").ttl(TTL * 5).connect().await.unwrap();
+        let held = holder.mutex("m").unwrap().acquire().await.unwrap();
+        cluster.apply("webhook", &webhook);
+        tokio::time::sleep(TTL * 7).await;
+        assert!(held.is_valid());
+        let begun = tokio::time::Instant::now();
+        held.release().await.unwrap();
+        assert!(begun.elapsed().as_secs() >= 3, "the webhook was not called");
     });
 }
 

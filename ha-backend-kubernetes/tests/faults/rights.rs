@@ -3,9 +3,9 @@
 use std::fs;
 use std::time::Duration;
 
-use ha_conformance::servers::Folder;
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed::{self, LONG};
+use ha_conformance::servers::{Authority, Folder, need};
 use ha_core::ErrorKind;
 use ha_core::spi::Name;
 
@@ -14,6 +14,9 @@ use crate::{Shared, TTL, backend, connect, node, url};
 pub(crate) const TESTS: &[Shared] = ha_conformance::tests!("rights":
     a_rotated_token_loses_nothing,
     calls_wait_while_a_login_plugin_gives_a_wrong_token,
+    a_slow_login_plugin_costs_no_grant,
+    a_standby_outlasts_a_missing_role_binding,
+    a_wrong_certificate_authority_is_named,
     the_documented_role_suffices,
     each_missing_verb_is_named_with_the_rule_that_grants_it,
     a_refusal_names_the_rule_and_leaves_no_lease,
@@ -111,14 +114,12 @@ fn a_refusal_names_the_rule_and_leaves_no_lease(cluster: &Kubernetes) {
     assert_eq!(leases(cluster, "refusal"), "");
 }
 
-/// The kubelet replaces the file of the token long before the old one expires. The client reads it
-/// again after a minute.
 fn calls_wait_while_a_login_plugin_gives_a_wrong_token(cluster: &Kubernetes) {
     cluster.install("plugin", ROLE);
     let (folder, token) =
         (Folder::new("plugin"), cluster.kubectl("create token platform --namespace plugin"));
     let (file, next) = (folder.path().join("credential"), folder.path().join("next"));
-    // The token has expired, so the client runs the plugin for each request.
+    // The token has expired, so the client runs the plugin at each check.
     let give = |token: &str| {
         let status = serde_json::json!({ "token": token, "expirationTimestamp": "2000-01-01T00:00:00Z" });
         fs::write(&next, serde_json::json!({ "status": status }).to_string()).unwrap();
@@ -132,6 +133,7 @@ fn calls_wait_while_a_login_plugin_gives_a_wrong_token(cluster: &Kubernetes) {
         let node = node(&url, "node").connect().await.unwrap();
         let held = node.mutex("held").unwrap().acquire().await.unwrap();
         give("revoked");
+        held.suspect().await;
         let mutex = node.mutex("m").unwrap();
         let renew = async {
             held.lost().await;
@@ -142,6 +144,58 @@ fn calls_wait_while_a_login_plugin_gives_a_wrong_token(cluster: &Kubernetes) {
     });
 }
 
+/// The plugin takes longer than a request may, and its tokens are always due.
+fn a_slow_login_plugin_costs_no_grant(cluster: &Kubernetes) {
+    cluster.install("slow-plugin", ROLE);
+    let (folder, token) =
+        (Folder::new("plugin"), cluster.kubectl("create token platform --namespace slow-plugin"));
+    let status = serde_json::json!({ "token": token, "expirationTimestamp": "2000-01-01T00:00:00Z" });
+    fs::write(folder.path().join("credential"), serde_json::json!({ "status": status }).to_string()).unwrap();
+    let script =
+        format!("cd {}; test -e slow && touch slept && sleep 8; cat credential", folder.path().display());
+    let plugin = format!("exec: {{apiVersion: v1, command: sh, args: [-c, '{script}']}}");
+    let url = url(&cluster.kubeconfig("slow-plugin", "slow-plugin", &plugin));
+    testbed::run(async {
+        missing(&url, 0).await;
+        let node = node(&url, "node").connect().await.unwrap();
+        let held = node.mutex("held").unwrap().acquire().await.unwrap();
+        fs::write(folder.path().join("slow"), "").unwrap();
+        tokio::time::sleep(Duration::from_secs(20)).await;
+        assert!(folder.path().join("slept").exists() && held.is_valid());
+    });
+}
+
+fn a_standby_outlasts_a_missing_role_binding(cluster: &Kubernetes) {
+    let (of_standby, of_leader) =
+        (account(cluster, "denied", ROLE), url(cluster.administrator()) + "&namespace=denied");
+    testbed::run(async {
+        missing(&of_standby, 0).await;
+        let leader = node(&of_leader, "leader").ttl(LONG).connect().await.unwrap();
+        let leadership = leader.election("e").unwrap().campaign().await.unwrap();
+        let standby = node(&of_standby, "standby").ttl(LONG).connect().await.unwrap();
+        let election = standby.election("e").unwrap();
+        let deny = async {
+            tokio::time::sleep(TTL / 2).await;
+            cluster.kubectl("delete rolebinding ha-platform --namespace denied");
+            missing(&of_standby, 9).await;
+            leadership.resign().await.unwrap();
+            tokio::time::sleep(TTL / 2).await;
+            cluster.apply("denied", ROLE);
+        };
+        tokio::join!(election.campaign(), deny).0.unwrap().resign().await.unwrap();
+    });
+}
+
+fn a_wrong_certificate_authority_is_named(cluster: &Kubernetes) {
+    let other = need(Authority::new());
+    let (own, wrong) = (cluster.authority().display().to_string(), other.certificate().display().to_string());
+    let file = other
+        .write("kubeconfig", &fs::read_to_string(cluster.administrator()).unwrap().replace(&own, &wrong));
+    let error = testbed::run(node(&url(&file), "node").connect_timeout(TTL).connect()).unwrap_err();
+    assert!(error.to_string().contains("check the certificates"), "{error}");
+}
+
+/// The kubelet replaces the file of the token long before the old one expires.
 fn a_rotated_token_loses_nothing(cluster: &Kubernetes) {
     cluster.install("rotation", ROLE);
     let kubectl = |line: &str| cluster.kubectl(&format!("{line} --namespace rotation"));
@@ -151,7 +205,7 @@ fn a_rotated_token_loses_nothing(cluster: &Kubernetes) {
         kubectl("create token platform --bound-object-kind Secret --bound-object-name old"),
     );
     let file = folder.path().join("token");
-    fs::write(&file, &old).unwrap();
+    fs::write(&file, format!("{old}\n")).unwrap();
     let rotating =
         url(&cluster.kubeconfig("rotation", "rotation", &format!("tokenFile: {}", file.display())));
     let stale = url(&cluster.kubeconfig("stale", "rotation", &format!("token: {old}")));
@@ -160,7 +214,7 @@ fn a_rotated_token_loses_nothing(cluster: &Kubernetes) {
         let holder = node(&rotating, "holder").ttl(TTL * 3).connect().await.unwrap();
         let held = holder.mutex("m").unwrap().acquire().await.unwrap();
         fs::write(&file, kubectl("create token platform")).unwrap();
-        tokio::time::sleep(Duration::from_secs(60)).await;
+        tokio::time::sleep(Duration::from_secs(15)).await;
         kubectl("delete secret old");
         let refusal = loop {
             match node(&stale, "stale").observer().connect().await {

@@ -39,6 +39,15 @@ fn attempts_are_shown_and_dead_letters_are_chosen_by_reason_and_age(site: &Site)
     assert_eq!(site.json("work-set redrive w --reason '5*' --newer-than 1h")["redriven"], 2);
     assert_eq!(site.json("work-set remove w --newer-than 1h")["removed"], 1);
     assert_eq!(site.json("work-set stats w")["ready"], 2);
+
+    site.ok("hactl work-set run w --until-drained -- true");
+    site.fails("hactl work-set remove w --done --all", 2, "cannot be used with");
+    assert_eq!(site.json("work-set remove w --done --older-than 1h")["removed"], 0);
+    assert_eq!(site.json("work-set remove w --done")["removed"], 2);
+    for _ in 0..2 {
+        assert_eq!(site.json("work-set add w a")["new"], 1);
+        site.ok("hactl work-set run w --until-drained --retention 0s -- true");
+    }
 }
 
 fn workers_go_on_while_many_dead_letters_are_filtered(site: &Site) {
