@@ -7,7 +7,7 @@ use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables};
 
-const RECIPES: [&str; 12] = [
+const RECIPES: [&str; 13] = [
     "mutex",
     "election",
     "shared",
@@ -20,6 +20,7 @@ const RECIPES: [&str; 12] = [
     "service",
     "keys",
     "crashes",
+    "cas",
 ];
 /// How many digits of the commit choose the first seed: the product with the seeds of a run stays a seed.
 const DIGITS: usize = 10;
@@ -45,7 +46,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     let from = commit.as_deref().map_or(0, first_seed).to_string();
     for recipe in RECIPES {
         // A seed of these takes three times as long as one of `work`.
-        let is_slow = ["workers", "service", "keys"].contains(&recipe);
+        let is_slow = ["workers", "service", "keys", "cas"].contains(&recipe);
         let fresh: &[&str] = if is_slow && tier == Tier::Ci { &["--count", "5"] } else { fresh };
         let seeds = [&["--recipe", recipe, "--from", &from], fresh].concat();
         command::run(&mut simulation(workspace, tier, &seeds))?;

@@ -50,6 +50,14 @@ pub(super) struct Node {
     pub(super) link: Link,
     /// Its new watches report nothing.
     pub(super) has_frozen_watches: AtomicBool,
+    /// The store denies its requests.
+    pub(super) is_denied: AtomicBool,
+    /// The store answers its next request with this pause.
+    pub(super) retry_after: Mutex<Option<Duration>>,
+    /// How long each of its writes waits for a webhook.
+    pub(super) write_delay: Mutex<Duration>,
+    /// The leaders that its latest swap has shown.
+    pub(super) leaders: Mutex<BTreeMap<String, String>>,
     swaps: Mutex<VecDeque<SwapFault>>,
     namespaces: Mutex<BTreeSet<Name>>,
     bytes_written: AtomicU64,
@@ -61,6 +69,8 @@ impl Network {
         let mut settings = setup.settings();
         // Each case has a new namespace.
         settings.trusts_first_use = true;
+        // Cases give long ttls to sessions that must not expire, and still wait for their timeouts.
+        settings.timeout_follows_ttl = false;
         Self { setup: Arc::clone(setup), settings, nodes: Arc::default() }
     }
 
@@ -68,6 +78,10 @@ impl Network {
         let new = || Node {
             link: Link::new(self.settings.timeout),
             has_frozen_watches: AtomicBool::new(false),
+            is_denied: AtomicBool::new(false),
+            retry_after: Mutex::default(),
+            write_delay: Mutex::default(),
+            leaders: Mutex::default(),
             swaps: Mutex::default(),
             namespaces: Mutex::default(),
             bytes_written: AtomicU64::new(0),
@@ -130,6 +144,13 @@ type Swapped = Result<Option<Version>, Error>;
 
 impl FaultyObjects {
     async fn call<T>(&self, request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        if self.node.is_denied.load(Ordering::Relaxed) {
+            return Err(Error::new(ErrorKind::Denied, REQUEST).because("an injected fault"));
+        }
+        let retry_after = lock(&self.node.retry_after).take();
+        if let Some(pause) = retry_after {
+            return Err(Error::new(ErrorKind::Unavailable, REQUEST).with_until(self.runtime.now() + pause));
+        }
         self.node.link.call(&*self.runtime, REQUEST, request).await
     }
 
@@ -159,7 +180,7 @@ impl FaultyObjects {
         answer
     }
 
-    async fn swap_state(&self, expected: Option<&Version>, content: Bytes) -> Swapped {
+    async fn swap_as_scripted(&self, expected: Option<&Version>, content: Bytes) -> Swapped {
         let lost = || Err(Error::new(ErrorKind::Unavailable, REQUEST).because("an injected fault"));
         let send = async |delay| self.send(expected, content.clone(), delay).await.unwrap_or_else(|_| lost());
         let fault = lock(&self.node.swaps).pop_front();
@@ -191,10 +212,24 @@ impl Objects for FaultyObjects {
     }
 
     async fn swap(&self, id: &ObjectId, expected: Option<&Version>, content: Bytes) -> Swapped {
+        let delay = *lock(&self.node.write_delay);
+        if !delay.is_zero() {
+            self.runtime.sleep_until(self.runtime.now() + delay).await;
+        }
         match id {
-            ObjectId::State => self.call(self.swap_state(expected, content)).await,
+            ObjectId::State => self.call(self.swap_as_scripted(expected, content)).await,
             ObjectId::Lease(_) => self.call(self.objects.swap(id, expected, content)).await,
         }
+    }
+
+    async fn swap_state(
+        &self,
+        expected: &Version,
+        content: Bytes,
+        leaders: &BTreeMap<String, String>,
+    ) -> Swapped {
+        lock(&self.node.leaders).clone_from(leaders);
+        self.swap(&ObjectId::State, Some(expected), content).await
     }
 
     async fn delete_lease(&self, session: &SessionId) -> Result<(), Error> {

@@ -3,6 +3,7 @@
 //! Each scenario has a namespace and a thread of its own. All its nodes run on that thread, so a
 //! defect that is planted there affects no other scenario.
 
+mod cluster;
 mod limits;
 
 use std::sync::Arc;
@@ -60,6 +61,14 @@ const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
     a_first_snapshot_is_fresh_despite_frozen_watches,
     a_lease_that_took_its_ttl_to_create_opens_no_session,
     commits_behind_one_without_an_answer_fail_in_time,
+    cluster::writes_that_outlast_the_least_timeout_cost_no_grant,
+    cluster::a_brief_denial_fails_no_call,
+    cluster::a_session_pauses_when_the_store_asks_for_it,
+    cluster::a_crowd_that_starts_together_connects_and_leads,
+    cluster::a_short_program_waits_only_for_holders_that_seem_dead,
+    cluster::a_short_program_outlasts_the_hold_of_a_new_store,
+    cluster::a_lost_state_keeps_the_base_of_tokens,
+    cluster::each_swap_shows_the_leaders,
     limits::a_killed_holder_is_replaced_after_its_ttl_beside_busy_writers,
     limits::a_used_up_budget_delays_no_election,
     limits::a_node_that_keeps_taking_names_waits_for_the_budget,
@@ -69,6 +78,11 @@ const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
     limits::a_full_state_refuses_only_additions,
     limits::results_that_fill_the_state_lock_no_newcomer_out,
     limits::the_items_of_a_dead_worker_return_once_a_full_state_has_room,
+    limits::the_locks_of_one_node_lock_no_newcomer_out,
+    limits::dead_sessions_in_the_last_reserve_lock_no_newcomer_out,
+    limits::done_items_are_a_problem_before_they_fill_the_state,
+    limits::idle_time_pays_the_debt_of_a_burst,
+    limits::a_used_up_budget_lets_a_newcomer_delete,
 };
 
 /// The scenarios on `setup`, for [`run_trials`](crate::servers::run_trials). With the feature `sim`

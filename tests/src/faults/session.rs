@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use ha_core::runtime::Runtime;
 use ha_core::spi::{
     ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
-    SessionId, Txn, WatchStream, WatchTarget,
+    SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
@@ -99,6 +99,14 @@ impl Session for FaultySession {
 
     async fn clock(&self) -> Result<ClockReading, Error> {
         self.link.call(&*self.runtime, LIST, self.session.clock()).await
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.session.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.session.catch_up().await
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {

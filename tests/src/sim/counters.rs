@@ -185,6 +185,18 @@ counters! {
     PageRead = "items that ran behind the first page of their key",
     /// A worker held more items than may wait to be stored.
     ResultsWaited = "handlers that began beside many unstored results",
+    /// A watch of objects was silent, lagged, or repeated an old version.
+    WatchStale = "watches that were silent, late or stale",
+    /// An administrator deleted the lease of a session.
+    LeaseDeleted = "leases deleted",
+    /// An administrator deleted the state.
+    StateDeleted = "states deleted",
+    /// The state was created again from a copy.
+    StateImported = "states imported from a copy",
+    /// A copy was written over the state.
+    StateOverwritten = "states overwritten with a copy",
+    /// The locks of one node filled the state.
+    StateFilled = "states filled by one node",
 }
 
 impl Counter {
@@ -208,6 +220,25 @@ impl Counter {
         Self::Restarted,
         Self::Expired,
         Self::WatchGap,
+    ];
+
+    /// All events of the workload of the compare-and-swap backend, which has a store of its own.
+    pub(super) const OF_CAS: &'static [Self] = &[
+        Self::LostRequest,
+        Self::LostReply,
+        Self::Duplicate,
+        Self::SlowMessage,
+        Self::CutBoth,
+        Self::FrozenLong,
+        Self::Crashed,
+        Self::ShutDown,
+        Self::LostWhileHeld,
+        Self::WatchStale,
+        Self::LeaseDeleted,
+        Self::StateDeleted,
+        Self::StateImported,
+        Self::StateOverwritten,
+        Self::StateFilled,
     ];
 
     /// The events of workloads that drop futures.

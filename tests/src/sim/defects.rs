@@ -79,7 +79,7 @@ pub enum Defect {
 impl Defect {
     /// All defects.
     pub fn all() -> impl Iterator<Item = Self> {
-        let core = Bug::ALL.iter().copied().filter(|bug| !Bug::OF_CAS.contains(bug)).map(Self::Core);
+        let core = Bug::ALL.iter().copied().map(Self::Core);
         let store = StoreBug::ALL.iter().copied().map(Self::Store);
         core.chain(store).chain([Self::ClockStopsInSuspend])
     }
@@ -93,8 +93,10 @@ impl Defect {
     /// Whether the workload `subject` can reveal this defect. A search skips the others to save
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
-        let Self::Core(bug) = self else { return ![Subject::Keys, Subject::Crashes].contains(&subject) };
-        if let Some(workload) = workload_with_items(bug) {
+        let Self::Core(bug) = self else {
+            return ![Subject::Keys, Subject::Crashes, Subject::Cas].contains(&subject);
+        };
+        if let Some(workload) = workload_with_items(bug).or_else(|| is_of_cas(bug).then_some(Subject::Cas)) {
             return subject == workload;
         }
         match bug {
@@ -190,6 +192,14 @@ impl Defect {
             Bug::ExpiredGrantHandedOut => Some((Subject::Mutex, 14)),
             Bug::RenewalBeforeReconciled => Some((Subject::Election, 64)),
             Bug::ShorterTtlIgnored => Some((Subject::Election, 44)),
+            Bug::LateSwapIgnored => Some((Subject::Cas, 4)),
+            Bug::MissingLeaseIsExpired | Bug::NewHistoryGrantsAtOnce => Some((Subject::Cas, 7)),
+            Bug::TokenBaseForgotten => Some((Subject::Cas, 10)),
+            Bug::RenewalSkipsState => Some((Subject::Cas, 11)),
+            Bug::NoRoomForNewcomers => Some((Subject::Cas, 14)),
+            Bug::TimeoutIgnoresTtl => Some((Subject::Cas, 17)),
+            Bug::DenialIsFinal => Some((Subject::Cas, 18)),
+            Bug::LosersHurry => Some((Subject::Cas, 19)),
             _ => None,
         }
     }
@@ -240,6 +250,21 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::TurnsOfTheDeadKept => Some(Subject::Keys),
         _ => None,
     }
+}
+
+/// Whether only the workload on the compare-and-swap backend reveals `bug`.
+fn is_of_cas(bug: Bug) -> bool {
+    let further = [
+        Bug::LateSwapIgnored,
+        Bug::StaleStateAdopted,
+        Bug::DenialIsFinal,
+        Bug::TimeoutIgnoresTtl,
+        Bug::LosersHurry,
+        Bug::NoRoomForNewcomers,
+        Bug::DeadSessionsNotAwaited,
+        Bug::TokenBaseForgotten,
+    ];
+    Bug::OF_CAS.contains(&bug) || further.contains(&bug)
 }
 
 impl fmt::Display for Defect {

@@ -11,7 +11,8 @@ use super::defects::{Defect, Planted};
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    crashes, election, group, keys, mutex, partitions, service, shared, slots, steering, store, work, workers,
+    cas, crashes, election, group, keys, mutex, partitions, service, shared, slots, steering, store, work,
+    workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -45,6 +46,8 @@ pub enum Subject {
     Keys,
     /// The nodes share a host and have crash detection, in an election or with a mutex.
     Crashes,
+    /// The nodes run on the compare-and-swap backend, whose store loses data, fills up and is slow.
+    Cas,
 }
 
 impl Subject {
@@ -62,6 +65,7 @@ impl Subject {
         Self::Service,
         Self::Keys,
         Self::Crashes,
+        Self::Cas,
     ];
 
     /// The events that a large batch of this workload must see.
@@ -81,9 +85,11 @@ impl Subject {
             Self::Service => &[Counter::OF_SERVICE],
             Self::Keys => &[Counter::OF_KEYS],
             Self::Crashes => &[Counter::OF_RECIPES, &[Counter::CrashReported, Counter::CrashReportedLate]],
+            Self::Cas => &[Counter::OF_CAS],
         };
-        let drops = (self != Self::Service).then_some(&Counter::OF_DROPS);
-        [Counter::COMMON].iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
+        let common = (self != Self::Cas).then_some(&Counter::COMMON);
+        let drops = (![Self::Service, Self::Cas].contains(&self)).then_some(&Counter::OF_DROPS);
+        common.into_iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
     }
 
     /// Whether the workload can be judged under this fault. The checkers of requests assume that
@@ -105,11 +111,16 @@ impl Subject {
             Self::Workers | Self::Steering | Self::Service | Self::Keys => {
                 ![FaultKind::Lose, FaultKind::Delete].contains(&fault)
             }
+            // It injects the faults of its store by itself.
+            Self::Cas => {
+                let of_nodes = [FaultKind::Restart, FaultKind::Replace].contains(&fault);
+                of_nodes || !(by_others.contains(&fault) || fault == FaultKind::Expire)
+            }
             _ => true,
         }
     }
 
-    fn program(self) -> Program {
+    fn program(self, scene: &Arc<cas::Scene>) -> Program {
         match self {
             Self::Mutex => mutex::program(),
             Self::Election => election::program(),
@@ -123,6 +134,7 @@ impl Subject {
             Self::Service => service::program(),
             Self::Keys => keys::program(),
             Self::Crashes => crashes::program(),
+            Self::Cas => scene.program(),
         }
     }
 
@@ -145,7 +157,7 @@ impl Subject {
             Self::Work => {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
-            Self::Workers | Self::Service | Self::Keys => &[],
+            Self::Workers | Self::Service | Self::Keys | Self::Cas => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
             Self::Crashes => {
@@ -171,6 +183,7 @@ impl Subject {
             Self::Service => "service",
             Self::Keys => "keys",
             Self::Crashes => "crashes",
+            Self::Cas => "cas",
         }
     }
 }
@@ -221,29 +234,35 @@ impl fmt::Display for Report {
 /// The id of a violation that a state machine has found in its own state.
 pub(super) const ASSERTION: &str = "A1";
 
+/// Draws the plan of `seed`, and fits it to the workload.
+fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
+    let mut plan = Plan::draw(&mut Random::new(seed), settings.nodes, settings.span);
+    plan.faults.retain(|(fault, _)| subject.copes_with(*fault));
+    match subject {
+        Subject::Partitions => {
+            // P5 counts the moves after a join or a leave only if nothing else happens.
+            plan = plan.without_faults_if_chosen();
+            // No seed that the tests keep for another finding is among these.
+            plan.deletes_partitions = seed.is_multiple_of(13);
+        }
+        // A rate allows for clocks that are fast by a thousandth. This keeps the lowest three bits,
+        // from which other options are derived.
+        Subject::Workers => plan.clock_rate %= 1_000,
+        Subject::Crashes => plan = plan.with_crash_detection(seed.is_multiple_of(5)),
+        Subject::Election => plan.cuts_leader_data = !plan.uses_old_primary && seed.is_multiple_of(2),
+        Subject::Cas => cas::Trouble::of(seed).shape(&mut plan),
+        _ => {}
+    }
+    plan
+}
+
 /// Runs `seed`.
 #[must_use]
 pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
-    let mut plan = Plan::draw(&mut Random::new(seed), settings.nodes, settings.span);
-    plan.faults.retain(|(fault, _)| subject.copes_with(*fault));
-    if subject == Subject::Partitions {
-        // P5 counts the moves after a join or a leave only if nothing else happens.
-        plan = plan.without_faults_if_chosen();
-        // No seed that the tests keep for another finding is among these.
-        plan.deletes_partitions = seed.is_multiple_of(13);
-    }
-    if subject == Subject::Workers {
-        // A rate allows for clocks that are fast by a thousandth. This keeps the lowest three bits,
-        // from which other options are derived.
-        plan.clock_rate %= 1_000;
-    }
-    if subject == Subject::Crashes {
-        plan = plan.with_crash_detection(seed.is_multiple_of(5));
-    }
-    plan.cuts_leader_data = subject == Subject::Election && !plan.uses_old_primary && seed.is_multiple_of(2);
+    let (plan, scene) = (plan(subject, seed, settings), cas::Scene::new(cas::Trouble::of(seed)));
     let _planted = Planted::new(settings.defect);
     ha_core::defects::begin_run();
-    let cluster = Cluster::new(seed, plan, settings.defect, subject.program(), subject.collections());
+    let cluster = Cluster::new(seed, plan, settings.defect, subject.program(&scene), subject.collections());
     if subject == Subject::Store {
         cluster.write_log();
     }
@@ -253,10 +272,10 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     if subject == Subject::Work {
         cluster.watch_items();
     }
-    if subject == Subject::Service {
-        service::with_bad_observers(|| cluster.run());
-    } else {
-        cluster.run();
+    match subject {
+        Subject::Service => service::with_bad_observers(|| cluster.run()),
+        Subject::Cas => scene.run(&cluster),
+        _ => cluster.run(),
     }
     if subject == Subject::Work {
         cluster.check_numbers();

@@ -60,6 +60,12 @@ fn no_seed_of_steering_violates_an_invariant() {
     assert!(outcome.failed.is_empty(), "{}", outcome.failed[0]);
 }
 
+/// Each seed has another kind of trouble.
+#[test]
+fn no_seed_of_the_compare_and_swap_backend_violates_an_invariant() {
+    seeds_pass(Subject::Cas, &[0, 4, 10, 12, 14, 17, 18, 19]);
+}
+
 /// Runs seeds that once found a defect, in the product or in a checker. A seed protects only the
 /// code that it still reaches, so a unit test is the better regression test.
 fn seeds_pass(subject: Subject, seeds: &[u64]) {

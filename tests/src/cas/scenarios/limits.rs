@@ -4,11 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use ha_core::inspect::Cause;
+use ha_core::job::Schedule;
 use ha_core::lock::MutexGuard;
 use ha_core::spi::{Naming, Session, Stamp, Txn};
 use ha_core::work_set::{Claim, Item};
 use ha_core::{Coordinator, ErrorKind};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::{SOAK, Scene, TTL, key, until};
 use crate::fixtures::verbs::{Verbs, only_stamp};
@@ -274,4 +276,103 @@ pub(super) async fn the_items_of_a_dead_worker_return_once_a_full_state_has_room
     while again.len() < HELD {
         again.extend(timeout(LONG, work.next(500)).await.unwrap().unwrap());
     }
+}
+
+/// Takes locks until the state has no room for another one.
+async fn fill_with_locks(node: &Coordinator) -> Vec<MutexGuard> {
+    let mut held = Vec::new();
+    for note in ["x".repeat(900), String::new()] {
+        loop {
+            let take =
+                async |number: usize| node.mutex(&number.to_string())?.note(&note)?.try_acquire().await;
+            let first = held.len() * 100;
+            let taken = join_all((first..first + 20).map(take)).await;
+            let refusal = taken.iter().find_map(|it| it.as_ref().err().map(ha_core::Error::kind));
+            held.extend(taken.into_iter().flatten().flatten());
+            if let Some(kind) = refusal {
+                assert_eq!(kind, ErrorKind::TooLarge);
+                break;
+            }
+        }
+    }
+    held
+}
+
+pub(super) async fn the_locks_of_one_node_lock_no_newcomer_out(mut scene: Scene) {
+    scene.network.settings.bytes_max = 200_000;
+    let filler = scene.node("filler", TTL * 5).await;
+    let work = filler.work_set::<String>("work").unwrap();
+    drop(work.add_all((0..4).map(|id| Item::new(id.to_string(), "x".repeat(30_000)))).await.unwrap());
+    let _held = fill_with_locks(&filler).await;
+
+    let newcomer = scene.node("newcomer", TTL * 5).await;
+    let _leadership = timeout(LONG, newcomer.election("e").unwrap().campaign()).await.unwrap().unwrap();
+    let job = newcomer.job("j", Schedule::every(LONG).unwrap()).unwrap();
+    timeout(LONG, job.begin_if_due()).await.unwrap().unwrap().unwrap().finish().await.unwrap();
+    let operator = scene.node("operator", TTL * 5).await;
+    assert_eq!(causes(&operator).await, [Cause::NoWorker, Cause::Full]);
+    assert_eq!(operator.work_set::<String>("work").unwrap().remove(["0"]).await.unwrap(), [true]);
+}
+
+pub(super) async fn dead_sessions_in_the_last_reserve_lock_no_newcomer_out(mut scene: Scene) {
+    let size = scene.network.settings.bytes_max;
+    scene.node("earlier", TTL).await.shutdown(LONG).await.unwrap();
+    // The first leaves no room for a name, and the second not even for a session.
+    for (name, per_mille) in [("first", 991), ("second", 999)] {
+        scene.network.settings.bytes_max = size;
+        let killed = scene.session("killed", TTL).await;
+        killed.own(&key("large"), "x".repeat(60_000).leak()).await;
+        drop(killed);
+        scene.network.settings.bytes_max = scene.state().await.content.len() * 1_000 / per_mille;
+        sleep(TTL).await;
+        scene.node(name, TTL * 5).await.shutdown(LONG).await.unwrap();
+    }
+}
+
+async fn causes(node: &Coordinator) -> Vec<Cause> {
+    node.inspect().problems().await.unwrap().found.problems.iter().map(|problem| problem.cause).collect()
+}
+
+pub(super) async fn done_items_are_a_problem_before_they_fill_the_state(mut scene: Scene) {
+    scene.network.settings.bytes_max = 200_000;
+    let node = scene.node("node", TTL * 5).await;
+    let work = node.work_set::<u32>("work").unwrap();
+    let mut seen = Vec::new();
+    for id in (0..10).map(|number| number.to_string()) {
+        seen.push(causes(&node).await);
+        _ = work.add(&id, &0).await.unwrap();
+        _ = work.next(1).await.unwrap()[0].complete(&"x".repeat(15_000)).await.unwrap();
+    }
+    seen.dedup();
+    assert_eq!(seen, [vec![], vec![Cause::Filling], vec![Cause::Full]]);
+    assert_eq!(work.add("refused", &0).await.unwrap_err().kind(), ErrorKind::TooLarge);
+    let problem = node.inspect().store_condition().await.unwrap().problems.remove(0).to_string();
+    assert!(problem.contains("`hactl work-set remove \"work\" --done`"), "{problem}");
+    let gauges = node.inspect().gauges().await.unwrap().found.to_string();
+    assert!(gauges.contains("ha_store_bytes{") && gauges.contains("} 150000\n"), "{gauges}");
+
+    assert_eq!(work.remove_done(Duration::ZERO).await.unwrap(), 10);
+    assert!(scene.state().await.content.len() < 2_000 && causes(&node).await.is_empty());
+}
+
+pub(super) async fn idle_time_pays_the_debt_of_a_burst(mut scene: Scene) {
+    (scene.network.settings.write_burst, scene.network.settings.write_rate) = (40_000, 10_000);
+    let is_throttled = async || {
+        let observer = scene.network.backend(&name("observer")).open_session(scene.request("observer")).await;
+        observer.unwrap().condition().await.unwrap().unwrap().is_throttled
+    };
+    let writer = scene.session("writer", LONG * 5).await;
+    writer.apply(Txn::new().create(key("large"), "x".repeat(50_000))).await;
+    writer.close().await.unwrap();
+    assert!(is_throttled().await);
+    until("a new process finds the debt paid", async || !is_throttled().await).await;
+}
+
+pub(super) async fn a_used_up_budget_lets_a_newcomer_delete(mut scene: Scene) {
+    (scene.network.settings.write_burst, scene.network.settings.write_rate) = (40_000, 100);
+    let operator = scene.session("operator", LONG * 5).await;
+    let large = scene.session("writer", LONG * 5).await.put(&key("large"), "x".repeat(50_000).leak()).await;
+    let error = operator.commit(Txn::new().create(key("more"), "")).await.unwrap_err();
+    assert!(error.to_string().contains("write budget"), "{error}");
+    operator.apply(Txn::new().delete(large)).await;
 }

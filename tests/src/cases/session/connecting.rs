@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::task::{Poll, Wake, Waker};
 use std::time::Duration;
 
-use ha_core::spi::{Collection, Name, Naming, Scope, Txn};
+use ha_core::spi::{Collection, Name, Naming, Scope, SessionId, Txn};
 use ha_core::{CoordinatorBuilder, Error, ErrorKind, Heartbeat, Ttl};
 use tokio::task::JoinSet;
 
-use crate::cases::common::{CUT, SLOW};
-use crate::faults::Fault;
+use crate::cases::common::{CUT, DELETE, EXPIRE, SLOW};
+use crate::faults::{Fault, FaultKind};
 use crate::fixtures::{Context, Stopwatch, name};
 use crate::verbs::{Verbs, refused};
 
@@ -30,6 +30,7 @@ crate::case::cases! {
     a_namespace_with_a_broken_record_is_refused { guarantee: "G59" }
     nodes_of_one_namespace_write_its_record_once { guarantee: "G59" }
     a_raised_base_lifts_the_tokens_of_later_sessions { guarantee: "G59" }
+    a_running_node_writes_a_lost_base_back { guarantee: "G358", needs: [EXPIRE, DELETE] }
 }
 
 /// Checks that the error has this kind, mentions `mentions`, and has the form of our messages.
@@ -256,4 +257,35 @@ async fn a_raised_base_lifts_the_tokens_of_later_sessions(cx: Context) {
     let after =
         cx.within("the lock is acquired", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(after.token() > token && after.token().as_u64() > base, "{} after {token}", after.token());
+}
+
+/// Above the revisions of every store.
+const HIGH_BASE: u64 = 1 << 62;
+
+async fn stored_base(cx: &Context) -> u64 {
+    let records = cx.observer().await.all(&Collection::parse(&["_ha"]).unwrap()).await;
+    let base = |value| serde_json::from_slice::<serde_json::Value>(value).unwrap()["token_base"].as_u64();
+    records.first().and_then(|record| base(record.value())).unwrap_or(0)
+}
+
+async fn a_running_node_writes_a_lost_base_back(cx: Context) {
+    cx.node("raiser").await.raise_token_base(HIGH_BASE).await.unwrap();
+    let node = cx.mortal_node("node").await;
+    let before = node.mutex("deploy").unwrap().acquire().await.unwrap();
+    let record = Collection::parse(&["_ha"]).unwrap().key(name("format"));
+    cx.inject(Fault::Delete(cx.namespace().clone(), record.clone())).await;
+    let process = node.inspect().process("node").await.unwrap().found.unwrap();
+    cx.inject(Fault::Expire(SessionId::parse(&process.session).unwrap())).await;
+    cx.within("the lock is lost", 20, before.lost()).await;
+    let after = cx.within("the lock is acquired", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
+    assert!(after.token() > before.token(), "{} after {}", after.token(), before.token());
+    assert_eq!(stored_base(&cx).await, HIGH_BASE);
+
+    // A session that outlives a rollback does the same.
+    if cx.faults().offers(FaultKind::Forget) {
+        cx.inject(Fault::Delete(cx.namespace().clone(), record)).await;
+        cx.inject(Fault::Record).await;
+        cx.inject(Fault::Forget(cx.ttl())).await;
+        cx.until("the base is back", 20, async || stored_base(&cx).await == HIGH_BASE).await;
+    }
 }

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use ha_core::ErrorKind;
 use ha_core::spi::{Collection, Naming, Txn};
-use ha_core::work_set::{Retention, Retry, Status, WorkSet};
+use ha_core::work_set::{Item, Retention, Retry, Status, WorkSet};
 use serde_json::value::RawValue;
 
-use super::{NAME, add, part, take, work};
+use super::{NAME, add, counts, part, take, work};
 use crate::fixtures::{Context, DAY, HOUR, WallClock, name};
 use crate::verbs::{Verbs, refused};
 
@@ -17,6 +17,7 @@ crate::case::cases! {
     a_process_with_a_shorter_retention_forgets_nothing_early { guarantee: "G209" }
     a_process_that_only_adds_forgets_nothing_of_an_earlier_release { guarantee: "G209" }
     a_long_retention_keeps_no_later_item_from_being_forgotten { guarantee: "G202" }
+    done_items_can_be_removed_before_their_retention_ends { guarantee: "G359" }
     a_process_with_fewer_attempts_buries_nothing_early { guarantee: "G209" }
     numbers_and_the_text_of_json_come_back_as_they_were { guarantee: "G213" }
 }
@@ -114,4 +115,30 @@ async fn numbers_and_the_text_of_json_come_back_as_they_were(cx: Context) {
     assert!(is_same(&result.decode().unwrap()));
     drop(documents.create("r", &sent).await.unwrap());
     assert!(is_same(documents.get("r").await.unwrap().unwrap().value()));
+}
+
+async fn done_items_can_be_removed_before_their_retention_ends(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let node = clock.node(&cx, "worker").await;
+    let work = work(&node);
+    for id in ["old", "open again", "done again"] {
+        assert!(work.add(id, &0).await.unwrap().is_new());
+        assert!(take(&work).await.complete(&()).await.unwrap().is_applied());
+    }
+    assert!(work.add("dead", &0).await.unwrap().is_new());
+    assert!(take(&work).await.bury("broken").await.unwrap().is_applied());
+    assert!(
+        work.add("cancelled", &0).await.unwrap().is_new()
+            && work.cancel("cancelled").await.unwrap().is_applied()
+    );
+    clock.advance(HOUR * 2);
+    assert!(work.replace(Item::new("done again", 1)).await.unwrap().is_applied());
+    assert!(take(&work).await.complete(&()).await.unwrap().is_applied());
+    assert!(work.replace(Item::new("open again", 1)).await.unwrap().is_applied());
+
+    assert_eq!(work.remove_done(HOUR).await.unwrap(), 2);
+    assert_eq!((counts(&work).await, part(&cx, "done").await.len()), ([1, 0, 1, 1], 1));
+    assert_eq!(work.remove_done(Duration::ZERO).await.unwrap(), 1);
+    assert_eq!((counts(&work).await, part(&cx, "done").await.len()), ([1, 0, 0, 1], 0));
+    assert!(work.add("old", &0).await.unwrap().is_new());
 }

@@ -10,6 +10,7 @@
 
 mod backlog;
 mod cancel;
+pub(super) mod cas;
 pub(super) mod crashes;
 pub(super) mod election;
 pub(super) mod group;

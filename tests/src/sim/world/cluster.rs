@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use ha_core::runtime::BoxFuture;
-use ha_core::spi::{Collection, SessionId};
+use ha_core::spi::{Backend, Collection, SessionId};
 use ha_core::{Coordinator, CoordinatorBuilder};
 use tokio_util::sync::CancellationToken;
 
@@ -181,6 +181,16 @@ impl Cluster {
         Arc::new(backend)
     }
 
+    /// The settings of a coordinator for `process`.
+    pub(crate) fn builder(&self, process: &Process, backend: Arc<dyn Backend>) -> CoordinatorBuilder {
+        Coordinator::builder(backend)
+            .namespace(NAMESPACE)
+            .node(process.name.clone())
+            .ttl(self.plan.ttl)
+            .runtime(process.runtime.clone())
+            .processes(Arc::new(ProcessTable::new(process, &self.plan, &self.ended)))
+    }
+
     /// Connects a coordinator for `process`, and retries until that succeeds.
     pub(crate) async fn connect(self: &Arc<Self>, process: &Process) -> Coordinator {
         self.connect_with(process, |builder| builder).await
@@ -194,13 +204,7 @@ impl Cluster {
     ) -> Coordinator {
         let backend = self.backend(process);
         loop {
-            let builder = Coordinator::builder(backend.clone())
-                .namespace(NAMESPACE)
-                .node(process.name.clone())
-                .ttl(self.plan.ttl)
-                .connect_timeout(Duration::from_secs(5))
-                .runtime(process.runtime.clone())
-                .processes(Arc::new(ProcessTable::new(process, &self.plan, &self.ended)));
+            let builder = self.builder(process, backend.clone()).connect_timeout(Duration::from_secs(5));
             let builder = if self.plan.detects_crashes { builder.crash_detection() } else { builder };
             match adjust(builder).connect().await {
                 Ok(coordinator) => {
@@ -215,7 +219,7 @@ impl Cluster {
     }
 
     /// Waits for the signal to stop, then shuts the process down cleanly and restarts its node.
-    fn stop_when_asked(self: &Arc<Self>, process: &Process, coordinator: Coordinator) {
+    pub(crate) fn stop_when_asked(self: &Arc<Self>, process: &Process, coordinator: Coordinator) {
         let (cluster, process_) = (Arc::clone(self), process.clone());
         self.spawn(process, async move {
             process_.stop.cancelled().await;

@@ -1,0 +1,164 @@
+//! Runs the phases of the workload: injects the faults of the store, and then checks X4 to X6.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use ha_core::Error;
+use ha_core::backend::lock;
+use ha_core::cas::ObjectId;
+use tokio_util::sync::CancellationToken;
+
+use super::{BYTES_MAX, Node, Scene, Trouble, VALUES};
+use crate::sim::counters::Counter;
+use crate::sim::world::cluster::{Cluster, Process, nanos};
+
+/// How long the nodes have for X5, and the new process for X6. A silent watch is replaced after 30 s.
+const PATIENCE: Duration = Duration::from_secs(90);
+
+impl Scene {
+    /// Runs the cluster until all invariants are checked.
+    pub(crate) fn run(self: &Arc<Self>, cluster: &Arc<Cluster>) {
+        let (scene, shared, done) = (Arc::clone(self), Arc::clone(cluster), CancellationToken::new());
+        let finished = done.clone().drop_guard();
+        let direct = async move {
+            scene.break_store(&shared).await;
+            scene.expect_service(&shared).await;
+            if scene.trouble != Trouble::Crowd {
+                scene.expect_newcomer(&shared).await;
+            }
+            drop(finished);
+        };
+        cluster.world.spawn(cluster.nemesis, Box::pin(direct));
+        cluster.start();
+        cluster.start_nemesis();
+        let mut now = cluster.world.now();
+        while !done.is_cancelled() {
+            now += nanos(Duration::from_secs(1));
+            cluster.world.run_until(now);
+        }
+        let largest = lock(&self.store).largest;
+        if largest > BYTES_MAX {
+            cluster.recorder.violation(format!("X4: the store was sent {largest} bytes"));
+        }
+    }
+
+    /// Injects the faults of the store until the end of the safety phase.
+    async fn break_store(&self, cluster: &Cluster) {
+        match self.trouble {
+            Trouble::Crowd => lock(&self.store).swap_cost = Duration::from_millis(20),
+            Trouble::SlowWrites | Trouble::Denials => {}
+            _ => lock(&self.store).bad_watches = cluster.world.draw(|random| random.below(600)),
+        }
+        let mut backup = Bytes::new();
+        while !cluster.is_healed() {
+            let pause = cluster.world.draw(|random| random.between(3_000, 15_000));
+            let end = cluster.recorder.start() + nanos(cluster.plan.safety);
+            cluster.world.sleep_until(end.min(cluster.world.now() + pause * 1_000_000)).await;
+            self.inject(cluster, &backup);
+            if cluster.world.draw(|random| random.chance(700)) {
+                backup =
+                    lock(&self.store).get(&ObjectId::State).map(|it| it.content.clone()).unwrap_or_default();
+            }
+        }
+        let mut store = lock(&self.store);
+        (store.bad_watches, store.write_delay) = (0, Duration::ZERO);
+    }
+
+    fn inject(&self, cluster: &Cluster, backup: &Bytes) {
+        let (mut store, choice) = (lock(&self.store), cluster.world.draw(|random| random.below(3_000)));
+        let loss = match (self.trouble, choice % 3) {
+            (Trouble::Losses | Trouble::LostBase, 0) => {
+                let leases = store.leases();
+                leases
+                    .iter()
+                    .cycle()
+                    .nth(choice as usize / 3)
+                    .into_iter()
+                    .for_each(|it| store.delete(&it.id));
+                return cluster.counters.add(Counter::LeaseDeleted);
+            }
+            (Trouble::Losses | Trouble::LostBase, 1) => {
+                store.delete(&ObjectId::State);
+                Counter::StateDeleted
+            }
+            (Trouble::Losses | Trouble::LostBase, _) => {
+                store.delete(&ObjectId::State);
+                store.put(&ObjectId::State, backup.clone());
+                Counter::StateImported
+            }
+            (Trouble::Overwrite, _) => {
+                store.put(&ObjectId::State, backup.clone());
+                Counter::StateOverwritten
+            }
+            (Trouble::SlowWrites, _) => return store.write_delay = Duration::from_millis(3_020),
+            (Trouble::Denials, 0)
+                if cluster.world.now() > store.denies_until + nanos(cluster.plan.ttl / 3) =>
+            {
+                return store.denies_until = cluster.world.now() + nanos(cluster.plan.ttl / 5);
+            }
+            _ => return,
+        };
+        cluster.counters.add(loss);
+        lock(&self.referee).rolled_back();
+    }
+
+    /// Checks X5.
+    async fn expect_service(&self, cluster: &Cluster) {
+        let waits = |process: &&Process| {
+            let hoards = self.trouble == Trouble::Full && process.index == 0;
+            !hoards
+                && *lock(&cluster.broken) != Some(process.index)
+                && !lock(&self.referee).has_served(process)
+        };
+        let (began, first_waiter) = (cluster.world.now(), || cluster.processes().iter().find(waits).cloned());
+        // The last faults of nodes last for up to three ttls.
+        if !self.trouble.is_mild() {
+            cluster.world.sleep(cluster.plan.ttl * 3).await;
+        }
+        while let Some(waiter) = first_waiter() {
+            if cluster.world.now() > began + nanos(PATIENCE) {
+                return cluster.recorder.violation(format!("X5: {} never gets the lock", waiter.name));
+            }
+            cluster.world.sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    /// Checks X6. In half of the runs all nodes are killed first.
+    async fn expect_newcomer(self: &Arc<Self>, cluster: &Arc<Cluster>) {
+        let is_alone = cluster.plan.takes();
+        if is_alone {
+            let processes = cluster.processes().clone();
+            processes.iter().for_each(|process| cluster.crash(process, None));
+            cluster.world.sleep(cluster.plan.ttl * 2).await;
+        }
+        let process = cluster.new_process(cluster.plan.nodes, 1);
+        let node = Node { scene: Arc::clone(self), cluster: Arc::clone(cluster), process };
+        let failure = tokio::select! {
+            biased;
+            done = Box::pin(node.run_short_program(is_alone)) => done.err().map(|error| error.to_string()),
+            () = cluster.world.sleep(PATIENCE) => Some("it never ends".to_owned()),
+        };
+        if let Some(failure) = failure {
+            cluster.recorder.violation(format!("X6: a new process fails: {failure}"));
+        }
+    }
+}
+
+impl Node {
+    /// Gives up at the first refusal, as a CronJob would. If it `is_alone`, it has to end the dead nodes too.
+    async fn run_short_program(&self, is_alone: bool) -> Result<(), Error> {
+        let node = self.builder().connect().await?;
+        node.catch_up().await?;
+        if is_alone && node.inspect().process("n1").await?.found.is_some() {
+            self.cluster.recorder.violation("X6: a dead node keeps its grants from a new process".to_owned());
+        }
+        let leadership = node.election("newcomer")?.campaign().await?;
+        drop(node.inspect().problems().await?);
+        let values = node.store().collection(VALUES)?;
+        if let Some(value) = values.get("value-0").await? {
+            drop(values.delete(value.stamp()).await?);
+        }
+        leadership.resign().await
+    }
+}

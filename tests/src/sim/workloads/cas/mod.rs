@@ -1,0 +1,262 @@
+//! The workload of the compare-and-swap backend: real coordinators on [`ha_core::cas`].
+//!
+//! The nodes take a lock and append to a document. When the faults have ended, a short program that has
+//! never run before has to get its work done. The seed chooses the [`Trouble`] of the run.
+//!
+//! | id | invariant |
+//! |---|---|
+//! | X1 | the lock has one holder at a time, unless the state was overwritten with a copy |
+//! | X2 | the tokens of a process grow; so do those of all, unless the state was overwritten or their base raised |
+//! | X3 | a commit is applied once if it is acknowledged, and never if it is refused |
+//! | X4 | no state exceeds the size that the store accepts |
+//! | X5 | after the faults, each living node gets the lock |
+//! | X6 | then a new process connects, leads, inspects and deletes, even if the state is full or all nodes have died |
+//! | X7 | slow writes, brief denials and a crowd cost no grant, no call and no connection |
+
+mod director;
+mod referee;
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use ha_core::backend::lock;
+use ha_core::cas::{CasBackend, CasSettings};
+use ha_core::{Coordinator, CoordinatorBuilder, Effect, Error, ErrorKind};
+
+use crate::sim::counters::Counter;
+use crate::sim::plan::Plan;
+use crate::sim::world::cluster::{Cluster, Process, Program};
+use crate::sim::world::network::Conditions;
+use crate::sim::world::objects::{ObjectStore, SimObjects};
+use referee::{Log, Referee};
+
+const LOCK: &str = "deploy";
+const VALUES: &str = "values";
+const BYTES_MAX: usize = 128 << 10;
+
+/// The base of tokens that some runs set. It is above every revision.
+const BASE: u64 = 1 << 52;
+
+/// What a run is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Trouble {
+    /// Only the faults of nodes and of the network, with stale watches.
+    Network,
+    /// Also leases that are deleted, and a state that is deleted or imported from a copy.
+    Losses,
+    /// Also those losses, after an operator has raised the base of tokens.
+    LostBase,
+    /// Also a state that is overwritten with a copy, which only running nodes can notice.
+    Overwrite,
+    /// Also a node that fills the state with values and locks.
+    Full,
+    /// Nothing but a webhook that delays each write by 3 s.
+    SlowWrites,
+    /// Nothing but denials that last for a fifth of the ttl.
+    Denials,
+    /// Nothing but fifty nodes that start together, on a server that needs 20 ms for a swap.
+    Crowd,
+}
+
+impl Trouble {
+    pub(crate) fn of(seed: u64) -> Self {
+        match seed % 20 {
+            0..=3 => Self::Network,
+            4..=9 => Self::Losses,
+            10 | 11 => Self::LostBase,
+            12 | 13 => Self::Overwrite,
+            14..=16 => Self::Full,
+            17 => Self::SlowWrites,
+            18 => Self::Denials,
+            _ => Self::Crowd,
+        }
+    }
+
+    /// Whether it must cost the nodes nothing.
+    fn is_mild(self) -> bool {
+        matches!(self, Self::SlowWrites | Self::Denials | Self::Crowd)
+    }
+
+    /// Fits the plan of a run to this trouble.
+    pub(crate) fn shape(self, plan: &mut Plan) {
+        plan.ttl = plan.ttl.max(Duration::from_secs(2));
+        if self == Self::Crowd {
+            plan.safety = Duration::from_secs(1);
+        }
+        if self.is_mild() {
+            (plan.faults, plan.conditions, plan.leave_one_broken) = (Vec::new(), Conditions::ideal(), false);
+            (plan.ttl, plan.nodes) = (Duration::from_secs(30), if self == Self::Crowd { 50 } else { 2 });
+        }
+    }
+}
+
+/// What the processes of one run share.
+#[derive(Debug)]
+pub(crate) struct Scene {
+    trouble: Trouble,
+    store: Arc<Mutex<ObjectStore>>,
+    referee: Mutex<Referee>,
+}
+
+impl Scene {
+    pub(crate) fn new(trouble: Trouble) -> Arc<Self> {
+        Arc::new(Self { trouble, store: Arc::default(), referee: Mutex::new(Referee::new(trouble)) })
+    }
+
+    /// The program of every node.
+    pub(crate) fn program(self: &Arc<Self>) -> Program {
+        let scene = Arc::clone(self);
+        Arc::new(move |cluster, process| Box::pin(Node { scene: Arc::clone(&scene), cluster, process }.run()))
+    }
+}
+
+struct Node {
+    scene: Arc<Scene>,
+    cluster: Arc<Cluster>,
+    process: Process,
+}
+
+impl Node {
+    async fn run(self) {
+        let (trouble, index) = (self.scene.trouble, self.process.index);
+        let node = self.connect().await;
+        self.cluster.stop_when_asked(&self.process, node.clone());
+        if trouble == Trouble::Crowd {
+            self.referee().serve(&self.process);
+            return std::future::pending().await;
+        }
+        if trouble == Trouble::Full && index == 0 {
+            return self.hoard(&node).await;
+        }
+        if trouble == Trouble::LostBase && self.process.incarnation == 1 {
+            drop(node.raise_token_base(BASE).await);
+        }
+        // A node that writes would notice a lost state at once, so the others only renew.
+        let append = async {
+            while index % 2 == 1 && !self.referee().has_served(&self.process) {
+                self.append(&node).await;
+            }
+        };
+        let contend = async {
+            // After the faults, one grant proves enough.
+            while !self.referee().has_served(&self.process) {
+                self.take_lock(&node).await;
+            }
+        };
+        tokio::join!(biased; contend, append);
+        std::future::pending::<()>().await;
+    }
+
+    /// The settings of a new process.
+    fn builder(&self) -> CoordinatorBuilder {
+        let mut settings = CasSettings::new("simulated", BYTES_MAX);
+        (settings.write_rate, settings.write_burst) = (1 << 20, 4 << 20);
+        settings.trusts_first_use = self.scene.trouble.is_mild();
+        let (cluster, store) = (Arc::clone(&self.cluster), Arc::clone(&self.scene.store));
+        let objects = SimObjects { cluster, store, link: Arc::clone(&self.process.link) };
+        self.cluster.builder(&self.process, Arc::new(CasBackend::new(Arc::new(objects), settings)))
+    }
+
+    async fn connect(&self) -> Coordinator {
+        loop {
+            match self.builder().connect().await {
+                Ok(node) => return node,
+                Err(error) => self.failed(&error).await,
+            }
+        }
+    }
+
+    async fn take_lock(&self, node: &Coordinator) {
+        let guard = match async { node.mutex(LOCK)?.acquire().await }.await {
+            Ok(guard) => guard,
+            Err(error) => return self.failed(&error).await,
+        };
+        self.cluster.counters.add(Counter::Granted);
+        self.cluster.world.note(guard.token().as_u64());
+        self.referee().granted(&self.cluster, &self.process, &guard.grant());
+        self.rest(if self.cluster.is_healed() {
+            Duration::from_millis(50)
+        } else {
+            self.cluster.plan.hold * 2
+        })
+        .await;
+        if !guard.is_valid() {
+            self.cluster.counters.add(Counter::LostWhileHeld);
+            self.harmed("has lost the lock");
+        }
+        self.referee().released(&self.process);
+        drop(guard.release().await);
+        self.rest(Duration::from_secs(1)).await;
+    }
+
+    async fn append(&self, node: &Coordinator) {
+        let call = self.referee().begin_append();
+        let add = |log: Option<Log>| self.referee().append(&self.cluster, &call, log.unwrap_or_default());
+        match async { node.store().documents(VALUES)?.modify("log", add).await }.await {
+            Ok(stored) => self.referee().acknowledged(&self.cluster, &call, stored.value()),
+            Err(error) => {
+                if error.effect() == Effect::NotApplied {
+                    self.referee().refused(&call);
+                }
+                self.failed(&error).await;
+            }
+        }
+        self.rest(Duration::from_secs(1)).await;
+    }
+
+    /// Fills the state with values and then with locks, and again whenever it has lost those.
+    async fn hoard(&self, node: &Coordinator) {
+        let (mut held, mut number) = (Vec::new(), 0);
+        loop {
+            for name in (0..7).map(|it| format!("value-{it}")) {
+                drop(
+                    async { node.store().documents(VALUES)?.create(&name, &"x".repeat(16_000)).await }.await,
+                );
+            }
+            let mut is_full = false;
+            for bytes in [900, 0] {
+                let note = "x".repeat(bytes);
+                let take =
+                    async |number: u32| node.mutex(&number.to_string())?.note(&note)?.try_acquire().await;
+                let refusal = loop {
+                    number += 10;
+                    let (taken, refusals): (Vec<_>, Vec<_>) =
+                        join_all((number..number + 10).map(take)).await.into_iter().partition(Result::is_ok);
+                    held.extend(taken.into_iter().flatten().flatten());
+                    if let Some(Err(refusal)) = refusals.into_iter().next() {
+                        break refusal;
+                    }
+                    self.rest(Duration::from_millis(10)).await;
+                };
+                is_full = refusal.kind() == ErrorKind::TooLarge;
+            }
+            if is_full {
+                self.cluster.counters.add(Counter::StateFilled);
+            }
+            self.rest(Duration::from_secs(4)).await;
+            held.retain(|guard| guard.is_valid());
+        }
+    }
+
+    async fn failed(&self, error: &Error) {
+        self.harmed(&format!("got an error: {error}"));
+        self.rest(Duration::from_millis(400)).await;
+    }
+
+    fn harmed(&self, how: &str) {
+        if self.scene.trouble.is_mild() {
+            self.cluster.recorder.violation(format!("X7: {} {how}", self.process.name));
+        }
+    }
+
+    /// Waits for a random time up to `longest`.
+    async fn rest(&self, longest: Duration) {
+        let share = self.cluster.world.draw(|random| random.between(1, 1_000));
+        self.cluster.world.sleep(longest * u32::try_from(share).unwrap_or(1) / 1_000).await;
+    }
+
+    fn referee(&self) -> std::sync::MutexGuard<'_, Referee> {
+        lock(&self.scene.referee)
+    }
+}
