@@ -79,6 +79,8 @@ pub(crate) struct Troubles {
     /// Why the check fails now.
     pub(crate) check: Option<String>,
     pub(crate) lacks_link: bool,
+    /// Which group that the command needs has no ready member.
+    pub(crate) dependency: Option<String>,
     /// When and why a command has failed last.
     pub(crate) command: Option<(Instant, String)>,
     /// The partitions that the node owns, and that rest after a failure.
@@ -314,6 +316,8 @@ impl Task {
             (*state, Some(reason))
         } else if let Some(reason) = self.troubles.unfit() {
             (TaskState::Unfit, Some(reason))
+        } else if let Some(reason) = &self.troubles.dependency {
+            (TaskState::Stalled, Some(reason))
         } else if has_just_failed && is_down {
             (TaskState::Failing, failure)
         } else if self.is_held_back() && self.serving() == 0 {

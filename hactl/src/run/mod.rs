@@ -1,5 +1,6 @@
 //! `hactl run`: waits for a grant, serves a term, releases, and waits again.
 
+mod dependencies;
 mod failures;
 mod health;
 mod held;
@@ -28,6 +29,7 @@ use crate::listen::{Entry, Kind};
 use crate::settings::Settings;
 use crate::systemd;
 use crate::vip::Address;
+use dependencies::Dependencies;
 use failures::Failures;
 use held::{Answer, Held};
 use term::{End, Outcome};
@@ -95,6 +97,7 @@ pub(crate) async fn unit(
         control,
         timing,
         addresses: addresses.collect::<Result<_>>()?,
+        dependencies: Dependencies::new(&daemon.node, options)?,
         is_healthy: watch::Sender::new(options.check.is_none() && !options.has_address()),
         is_serving: watch::Sender::new(false),
         is_ending: watch::Sender::new(false),
@@ -107,6 +110,7 @@ pub(crate) async fn unit(
         tokio::join!(
             unit.report_readiness(&memberships),
             health::follow(&unit),
+            unit.dependencies.follow(&record.entry),
             join_all(unit.addresses.iter().map(Address::observe)),
         )
     };
@@ -127,6 +131,7 @@ struct Unit<'a> {
     control: &'a Control,
     timing: Timing,
     addresses: Vec<Address>,
+    dependencies: Dependencies,
     /// What the check and the links of the addresses say.
     is_healthy: watch::Sender<bool>,
     /// Whether a term is under way, and its command has passed the probe. With partitions, whether
@@ -226,25 +231,36 @@ impl Unit<'_> {
         if !options.holds_something() {
             return Held::acquire(node, options, options.priority).await;
         }
-        let stand = async {
-            loop {
-                until(&self.is_healthy, |healthy| *healthy).await;
-                systemd::status(format_args!("waiting for {:?}", self.name()));
-                // A candidate that is held back still leads if no other one stands.
-                let held_back = self.record.failures.held_back_until().filter(|_| options.lead.is_some());
-                let priority = if held_back.is_some() { i32::MIN } else { options.priority };
-                tokio::select! {
-                    biased;
-                    () = until(&self.is_healthy, |healthy| !healthy) => {}
-                    answer = Held::acquire(node, options, priority) => return answer,
-                    () = first(held_back.map(clock::sleep_until)) => {}
-                }
+        let stand = async || loop {
+            until(&self.is_healthy, |healthy| *healthy).await;
+            systemd::status(format_args!("waiting for {:?}", self.name()));
+            // A candidate that is held back still leads if no other one stands.
+            let held_back = self.record.failures.held_back_until().filter(|_| options.lead.is_some());
+            let priority = if held_back.is_some() { i32::MIN } else { options.priority };
+            tokio::select! {
+                biased;
+                () = until(&self.is_healthy, |healthy| !healthy) => {}
+                answer = Held::acquire(node, options, priority) => return answer,
+                () = first(held_back.map(clock::sleep_until)) => {}
             }
+        };
+        // On Kubernetes the holder may be long dead. If each run gave up within the ttl, none would end
+        // its session. So a refusal counts, and the time runs, only once this node has caught up.
+        let stand = async {
+            let answer = stand().await;
+            let may_change = matches!(answer, Ok(Answer::Busy)) && node.capabilities().expiry_needs_session;
+            if may_change && node.catch_up().await.is_ok() { stand().await } else { answer }
         };
         let patience = options.tries().then(|| self.daemon.settings.patience());
         let limit = patience.or(options.wait).or(options.once_per).unwrap_or(Duration::MAX);
-        if let Ok(answer) = tokio::time::timeout(limit, stand).await {
-            return answer;
+        let give_up = async {
+            drop(node.catch_up().await);
+            tokio::time::sleep(limit).await;
+        };
+        tokio::select! {
+            biased;
+            answer = Box::pin(stand) => return answer,
+            () = give_up => {}
         }
         // Only a store that answers can say that another process holds it.
         let has_session = node.health().session == Some(ha::Standing::Healthy);

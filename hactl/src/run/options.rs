@@ -124,6 +124,16 @@ pub(crate) struct Options {
     #[arg(long, requires = "member", help_heading = "Membership")]
     pub(super) weight: Option<u32>,
 
+    /// Starts the command only while this group has a ready member on any node; may be repeated
+    #[arg(long, requires = "command", value_name = "GROUP", value_parser = name, help_heading = "Dependencies")]
+    #[arg(conflicts_with_all = ["at_once", "wait", "schedule"])]
+    after: Vec<String>,
+    /// Like --after, and restarts the command whenever another member becomes ready, as after a
+    /// failover
+    #[arg(long, requires = "command", value_name = "GROUP", value_parser = name, help_heading = "Dependencies")]
+    #[arg(conflicts_with_all = ["at_once", "wait", "schedule"])]
+    pub(super) restart_with: Vec<String>,
+
     /// A health check; this node campaigns, holds grants and is ready only while it succeeds
     #[arg(long, value_name = "COMMAND", help_heading = "Health")]
     pub(super) check: Option<CommandLine>,
@@ -230,6 +240,12 @@ impl Options {
                 "there is nothing to hold; add --lead, --lock, --read, --write, --permit, --slot, --partitions, --job or --join",
             ));
         }
+        if !self.restart_with.is_empty() && !self.restarts() {
+            return Err(Failure::usage("--restart-with starts the command again; add --restart"));
+        }
+        if let Some(group) = self.dependencies().find(|group| self.join.contains(group)) {
+            return Err(Failure::usage(format_args!("it joins {group:?}, so it would wait for itself")));
+        }
         if let Some(doubt) = self.address.as_deref().and_then(doubt_about_address) {
             tracing::warn!("--address {doubt}");
         }
@@ -246,6 +262,11 @@ impl Options {
 
     pub(super) fn tries(&self) -> bool {
         self.at_once || self.wait == Some(Duration::ZERO)
+    }
+
+    /// The groups that have to have a ready member.
+    pub(super) fn dependencies(&self) -> impl Iterator<Item = &String> {
+        self.after.iter().chain(&self.restart_with)
     }
 
     pub(super) fn line(&self) -> Option<CommandLine> {

@@ -13,6 +13,7 @@ use ha::LossReason;
 use ha::partition::Partition;
 use tokio::sync::watch;
 
+use super::dependencies::Found;
 use super::failures::Failures;
 use super::hooks::{Event, Hooks};
 use super::supervision::Supervision;
@@ -210,13 +211,17 @@ impl Term<'_> {
             return None;
         };
         let (mut backoff, mut last) = (Backoff::default(), None);
-        while self.end.borrow().is_none() {
-            let began = clock::now();
-            match Box::pin(self.run(&line)).await {
+        while let Some(found) = self.unless_ended(self.await_dependencies()).await {
+            let (began, has_moved) = (clock::now(), Cell::new(false));
+            match Box::pin(self.run(&line, self.await_move(&found, &has_moved))).await {
                 Ok(ended) => last = Some(ended),
                 Err(failure) => self.end(End::Failed(failure)),
             }
             self.set_serving(false);
+            if has_moved.get() && last.is_some_and(|ended| ended.reason != Reason::Deadline) {
+                self.passed_by.set(None);
+                continue;
+            }
             let failed = last.filter(|ended| self.has_failed(*ended));
             let failure = failed.map(|it| format!("the command has ended ({it})"));
             // The record of a job has the failures of its runs.
@@ -242,6 +247,23 @@ impl Term<'_> {
         last
     }
 
+    async fn await_dependencies(&self) -> Found {
+        let dependencies = &self.unit.dependencies;
+        if let Some(group) = dependencies.missing() {
+            tracing::info!("{} waits for a ready member of {group:?}", self.what());
+            self.passed_by.set(None);
+        }
+        dependencies.ready().await
+    }
+
+    /// Waits until the command has to restart because of `--restart-with`.
+    async fn await_move(&self, found: &Found, has_moved: &Cell<bool>) {
+        let group = self.unit.dependencies.moved(found).await;
+        tracing::info!("{} restarts, because {group:?} has a new ready member", self.what());
+        self.set_serving(false);
+        has_moved.set(true);
+    }
+
     /// A service that exits with 0 by itself has failed too.
     fn has_failed(&self, ended: Ended) -> bool {
         matches!(ended.reason, Reason::Itself | Reason::Abandoned)
@@ -249,17 +271,35 @@ impl Term<'_> {
             && (!ended.is_success() || self.unit.options.is_lasting())
     }
 
-    async fn run(&self, line: &CommandLine) -> Result<Ended> {
-        let probe = async {
-            let Some(probe) = &self.unit.options.probe else { return self.start_serving() };
-            let by = self.passed_by.get().unwrap_or(clock::now() + self.unit.options.probe_start);
-            self.passed_by.set(Some(by));
-            let passed = || {
-                self.passed_by.set(None);
-                self.start_serving();
-            };
-            self.fail(health::probe(self.unit, probe, self.supervision, by, passed).await);
+    /// Probes the command until it fails, and then ends the term.
+    ///
+    /// A restart cannot help while the check fails or a dependency is away. So the probe pauses then,
+    /// and afterwards the command has as much time to pass it as at its start.
+    async fn probe(&self) {
+        let Unit { options, dependencies, is_healthy, .. } = self.unit;
+        let Some(probe) = &options.probe else { return self.start_serving() };
+        let passed = || {
+            self.passed_by.set(None);
+            self.start_serving();
         };
+        loop {
+            let by = self.passed_by.get().unwrap_or(clock::now() + options.probe_start);
+            self.passed_by.set(Some(by));
+            tokio::select! {
+                biased;
+                () = until(is_healthy, |healthy| !healthy) => {}
+                () = dependencies.lost() => {}
+                reason = health::probe(self.unit, probe, self.supervision, by, passed) => return self.fail(reason),
+            }
+            self.passed_by.set(None);
+            until(is_healthy, |healthy| *healthy).await;
+            dependencies.ready().await;
+            self.set_serving(false);
+        }
+    }
+
+    /// Runs the command until it ends, the term ends, or it has to `restart`.
+    async fn run(&self, line: &CommandLine, restart: impl Future<Output = ()>) -> Result<Ended> {
         // What happens during the grace for a logger does not change how the command has ended.
         let has_finished = watch::Sender::new(false);
         let finished = || {
@@ -273,8 +313,12 @@ impl Term<'_> {
             tokio::select! {
                 biased;
                 () = until(&has_finished, |has_finished| *has_finished) => {}
-                () = probe => {}
+                () = self.probe() => {}
             }
+        };
+        let stop = async {
+            self.unless_ended(restart).await;
+            has_finished.send_replace(true);
         };
         let (guard, control) = (&self.unit.daemon.guard, self.unit.control);
         let start = if self.partition.is_some() { Start::one_of_many(line) } else { Start::main(line) };
@@ -285,7 +329,7 @@ impl Term<'_> {
         self.unit.record.entry.update(|task| task.starts += 1);
         let has_ended = watch::Sender::new(false);
         let command = async {
-            let run = self.supervision.run_and_notify(guard, start, control, self.ended(), finished);
+            let run = self.supervision.run_and_notify(guard, start, control, stop, finished);
             let ended = beside(run, probe).await;
             has_ended.send_replace(true);
             ended

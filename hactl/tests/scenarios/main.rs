@@ -12,6 +12,7 @@ mod broker;
 mod containers;
 mod crashes;
 mod dead_letters;
+mod dependencies;
 mod deploy;
 mod failover;
 mod giving_way;
@@ -103,6 +104,7 @@ fn main() -> ExitCode {
         ("containers", containers::SCENARIOS),
         ("crashes", crashes::SCENARIOS),
         ("dead_letters", dead_letters::SCENARIOS),
+        ("dependencies", dependencies::SCENARIOS),
         ("deploy", deploy::SCENARIOS),
         ("failover", failover::SCENARIOS),
         ("giving_way", giving_way::SCENARIOS),
