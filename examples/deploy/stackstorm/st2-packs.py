@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Gets the packs of StackStorm to every box. rsync copies an archive, and a roll-out names it.
+"""Gets the packs of StackStorm to every host. rsync copies an archive, and a rollout names it.
 
-    st2-packs publish FOLDER    returns once two boxes have installed these packs
-    st2-packs install           the command of the roll-out
-    st2-packs exec COMMAND...   runs a command once this box has caught up
+    st2-packs publish FOLDER    returns once two hosts have installed these packs
+    st2-packs install           the command of the rollout
+    st2-packs check             fails while this host lacks the last version that all others have
+    st2-packs exec COMMAND...   runs a command once this host has caught up
 """
 
 import hashlib
@@ -19,29 +20,33 @@ import time
 from pathlib import Path
 from typing import Any
 
-BOX = socket.gethostname()
+HOST = socket.gethostname()
 ARCHIVES = Path("/var/lib/st2-packs")
 PACKS = "/opt/stackstorm/packs/"
-# The folder of the archives on another box. This form uses ssh.
-REMOTE = "{box}:/var/lib/st2-packs/"
+VIRTUALENVS = Path("/opt/stackstorm/virtualenvs")
+# These use StackStorm's own virtualenv. One for `linux` would need GitHub.
+SYSTEM_PACKS = {"chatops", "core", "default", "linux", "packs"}
+# The folder of the archives on another host. This form uses ssh.
+REMOTE = "{host}:/var/lib/st2-packs/"
 HACTL = ["hactl", "--config", "/etc/hactl/st2.toml"]
 RSYNC = ["rsync", "--fsync", "--timeout=30"]
-REGISTER = ["st2ctl", "reload", "--register-all", "--register-setup-virtualenvs"]
+REGISTER = ["st2ctl", "reload", "--register-all"]
+BUILD = ["st2-register-content", "--config-file", "/etc/st2/st2.conf", "--register-recreate-virtualenvs"]
 
 
 def status() -> Any:
     return json.loads(subprocess.check_output([*HACTL, "--json", "rollout", "status", "packs"]))
 
 
-def box_of(node: Any) -> str:
+def host_of(node: Any) -> str:
     return str(node["node"]).split("/")[0]
 
 
 def remotes() -> list[str]:
-    boxes = {box_of(node) for node in status()["nodes"]}
-    if BOX not in boxes:
-        sys.exit(f"st2-packs: no hactl follows the roll-out under the host name {BOX}")
-    return [REMOTE.format(box=box) for box in sorted(boxes - {BOX})]
+    hosts = {host_of(node) for node in status()["nodes"]}
+    if HOST not in hosts:
+        sys.exit(f"st2-packs: no hactl follows the rollout under the host name {HOST}")
+    return [REMOTE.format(host=host) for host in sorted(hosts - {HOST})]
 
 
 def copy(source: object, target: object) -> bool:
@@ -56,10 +61,10 @@ def publish(folder: str) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         archive = Path(shutil.make_archive(f"{scratch}/packs", "tar", folder))
         name = name_of(archive)
-        # No box may be told of an archive that the loss of one box would take away.
+        # No host may be told of an archive that the loss of one host would take away.
         has_two = copy(archive, ARCHIVES / name) and any(copy(archive, at + name) for at in remotes())
     if not has_two:
-        sys.exit("st2-packs: cannot copy the archive to a second box; nothing is published")
+        sys.exit("st2-packs: cannot copy the archive to a second host; nothing is published")
     flags = ["--one-at-a-time", "--quorum", "2"]
     sys.exit(subprocess.call([*HACTL, "rollout", "publish", "packs", name, *flags]))
 
@@ -73,22 +78,60 @@ def install(name: str) -> None:
         return archive.exists() and name_of(archive) == name
 
     if not (is_whole() or any(copy(at + name, archive) and is_whole() for at in remotes())):
-        sys.exit(f"st2-packs: no live box has an undamaged {name}")
+        sys.exit(f"st2-packs: no live host has an undamaged {name}")
     with tempfile.TemporaryDirectory() as scratch:
         subprocess.check_call(["tar", "-xpf", archive, "-C", scratch])
-        flags = ["--recursive", "--links", "--perms", "--chmod=a+rX", "--checksum", "--delete"]
+        # The publisher's owners and modes mean nothing here. StackStorm writes as the folder's group.
+        owner = os.stat(PACKS)
+        flags = ["--recursive", "--links", "--checksum", "--delete", "--perms", "--chmod=ug+rwX,o=rX"]
+        flags += ["--owner", "--group", f"--chown={owner.st_uid}:{owner.st_gid}"]
         subprocess.check_call([*RSYNC, *flags, f"{scratch}/", PACKS])
-    subprocess.check_call(REGISTER)
+    # Registering a sensor starts it, and nothing tries again if its virtualenv is missing.
+    for pack in sorted(Path(PACKS).glob("*/pack.yaml")):
+        if pack.parent.name not in SYSTEM_PACKS:
+            build_virtualenv(pack.parent)
+    run("register the packs", REGISTER)
+    run("delete what the packs no longer have", ["st2-ha", "prune"])
+
+
+def build_virtualenv(pack: Path) -> None:
+    requirements, built_for = pack / "requirements.txt", VIRTUALENVS / pack.name / "built-for"
+    wanted = requirements.read_bytes() if requirements.exists() else b""
+    if not built_for.exists() or built_for.read_bytes() != wanted:
+        run(f"build the virtualenv of {pack.name}", [*BUILD, "--register-pack", str(pack)])
+        built_for.parent.mkdir(parents=True, exist_ok=True)
+        built_for.write_bytes(wanted)
+
+
+def run(purpose: str, command: list[str]) -> None:
+    """Ends with the command's own reason, because the rollout shows only the last line."""
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    print(done.stdout, end="", flush=True)
+    if done.returncode:
+        lines = [line.strip() for line in done.stdout.splitlines() if line.strip()]
+        errors = [line for line in lines if re.match(r"[\w.]*(Error|Exception): ", line)]
+        sys.exit(f"st2-packs: cannot {purpose}: {(errors or lines or ['no output'])[-1]}")
+
+
+def own_version(rollout: Any) -> int:
+    return max((node["version"] or 0 for node in rollout["nodes"] if host_of(node) == HOST), default=0)
+
+
+def last_complete(rollout: Any) -> int:
+    return max((it["version"] for it in rollout["versions"] if it["complete"]), default=0)
+
+
+def check() -> None:
+    rollout = status()
+    if own_version(rollout) < last_complete(rollout):
+        sys.exit(f"st2-packs: this host lacks version {last_complete(rollout)} of the packs")
 
 
 def has_caught_up() -> bool:
-    """While a roll-out is stopped, or waits for a dead box, the last complete version is enough."""
+    """While a rollout is stopped, or waits for a dead host, the last complete version is enough."""
     rollout = status()
-    complete = [version["version"] for version in rollout["versions"] if version["complete"]]
     is_halted = rollout["state"] in ("stopped", "held")
-    needed = max(complete, default=0) if is_halted else rollout["version"]
-    own = [node["version"] or 0 for node in rollout["nodes"] if box_of(node) == BOX]
-    return bool(max(own, default=0) >= needed)
+    return bool(own_version(rollout) >= (last_complete(rollout) if is_halted else rollout["version"]))
 
 
 def main(command: str = "", *words: str) -> None:
@@ -96,9 +139,11 @@ def main(command: str = "", *words: str) -> None:
         publish(words[0])
     elif command == "install" and not words:
         install(os.environ["HA_ROLLOUT_VALUE"])
+    elif command == "check" and not words:
+        check()
     elif command == "exec" and words:
         while not has_caught_up():
-            print("st2-packs: waiting until this box has the current packs", file=sys.stderr)
+            print("st2-packs: waiting until this host has the current packs", file=sys.stderr)
             time.sleep(1)
         os.execvp(words[0], words)
     else:

@@ -10,26 +10,55 @@ use crate::site::{Running, Site, is_running, text};
 
 crate::scenarios! {
     two_boxes_of_stackstorm_cover_each_hash_once on FILE,
+    the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang on FILE,
+    a_failed_version_of_the_packs_leaves_no_rule_and_names_its_reason on FILE needs ["python3", "rsync"],
     published_packs_outlive_their_box_and_a_late_box_waits_for_them on FILE needs ["python3", "rsync"],
     congress_has_one_datasource_node_and_haproxy_accepts_its_engines on FILE needs ["haproxy"],
+    an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move on FILE,
+    cloudify_stops_during_a_broker_outage_and_nginx_accepts_its_rest_service on FILE needs ["nginx"],
     the_example_of_the_package_and_that_of_the_pod_are_understood on FILE,
 }
 
 const STACKSTORM: &str = include_str!("../../../examples/deploy/stackstorm/st2.toml");
+const CONGRESS: &str = include_str!("../../../examples/deploy/congress/congress.toml");
 
 /// Notes its id, its name, and what tells it its work.
 const STAND_IN: &str = "#!/bin/sh\necho \"$$ ${0##*/} $ST2_SENSORCONTAINER__PARTITION_PROVIDER $*\" >>$SITE/runs\nexec sleep 3600\n";
 
+/// Stands in for each check and probe. It fails while a file such as `no-servers` names its command.
+const PROBE: &str = "#!/bin/sh\n! test -e $SITE/no-$1\n";
+
+fn write_program(site: &Site, path: &str, script: &str) {
+    fs::create_dir_all(site.path(path).parent().unwrap()).unwrap();
+    site.write(path, script);
+    site.ok(&format!("chmod +x {path}"));
+}
+
 /// Installs `file` without the lines that need the real machine, and a stand-in for each program.
 fn install(site: &Site, file: &str, programs: &[&str]) {
-    for program in programs {
-        fs::create_dir_all(site.path(program).parent().unwrap()).unwrap();
-        site.write(program, STAND_IN);
-        site.ok(&format!("chmod +x {program}"));
-    }
-    let is_kept = |line: &&str| !["user =", "listen =", "vip ="].iter().any(|field| line.starts_with(field));
-    let file = file.lines().filter(is_kept).collect::<Vec<_>>().join("\n");
+    programs.iter().for_each(|program| write_program(site, program, STAND_IN));
+    write_program(site, "probe", PROBE);
+    let adapt = |line| match str::split_once(line, " =").map(|(field, _)| field) {
+        Some("user" | "listen" | "vip") => None,
+        Some("check_every") => Some("check_every = \"200ms\""),
+        _ => Some(line),
+    };
+    let file = file.lines().filter_map(adapt).collect::<Vec<_>>().join("\n");
+    let probes = ["st2-ha ", "st2-packs check", "congress-probe ", "cloudify-probe "];
+    let file = probes.iter().fold(file, |file, probe| {
+        file.replace(probe, &format!("$SITE/probe {}", probe.split_once(' ').unwrap().1))
+    });
     site.write("hactl.toml", &file.replace("/opt/", "$SITE/opt/").replace("/usr/local/", "$SITE/"));
+}
+
+/// How many stand-ins with `word` in their command line have started, and how many still run.
+fn count(site: &Site, word: &str) -> (usize, usize) {
+    let of_word = |runs: Vec<String>| runs.iter().filter(|run| run.contains(word)).count();
+    (of_word(site.lines("runs")), of_word(running(site)))
+}
+
+fn is_well(site: &Site) -> bool {
+    site.run("hactl status --check").status.success()
 }
 
 /// The stand-ins that run, without their ids.
@@ -41,13 +70,15 @@ fn running(site: &Site) -> Vec<String> {
     site.lines("runs").iter().filter_map(runs).collect()
 }
 
-fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
+fn install_stackstorm(site: &Site) {
     let programs = ["timersengine", "garbagecollector", "sensorcontainer"];
     let [timers, garbage, sensors] = programs.map(|name| format!("opt/stackstorm/st2/bin/st2{name}"));
     let file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/");
     install(site, &file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot", "bin/st2-packs"]);
-    site.write("bin/st2-packs", "#!/bin/sh\nshift\nexec \"$@\"\n");
-    site.ok("chmod +x bin/st2-packs");
+}
+
+fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
+    install_stackstorm(site);
     let is_whole = || {
         let runs = running(site);
         let range = |run: &String| {
@@ -72,11 +103,48 @@ fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
     site.wait("the take-over", is_whole);
 }
 
-/// Starts the roll-out of the recipe on a box, whose paths all lie in the folder `name`. Its
-/// stand-in for `st2ctl` waits while that folder has a file `slow`.
+/// The real timers engine lives on after an outage of the broker, but never fires again.
+fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Site) {
+    install_stackstorm(site);
+    site.write("no-check", "");
+    let _a = site.start("a", "hactl --require processes serve");
+    site.wait("the timers", || count(site, "timersengine") == (1, 1));
+    site.wait_for_text("a.log", "probe check");
+    assert_eq!(count(site, "sensorcontainer"), (0, 0), "a host without the packs takes no sensors");
+    fs::remove_file(site.path("no-check")).unwrap();
+    site.wait("all is well", || is_well(site));
+
+    site.write("no-servers", "");
+    site.wait("the stop", || count(site, "timersengine") == (1, 0) && !is_well(site));
+    fs::remove_file(site.path("no-servers")).unwrap();
+    site.wait("one new engine", || count(site, "timersengine") == (2, 1) && is_well(site));
+
+    site.write("no-timers", "");
+    site.wait("the probe replaces a silent engine", || count(site, "timersengine").0 == 3);
+}
+
+/// Registers as the real `st2ctl` does: it starts a sensor only if the virtualenv exists, adds rules
+/// until it meets a broken file, and deletes none. It waits while the host has a file `slow`.
+const ST2CTL: &str = r#"#!/bin/sh
+cd "${0%/*}"; mkdir -p ../rules
+while [ -e slow ]; do sleep 0.1; done
+for pack in $(ls packs); do
+    [ -d virtualenvs/$pack ] || echo $pack >>../sensors-not-started
+    touch ../rules/$pack
+    [ -e packs/$pack/broken ] && { printf 'ValueError: a broken alias\ndone\n'; exit 1; }
+done
+exit 0
+"#;
+
+const PRUNE: &str = r#"#!/bin/sh
+cd "${0%/*}"
+for rule in $(ls ../rules); do [ -e packs/$rule ] || rm -f ../rules/$rule; done
+"#;
+
+/// Starts the roll-out of the recipe on a box, whose paths all lie in the folder `name`.
 fn start_packs(site: &Site, name: &str) -> Running {
     let place = |text: &str| {
-        let text = text.replace("{box}:/var/lib/st2-packs", "$SITE/{box}/archives");
+        let text = text.replace("{host}:/var/lib/st2-packs", "$SITE/{host}/archives");
         let folders = [
             ("/var/lib/st2-packs", "archives"),
             ("/opt/stackstorm/", ""),
@@ -88,15 +156,16 @@ fn start_packs(site: &Site, name: &str) -> Running {
     let script = place(include_str!("../../../examples/deploy/stackstorm/st2-packs.py"))
         .replace("socket.gethostname()", &format!("{name:?}"))
         .replace(r#"["rsync""#, &format!(r#"["{}""#, Program::find("rsync").unwrap()))
-        .replace(
-            r#"["st2ctl""#,
-            &format!(r#"["sh", "-c", "while [ -e $SITE/{name}/slow ]; do sleep 0.1; done""#),
-        );
+        .replace(r#"["st2"#, &format!(r#"["$SITE/{name}/st2"#));
     let table = STACKSTORM.split("\n\n").find(|table| table.starts_with("[[install]]")).unwrap();
-    fs::create_dir_all(site.path(&format!("{name}/archives"))).unwrap();
-    site.write(&format!("{name}/st2-packs"), &script);
+    site.ok(&format!("mkdir -p {name}/archives {name}/packs"));
+    let build = "#!/bin/sh\nmkdir -p ${0%/*}/virtualenvs/${5##*/}\n";
+    for (program, script) in
+        [("st2-packs", &*script), ("st2ctl", ST2CTL), ("st2-ha", PRUNE), ("st2-register-content", build)]
+    {
+        write_program(site, &format!("{name}/{program}"), script);
+    }
     site.write(&format!("{name}/st2.toml"), &place(table));
-    site.ok(&format!("chmod +x {name}/st2-packs"));
     let running = site.start(name, &format!("hactl serve --config {name}/st2.toml"));
     let follows =
         || text(&site.run("hactl --json rollout status packs").stdout).contains(&format!("{name}/serve"));
@@ -127,15 +196,31 @@ fn published_packs_outlive_their_box_and_a_late_box_waits_for_them(site: &Site) 
     site.write("c/slow", "");
     let _c = start_packs(site, "c");
     let mut sensor = site.start("sensor", "c/st2-packs exec cp c/packs/new/pack.yaml seen");
-    site.wait_for_text("sensor.log", "waiting until this box has the current packs");
+    site.wait_for_text("sensor.log", "waiting until this host has the current packs");
+    assert!(text(&site.run("c/st2-packs check").stderr).contains("this host lacks version"));
     fs::remove_file(site.path("c/slow")).unwrap();
     assert_eq!((sensor.code(site), site.read("seen").as_str()), (0, "1"));
+    site.ok("c/st2-packs check");
+    assert!(!site.path("sensors-not-started").exists());
+}
+
+fn a_failed_version_of_the_packs_leaves_no_rule_and_names_its_reason(site: &Site) {
+    let _hosts = [start_packs(site, "a"), start_packs(site, "b")];
+    site.ok("mkdir -p source/good");
+    site.write("source/good/pack.yaml", "");
+    site.ok("a/st2-packs publish source");
+    site.ok("cp -r source/good source/new");
+    site.write("source/new/broken", "");
+    assert!(!site.run("a/st2-packs publish source").status.success());
+    let status = text(&site.run("hactl rollout status packs").stdout);
+    assert!(status.contains("ValueError: a broken alias"), "{status}");
+    site.wait("the new rule is deleted", || !site.path("rules/new").exists());
+    assert!(site.path("rules/good").exists());
 }
 
 fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site) {
-    let file = include_str!("../../../examples/deploy/congress/congress.toml");
     let haproxy = Program::find("haproxy").unwrap().to_string();
-    let file = file.replace("/usr/sbin/haproxy", &haproxy).replace("/etc/hactl/", "$SITE/");
+    let file = CONGRESS.replace("/usr/sbin/haproxy", &haproxy).replace("/etc/hactl/", "$SITE/");
     // The stand-in answers no request, and HAProxy must check no address outside of this machine.
     let file = file.replace("curl -fsS", "true").replace("192.0.2.1:1790", "127.0.0.1:1");
     install(site, &file, &["bin/congress-server"]);
@@ -144,11 +229,62 @@ fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site)
     site.write("congress.cfg.j2", &template.replace("bind :1789", &format!("bind {}", front.port(1789))));
     let _a = site.start("a", "hactl --require processes serve");
     site.wait("HAProxy", || std::net::TcpStream::connect(front.port(1789)).is_ok());
-    assert!(site.read("congress.cfg").contains(" 127.0.0.1:1 check"));
+    site.wait_for_text("congress.cfg", " 127.0.0.1:1 check");
     site.wait("an engine and the datasources", || {
         let runs = running(site).concat();
         ["--policy-engine", "--datasources"].iter().all(|flag| runs.matches(flag).count() == 1)
     });
+}
+
+/// A real engine subscribes only at its start, and keeps rows that a new datasource node lacks.
+fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move(site: &Site) {
+    let number = |field: &str| -> u32 {
+        let line = CONGRESS.lines().find_map(|line| line.strip_prefix(field)).unwrap();
+        line.trim_matches(|it: char| !it.is_ascii_digit()).parse().unwrap()
+    };
+    assert!(
+        number("check_timeout") * number("check_failures") > 120,
+        "a query may block an engine for 120 s"
+    );
+
+    install(site, CONGRESS.split_once("# Each host has an HAProxy").unwrap().0, &["bin/congress-server"]);
+    site.write("no-datasources", "");
+    let _hosts = ["a", "b"].map(|name| site.start(name, "hactl --require processes serve"));
+    for log in ["a.log", "b.log"] {
+        site.wait_for_text(log, "waits for a ready member");
+    }
+    site.wait("the datasources", || count(site, "--datasources") == (1, 1));
+    assert_eq!(count(site, "--policy-engine"), (0, 0));
+    fs::remove_file(site.path("no-datasources")).unwrap();
+    site.wait("the engines", || count(site, "--policy-engine") == (2, 2));
+    site.ok("hactl transfer datasources");
+    site.wait("new engines", || count(site, "--policy-engine") == (4, 2));
+}
+
+/// The real services can hang after an outage of the broker.
+fn cloudify_stops_during_a_broker_outage_and_nginx_accepts_its_rest_service(site: &Site) {
+    let file = include_str!("../../../examples/deploy/cloudify/cloudify.toml");
+    let file = file.split_once("# Clients and agents").unwrap().0.replace("192.0.2.1:8100", "127.0.0.1:1");
+    let file = file.replace("/usr/sbin/nginx", &Program::find("nginx").unwrap().to_string());
+    let names = ["gunicorn", "cloudify-execution-scheduler", "cloudify-amqp-postgres"];
+    let [rest, scheduler, writer] = names.map(|name| format!("opt/manager/env/bin/{name}"));
+    let programs = [&*rest, &scheduler, &writer, "opt/mgmtworker/env/bin/python"];
+    install(site, &file.replace("/etc/hactl/", "$SITE/"), &programs);
+    site.ok("mkdir opt/mgmtworker/work");
+    let front = Address::free(&[4430]);
+    let template = include_str!("../../../examples/deploy/cloudify/cloudify-nginx.conf.j2").lines();
+    let template: Vec<_> = template.filter(|it| !it.contains("ssl_") && !it.starts_with("user ")).collect();
+    let template = template.join("\n").replace("443 ssl", &front.port(4430).to_string());
+    site.write("cloudify-nginx.conf.j2", &template.replace("/run/", "$SITE/").replace("/var/tmp/", "$SITE/"));
+
+    let _a = site.start("a", "hactl --require processes serve");
+    site.wait("all services", || count(site, "") == (4, 4) && is_well(site));
+    site.wait_for_text("cloudify-nginx.conf", "server 127.0.0.1:1;");
+    site.wait("nginx", || std::net::TcpStream::connect(front.port(4430)).is_ok());
+    site.write("no-broker", "");
+    site.wait("their stop", || count(site, "") == (4, 0) && !is_well(site));
+    fs::remove_file(site.path("no-broker")).unwrap();
+    site.wait("one new start of each", || count(site, "") == (8, 4) && is_well(site));
 }
 
 fn the_example_of_the_package_and_that_of_the_pod_are_understood(site: &Site) {
