@@ -1,6 +1,6 @@
 //! `soak broker`: unpacks RabbitMQ with Erlang and a client, and runs the scenarios that break it.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::failure::Failure;
 use crate::workspace::Workspace;
@@ -8,12 +8,18 @@ use crate::{setup, suite};
 
 pub(crate) fn soak(workspace: &Workspace) -> Result<(), Failure> {
     setup::fetch(workspace, &["etcd"])?;
-    let root = setup::unpack(workspace, "rabbitmq", &[], &["python3-pika", "rabbitmq-server"], &["erlang-"])?;
-    setup::write_script(&root.join("launchers/erl"), &erl(&root))?;
-    setup::write_script(&workspace.target().join("tools/bin/rabbitmq-server"), &server(&root))?;
+    let root = unpack(workspace)?;
     let pika = root.join("usr/lib/python3/dist-packages").display().to_string();
     let variables = [("HA_SOAK", "1"), ("HA_TEST_PIKA", &pika)];
     suite::soak(workspace, "hactl_scenarios", &variables, &["--test-threads", "1", "broker::"])
+}
+
+/// Puts `rabbitmq-server` among the tools, and returns the folder of the packages.
+pub(crate) fn unpack(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    let root = setup::unpack(workspace, "rabbitmq", &[], &["python3-pika", "rabbitmq-server"], &["erlang-"])?;
+    setup::write_script(&root.join("launchers/erl"), &erl(&root))?;
+    setup::write_script(&workspace.target().join("tools/bin/rabbitmq-server"), &server(&root))?;
+    Ok(root)
 }
 
 /// Debian's own `erl` runs only from the place where the package is installed.

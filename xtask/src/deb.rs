@@ -19,11 +19,12 @@ const LIBRARIES: [&str; 7] =
 pub(crate) const UNITS: [&str; 3] = ["hactl.service", "hactl@.service", "hactl-crashes.service"];
 
 /// The files and folders of the repository that the package has, and where.
-const FILES: [(&str, &str); 6] = [
+const FILES: [(&str, &str); 7] = [
     ("hactl/README.md", "usr/share/doc/hactl/README.md"),
     ("hactl/debian/hactl.toml", "usr/share/doc/hactl/examples/hactl.toml"),
     ("examples/deploy/stackstorm", "usr/share/doc/hactl/examples/stackstorm"),
     ("examples/deploy/congress", "usr/share/doc/hactl/examples/congress"),
+    ("examples/deploy/cloudify", "usr/share/doc/hactl/examples/cloudify"),
     ("LICENSE-MIT", "usr/share/doc/hactl/LICENSE-MIT"),
     ("hactl/debian/copyright", "usr/share/doc/hactl/copyright"),
 ];

@@ -41,6 +41,7 @@ mod outcome;
 mod package;
 mod packages;
 mod peers;
+mod platforms;
 mod portability;
 mod projects;
 mod python;
@@ -95,6 +96,8 @@ cargo xtask <command>
   soak deb [--profile name | --binary file]
                       installs, upgrades and removes that package under systemd, in a new Debian; needs root
   soak broker         kills, freezes and cuts off a RabbitMQ under hactl, while clients publish; needs python3
+  soak congress | stackstorm folder | cloudify folder [fault ..]
+                      breaks the hosts, the store, the broker and the database of the real platform; needs root
   soak burst          asks for 50,000 locks in one instant, on each backend
   soak crowd          looks at 10,000 locks with 50 waiters each, in bounded memory
   audit [argument ..] looks the dependencies up in RustSec's advisories; needs cargo-audit, which gets the arguments
@@ -148,6 +151,9 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         ["manual"] => manual::build(&Workspace::load()?),
         ["release", arguments @ ..] => release::run(&Workspace::load()?, arguments),
         ["soak", "broker"] => broker::soak(&Workspace::load()?),
+        ["soak", name @ ("congress" | "stackstorm" | "cloudify"), words @ ..] => {
+            platforms::soak(&Workspace::load()?, name, words)
+        }
         ["soak", "deb", arguments @ ..] => deb::soak(&Workspace::load()?, arguments),
         ["soak", "fuzz"] => soak::fuzz(&Workspace::load()?, soak::FUZZ_SECONDS),
         ["soak", "fuzz", seconds] => {

@@ -1,0 +1,212 @@
+"""Hosts made of Linux namespaces, on a bridge that has no route out. Needs root.
+
+The process that calls `enter` becomes process 1 of the lab, so everything ends with it. It runs
+the shared servers at `SERVERS`. Host N has the address 192.0.2.N.
+"""
+
+import os
+import shlex
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+EXAMPLES = Path(__file__).resolve().parents[1]
+SERVERS = "192.0.2.10"
+VIP = "192.0.2.100"
+# A file system in memory, for the disks of the hosts and the data of the servers.
+SCRATCH = Path("/mnt")
+NOTES = SCRATCH / "notes"
+NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups"
+UNSHARE = ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc"]
+
+
+class Failed(Exception):
+    pass
+
+
+def enter() -> None:
+    if os.getpid() != 1:
+        os.execvp("unshare", [*UNSHARE, sys.executable, "-u", "-B", *sys.argv])
+    run(f"""
+        mount -t tmpfs lab {SCRATCH}; install -m 666 /dev/null {NOTES}; hostname localhost
+        ip link set lo up; ip link add bridge address 02:00:00:00:00:10 type bridge
+        ip address add {SERVERS}/24 dev bridge; ip link set bridge up
+    """)
+
+
+def run(script: str, prefix: tuple[str, ...] = (), seconds: int = 300) -> str:
+    done = subprocess.run(
+        [*prefix, "bash", "-ec", script],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        timeout=seconds,
+        check=False,
+    )
+    if done.returncode:
+        raise Failed(f"{script.strip()}\n{done.stdout[-2000:]}")
+    return done.stdout
+
+
+def wait(purpose: str, seconds: float, condition: Callable[[], object]) -> None:
+    """Waits until `condition` neither raises `Failed` nor returns `False`."""
+    deadline, reason = time.monotonic() + seconds, ""
+    while time.monotonic() < deadline:
+        try:
+            if condition() is not False:
+                return
+        except Failed as error:
+            reason = str(error)
+        time.sleep(1)
+    raise Failed(f"waited {seconds:.0f} s for {purpose}\n{reason}")
+
+
+def shipped(name: str) -> str:
+    """Returns a file of the examples, with the lab's etcd in it."""
+    return (EXAMPLES / name).read_text().replace("192.0.2.1,192.0.2.2,192.0.2.3", SERVERS)
+
+
+@dataclass
+class Note:
+    """A line that a sensor, a driver or an action has added to `NOTES`."""
+
+    time: float
+    host: str
+    process: str
+    subject: str
+
+
+def notes(kind: str, since: float = 0) -> list[Note]:
+    lines = [line.split(maxsplit=4) for line in NOTES.read_text().split("\n")[:-1]]
+    return [Note(float(it[1]), *it[2:]) for it in lines if it[0] == kind and float(it[1]) > since]
+
+
+class Server:
+    def __init__(self, name: str, script: str, port: int, logs: Path) -> None:
+        self.name, self.script, self.port, self.log = name, script, port, logs / f"{name}.log"
+        self.start()
+
+    def start(self) -> None:
+        with self.log.open("a") as log:
+            self.process = subprocess.Popen(["sh", "-c", self.script], stdout=log, stderr=log, start_new_session=True)
+
+    def wait(self) -> None:
+        wait(self.name, 180, lambda: run(f": </dev/tcp/{SERVERS}/{self.port}"))
+
+    def signal(self, number: int) -> None:
+        os.killpg(self.process.pid, number)
+
+    def kill(self) -> None:
+        self.signal(signal.SIGKILL)
+        self.process.wait()
+
+    def stop(self) -> None:
+        self.process.send_signal(signal.SIGINT)
+        self.process.wait()
+
+
+def etcd(logs: Path) -> Server:
+    url = f"http://{SERVERS}:2379"
+    flags = f"--data-dir {SCRATCH}/etcd --listen-client-urls {url} --advertise-client-urls {url}"
+    return Server("etcd", f"exec etcd {flags}", 2379, logs)
+
+
+def postgres_programs() -> Path:
+    """Joins the two unpacked packages, because `ha-postgres` wants the programs in one folder."""
+    packages, root = Path(os.environ["HA_TEST_TOOLS"]).parent / "packages", SCRATCH / "postgres"
+    run(f"mkdir {root}; cp -a {packages}/pg_dump-15/usr {packages}/postgres-15/usr {root}")
+    os.environ["LD_LIBRARY_PATH"] = str(next(root.glob("usr/lib/*-linux-*")))
+    return root / "usr/lib/postgresql/15/bin"
+
+
+def rabbitmq(logs: Path, user: str, settings: str = "", plugins: str = "") -> Server:
+    folder = SCRATCH / "rabbitmq"
+    folder.mkdir()
+    (folder / "rabbitmq.conf").write_text(f"default_user = {user}\ndefault_pass = PASSWORD\n{settings}")
+    (folder / "plugins").write_text(f"[{plugins}].\n")
+    variables = {
+        "HOME": folder,
+        "RABBITMQ_CONFIG_FILE": folder / "rabbitmq.conf",
+        "RABBITMQ_ENABLED_PLUGINS_FILE": folder / "plugins",
+        "RABBITMQ_LOGS": "-",
+        "RABBITMQ_LOG_BASE": folder,
+        "RABBITMQ_MNESIA_BASE": folder,
+        "RABBITMQ_NODENAME": "rabbit@localhost",
+        # Erlang's schedulers would spin on the processors that the hosts need.
+        "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "+S 1 +sbwt none +sbwtdcpu none +sbwtdio none",
+    }
+    assignments = shlex.join(f"{name}={value}" for name, value in variables.items())
+    return Server("rabbitmq", f"exec env {assignments} rabbitmq-server", 5672, logs)
+
+
+class Host:
+    """Has its own network, name, processes and system folders. Its files outlive `kill`."""
+
+    def __init__(self, number: int, logs: Path) -> None:
+        self.name, self.address, self.logs = f"host-{number}", f"192.0.2.{number}", logs
+        self.services: dict[str, str] = {}
+        self.boot()
+        hosts = "".join(f"192.0.2.{it} host-{it}\n" for it in range(1, 4))
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n{hosts}")
+
+    def boot(self) -> None:
+        init = "echo; while :; do sleep 3600 & wait; done"
+        self.init = subprocess.Popen([*UNSHARE, "bash", "-c", init], stdout=subprocess.PIPE)
+        assert self.init.stdout and self.init.stdout.readline()
+        run(f"ip link add {self.name} type veth peer eth0 netns {self.init.pid}; ip link set {self.name} up")
+        self.reconnect()
+        self.run(f"""
+            hostname {self.name}; ip link set lo up; ip address add {self.address}/24 dev eth0; ip link set eth0 up
+            for top in etc opt root usr var; do
+                changes={SCRATCH}/{self.name}/$top; mkdir -p $changes $changes.work
+                mount -t overlay -o lowerdir=/$top,upperdir=$changes,workdir=$changes.work,index=off host /$top
+            done
+            mount -t tmpfs host /run
+        """)
+        for name, command in self.services.items():
+            self.enable(name, command)
+
+    def run(self, script: str, seconds: int = 300) -> str:
+        pid = self.init.pid
+        nsenter = ("nsenter", f"--target={pid}", "--net", "--mount", "--uts", f"--pid=/proc/{pid}/ns/pid_for_children")
+        return run(script, nsenter, seconds)
+
+    def write(self, path: str, text: str, mode: str = "644") -> None:
+        self.run(f"rm -f {path}; printf %s {shlex.quote(text)} | install -D -m {mode} /dev/stdin {path}")
+
+    def enable(self, name: str, command: str) -> None:
+        """Runs `command` now and after each boot, and restarts it, as systemd would."""
+        self.services[name] = command
+        loop = shlex.quote(f"while :; do {command}; sleep 2; done")
+        self.run(f"setsid --fork sh -c {loop} >>{self.logs}/{self.name}-{name}.log 2>&1")
+
+    def runs(self, argument: str) -> bool:
+        return argument in self.run("cat /proc/[0-9]*/cmdline 2>/dev/null || :").split("\0")
+
+    def kill(self) -> None:
+        """Without the link, no peer learns that a connection has ended, as after a loss of power."""
+        run(f"ip link delete {self.name}")
+        self.init.kill()
+        self.init.wait()
+
+    def freeze(self) -> None:
+        # The second round stops what was forked during the first.
+        self.signal("STOP")
+        self.signal("STOP")
+
+    def thaw(self) -> None:
+        self.signal("CONT")
+
+    def signal(self, name: str) -> None:
+        self.run(f"cd /proc; for id in [0-9]*; do [ $id = $$ ] || kill -{name} $id || :; done")
+
+    def cut_off(self) -> None:
+        run(f"ip link set {self.name} nomaster")
+
+    def reconnect(self) -> None:
+        run(f"ip link set {self.name} master bridge")

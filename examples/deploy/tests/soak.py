@@ -1,0 +1,131 @@
+"""Breaks the hosts, the store, the broker and the database of a real platform, one after the other.
+
+    soak.py congress|stackstorm|cloudify INSTALLATION LOGS [FAULT...]
+
+`cargo xtask soak NAME` runs this with the servers on the PATH. Each platform works all the time. After
+each fault the work must resume by itself, and `hactl status --check` must pass again.
+"""
+
+import contextlib
+import importlib
+import shutil
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import lab
+from lab import Failed, Host, Server, wait
+
+OUTAGE_SECONDS = 45
+
+
+class Soak:
+    def __init__(self, name: str, installation: Path, logs: Path) -> None:
+        self.store = lab.etcd(logs)
+        self.platform = importlib.import_module(name).Platform(installation, logs)
+        self.hosts: list[Host] = self.platform.hosts
+        self.logs = logs
+        self.thaws: list[float] = []
+
+    def keep_busy(self) -> None:
+        while True:
+            with contextlib.suppress(Failed):
+                self.platform.add_work()
+            time.sleep(3)
+
+    def status(self, host: Host) -> str:
+        return host.run(f"hactl --config /etc/hactl/{self.platform.NAME}.toml status --check")
+
+    def starts(self) -> int:
+        logs = "".join(log.read_text() for log in self.logs.glob("*-hactl.log"))
+        return sum(map(logs.count, ["INFO granted ", "and starts again in", "restarts, because"]))
+
+    def resumes(self, hosts: list[Host], since: float, limit: int) -> str:
+        """Waits for work that was added after `since`."""
+        wait("the work", limit - (time.time() - since), lambda: self.platform.has_worked(hosts, since))
+        return f"{time.time() - since:.0f} s"
+
+    def settle(self) -> None:
+        for host in self.hosts:
+            wait(f"the tasks of {host.name}", 180, lambda it=host: self.platform.is_up(it) and self.status(it))
+        self.resumes(self.hosts, time.time(), 180)
+
+    def break_host(self, fault: Callable[[Host], None], repair: Callable[[Host], None]) -> str:
+        """Takes the host with the task that runs only once, until the others have done new work."""
+        [victim] = [host for host in self.hosts if host.runs(self.platform.SINGLETON)]
+        wait("work in progress", 60, self.platform.is_busy)
+        fault(victim)
+        resumed = self.resumes([it for it in self.hosts if it is not victim], time.time(), self.platform.LIMIT)
+        if repair is Host.thaw:
+            self.thaws.append(time.time())
+        repair(victim)
+        return f"new work was done {resumed} after the fault"
+
+    def outage(self, server: Server, fault: Callable[[], None], repair: Callable[[], None]) -> str:
+        before = self.starts()
+        fault()
+        time.sleep(OUTAGE_SECONDS)
+        with contextlib.suppress(Failed):
+            sys.exit(f"the status hides an outage of {server.name}:\n{self.status(self.hosts[0])}")
+        starts = self.starts() - before
+        if starts > self.platform.TASKS:
+            raise Failed(f"{starts} commands started during the outage")
+        repair()
+        server.wait()
+        resumed = self.resumes(self.hosts, time.time(), self.platform.LIMIT)
+        return f"new work was done {resumed} after its return; {starts} commands started in the outage"
+
+    def faults(self) -> dict[str, Callable[[], str]]:
+        store, broker, database = self.store, self.platform.broker, self.platform.database
+        faults = {
+            "kill": lambda: self.break_host(Host.kill, Host.boot),
+            "freeze": lambda: self.break_host(Host.freeze, Host.thaw),
+            "cut": lambda: self.break_host(Host.cut_off, Host.reconnect),
+            "store": lambda: self.outage(store, lambda: store.signal(signal.SIGSTOP), lambda: store.signal(signal.SIGCONT)),
+            "broker": lambda: self.outage(broker, broker.kill, broker.start),
+        }
+        # Cloudify's database runs on the hosts, and fails with them.
+        if database:
+            faults["database"] = lambda: self.outage(database, database.stop, database.start)
+        return faults
+
+    def check_pollers(self) -> None:
+        """A poller never follows its successor, except in the moment after a thaw."""
+        processes: dict[str, list[tuple[str, str]]] = {}
+        for note in lab.notes("poll"):
+            known, process = processes.setdefault(note.subject, []), (note.host, note.process)
+            if process not in known:
+                known.append(process)
+            elif process != known[-1] and not any(0 < note.time - it < 3 for it in self.thaws):
+                raise Failed(f"{note} came after its successor on {known[-1][0]}")
+
+    def run(self, chosen: list[str]) -> None:
+        threading.Thread(target=self.keep_busy, daemon=True).start()
+        self.settle()
+        faults = self.faults()
+        for name in chosen or faults:
+            print(f"{time.strftime('%T')} {name}: ", end="")
+            print(faults[name]())
+            self.settle()
+        self.check_pollers()
+        print(f"passed: {self.platform.judge()}")
+
+
+def main(name: str, installation: str, logs: str, *faults: str) -> None:
+    lab.enter()
+    shutil.rmtree(logs, ignore_errors=True)
+    Path(logs).mkdir(parents=True)
+    try:
+        for path in installation, shutil.which("etcd"), shutil.which("hactl"):
+            lab.run(f"{lab.NOBODY} test -r {path} || ! echo 'the users of the platform cannot read this'")
+        Soak(name, Path(installation), Path(logs)).run(list(faults))
+    except Failed as error:
+        sys.exit(f"failed: {error}\nThe logs are in {logs}.")
+    finally:
+        lab.run(f"cp {lab.NOTES} {logs}; cd {lab.SCRATCH}; cp -r --parents host-*/var/log {logs} || :")
+
+
+main(*sys.argv[1:])
