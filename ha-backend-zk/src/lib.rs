@@ -44,30 +44,6 @@
 //! `docs/stores/zookeeper.md` compares the transports. It also lists the settings, the stored layout,
 //! and the defects of servers that the backend works around.
 
-// The layers, from the bottom. A module imports only from the lines above its own:
-//
-//   error
-//   client
-//   config, keys, rollback, raw
-//   txn
-//   session
-//   read
-//   commit, watch
-//   backend
-mod backend;
-mod batch;
-mod client;
-mod commit;
-mod config;
-mod error;
-mod keys;
-#[doc(hidden)]
-pub mod raw;
-mod read;
-mod rollback;
-mod session;
-mod txn;
-mod watch;
-
-pub use backend::ZkBackend;
-pub use config::{ZkConfig, ZkTls};
+// The sources are in `lite/`. This package adds TLS with `aws-lc-rs`; see decision record 39.
+#[doc(inline)]
+pub use ha_backend_zk_lite::*;

@@ -2,16 +2,6 @@
 
 use std::sync::Arc;
 
-// The full backend is preferred where a build has both.
-#[cfg(all(feature = "etcd-lite", not(feature = "etcd")))]
-use ha_backend_etcd_lite as ha_backend_etcd;
-#[cfg(all(feature = "postgres-lite", not(feature = "postgres")))]
-use ha_backend_postgres_lite as ha_backend_postgres;
-#[cfg(all(feature = "redis-lite", not(feature = "redis")))]
-use ha_backend_redis_lite as ha_backend_redis;
-#[cfg(all(feature = "zk-lite", not(feature = "zk")))]
-use ha_backend_zk_lite as ha_backend_zk;
-
 use ha_core::memory::MemoryBackend;
 use ha_core::spi::Backend;
 use ha_core::{Error, ErrorKind, Scheme, StoreUrl};
@@ -37,10 +27,10 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let name = if url.path().is_empty() { DEFAULT_MEMORY } else { url.path() };
             Ok(Arc::new(MemoryBackend::named(name)?))
         }
-        #[cfg(any(feature = "etcd", feature = "etcd-lite"))]
+        #[cfg(feature = "etcd-lite")]
         Scheme::Etcd | Scheme::Etcds => {
-            let config = ha_backend_etcd::EtcdConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_etcd::EtcdBackend::new(config)))
+            let config = ha_backend_etcd_lite::EtcdConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_etcd_lite::EtcdBackend::new(config)))
         }
         #[cfg(feature = "kubernetes")]
         Scheme::Kubernetes => {
@@ -52,12 +42,12 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_local::LocalConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_local::LocalBackend::new(config)))
         }
-        #[cfg(any(feature = "postgres", feature = "postgres-lite"))]
+        #[cfg(feature = "postgres-lite")]
         Scheme::Postgres => {
-            let config = ha_backend_postgres::PostgresConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_postgres::PostgresBackend::new(config)))
+            let config = ha_backend_postgres_lite::PostgresConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_postgres_lite::PostgresBackend::new(config)))
         }
-        #[cfg(any(feature = "redis", feature = "redis-lite"))]
+        #[cfg(feature = "redis-lite")]
         Scheme::Redis
         | Scheme::Rediss
         | Scheme::RedisSentinel
@@ -65,13 +55,13 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
         | Scheme::RedisCluster
         | Scheme::RedissCluster
         | Scheme::RedisUnix => {
-            let config = ha_backend_redis::RedisConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_redis::RedisBackend::new(config)))
+            let config = ha_backend_redis_lite::RedisConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_redis_lite::RedisBackend::new(config)))
         }
-        #[cfg(any(feature = "zk", feature = "zk-lite"))]
+        #[cfg(feature = "zk-lite")]
         Scheme::Zk | Scheme::Zks => {
-            let config = ha_backend_zk::ZkConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_zk::ZkBackend::new(config)))
+            let config = ha_backend_zk_lite::ZkConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_zk_lite::ZkBackend::new(config)))
         }
         Scheme::Custom => ha_core::backend::open_registered(url),
         scheme => Err(Error::new(ErrorKind::Unsupported, "connect to").on(url).because(missing(scheme))),
@@ -120,7 +110,7 @@ mod tests {
     use super::open;
     use ha_core::{ErrorKind, StoreUrl};
 
-    #[cfg(not(any(feature = "etcd", feature = "etcd-lite")))]
+    #[cfg(not(feature = "etcd-lite"))]
     #[test]
     fn a_scheme_whose_feature_is_off_says_which_one_it_is() {
         for text in ["etcd://h", "etcds://user:trustno1@h"] {
@@ -143,7 +133,7 @@ mod tests {
         }
     }
 
-    #[cfg(not(any(feature = "redis", feature = "redis-lite")))]
+    #[cfg(not(feature = "redis-lite"))]
     #[test]
     fn a_redis_server_without_the_feature_says_which_one_it_is() {
         for text in [
@@ -225,7 +215,7 @@ mod tests {
         );
     }
 
-    #[cfg(not(any(feature = "zk", feature = "zk-lite")))]
+    #[cfg(not(feature = "zk-lite"))]
     #[test]
     fn zookeeper_without_its_feature_says_which_one_it_is() {
         for text in ["zk://h", "zks://user:trustno1@h"] {

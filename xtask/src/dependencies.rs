@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use crate::failure::Failure;
-use crate::packages::LITE;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
 use crate::{command, licences, projects};
@@ -18,7 +17,7 @@ const CLIENT_LIBRARIES: &[&str] =
 /// Their build scripts need `protoc`, or the headers of Kerberos.
 const NEED_TOOLS: &[&str] = &["libgssapi-sys", "prost-build"];
 
-/// The features that have checks of their own, as those for the packages `-lite` do.
+/// The features that have checks of their own.
 const TRANSPORT_FEATURES: &[&str] =
     &["etcd-client", "kerberos", "kubernetes", "kubernetes-standalone", "standalone", "zookeeper-client"];
 
@@ -87,7 +86,7 @@ fn features_of_members(tree: &str) -> BTreeSet<(&str, &str)> {
         members.flat_map(|(name, features)| features.split(',').map(move |feature| (name, feature)));
     features
         .filter(|(_, feature)| {
-            !feature.is_empty() && !feature.ends_with(LITE) && !TRANSPORT_FEATURES.contains(feature)
+            !feature.is_empty() && !TRANSPORT_FEATURES.contains(feature)
         })
         .collect()
 }

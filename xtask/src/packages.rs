@@ -7,9 +7,6 @@ use serde_json::Value;
 
 use crate::docs::FEATURES_WITH_TOOLS;
 
-/// Ends the name of a package that compiles the sources of another one. Only that one is checked.
-pub(crate) const LITE: &str = "-lite";
-
 #[derive(Debug)]
 pub(crate) struct Package {
     pub(crate) name: String,
@@ -65,8 +62,8 @@ impl Package {
             let is_quick = target["test"] == true;
             let kind = match text(&target["kind"][0]) {
                 "test" => Kind::Integration,
-                // All tests of the Kubernetes backend are integration tests.
-                "lib" if target["name"] != "ha_backend_kubernetes" => Kind::Library,
+                // A backend with `test = false` has only integration tests.
+                "lib" if is_quick || !text(&target["name"]).starts_with("ha_backend_") => Kind::Library,
                 "bin" if is_quick => Kind::Binary,
                 _ => return None,
             };
@@ -78,7 +75,7 @@ impl Package {
             of_kind.map(|it| text(&it["name"]).to_owned()).collect()
         };
         let name = text(&package["name"]).to_owned();
-        let targets = if name.ends_with(LITE) { &[] } else { list(&package["targets"]) };
+        let targets = list(&package["targets"]);
         Self {
             name,
             library: targets.iter().find(|it| it["kind"][0] == "lib").map(|it| text(&it["name"]).to_owned()),

@@ -145,7 +145,7 @@ pub(crate) const SUITES: &[Suite] = &[
         &[&[
             only_in_full("etcd_conformance").on(EtcdClient),
             only_in_full("etcd_faults").on(EtcdClient),
-            only_in_full("ha_backend_etcd").on(EtcdClient),
+            only_in_full("ha_backend_etcd_lite").on(EtcdClient),
         ]],
     ),
     suite(

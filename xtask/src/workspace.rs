@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use crate::command;
 use crate::failure::Failure;
 use crate::manifest::Manifest;
-use crate::packages::{Kind, LITE, Package, Program};
+use crate::packages::{Kind, Package, Program};
 
 /// The workspace that xtask was started in.
 #[derive(Debug)]
@@ -72,7 +72,6 @@ impl Workspace {
         let mut command = self.cargo_on_all(subcommand);
         command.args([
             "--workspace",
-            &format!("--exclude=*{LITE}"),
             "--features=hactl/kubernetes,ha-python/kubernetes",
         ]);
         command

@@ -2,7 +2,6 @@
 
 use super::{File, Problem, Tree};
 use crate::manifest::Manifest;
-use crate::packages::LITE;
 
 /// Decided once for all packages.
 const INHERITED: &[&str] = &["version", "edition", "rust-version", "license", "repository", "categories"];
@@ -46,8 +45,7 @@ fn check_member(file: &File) -> Vec<Problem> {
     if manifest.package_name().is_none() {
         problems.push(file.problem_as_a_whole("names no package"));
     }
-    let has_own_sources = !manifest.package_name().is_some_and(|name| name.ends_with(LITE));
-    if has_own_sources && manifest.value("lints", "workspace") != Some("true") {
+    if manifest.value("lints", "workspace") != Some("true") {
         problems.push(file.problem_as_a_whole("does not inherit the lints; add `[lints] workspace = true`"));
     }
     for field in INHERITED {
