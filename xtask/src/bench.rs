@@ -16,11 +16,13 @@ use crate::{command, console, hatk, peers};
 const FEATURES: &str =
     "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// These would turn on more features.
-const WITHOUT_BENCHMARKS: [&str; 9] = [
+const WITHOUT_BENCHMARKS: [&str; 11] = [
     "*-kubernetes",
     "*-lite",
     "ha-backend-consul",
+    "ha-chaos-rig",
     "ha-console",
+    "ha-daemons",
     "ha-examples",
     "ha-postgres",
     "ha-python",

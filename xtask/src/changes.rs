@@ -13,9 +13,6 @@ use crate::suite::{ONLY_IN_SOAKS, SUITES};
 use crate::workspace::Workspace;
 use crate::{alerts, api, command};
 
-/// A part of the library of `examples`, outside of its folder.
-const CHAOS_RIG: &str = "tests/chaos_rig";
-
 /// The checks that some changed files can break.
 #[derive(Debug, Default)]
 pub(crate) struct Changes<'a> {
@@ -89,9 +86,6 @@ impl<'a> Changes<'a> {
             }
             return;
         };
-        if file.starts_with(CHAOS_RIG) {
-            return self.add_library(packages, package);
-        }
         let inside = file.strip_prefix(&package.folder).unwrap_or(file);
         let is_of_hatk = crate::python::is_python(file) && package.name == crate::hatk::FOLDER;
         let is_for_browser = inside.starts_with("tests") && package.name == crate::console::FOLDER;
@@ -181,7 +175,6 @@ fn inclusions(workspace: &Workspace) -> Result<Vec<(PathBuf, PathBuf)>, Failure>
 }
 
 pub(crate) fn package_of<'a>(packages: &'a [Package], file: &Path) -> Option<&'a Package> {
-    let file = if file.starts_with(CHAOS_RIG) { Path::new("examples") } else { file };
     let around = packages.iter().filter(|package| file.starts_with(&package.folder));
     around.max_by_key(|package| package.folder.components().count())
 }

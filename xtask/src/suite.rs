@@ -103,6 +103,8 @@ pub(crate) const SUITES: &[Suite] = &[
         "examples",
         &[&[
             all("ha_examples"),
+            all("ha_daemons"),
+            all("ha_chaos_rig"),
             Run { in_ci: Share::Named("the_platform_survives"), ..alone("platform") },
             alone("fencing"),
             alone("policy"),

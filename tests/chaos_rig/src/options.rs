@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::boxes::{DAEMON, SENSOR};
 use super::failure::Failure;
-use crate::service::child::GUARD;
+use ha_daemons::service::child::GUARD;
 
 /// The argument that makes this program run as a node of `--beside`.
 pub(super) const NODE: &str = "--node";
@@ -122,7 +122,7 @@ impl Default for Options {
             url: None,
             ttl: Duration::from_secs(2),
             patience: Duration::ZERO,
-            data: PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/data")),
+            data: PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/data")),
             output: None,
             beside: None,
             sabotage: None,

@@ -2,8 +2,7 @@
 //!
 //! [`service`] is the skeleton that every daemon needs: settings, a session, probes and a clean
 //! stop. [`daemons`] has eleven daemons on that skeleton, and each shows one way to share work among
-//! nodes. `bin/` has their `main` functions, one line each. Nothing here depends on the rest of
-//! this crate.
+//! nodes. Their `main` functions, one line each, are in `examples/src/bin`.
 
 pub mod daemons;
 pub mod service;

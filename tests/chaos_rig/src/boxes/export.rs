@@ -12,8 +12,8 @@ use crate::chaos_rig::records::{
 };
 use crate::chaos_rig::scenario::box_of;
 use crate::chaos_rig::schedule::{Tick, number_at};
-use crate::service::database::Row;
-use crate::sql;
+use ha_daemons::service::database::Row;
+use ha_daemons::sql;
 
 pub(super) async fn write(shared: &Shared, seen: Seen) -> Result<()> {
     let (mut ticks, mut polls, mut sections) = (Vec::new(), Vec::new(), Vec::new());

@@ -20,7 +20,7 @@ const SHOWN: usize = 5;
 pub(super) fn opening(options: &Options, inputs: &Inputs, folder: &Path) -> String {
     let cast = match options.beside {
         Some(_) => format!("{} nodes and {} trackers", NODES.len(), TRACKERS.len()),
-        None => format!("{} boxes of {} daemons", BOXES.len(), crate::daemons::ROLES.len()),
+        None => format!("{} boxes of {} daemons", BOXES.len(), ha_daemons::daemons::ROLES.len()),
     };
     format!(
         "{cast}, each a process; {} timers, {} sensors; \

@@ -21,8 +21,8 @@ use super::{Shared, plain};
 use crate::chaos_rig::failure::Failure;
 use crate::chaos_rig::records::{MAINTENANCE, Seen};
 use crate::chaos_rig::site::BOXES;
-use crate::daemons::http::Client;
-use crate::daemons::stream;
+use ha_daemons::daemons::http::Client;
+use ha_daemons::daemons::stream;
 
 pub(super) struct Users {
     /// The base URL of the hook and the jobs.

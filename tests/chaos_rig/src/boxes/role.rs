@@ -25,7 +25,7 @@ use crate::chaos_rig::records::{Poll, PollRecord, TIMERS, sensor_thing};
 use crate::chaos_rig::site::Site;
 use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig};
 use crate::chaos_rig::world::Targets;
-use crate::service::{self, child};
+use ha_daemons::service::{self, child};
 
 /// `--daemon ROLE START FLAGS…`
 pub(in crate::chaos_rig) const DAEMON: &str = "--daemon";
@@ -75,7 +75,7 @@ fn daemon(role: &str, start: &str, flags: &[String]) -> Result<ExitCode> {
             })));
         }
         let node = service.node.clone();
-        crate::daemons::run(role, service).await?;
+        ha_daemons::daemons::run(role, service).await?;
         // Report the end of its leadership before the process exits.
         if let Some(reporting) = reporting {
             node.shutdown(Duration::from_secs(3)).await?;

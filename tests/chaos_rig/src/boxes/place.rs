@@ -14,8 +14,8 @@ use tokio::sync::{OwnedRwLockWriteGuard, RwLock};
 
 use crate::chaos_rig::site::{BOXES, Site};
 use crate::chaos_rig::store::with_hosts;
-use crate::service::database::Change;
-use crate::sql;
+use ha_daemons::service::database::Change;
+use ha_daemons::sql;
 
 /// The file of the records.
 const RECORDS: &str = "records.db";

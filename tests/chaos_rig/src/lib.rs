@@ -1,5 +1,5 @@
 //! The chaos rig: it runs the daemons, breaks them, and verifies what they recorded. It is a test
-//! of the toolkit, so a service needs none of this code. `main.rs` is its program, `platform`.
+//! of the toolkit, so a service needs none of this code. Its program is `platform` of `ha-examples`.
 //!
 //! [`run`] prepares a `site`: the `store`, the `clock`, and the `world` that the sensors watch. The
 //! `scenario` then starts a cluster, and kills, freezes and cuts off its leader. That cluster is
@@ -98,7 +98,7 @@ async fn play(
 ) -> Result<Timeline, Failure> {
     let runtime: Arc<dyn Runtime> = Arc::new(TokioRuntime::current()?);
     let clock = Clock::start(Arc::clone(&runtime));
-    let wall_start = crate::service::now();
+    let wall_start = ha_daemons::service::now();
     let view = if options.json { View::Json } else { View::Text(Narrator::new(colour)) };
     let timeline = Timeline::create(folder, clock.clone(), view, output)?;
     stalls::watch(folder, clock.clone(), timeline.clone())?;

@@ -8,7 +8,7 @@
 //! This is a whole daemon that does a job on one node at a time:
 //!
 //! ```no_run
-//! use ha_examples::service::{self, Service};
+//! use ha_daemons::service::{self, Service};
 //!
 //! fn main() -> std::process::ExitCode {
 //!     service::main("reports", std::env::args().skip(1), reports)

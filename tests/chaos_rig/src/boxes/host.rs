@@ -18,9 +18,9 @@ use crate::chaos_rig::records::{SENSOR, TIMERS, sensor_thing};
 use crate::chaos_rig::scenario::{Node, wait_for};
 use crate::chaos_rig::store::Store;
 use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
-use crate::daemons::ROLES;
-use crate::daemons::http::Client;
-use crate::service::Settings;
+use ha_daemons::daemons::ROLES;
+use ha_daemons::daemons::http::Client;
+use ha_daemons::service::Settings;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
