@@ -37,3 +37,12 @@ mod watch;
 
 pub use backend::RedisBackend;
 pub use config::{Acks, RedisConfig, RedisTls};
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_log_target_is_that_of_the_package_which_the_service_names() {
+        let package = if cfg!(feature = "aws-lc-rs") { "ha_backend_redis" } else { "ha_backend_redis_lite" };
+        assert_eq!(ha_core::__log_target!(), format!("{package}::tests"));
+    }
+}
