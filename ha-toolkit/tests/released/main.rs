@@ -1,12 +1,8 @@
-//! What users of a release have written goes on working: it is compiled against today's crates.
+//! Compiles what users of a release have written against today's crates.
 //!
-//! | in the folder of a release | what it is |
-//! |---|---|
-//! | `api.rs` | a use of each public item that is new, generated from the docs of that commit |
-//! | `settings.rs` | features, URL options, variables and metrics, each by its name |
-//!
-//! That it compiles is most of the test. Nothing here is mended to fit a change: the change has to
-//! keep what is used. `cargo xtask ci released` also compiles the programs of each release.
+//! `api.rs` uses each public item of every release. `COMMIT/settings.rs` names the features, URL
+//! options, variables and metrics that a release added. No pin is edited to fit a change: the change
+//! has to keep what is used. `cargo xtask ci released` also compiles the programs of each release.
 #![allow(
     clippy::all,
     dead_code,
@@ -21,18 +17,8 @@
 )]
 #![allow(clippy::unwrap_used, clippy::wildcard_imports, reason = "as above")]
 
-#[path = "2ca5d23/api.rs"]
 #[rustfmt::skip]
-mod api_of_2ca5d23;
-#[path = "7421d15f/api.rs"]
-#[rustfmt::skip]
-mod api_of_7421d15f;
-#[path = "7cf2303/api.rs"]
-#[rustfmt::skip]
-mod api_of_7cf2303;
-#[path = "a4be32a/api.rs"]
-#[rustfmt::skip]
-mod api_of_a4be32a;
+mod api;
 #[path = "2ca5d23/settings.rs"]
 mod settings_of_2ca5d23;
 #[path = "7421d15f/settings.rs"]
