@@ -38,7 +38,7 @@
 //! | [`guide`] | links to the manual |
 //! | [`Coordinator`], [`CoordinatorBuilder`] | connecting, health, [events](Event), shutdown |
 //! | [`Grant`], [`LossReason`], [`Standing`], [`Token`] | what a holder has |
-//! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`rate`], [`work_set`] | the recipes |
+//! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`rate`], [`slots`], [`work_set`] | the recipes |
 //! | [`inspect`], [`steer`] | for operators: see who holds what; hand over, drain, pause |
 //! | [`store`] | a small store for the service itself, guarded by what it holds |
 //! | [`FencingGate`] | refuses replaced holders, for resources outside the store |
@@ -94,7 +94,7 @@ mod report;
 pub mod runtime;
 mod session;
 pub mod setting;
-mod slots;
+pub mod slots;
 pub mod spi;
 pub mod steer;
 pub mod store;
@@ -116,7 +116,9 @@ pub use error::{Effect, Error, ErrorKind};
 pub use failure::{Failure, with_causes};
 pub use fence::Fence;
 pub use gate::{Entered, FencingGate, StaleToken};
-pub use session::{Death, Event, Events, Grant, Heartbeat, LossReason, Observer, OverrunPolicy, Standing};
+#[doc(hidden)]
+pub use session::EventObserver as Observer;
+pub use session::{Death, Event, Events, Grant, Heartbeat, LossReason, EventObserver, OverrunPolicy, Standing};
 #[cfg(any(test, feature = "test-util"))]
 #[doc(hidden)]
 pub use testing::fuzz;

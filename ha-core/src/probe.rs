@@ -24,7 +24,7 @@
 use serde::Serialize;
 
 use crate::coordinator::Coordinator;
-use crate::election::{Leader, Observation, Observer};
+use crate::election::{Leader, Observation, LeaderObserver};
 use crate::session::Standing;
 
 /// A status code and what to send with it.
@@ -126,7 +126,7 @@ pub struct LeaderReport {
 /// The answer routes requests, and gives no right to act on them. Guard their work by the
 /// [fence](crate::Grant::fence) or the token of the grant.
 #[must_use]
-pub fn leader(node: &Coordinator, observer: &Observer) -> Answer<LeaderReport> {
+pub fn leader(node: &Coordinator, observer: &LeaderObserver) -> Answer<LeaderReport> {
     let (state, leader) = match observer.current() {
         Observation::Unknown => ("unknown", None),
         Observation::Vacant => ("vacant", None),

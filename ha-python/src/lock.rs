@@ -2,7 +2,7 @@
 
 use ha::Error;
 use ha::lock::{LockAll, Mutex, RwLock, Semaphore};
-use ha::work_set::Slots;
+use ha::slots::Slots;
 use pyo3::prelude::*;
 use serde_json::json;
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use ha_core::runtime::{Processes, Runtime};
 use ha_core::spi::Scope;
 use ha_core::{
-    Coordinator, CoordinatorBuilder, Error, Heartbeat, Observer, OverrunPolicy, PasswordSource, StoreUrl,
+    Coordinator, CoordinatorBuilder, Error, Heartbeat, EventObserver, OverrunPolicy, PasswordSource, StoreUrl,
 };
 
 use crate::backends;
@@ -111,7 +111,7 @@ impl Builder {
 
     /// Calls `observer` for each event, on a thread of its own. A second call replaces the first
     /// observer.
-    pub fn report_to(self, observer: impl Observer) -> Self {
+    pub fn report_to(self, observer: impl EventObserver) -> Self {
         self.set(|builder| builder.report_to(observer))
     }
 

@@ -4,4 +4,4 @@
 //! [`EventObserver`] to [`Builder::report_to`](crate::Builder::report_to). Both carry each
 //! [`Event`](crate::Event).
 
-pub use ha_core::{Death, Events, Observer as EventObserver, Standing};
+pub use ha_core::{Death, EventObserver, Events, Standing};

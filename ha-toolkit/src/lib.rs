@@ -25,7 +25,7 @@
 //! | one active node | [`election::Election`] |
 //! | locks | [`lock::Mutex`], [`lock::RwLock`], [`lock::Semaphore`] |
 //! | to know which nodes are here | [`group::Group`] |
-//! | to share work | [`partition::Partitions`], [`work_set::WorkSet`], [`work_set::Slots`] |
+//! | to share work | [`partition::Partitions`], [`work_set::WorkSet`], [`slots::Slots`] |
 //! | shared settings, and writes that depend on a lock | [`store::Store`], [`Grant::fence`] |
 //! | resources that refuse replaced holders | [`FencingGate`], [`fencing`] |
 //! | something to run once per hour, or at cron times | [`job::Job`] |

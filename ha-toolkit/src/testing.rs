@@ -35,9 +35,9 @@ use tokio_util::sync::CancellationToken;
 /// const HOUR: Duration = Duration::from_secs(3_600);
 /// let node = ha::testing::Cluster::new().connect("a").await?;
 /// let (job, mut runs) = (node.job("report", Schedule::every(HOUR)?)?, 0);
-/// let reports = job.run(|_| {
+/// let reports = job.run_with((), |(), _| {
 ///     runs += 1;
-///     async {}
+///     async { Ok(()) }
 /// });
 /// tokio::time::timeout(3 * HOUR, reports).await.unwrap_err();
 /// assert_eq!(runs, 3);

@@ -7,7 +7,7 @@ use std::fmt;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use ha::election::Observer;
+use ha::election::LeaderObserver;
 use ha::group::Changes;
 use ha::spi::Page;
 use ha::store::Watch;
@@ -100,7 +100,7 @@ impl fmt::Display for Source {
 pub(crate) enum Alarm {
     /// The changes of a group tell of no outage, but any watch on the store does.
     Group(Changes, Watch),
-    Leader(Observer),
+    Leader(LeaderObserver),
     Store(Watch),
     /// The source has no watch, and has to be read again and again.
     None,

@@ -132,7 +132,9 @@ pub mod servers;
 pub mod sim;
 
 pub use case::{Case, CaseFuture, Need};
-pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults, Ways};
+#[doc(hidden)]
+pub use faults::FaultInjector as Ways;
+pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults};
 pub use fixtures::{Context, batches, kinds, mirror, verbs};
 pub use harness::{Harness, MemoryHarness, Missing, Store};
 pub use runner::{Verdict, is_short_run, judge, run, run_short};

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_conformance::servers::{Folder, administrator};
-use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, Ways};
+use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, FaultInjector};
 use ha_core::StoreUrl;
 use ha_core::spi::{Backend, Name};
 
@@ -36,7 +36,7 @@ impl Harness for TinyHarness {
         let server = Server::start(&folder.path().join("socket"));
         Ok(Arc::new(TinyStore {
             running: Arc::new((server, folder)),
-            ways: Ways::new(Duration::from_secs(2)),
+            ways: FaultInjector::new(Duration::from_secs(2)),
         }))
     }
 
@@ -49,7 +49,7 @@ impl Harness for TinyHarness {
 #[derive(Clone, Debug)]
 struct TinyStore {
     running: Arc<(Server, Folder)>,
-    ways: Ways,
+    ways: FaultInjector,
 }
 
 impl TinyStore {

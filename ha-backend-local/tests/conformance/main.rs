@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_backend_local::{LocalBackend, LocalConfig};
 use ha_conformance::servers::{Folder, administrator};
-use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, Ways};
+use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, FaultInjector};
 use ha_core::spi::{Backend, Name};
 use rusqlite::Connection;
 
@@ -34,7 +34,7 @@ impl Harness for LocalHarness {
     }
 
     fn store(&self) -> Result<Arc<dyn Store>, Missing> {
-        Ok(Arc::new(LocalStore { folder: Arc::new(Folder::new("local")), ways: Ways::new(PATIENCE) }))
+        Ok(Arc::new(LocalStore { folder: Arc::new(Folder::new("local")), ways: FaultInjector::new(PATIENCE) }))
     }
 
     fn ttl(&self) -> Duration {
@@ -48,7 +48,7 @@ struct LocalStore {
     folder: Arc<Folder>,
     /// The nodes' ways to the store. A real process has nothing between it and its file that could
     /// break for one node only.
-    ways: Ways,
+    ways: FaultInjector,
 }
 
 impl LocalStore {

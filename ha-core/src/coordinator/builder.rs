@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::Coordinator;
 use crate::error::Error;
 use crate::runtime::{Processes, Runtime};
-use crate::session::{Heartbeat, ObservedBy, Observer, Options, OverrunPolicy};
+use crate::session::{Heartbeat, ObservedBy, EventObserver, Options, OverrunPolicy};
 use crate::setting::trimmed;
 use crate::spi::{Backend, Scope};
 
@@ -181,7 +181,7 @@ impl CoordinatorBuilder {
 
     /// Calls `observer` for each event, on a thread of its own. A second call replaces the first
     /// observer.
-    pub fn report_to(mut self, observer: impl Observer) -> Self {
+    pub fn report_to(mut self, observer: impl EventObserver) -> Self {
         self.options.observed_by = Some(ObservedBy(Arc::new(observer)));
         self
     }

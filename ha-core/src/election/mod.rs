@@ -26,7 +26,9 @@ use std::sync::Arc;
 
 pub use leadership::{Leadership, TransferError};
 pub use leading::Leading;
-pub use observer::{Leader, LeaderObserver, Observation, Observer};
+#[doc(hidden)]
+pub use observer::LeaderObserver as Observer;
+pub use observer::{Leader, LeaderObserver, Observation};
 pub use record::{Predecessor, TermEnd};
 
 pub(crate) use record::Keys;
@@ -50,23 +52,26 @@ use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 ///
 /// ```
 /// # use std::sync::Arc;
+/// # use std::time::Duration;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// use ha_core::{Failure, Grant};
+///
+/// async fn remind(recipient: String, grant: Grant) -> Result<(), Failure> {
+///     loop {
+///         println!("reminds {recipient} with token {}", grant.token());
+///         tokio::time::sleep(Duration::from_secs(60)).await;
+///     }
+/// }
+///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-/// let election = node.election("timers")?.address("10.0.0.1:7000");
-///
-/// // Calls the work when this node is elected. If leadership is lost, it drops the work and
-/// // campaigns again, so each call needs its own clone.
-/// let timers = Arc::new(vec!["hourly", "daily"]);
-/// let emitted = election
-///     .run(|grant| {
-///         let timers = Arc::clone(&timers);
-///         async move { format!("{} timers in term {}", timers.len(), grant.token()) }
-///     })
-///     .await?;
-/// assert!(emitted.starts_with("2 timers"));
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+/// # node.shutdown(Duration::ZERO).await?;
+/// let reminders = node.election("reminders")?;
+/// tokio::try_join!(
+///     reminders.run_with("ops@example.org".to_owned(), remind),
+///     node.shutdown_on_signal(Duration::from_secs(30)),
+/// )?;
 /// # Ok(())
 /// # }
 /// ```
@@ -226,31 +231,7 @@ impl Election {
     /// Campaigns, and calls `handler` with a clone of `state` for each term of this node. Returns
     /// `Ok` once a shutdown has ended the term or the campaign.
     ///
-    /// ```
-    /// # use std::sync::Arc;
-    /// # use std::time::Duration;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
-    /// use ha_core::{Failure, Grant};
-    ///
-    /// async fn remind(recipient: String, grant: Grant) -> Result<(), Failure> {
-    ///     loop {
-    ///         println!("reminds {recipient} with token {}", grant.token());
-    ///         tokio::time::sleep(Duration::from_secs(60)).await;
-    ///     }
-    /// }
-    ///
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
-    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
-    /// # node.shutdown(Duration::ZERO).await?;
-    /// let reminders = node.election("reminders")?;
-    /// tokio::try_join!(
-    ///     reminders.run_with("ops@example.org".to_owned(), remind),
-    ///     node.shutdown_on_signal(Duration::from_secs(30)),
-    /// )?;
-    /// # Ok(())
-    /// # }
-    /// ```
+    /// The [example](Self) shows a handler.
     ///
     /// # Guarantees
     /// * When leadership is lost, the handler is dropped first. This node then campaigns again.
@@ -353,8 +334,8 @@ impl Election {
 
     /// Returns a [`LeaderObserver`], which follows the leader without campaigning.
     #[must_use]
-    pub fn observe(&self) -> Observer {
-        Observer::new(self.engine.shared(), self.engine.name())
+    pub fn observe(&self) -> LeaderObserver {
+        LeaderObserver::new(self.engine.shared(), self.engine.name())
     }
 
     /// Returns a [`Leading`], which reports without waiting whether this node leads.

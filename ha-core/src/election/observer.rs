@@ -33,8 +33,7 @@ const LEADER: u8 = 0;
 /// Follows which node leads an election. Get one from
 /// [`Election::observe`](super::Election::observe).
 ///
-/// This is [`election::Observer`](Observer), under a name that differs from the
-/// [`Observer`](crate::Observer) of events.
+/// It is a [`Stream`] of what [`next`](Self::next) returns.
 ///
 /// ```
 /// # use std::sync::Arc;
@@ -55,12 +54,6 @@ const LEADER: u8 = 0;
 /// # Ok(())
 /// # }
 /// ```
-pub type LeaderObserver = Observer;
-
-/// Follows which node leads an election. Prefer the alias [`LeaderObserver`]. Get one from
-/// [`Election::observe`](super::Election::observe).
-///
-/// It is a [`Stream`] of what [`next`](Self::next) returns.
 ///
 /// # Guarantees
 /// * Terms never decrease, unless the store is rolled back.
@@ -71,12 +64,12 @@ pub type LeaderObserver = Observer;
 /// # Not promised
 /// An observation gives no right to act, because the leader may have changed since. Guard writes
 /// with the leader's fence or token.
-pub struct Observer {
+pub struct LeaderObserver {
     engine: Arc<Engine<State>>,
     feed: Feed<Observation>,
 }
 
-impl Observer {
+impl LeaderObserver {
     pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
         let engine = Engine::of(shared, "election observer", name, || {
             let nothing = Numbered { number: 0, observation: Observation::Unknown };
@@ -106,7 +99,7 @@ impl Observer {
     }
 }
 
-impl Stream for Observer {
+impl Stream for LeaderObserver {
     type Item = Observation;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<Observation>> {
@@ -114,9 +107,9 @@ impl Stream for Observer {
     }
 }
 
-impl fmt::Debug for Observer {
+impl fmt::Debug for LeaderObserver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Observer").field("current", &self.current()).finish_non_exhaustive()
+        f.debug_struct("LeaderObserver").field("current", &self.current()).finish_non_exhaustive()
     }
 }
 

@@ -20,7 +20,7 @@ pub use crate::election::history::TermInfo;
 pub use crate::election::report::{Candidate, ElectionInfo};
 pub use crate::group::report::GroupInfo;
 pub use crate::job::report::JobInfo;
-pub use crate::lock::report::{LockInfo, LockKind, Place, Share};
+pub use crate::lock::report::{LockInfo, LockKind, QueueEntry, Share};
 pub use crate::partition::report::{Assignment, PartitionsInfo};
 pub use crate::report::{
     AsOf, Cause, EntryInfo, Holder, Paged, Problem, ProcessInfo, Report, Severity, TaskInfo, TaskState,
@@ -42,15 +42,15 @@ use crate::names::{Collection, Name};
 use crate::report::Reading;
 use crate::runtime::Feed;
 use crate::session::Shared;
-use crate::session::commands::{Command, Wish};
+use crate::session::commands::Command;
 use crate::spi::{CollectionPage, Order, Page};
 use crate::store::Watch;
 use crate::work_set::DeadLetterFilter;
 use crate::{election, group, job, lock, partition, slots, work_set};
 use rules::Judged;
 
-/// An entry in the queue of a lock: the preferred name for [`Place`].
-pub type QueueEntry = Place;
+#[doc(hidden)]
+pub use QueueEntry as Place;
 
 /// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
 ///
@@ -428,11 +428,9 @@ impl Inspector {
         Ok(reading.report(commands))
     }
 
-    /// The same as [`commands`](Self::commands), which is the preferred name.
-    ///
-    /// # Errors
-    /// As [all reports](Self#errors).
-    pub async fn wishes(&self) -> Result<Report<Vec<Wish>>, Error> {
+    /// The released name of [`commands`](Self::commands).
+    #[doc(hidden)]
+    pub async fn wishes(&self) -> Result<Report<Vec<Command>>, Error> {
         self.commands().await
     }
 }

@@ -58,21 +58,23 @@ const RECORDING: Duration = Duration::from_secs(2);
 /// can do the work.
 ///
 /// ```
-/// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
-/// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
 /// use std::time::Duration;
-/// use ha_core::job::Schedule;
+/// use ha::Failure;
+/// use ha::job::{Occurrence, Schedule};
+/// use ha::work_set::WorkSet;
 ///
-/// let cleanup = node.job("cleanup", Schedule::every(Duration::from_secs(3_600))?)?;
+/// async fn request_report(reports: WorkSet<()>, run: Occurrence) -> Result<(), Failure> {
+///     let _ = reports.add(&format!("report-{}", run.due()), &()).await?;
+///     Ok(())
+/// }
 ///
-/// // `cleanup.run(..)` does this in a loop.
-/// let run = cleanup.next().await?;
-/// println!("deletes old records with token {}", run.token());
-/// run.finish().await?;
+/// # #[tokio::main(flavor = "current_thread")]
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = ha::Coordinator::builder(std::sync::Arc::new(ha::memory::MemoryBackend::new())).node("a").connect().await?;
+/// # let reports = node.work_set("reports")?;
+/// let hourly = node.job("reports", Schedule::every(Duration::from_secs(3_600))?)?;
+/// # node.shutdown(Duration::ZERO).await?;
+/// hourly.run_with(reports, request_report).await?;
 /// # Ok(())
 /// # }
 /// ```
@@ -83,7 +85,7 @@ const RECORDING: Duration = Duration::from_secs(2);
 ///   begin it. An edited schedule and a new cron job make up for no time that is over a minute ago.
 /// * A drain and a shutdown wait for a run. It can still lock, add items, use the store and take a
 ///   rate.
-/// * An error, a panic or a [timeout](Self::deadline) of the work is recorded, and the job goes on.
+/// * An error, a panic or a [timeout](Self::with_deadline) of the work is recorded, and the job goes on.
 /// * Operators can [ask for a run](crate::steer::Steering::run_job), and
 ///   [pause](crate::steer::Steering::pause_job) the job. The service needs no code for that.
 /// * A run that was cut short is not repeated. The next one learns of it through [`Run::previous`].
@@ -139,14 +141,8 @@ impl Job {
         Self { lateness, ..self }
     }
 
-    /// Lets [`run`](Self::run) and [`try_run`](Self::try_run) drop work that takes longer than
-    /// `limit`. The run has then [timed out](LastRun::timed_out). By default there is no limit.
-    ///
-    /// Work is dropped only where it awaits. A loop of your own keeps the time itself, and calls
-    /// [`Run::time_out`].
-    ///
-    /// # Errors
-    /// `InvalidInput` for zero.
+    /// Like [`with_deadline`](Self::with_deadline), but refuses zero.
+    #[doc(hidden)]
     pub fn deadline(self, limit: Duration) -> Result<Self, Error> {
         if limit.is_zero() {
             return Err(Error::new(ErrorKind::InvalidInput, "set the deadline of job")
@@ -156,9 +152,11 @@ impl Job {
         Ok(Self { deadline: Some(limit), ..self })
     }
 
-    /// Like [`deadline`](Self::deadline), but cannot fail, as
-    /// [that of a work-set](crate::work_set::WorkSet::deadline). With zero, every run that has to
-    /// wait times out.
+    /// Drops a handler that takes longer than `limit`. The run has then
+    /// [timed out](LastRun::timed_out). By default there is no limit.
+    ///
+    /// A handler is dropped only where it awaits, so with zero every run that has to wait times out.
+    /// A loop of your own keeps the time itself, and calls [`Run::time_out`].
     pub fn with_deadline(self, limit: Duration) -> Self {
         Self { deadline: Some(limit), ..self }
     }
@@ -169,33 +167,18 @@ impl Job {
         self.election.name()
     }
 
-    /// Calls `handler` with a clone of `state` for each run that this node gets. Otherwise it is
-    /// like [`try_run`](Self::try_run).
+    /// Calls `handler` with a clone of `state` for each run that this node gets, and drops it if the
+    /// grant is lost. Returns after a shutdown, which lets the handler work until shortly before its
+    /// deadline.
     ///
-    /// The handler can be a plain `async fn`, of the same kind that
-    /// [`WorkSet::run_with`](crate::work_set::WorkSet::run_with) takes. A failure is recorded with
-    /// its reason, and the job continues at its next time.
-    ///
-    /// ```no_run
-    /// use ha_core::Failure;
-    /// use ha_core::job::Occurrence;
-    /// use ha_core::work_set::WorkSet;
-    ///
-    /// async fn request_report(reports: WorkSet<()>, run: Occurrence) -> Result<(), Failure> {
-    ///     let _ = reports.add(&format!("report-{}", run.due()), &()).await?;
-    ///     Ok(())
-    /// }
-    ///
-    /// # async fn example(nightly: ha_core::job::Job, reports: WorkSet<()>) -> Result<(), ha_core::Error> {
-    /// nightly.run_with(reports, request_report).await
-    /// # }
-    /// ```
+    /// A failure or a panic is recorded with its reason, and the job continues at its next time. The
+    /// [example](Self) shows a handler.
     ///
     /// # Errors
-    /// As [`run`](Self::run).
+    /// `Denied` or `Corrupt` from the backend.
     ///
     /// # Cancel safety
-    /// As [`run`](Self::run).
+    /// Dropping the future drops the handler. That run counts as cut short.
     pub async fn run_with<S, F, Fut>(&self, state: S, mut handler: F) -> Result<(), Error>
     where
         S: Clone + Send,
@@ -206,29 +189,8 @@ impl Job {
         self.try_run(move |run| handler(state.clone(), run.occurrence()).map_err(reason)).await
     }
 
-    /// Calls `work` for each run that this node gets, and drops it if the grant is lost. Returns
-    /// after a shutdown, which lets the work go on until shortly before its deadline.
-    ///
-    /// A panic of the work is recorded as a failure, and the job goes on with its next time.
-    ///
-    /// The future cannot borrow the run, so take what it needs first:
-    ///
-    /// ```no_run
-    /// # async fn example(cleanup: ha_core::job::Job) -> Result<(), ha_core::Error> {
-    /// cleanup
-    ///     .run(|run| {
-    ///         let (due, token) = (run.due(), run.token());
-    ///         async move { println!("cleans up for {due} with token {token}") }
-    ///     })
-    ///     .await
-    /// # }
-    /// ```
-    ///
-    /// # Errors
-    /// `Denied` or `Corrupt` from the backend.
-    ///
-    /// # Cancel safety
-    /// Dropping the future drops the work. That run counts as cut short.
+    /// Like [`run_with`](Self::run_with), for a closure that cannot fail.
+    #[doc(hidden)]
     pub async fn run<F, Fut>(&self, mut work: F) -> Result<(), Error>
     where
         F: FnMut(&Run) -> Fut + Send,
@@ -237,14 +199,8 @@ impl Job {
         self.try_run(|run| work(run).map(Ok::<(), Infallible>)).await
     }
 
-    /// Like [`run`](Self::run), for work that can fail. An error is [recorded](Run::fail), and the
-    /// job goes on with its next time.
-    ///
-    /// # Errors
-    /// As [`run`](Self::run).
-    ///
-    /// # Cancel safety
-    /// As [`run`](Self::run).
+    /// Like [`run_with`](Self::run_with), for a closure with any error.
+    #[doc(hidden)]
     pub async fn try_run<F, Fut, E>(&self, mut work: F) -> Result<(), Error>
     where
         F: FnMut(&Run) -> Fut + Send,

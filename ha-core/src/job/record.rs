@@ -41,7 +41,7 @@ pub struct LastRun {
     /// Why it [failed](super::Run::fail), if it did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// Whether it failed because it exceeded its [deadline](super::Job::deadline).
+    /// Whether it failed because it exceeded its [deadline](super::Job::with_deadline).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub timed_out: bool,
     /// The node that [asked for it](crate::steer::Steering::run_job), if one did.

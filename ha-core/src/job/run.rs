@@ -90,7 +90,7 @@ impl Run {
 
     /// Records that the run has failed because it took longer than `limit`. End the work first.
     ///
-    /// [`Job::deadline`](super::Job::deadline) does both for a job that has no loop of its own.
+    /// [`Job::with_deadline`](super::Job::with_deadline) does both for a job that has no loop of its own.
     ///
     /// # Errors
     /// As [`finish`](Self::finish).

@@ -1,13 +1,13 @@
 //! The bodies of the planted defects of locks. No service runs this code: see `crate::defects`.
 
-use super::entry::{Ahead, OwnEntries, QueueEntry, Status};
+use super::entry::{Ahead, OwnEntries, StoredEntry, Status};
 use super::state::{Outputs, Waiters, answer_release};
 use crate::engine::Pending;
 use crate::spi::Entry;
 
 /// `PlaceServedTwice`: a released entry serves the next waiter, if there is one.
 pub(super) fn serve_again(
-    entry: &mut QueueEntry,
+    entry: &mut StoredEntry,
     waiters: &mut Waiters,
     caller: Option<u64>,
     out: &mut Outputs,

@@ -13,7 +13,7 @@ use crate::time::{Instant, Timestamp};
 
 /// An entry of this process in the queue.
 #[derive(Clone, Debug)]
-pub(super) struct QueueEntry {
+pub(super) struct StoredEntry {
     /// The number by which requests and deliveries name the entry.
     pub(super) id: u64,
     pub(super) key: Key,
@@ -65,7 +65,7 @@ pub(super) struct Downgrade {
     pub(super) caller: Option<u64>,
 }
 
-impl QueueEntry {
+impl StoredEntry {
     /// Whether the entry is being created or waits in the queue.
     pub(super) fn is_ungranted(&self) -> bool {
         matches!(self.status, Status::Creating | Status::Queued { .. })
@@ -161,7 +161,7 @@ impl QueueEntry {
 /// All entries of this process in one queue. Those that wait are ordered by age.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OwnEntries {
-    entries: Vec<QueueEntry>,
+    entries: Vec<StoredEntry>,
     last_id: u64,
     tombstones: Vec<Tombstone>,
 }
@@ -183,36 +183,36 @@ impl OwnEntries {
         self.entries.is_empty()
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &QueueEntry> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &StoredEntry> {
         self.entries.iter()
     }
 
-    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut QueueEntry> {
+    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut StoredEntry> {
         self.entries.iter_mut()
     }
 
-    pub(super) fn ungranted(&self) -> impl Iterator<Item = &QueueEntry> {
+    pub(super) fn ungranted(&self) -> impl Iterator<Item = &StoredEntry> {
         self.iter().filter(|entry| entry.is_ungranted())
     }
 
-    pub(super) fn ungranted_mut(&mut self) -> impl Iterator<Item = &mut QueueEntry> {
+    pub(super) fn ungranted_mut(&mut self) -> impl Iterator<Item = &mut StoredEntry> {
         self.iter_mut().filter(|entry| entry.is_ungranted())
     }
 
     /// The entries that are not leaving.
-    pub(super) fn staying(&self) -> impl Iterator<Item = &QueueEntry> {
+    pub(super) fn staying(&self) -> impl Iterator<Item = &StoredEntry> {
         self.iter().filter(|entry| !entry.is_leaving())
     }
 
-    pub(super) fn get(&self, id: u64) -> Option<&QueueEntry> {
+    pub(super) fn get(&self, id: u64) -> Option<&StoredEntry> {
         self.iter().find(|entry| entry.id == id)
     }
 
-    pub(super) fn get_mut(&mut self, id: u64) -> Option<&mut QueueEntry> {
+    pub(super) fn get_mut(&mut self, id: u64) -> Option<&mut StoredEntry> {
         self.iter_mut().find(|entry| entry.id == id)
     }
 
-    pub(super) fn at(&self, key: &Key) -> Option<&QueueEntry> {
+    pub(super) fn at(&self, key: &Key) -> Option<&StoredEntry> {
         self.iter().find(|entry| entry.key == *key)
     }
 
@@ -232,7 +232,7 @@ impl OwnEntries {
 
     fn add(&mut self, key: Key, share: Share, status: Status, since: Timestamp, note: Note) -> u64 {
         self.last_id += 1;
-        self.entries.push(QueueEntry {
+        self.entries.push(StoredEntry {
             id: self.last_id,
             key,
             share,
@@ -253,14 +253,14 @@ impl OwnEntries {
         let Some(entry) = self.get_mut(id) else { return };
         entry.status = Status::Queued { stamp, ahead: Ahead::Unknown };
         // Of two creations that were under way at once, the store may have applied the later first.
-        self.entries.sort_by_key(QueueEntry::age);
+        self.entries.sort_by_key(StoredEntry::age);
     }
 
     // The queue ahead -----------------------------------------------------------------------------
 
     /// The blockers of the first blocked entry, as its listing showed them.
     pub(super) fn first_blockers(&self) -> &[Stamp] {
-        self.iter().find_map(QueueEntry::blockers).unwrap_or_default()
+        self.iter().find_map(StoredEntry::blockers).unwrap_or_default()
     }
 
     pub(super) fn set_ahead(&mut self, id: u64, ahead: Ahead) {
@@ -305,7 +305,7 @@ impl OwnEntries {
     }
 
     /// Removes an entry that the store does not have. Leaves a tombstone if requests are pending.
-    pub(super) fn remove<T>(&mut self, id: u64, pending: &Pending<T>) -> Option<QueueEntry> {
+    pub(super) fn remove<T>(&mut self, id: u64, pending: &Pending<T>) -> Option<StoredEntry> {
         let at = self.entries.iter().position(|entry| entry.id == id)?;
         let entry = self.entries.remove(at);
         self.forget_blocker(&entry.key);
@@ -316,7 +316,7 @@ impl OwnEntries {
     }
 
     /// Removes entries that a rollback or the end of the session has taken. They get no tombstones.
-    pub(super) fn extract(&mut self, is_lost: impl Fn(&QueueEntry) -> bool) -> Vec<QueueEntry> {
+    pub(super) fn extract(&mut self, is_lost: impl Fn(&StoredEntry) -> bool) -> Vec<StoredEntry> {
         self.entries.extract_if(.., |entry| is_lost(entry)).collect()
     }
 
@@ -327,7 +327,7 @@ impl OwnEntries {
 
     /// Whether an own entry at `key` is gone or released, although an answer may show it as it was.
     pub(super) fn has_left(&self, key: &Key) -> bool {
-        self.has_tombstone(key) || self.at(key).is_some_and(QueueEntry::is_released)
+        self.has_tombstone(key) || self.at(key).is_some_and(StoredEntry::is_released)
     }
 
     /// Drops the tombstones that no request from `oldest_tag` on can show.

@@ -13,7 +13,7 @@
 use std::time::Duration;
 
 use super::admission::{Admission, Verdict};
-use super::entry::{Ahead, OwnEntries, QueueEntry, Status};
+use super::entry::{Ahead, OwnEntries, StoredEntry, Status};
 use super::record::{Kind, Record, Share, share_ahead};
 use crate::defects::{Bug, planted};
 use crate::engine::{Pending, SAMPLE, SessionState, invariant};
@@ -124,7 +124,7 @@ impl Handover {
     }
 
     pub(super) fn check_invariants(&self, entries: &OwnEntries) {
-        let uses_notice = |entry: &QueueEntry| entry.writes_notice || entry.is_released();
+        let uses_notice = |entry: &StoredEntry| entry.writes_notice || entry.is_released();
         invariant(
             self.writes_notices() || !entries.iter().take(SAMPLE).any(uses_notice),
             "only a mutex writes release notices, and only where watches report them",
@@ -191,7 +191,7 @@ impl Handover {
         tag: u64,
         is_committed: bool,
     ) -> bool {
-        let rode_on_tag = |entry: &&mut QueueEntry| match entry.status {
+        let rode_on_tag = |entry: &&mut StoredEntry| match entry.status {
             Status::Released { deleted_by, .. } => deleted_by == Some(tag),
             _ => false,
         };
@@ -246,7 +246,7 @@ impl Handover {
         now: Instant,
     ) -> Option<(u64, Page)> {
         let is_due =
-            |entry: &&mut QueueEntry| entry.is_granted() && entry.confirm_at.is_some_and(|at| at <= now);
+            |entry: &&mut StoredEntry| entry.is_granted() && entry.confirm_at.is_some_and(|at| at <= now);
         let entry = entries.iter_mut().find(is_due)?;
         entry.confirm_at = None;
         let page = if self.notices == Notices::ByTouch {
@@ -261,7 +261,7 @@ impl Handover {
     /// Judges the listing that confirms `entry`.
     pub(super) fn confirm(
         &self,
-        entry: &mut QueueEntry,
+        entry: &mut StoredEntry,
         listing: Result<Listing, Error>,
         now: Instant,
     ) -> Confirmation {
@@ -335,7 +335,7 @@ impl Handover {
     }
 
     /// Whether `entry`, which has no waiter, stays for a returning caller.
-    pub(super) fn keeps(&self, entry: &QueueEntry) -> bool {
+    pub(super) fn keeps(&self, entry: &StoredEntry) -> bool {
         if planted(Bug::KeptForNobody) {
             return self.returns.kept_until.is_some();
         }
@@ -365,7 +365,7 @@ impl Handover {
 }
 
 /// Makes a released entry leave by a commit of its own.
-fn delete_alone(entry: &mut QueueEntry) {
+fn delete_alone(entry: &mut StoredEntry) {
     if let Status::Released { stamp, .. } = &entry.status {
         entry.status = Status::Leaving { stamp: stamp.clone(), is_sent: false, caller: None };
     }

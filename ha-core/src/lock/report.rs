@@ -19,10 +19,10 @@ pub struct LockInfo {
     /// The kind of the lock.
     pub kind: LockKind,
     /// The queue entries that hold the lock, oldest first.
-    pub holders: Vec<Place>,
+    pub holders: Vec<QueueEntry>,
     /// The queue entries that wait, in the order in which they will be served. The blocked tasks of
     /// one process share one entry.
-    pub waiters: Vec<Place>,
+    pub waiters: Vec<QueueEntry>,
 }
 
 /// The kind of a lock.
@@ -54,7 +54,7 @@ pub enum Share {
 /// An entry in the queue of a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct Place {
+pub struct QueueEntry {
     /// The owner of the entry. A waiter shows the token that it will get.
     #[serde(flatten)]
     pub holder: Holder,
@@ -69,7 +69,7 @@ pub(crate) fn watch(shared: &Arc<Shared>, name: &Name) -> Watch {
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockInfo>, Error> {
     let mut entries = reading.all(&queue(name)).await?;
     entries.sort_by_key(Entry::created);
-    let (mut first_kind, mut holders, mut waiters) = (None, Vec::<Place>::new(), Vec::new());
+    let (mut first_kind, mut holders, mut waiters) = (None, Vec::<QueueEntry>::new(), Vec::new());
     let mut used = 0;
     for entry in entries {
         let record = Record::decode(&entry)?;
@@ -86,7 +86,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockIn
             Kind::Semaphore { permits } => used <= u64::from(permits),
             _ => holders.first().is_none_or(|first| first.share == Share::Read && share == Share::Read),
         };
-        let place = Place { holder: reading.holder(entry, record.node, record.since, record.note), share };
+        let place = QueueEntry { holder: reading.holder(entry, record.node, record.since, record.note), share };
         if fits && record.kind == kind && waiters.is_empty() {
             holders.push(place)
         } else {

@@ -30,7 +30,7 @@ use std::time::Duration;
 
 use super::admission::{Admission, Verdict};
 use super::defects;
-use super::entry::{Ahead, Downgrade, OwnEntries, QueueEntry, Status};
+use super::entry::{Ahead, Downgrade, OwnEntries, StoredEntry, Status};
 use super::handover::{Confirmation, Handover};
 use super::record::{self, Kind, Record, Share, share_of};
 use crate::defects::{Bug, planted};
@@ -220,7 +220,7 @@ impl Machine for State {
             }
         }
         invariant(
-            self.watches.is_empty() || self.entries.iter().any(QueueEntry::is_blocked),
+            self.watches.is_empty() || self.entries.iter().any(StoredEntry::is_blocked),
             "a lock watches the queue only while one of its entries is blocked",
         );
         invariant(
@@ -465,7 +465,7 @@ impl State {
             return None;
         }
         let may_exceed_limit = creating().count() < MAX_CREATIONS
-            && !self.entries.iter().any(QueueEntry::is_blocked)
+            && !self.entries.iter().any(StoredEntry::is_blocked)
             && self.fits_beside_own_entries(next.share);
         (ungranted < limit || may_exceed_limit).then_some(next.share)
     }
@@ -542,7 +542,7 @@ impl State {
 
     /// Handles a listing that begins with the entry `id`. It decides about each own entry in it.
     fn on_ahead_listed(&mut self, id: u64, listing: Option<&Listing>, out: &mut Outputs) {
-        let Some(stamp) = self.entries.get(id).and_then(QueueEntry::queued_stamp) else { return };
+        let Some(stamp) = self.entries.get(id).and_then(StoredEntry::queued_stamp) else { return };
         let listed = listing.map_or(&[][..], Listing::entries);
         match listed.first() {
             Some(first) if first.stamp().is_same_incarnation(stamp) => {}
@@ -552,7 +552,7 @@ impl State {
             // The entry is gone, so the listing proves nothing (R9). `advance` queues again.
             _ => return self.discard(id),
         }
-        let find = |entry: &QueueEntry| {
+        let find = |entry: &StoredEntry| {
             let stamp = entry.queued_stamp()?;
             let position = listed.iter().position(|other| other.stamp().is_same_incarnation(stamp))?;
             Some(Shown { id: entry.id, share: entry.share, position })
@@ -578,7 +578,7 @@ impl State {
         has_more: bool,
         out: &mut Outputs,
     ) -> Option<Revision> {
-        let is_own_grant = |key: &Key| self.entries.at(key).is_some_and(QueueEntry::is_granted);
+        let is_own_grant = |key: &Key| self.entries.at(key).is_some_and(StoredEntry::is_granted);
         match admission.check(older, has_more, is_own_grant) {
             Ok(Verdict::Admitted) => self.entries.set_ahead(id, Ahead::Clear),
             // The listing is older than the release of an own entry. The next one shows the rest.
@@ -604,7 +604,7 @@ impl State {
     /// Pages may be of different revisions. Older entries can only vanish, so the pages together
     /// show at least those that are still there.
     fn on_older_listed(&mut self, id: u64, mut admission: Admission, listing: &Listing, out: &mut Outputs) {
-        if self.entries.get(id).is_some_and(QueueEntry::is_ungranted)
+        if self.entries.get(id).is_some_and(StoredEntry::is_ungranted)
             && let Some(up_to) = self.decide(id, &mut admission, listing.entries(), listing.has_more(), out)
         {
             self.list_older(id, admission, up_to, out);
@@ -617,7 +617,7 @@ impl State {
             return;
         }
         while let Some(first) = self.waiters.first() {
-            let serves_first = |entry: &&mut QueueEntry| first.fits(entry) && entry.is_admitted();
+            let serves_first = |entry: &&mut StoredEntry| first.fits(entry) && entry.is_admitted();
             let Some(entry) = self.entries.iter_mut().find(serves_first) else { return };
             let Some(stamp) = entry.queued_stamp().cloned() else { return };
             entry.status = Status::Granted { stamp: stamp.clone() };
@@ -651,8 +651,8 @@ impl State {
     }
 
     /// Whether the entry has blockers, none of which is an own entry that is about to leave.
-    fn stays_blocked(&self, entry: &QueueEntry) -> bool {
-        let is_leaving = |blocker: &Stamp| self.entries.at(blocker.key()).is_some_and(QueueEntry::is_leaving);
+    fn stays_blocked(&self, entry: &StoredEntry) -> bool {
+        let is_leaving = |blocker: &Stamp| self.entries.at(blocker.key()).is_some_and(StoredEntry::is_leaving);
         entry.blockers().is_some_and(|blockers| !blockers.iter().any(is_leaving))
     }
 
@@ -784,7 +784,7 @@ impl State {
 
     /// The first ungranted entry has to fit the first waiter, and so on. Otherwise a later call of
     /// this process could overtake an earlier one.
-    fn first_surplus(&mut self) -> Option<&mut QueueEntry> {
+    fn first_surplus(&mut self) -> Option<&mut StoredEntry> {
         let mut waiters = self.waiters.iter();
         let mut may_keep_one = !self.session.is_closing();
         self.entries.ungranted_mut().find(|entry| match waiters.next() {
@@ -885,7 +885,7 @@ impl State {
     fn on_notice_written(&mut self, leave: Leave, committed: Committed, now: Instant, out: &mut Outputs) {
         let mut stamps = committed.stamps.into_iter().flatten();
         if let Some(stamp) = stamps.next() {
-            answer_release(self.entries.get(leave.entry).and_then(QueueEntry::releaser), out);
+            answer_release(self.entries.get(leave.entry).and_then(StoredEntry::releaser), out);
             self.handover.mark_released(&mut self.entries, leave.entry, stamp, now);
         }
         self.handover.await_caller(now, leave.next.is_some() && self.waiters.is_empty());
@@ -1186,7 +1186,7 @@ impl Waiters {
         self.queue.retain(|waiter| waiter.id != id);
     }
 
-    pub(super) fn grant_first(&mut self, entry: &QueueEntry, stamp: Stamp, out: &mut Outputs) {
+    pub(super) fn grant_first(&mut self, entry: &StoredEntry, stamp: Stamp, out: &mut Outputs) {
         if let Some(Waiter { id: waiter, patience, .. }) = self.queue.pop_front() {
             let (entry, share) = (entry.id, entry.share);
             out.push(Output::Deliver(Delivery::Granted { waiter, entry, share, stamp, patience }));
@@ -1247,7 +1247,7 @@ impl Waiter {
     }
 
     /// Whether `entry` has the value that this waiter would write.
-    fn fits(&self, entry: &QueueEntry) -> bool {
+    fn fits(&self, entry: &StoredEntry) -> bool {
         self.share == entry.share && self.note == entry.note
     }
 }

@@ -38,7 +38,10 @@ use async_trait::async_trait;
 
 pub(crate) use contents::Contents;
 #[cfg(feature = "test-util")]
-pub use faults::{Copy, Faults, RequestFault, Snapshot, Stats};
+#[doc(hidden)]
+pub use faults::Snapshot as Copy;
+#[cfg(feature = "test-util")]
+pub use faults::{Faults, RequestFault, Snapshot, Stats};
 #[cfg(not(feature = "test-util"))]
 use no_faults as faults;
 pub(crate) use table::Tables;

@@ -15,7 +15,7 @@ pub use task::{TaskInfo, TaskState};
 pub(crate) use reading::{Reading, each};
 
 use crate::names::Name;
-use crate::session::commands::Wish;
+use crate::session::commands::Command;
 use crate::session::registration::{self, Record};
 use crate::spi::{Entry, Stamp};
 use crate::time::Timestamp;
@@ -32,7 +32,7 @@ pub struct Report<T> {
     /// What was found.
     pub found: T,
     /// The commands of operators that concern the thing.
-    pub wishes: Vec<Wish>,
+    pub wishes: Vec<Command>,
     /// What is wrong with the thing. Only the reports on an election, a lock, a group, partitions, a
     /// job, a node, a process or the store have it, and
     /// [`backlog_with_problems`](crate::inspect::Inspector::backlog_with_problems).

@@ -194,8 +194,8 @@ const WAITING_MAX: usize = 4_096;
 /// Receives every event of a coordinator, for the logs, alarms and metrics of a service.
 ///
 /// Give one to [`CoordinatorBuilder::report_to`](crate::CoordinatorBuilder::report_to). [`Events`]
-/// offers the same events as a stream. To learn which node leads, use an [observer of an
-/// election](crate::election::Observer) instead.
+/// offers the same events as a stream. To learn which node leads, use a
+/// [`LeaderObserver`](crate::election::LeaderObserver) instead.
 ///
 /// # Guarantees
 /// * It receives each [`Event`] in order, from the first session to [`Event::Closed`]. The calls
@@ -208,14 +208,14 @@ const WAITING_MAX: usize = 4_096;
 /// An event may arrive too late to act on. Work that must stop with a grant should wait for
 /// [`Grant::lost`](crate::Grant::lost). A process that exits right after a shutdown may miss the
 /// last events.
-pub trait Observer: Send + Sync + 'static {
+pub trait EventObserver: Send + Sync + 'static {
     /// Handles one event.
     fn on_event(&self, event: &Event);
 }
 
 /// An observer, as a setting.
 #[derive(Clone)]
-pub(crate) struct ObservedBy(pub(crate) Arc<dyn Observer>);
+pub(crate) struct ObservedBy(pub(crate) Arc<dyn EventObserver>);
 
 impl fmt::Debug for ObservedBy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -284,7 +284,7 @@ impl fmt::Debug for Reporter {
     }
 }
 
-fn tell(observer: &dyn Observer, event: &Event) {
+fn tell(observer: &dyn EventObserver, event: &Event) {
     if contain(|| observer.on_event(event)).is_err() {
         log::error!(?event, "the observer panicked; it still gets the next event");
     }
@@ -292,7 +292,7 @@ fn tell(observer: &dyn Observer, event: &Event) {
 
 #[cfg(test)]
 mod tests {
-    use super::{ObservedBy, Observer, Reporter, WAITING_MAX};
+    use super::{ObservedBy, EventObserver, Reporter, WAITING_MAX};
     use crate::session::events::Event;
     use std::sync::mpsc::{Receiver, Sender, channel};
     use std::sync::{Arc, Mutex};
@@ -303,7 +303,7 @@ mod tests {
         go_on: Mutex<Receiver<()>>,
     }
 
-    impl Observer for Gated {
+    impl EventObserver for Gated {
         fn on_event(&self, event: &Event) {
             self.told.send(event.clone()).unwrap();
             self.go_on.lock().unwrap().recv().ok();
@@ -355,7 +355,7 @@ mod tests {
 
     struct Panicking(Sender<Event>);
 
-    impl Observer for Panicking {
+    impl EventObserver for Panicking {
         fn on_event(&self, event: &Event) {
             self.0.send(event.clone()).unwrap();
             panic!("on purpose");

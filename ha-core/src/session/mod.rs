@@ -41,7 +41,7 @@ mod supervisor;
 mod throttle;
 mod watchdog;
 
-pub use events::{Event, Events, Observer};
+pub use events::{Event, Events, EventObserver};
 pub use grant::Grant;
 pub use health::Heartbeat;
 pub use kind::Kind;

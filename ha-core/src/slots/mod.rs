@@ -1,8 +1,9 @@
 //! Slots: each process holds one of *n* numbered things, with a token.
 //!
-//! Users reach [`Slots`] and [`Slot`] through `work_set`. `state` is the protocol, and explains why
-//! it is safe. `driver` carries its results to the callers. `record` is the stored format, and
-//! `report` reads it for operators.
+//! Start with [`Slots`]. A [`Slot`] is the grant of one number.
+
+// `state` is the protocol, and explains why it is safe. `driver` carries its results to the callers.
+// `record` is the stored format, and `report` reads it for operators.
 
 mod driver;
 mod record;

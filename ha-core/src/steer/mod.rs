@@ -15,7 +15,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-pub use crate::session::commands::{Action, Command, Wish};
+#[doc(hidden)]
+pub use crate::session::commands::Command as Wish;
+pub use crate::session::commands::{Action, Command};
 
 use crate::error::{Effect, Error};
 use crate::names::Name;

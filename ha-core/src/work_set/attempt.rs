@@ -22,7 +22,7 @@ use crate::session::Grant;
 use crate::sync::lock;
 use crate::visible::Visible;
 
-/// One attempt at an item, for a handler of [`WorkSet::run`](super::WorkSet::run).
+/// One attempt at an item, for a handler of [`WorkSet::run_with`](super::WorkSet::run_with).
 ///
 /// It derefs to the [`Grant`] of the claim: pass the [`token`](Grant::token) on, or
 /// [`fence`](Grant::fence) a write. The runner ends the claim, so dropping this changes nothing.

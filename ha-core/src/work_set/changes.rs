@@ -67,7 +67,7 @@ impl<T> WorkSet<T> {
     ///
     /// # Guarantees
     /// An item is cancelled or completed, never both. If it runs, the fence of its claim fails from
-    /// this call on. Its grant is lost a moment later, and [`run`](Self::run) drops the handler.
+    /// this call on. Its grant is lost a moment later, and [`run_with`](Self::run_with) drops the handler.
     ///
     /// # Not promised
     /// The call does not wait for the handler, and undoes nothing that the handler has done.

@@ -127,7 +127,7 @@ impl<T> Claim<T> {
 
     /// Completes the item and adds `next` to its work-set, in one transaction.
     ///
-    /// A handler of [`run`](super::WorkSet::run) has
+    /// A handler of [`run_with`](super::WorkSet::run_with) has
     /// [`add_on_completion`](super::Attempt::add_on_completion) for this. The guide shows
     /// [chains, forks and joins](crate::guide::work_sets).
     ///

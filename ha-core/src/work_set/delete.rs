@@ -47,7 +47,7 @@ impl<T> WorkSet<T> {
     ///
     /// # Errors
     /// * `InUse` if the work-set has such items or workers. A process is a worker until a moment
-    ///   after its [`run`](Self::run) ends. If it claims manually, it stays one until it shuts
+    ///   after its [`run_with`](Self::run_with) ends. If it claims manually, it stays one until it shuts
     ///   down.
     /// * The errors of [`remove`](Self::remove). A part of the work-set may be deleted; try again.
     ///

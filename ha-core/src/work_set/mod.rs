@@ -1,8 +1,7 @@
-//! Work-sets and slots.
+//! Work queues with retries, dead letters and order by key.
 //!
 //! A [`WorkSet`] holds items that are each completed once, by the worker that claims them first.
-//! [`Slots`] give each process one of *n* configurations. The guide explains both, and names
-//! services that use them: [`work_sets`](crate::guide::work_sets).
+//! The manual explains them in `docs/guides/work-sets.md`.
 
 // This file has the handle. Its calls that write become requests to the machine in `state`, and
 // `driver` brings the answers back. Its calls that only read go to the store directly.
@@ -60,6 +59,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use crate::failure::Failure;
+#[doc(hidden)]
 pub use crate::slots::{Slot, Slots};
 pub use attempt::{Attempt, KeyGuard};
 pub use changes::{Cancelled, Postponed, Replaced};
@@ -91,7 +91,7 @@ use state::{Ending, Request, State, Successors, Verdict, Want};
 /// A work queue with retries and dead letters. Each item is completed once, by the worker that
 /// claims it first.
 ///
-/// A worker calls [`run`](Self::run) with its handler, or claims items manually as below.
+/// A worker calls [`run_with`](Self::run_with) with its handler, or [claims](Self::claim) manually.
 ///
 /// Get one from [`Coordinator::work_set`](crate::Coordinator::work_set). It is cheap to clone, and
 /// each handle has its own options. An item follows the options of the handle that claims it, so a
@@ -99,20 +99,25 @@ use state::{Ending, Request, State, Successors, Verdict, Want};
 ///
 /// ```
 /// # use std::sync::Arc;
+/// # use std::time::Duration;
 /// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// use ha_core::Failure;
+/// use ha_core::work_set::{Attempt, WorkSet};
+///
+/// async fn confirm(mails: WorkSet<String>, order: Attempt<u32>) -> Result<(), Failure> {
+///     let _ = mails.add(order.id(), &format!("order {} is confirmed", order.item())).await?;
+///     Ok(())
+/// }
+///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha_core::Error> {
-/// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-/// let work = node.work_set::<String>("executions")?;
-/// assert!(work.add("e-1", &"hash the file".to_string()).await?.is_new());
-/// // Adding it once more changes nothing.
-/// assert!(!work.add("e-1", &"hash the file".to_string()).await?.is_new());
-///
-/// for claim in work.claim(100).await? {
-///     claim.complete(&claim.item().len()).await?;
-/// }
-/// assert!(work.stats().await?.is_drained());
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+/// let (orders, mails) = (node.work_set("orders")?, node.work_set("mails")?);
+/// # let _ = orders.add("o-1", &1).await?;
+/// let worker = orders.run_with(10, mails.clone(), confirm);
+/// # let stop = async { orders.wait_drained().await?; assert_eq!(mails.stats().await?.ready, 1); node.shutdown(Duration::from_secs(5)).await };
+/// # let worker = async { tokio::try_join!(worker, stop) };
+/// worker.await?;
 /// # Ok(())
 /// # }
 /// ```
@@ -193,7 +198,7 @@ impl<T> WorkSet<T> {
     /// the session.
     ///
     /// This is for handlers that hang while their process lives. At the deadline the grant is lost,
-    /// and the process itself gives the item back. In [`run`](Self::run) that is a failure, so the
+    /// and the process itself gives the item back. In [`run_with`](Self::run_with) that is a failure, so the
     /// item is retried after its [back-off](Retry). A claim that was taken manually counts as
     /// abandoned instead, and its item is ready at once.
     #[must_use]
@@ -202,7 +207,7 @@ impl<T> WorkSet<T> {
         self
     }
 
-    /// Lets [`run`](Self::run) and a [stream](Self::stream) claim up to `items` more items than they
+    /// Lets [`run_with`](Self::run_with) and a [stream](Self::stream) claim up to `items` more items than they
     /// have room for. Default: 0.
     ///
     /// Use it for handlers that take less time than a request to the store. It weakens ordering and

@@ -1,4 +1,4 @@
-//! Runs a handler for each item: [`WorkSet::run`].
+//! Runs a handler for each item: [`WorkSet::run_with`].
 //!
 //! The runner is one future, which polls all handlers. So when it is dropped, each handler is gone
 //! before its item is given back (R4). Each poll starts handlers for new claims, settles the claims
@@ -42,28 +42,9 @@ const RUN: &str = "run work-set";
 const REFILLING: Duration = Duration::from_secs(1);
 
 impl<T: DeserializeOwned> WorkSet<T> {
-    /// Calls `handler` for each item that this process claims, for at most `concurrency` at once.
-    /// Returns during a shutdown, once the results of its handlers are stored.
-    ///
-    /// ```
-    /// # use std::sync::Arc;
-    /// # use std::time::Duration;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
-    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
-    /// let work = node.work_set::<String>("numbers")?;
-    /// # work.add("n-1", &"21".to_string()).await?;
-    /// let worker = work.run(10, |attempt| async move {
-    ///     let number: u32 = attempt.item().parse()?;
-    ///     Ok(2 * number)
-    /// });
-    /// # let stop = async { work.wait_drained().await?; node.shutdown(Duration::from_secs(5)).await };
-    /// # let worker = async { tokio::try_join!(worker, stop) };
-    /// worker.await?;
-    /// # Ok(())
-    /// # }
-    /// ```
+    /// Calls `handler` with a clone of `state` for each item that this process claims, for at most
+    /// `concurrency` at once. Returns during a shutdown, once the results of its handlers are stored.
+    /// The [example](Self) shows a handler.
     ///
     /// The handlers run concurrently within this future. Move work that blocks to another thread.
     ///
@@ -87,50 +68,6 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// # Cancel safety
     /// Dropping the future drops the handlers, and then gives their items back.
-    pub async fn run<F, Fut, R>(&self, concurrency: usize, handler: F) -> Result<(), Error>
-    where
-        F: FnMut(Attempt<T>) -> Fut,
-        Fut: Future<Output = Result<R, Failure>> + Send,
-        R: Serialize,
-    {
-        self.serve(concurrency, Function(handler)).await
-    }
-
-    /// Like [`run`](Self::run), and passes a clone of `state` to each call of `handler`.
-    ///
-    /// The handler can be a plain `async fn`. [`Job::run_with`](crate::job::Job::run_with) takes the
-    /// same kind.
-    ///
-    /// ```
-    /// # use std::sync::Arc;
-    /// # use std::time::Duration;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
-    /// use ha_core::Failure;
-    /// use ha_core::work_set::{Attempt, WorkSet};
-    ///
-    /// async fn confirm(mails: WorkSet<String>, order: Attempt<u32>) -> Result<(), Failure> {
-    ///     let _ = mails.add(order.id(), &format!("order {} is confirmed", order.item())).await?;
-    ///     Ok(())
-    /// }
-    ///
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
-    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
-    /// let (orders, mails) = (node.work_set("orders")?, node.work_set("mails")?);
-    /// # let _ = orders.add("o-1", &1).await?;
-    /// let worker = orders.run_with(10, mails.clone(), confirm);
-    /// # let stop = async { orders.wait_drained().await?; assert_eq!(mails.stats().await?.ready, 1); node.shutdown(Duration::from_secs(5)).await };
-    /// # let worker = async { tokio::try_join!(worker, stop) };
-    /// worker.await?;
-    /// # Ok(())
-    /// # }
-    /// ```
-    ///
-    /// # Errors
-    /// As [`run`](Self::run).
-    ///
-    /// # Cancel safety
-    /// As [`run`](Self::run).
     pub async fn run_with<S, F, Fut, R>(
         &self,
         concurrency: usize,
@@ -144,6 +81,22 @@ impl<T: DeserializeOwned> WorkSet<T> {
         R: Serialize,
     {
         self.run(concurrency, move |attempt| handler(state.clone(), attempt)).await
+    }
+
+    /// Like [`run_with`](Self::run_with), for a closure that needs no state.
+    ///
+    /// # Errors
+    /// As [`run_with`](Self::run_with).
+    ///
+    /// # Cancel safety
+    /// As [`run_with`](Self::run_with).
+    pub async fn run<F, Fut, R>(&self, concurrency: usize, handler: F) -> Result<(), Error>
+    where
+        F: FnMut(Attempt<T>) -> Fut,
+        Fut: Future<Output = Result<R, Failure>> + Send,
+        R: Serialize,
+    {
+        self.serve(concurrency, Function(handler)).await
     }
 
     pub(super) async fn serve(&self, concurrency: usize, mut handler: impl Handler<T>) -> Result<(), Error> {

@@ -15,17 +15,17 @@ use crate::error::Error;
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl<T: DeserializeOwned> WorkSet<T> {
-    /// Like [`run`](Self::run), with a service of `tower` as the handler, so that its layers apply.
+    /// Like [`run_with`](Self::run_with), with a service of `tower` as the handler, so that its layers apply.
     ///
     /// The runner claims items only while the service is ready. A [`Failure`] keeps its meaning
     /// through layers that box it. Any other error is retried after the back-off.
     ///
     /// # Errors
-    /// As [`run`](Self::run), and `Unavailable` if the service fails to become ready. The handlers
+    /// As [`run_with`](Self::run_with), and `Unavailable` if the service fails to become ready. The handlers
     /// that run then finish first.
     ///
     /// # Cancel safety
-    /// As [`run`](Self::run).
+    /// As [`run_with`](Self::run_with).
     pub async fn run_service<S>(&self, concurrency: usize, service: S) -> Result<(), Error>
     where
         S: Service<Attempt<T>, Response: Serialize, Error: Into<BoxError>, Future: Send>,

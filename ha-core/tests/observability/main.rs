@@ -17,14 +17,14 @@ use doubting::{Doubting, LATE, LOST};
 use ha_core::group::Profile;
 use ha_core::memory::MemoryBackend;
 use ha_core::runtime::{Runtime, TokioRuntime};
-use ha_core::{Coordinator, Effect, Event, LossReason, Observer};
+use ha_core::{Coordinator, Effect, Event, LossReason, EventObserver};
 use recorder::Recorded;
 use traced::Traced;
 
 /// Forwards each event to a channel.
 struct Telling(Mutex<Sender<Event>>);
 
-impl Observer for Telling {
+impl EventObserver for Telling {
     fn on_event(&self, event: &Event) {
         self.0.lock().unwrap().send(event.clone()).ok();
     }

@@ -12,7 +12,7 @@ use ha::inspect::{
     PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, WorkSetInfo,
 };
 use ha::job::LastRun;
-use ha::steer::{Action, Wish};
+use ha::steer::{Action, Command};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -197,13 +197,13 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
     if options.kind.is_none() {
         leave_out_shown_nodes(&mut sections);
     }
-    let wishes = operator.settings.read(operator.node.inspect().wishes()).await?;
+    let commands = operator.settings.read(operator.node.inspect().commands()).await?;
     let mut found: Vec<Problem> = sections.iter().flat_map(|section| section.problems.clone()).collect();
     found.extend(operator.settings.read(operator.node.inspect().store_condition()).await?.problems);
     found.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
     let is_held_back = operator.node.health().recovering;
     let mut document = json!({
-        "as_of": output::json(&wishes.as_of), "wishes": output::json(&wishes.found), "recovering": is_held_back,
+        "as_of": output::json(&commands.as_of), "wishes": output::json(&commands.found), "recovering": is_held_back,
         "problems": output::json(&found),
     });
     let mut tables = Vec::new();
@@ -211,7 +211,7 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
         document[section.key] = section.objects.into();
         tables.push(section.table);
     }
-    tables.extend([wish_table(&wishes), problems::table(&found, wishes.as_of.time)]);
+    tables.extend([command_table(&commands), problems::table(&found, commands.as_of.time)]);
     let texts: Vec<String> = tables.iter().filter(|table| !table.is_empty()).map(Table::to_string).collect();
     let nothing = if is_held_back { "nothing is granted yet" } else { "nothing is there" };
     let nothing = format!("{nothing} in namespace {:?}", operator.node.namespace());
@@ -572,17 +572,17 @@ impl Rows for NodeInfo {
     }
 }
 
-fn wish_table(wishes: &Report<Vec<Wish>>) -> Table {
+fn command_table(commands: &Report<Vec<Command>>) -> Table {
     let mut table = Table::new(&["WISH", "KIND", "NAME", "BY", "SINCE"]);
-    for wish in &wishes.found {
-        let action = match &wish.action {
+    for command in &commands.found {
+        let action = match &command.action {
             Action::HandOver(node) => format!("transfer to {node}"),
             Action::LetGo => "let go".into(),
             Action::Drain => "drain".into(),
             Action::Pause => "pause".into(),
             _ => continue,
         };
-        table.row(&[&action, &wish.kind, &wish.name, &wish.by, &age(Some(wish.since), wishes.as_of.time)]);
+        table.row(&[&action, &command.kind, &command.name, &command.by, &age(Some(command.since), commands.as_of.time)]);
     }
     table
 }

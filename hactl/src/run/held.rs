@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha::election::{Election, Leadership, Observation, Predecessor};
 use ha::job::Run;
 use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
-use ha::work_set::Slot;
+use ha::slots::Slot;
 use ha::{Coordinator, Error, Grant, LossReason};
 
 use super::options::Options;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ha_core::Coordinator;
-use ha_core::election::{Observation, Observer};
+use ha_core::election::{Observation, LeaderObserver};
 use ha_core::group::{Change, Group, View};
 
 use super::clock::Moment;
@@ -61,7 +61,7 @@ struct Scenario<C: Cluster> {
     nodes: Vec<C::Node>,
     /// The rig's view of the store. An observer holds no grants and does not count as a node.
     console: Coordinator,
-    timers: Observer,
+    timers: LeaderObserver,
     members: Group,
 }
 

@@ -24,12 +24,7 @@ use super::{Fault, FaultKind, Faults};
 
 const OPEN: &str = "open a session";
 
-/// Injects faults between nodes and any backend. The example and the methods are at [`Ways`].
-pub type FaultInjector = Ways;
-
 /// Loses, delays and blocks the requests and replies of single nodes, in front of any backend.
-///
-/// [`FaultInjector`] is the preferred name of this type.
 ///
 /// ```
 /// use std::sync::Arc;
@@ -63,12 +58,12 @@ pub type FaultInjector = Ways;
 ///
 /// Clones share their faults.
 #[derive(Clone, Debug)]
-pub struct Ways {
+pub struct FaultInjector {
     timeout: Duration,
     nodes: Arc<Mutex<BTreeMap<Name, Arc<Link>>>>,
 }
 
-impl Ways {
+impl FaultInjector {
     /// Creates an injector without faults.
     ///
     /// A blocked request fails as `Unavailable` after `timeout`. Pass the time for which the
@@ -92,7 +87,7 @@ impl Ways {
 }
 
 #[async_trait]
-impl Faults for Ways {
+impl Faults for FaultInjector {
     /// Offers all faults on the link of one node, and none inside the store.
     fn offers(&self, kind: FaultKind) -> bool {
         use FaultKind::{Commits, Cut, CutReplies, FailRenewals, InterruptWatches, Slow, YieldAlways};

@@ -19,7 +19,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::spi::{Key, Name, SessionId};
 
-pub use injector::{FaultInjector, Ways};
+pub use injector::FaultInjector;
 #[cfg(feature = "servers")]
 pub(crate) use link::Link;
 

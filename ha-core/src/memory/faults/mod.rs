@@ -18,7 +18,7 @@ use std::time::Duration;
 
 pub(super) use requests::{Blocked, SessionFaults, close, commit, open, request};
 pub(super) use rollback::Journal;
-pub use rollback::{Copy, Snapshot};
+pub use rollback::Snapshot;
 pub use stats::Stats;
 pub(super) use watches::{Disturbance, watch};
 
@@ -235,8 +235,8 @@ impl Faults {
 
     /// A frozen copy of a namespace, like that on a server which was cut off from the others.
     #[must_use]
-    pub fn copy(&self, namespace: &str) -> Copy {
-        self.store.with(|state, _| state.named(namespace).map_or_else(Copy::default, Namespace::snapshot))
+    pub fn copy(&self, namespace: &str) -> Snapshot {
+        self.store.with(|state, _| state.named(namespace).map_or_else(Snapshot::default, Namespace::snapshot))
     }
 
     /// [Rolls back](Self::forget) everything since [`record`](Self::record), in every namespace.

@@ -7,19 +7,15 @@ use crate::memory::table::{Table, Tables};
 use crate::runtime::Instant;
 use crate::spi::{Change, Collection, Entry, Key, Lineage, Listing, Name, Page, Revision, SessionId, Stamp};
 
-/// A namespace as it was at one instant. Prefer this name to [`Copy`](struct@Copy), which clashes
-/// with the trait.
-pub type Snapshot = Copy;
-
-/// A namespace as it was at one instant. [`Snapshot`] is another name for it.
+/// A namespace as it was at one instant.
 #[derive(Debug, Default)]
-pub struct Copy {
+pub struct Snapshot {
     tables: Tables,
     revision: Revision,
     lineage: Lineage,
 }
 
-impl Copy {
+impl Snapshot {
     /// Reads a page.
     #[must_use]
     pub fn list(&self, collection: &Collection, page: &Page) -> Listing {
@@ -158,12 +154,12 @@ impl Namespace {
     }
 
     /// A frozen copy of this namespace.
-    pub(super) fn snapshot(&self) -> Copy {
+    pub(super) fn snapshot(&self) -> Snapshot {
         let mut tables = Tables::default();
         for entry in self.all_entries() {
             tables.insert(entry.clone());
         }
-        Copy { tables, revision: self.revision(), lineage: self.lineage() }
+        Snapshot { tables, revision: self.revision(), lineage: self.lineage() }
     }
 
     /// Reads a page as it was at `revision`; `None` if that is not recorded, or after a rollback.

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 
 use tokio_util::sync::CancellationToken;
 
-pub use record::{Action, Command, Wish};
+pub use record::{Action, Command};
 
 pub(crate) use record::{collection, covers};
 pub(crate) use watcher::obey;

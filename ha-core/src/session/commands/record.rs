@@ -14,7 +14,7 @@ use crate::time::Timestamp;
 /// The command of an operator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Wish {
+pub struct Command {
     /// What is to happen.
     pub action: Action,
     /// The kind of thing that it is about.
@@ -28,9 +28,6 @@ pub struct Wish {
     /// When the command was given.
     pub since: Timestamp,
 }
-
-/// The command of an operator: the better name of [`Wish`].
-pub type Command = Wish;
 
 /// What a command asks for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use ha_core::election::Predecessor;
 use ha_core::group::Profile;
-use ha_core::inspect::{Inspector, ItemState, Kind, LockKind, Place, Role, Share};
+use ha_core::inspect::{Inspector, ItemState, Kind, LockKind, QueueEntry, Role, Share};
 use ha_core::spi::{Txn, WatchEvent};
 use ha_core::steer::Answer;
 use ha_core::store::Written;
@@ -38,7 +38,7 @@ async fn names(inspector: &Inspector, kind: Kind) -> Vec<String> {
     names
 }
 
-fn shares(places: &[Place]) -> Vec<(&str, Share)> {
+fn shares(places: &[QueueEntry]) -> Vec<(&str, Share)> {
     places.iter().map(|place| (place.holder.node.as_str(), place.share.clone())).collect()
 }
 

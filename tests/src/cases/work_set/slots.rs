@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ha_core::spi::Collection;
-use ha_core::work_set::{Slot, Slots};
+use ha_core::slots::{Slot, Slots};
 use ha_core::{Coordinator, ErrorKind, LossReason};
 
 use crate::cases::common::{

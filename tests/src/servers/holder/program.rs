@@ -7,7 +7,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use ha_core::spi::Backend;
-use ha_core::{Coordinator, Error, Observer};
+use ha_core::{Coordinator, Error, EventObserver};
 use tokio::sync::{mpsc, watch};
 
 use super::turns::Turns;
@@ -61,7 +61,7 @@ fn serve(
 /// Forwards the events of the coordinator to a task.
 struct Forward(mpsc::UnboundedSender<ha_core::Event>);
 
-impl Observer for Forward {
+impl EventObserver for Forward {
     fn on_event(&self, event: &ha_core::Event) {
         // The task is gone when the process ends.
         drop(self.0.send(event.clone()));

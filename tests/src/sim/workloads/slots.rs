@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::Coordinator;
-use ha_core::work_set::Slot;
+use ha_core::slots::Slot;
 
 use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe};
