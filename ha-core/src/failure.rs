@@ -112,7 +112,8 @@ impl From<Failure> for Box<dyn std::error::Error + Send + Sync> {
 /// console also have the server's message. A cause that the text already contains is left out.
 ///
 /// ```
-/// use ha_core::{Failure, with_causes};
+/// # use ha_core as ha;
+/// use ha::{Failure, with_causes};
 ///
 /// # #[derive(Debug)]
 /// # struct DbError(std::io::Error);

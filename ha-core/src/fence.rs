@@ -20,13 +20,14 @@ const PREFIX: &str = "fence1-";
 /// header. It is not secret. It is meaningful only in the same namespace of the same store.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-/// use ha_core::{Fence, spi::Txn};
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
+/// use ha::{Fence, store::Txn};
 ///
 /// let guard = node.mutex("deploy")?.acquire().await?;
 /// let text = guard.to_fence().to_string();

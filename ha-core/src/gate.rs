@@ -15,7 +15,8 @@ use crate::token::Token;
 /// comparable.
 ///
 /// ```
-/// use ha_core::{FencingGate, Token};
+/// # use ha_core as ha;
+/// use ha::{FencingGate, Token};
 ///
 /// let gate = FencingGate::new();
 /// let mut file = Vec::new();

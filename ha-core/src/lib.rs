@@ -29,13 +29,12 @@
 //! ```
 //!
 //! Services use the crate `ha-toolkit`, which chooses the backend by URL:
-//! `ha::builder().connect("memory:")`.
+//! `ha::builder().connect("memory:")`. The manual is the folder `docs` of the repository.
 //!
 //! # What is where
 //!
 //! | | |
 //! |---|---|
-//! | [`guide`] | links to the manual |
 //! | [`Coordinator`], [`CoordinatorBuilder`] | connecting, health, [events](Event), shutdown |
 //! | [`Grant`], [`LossReason`], [`Standing`], [`Token`] | what a holder has |
 //! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`rate`], [`slots`], [`work_set`] | the recipes |
@@ -53,7 +52,7 @@
 //! # Features
 //!
 //! * `cron`: cron expressions for [`job`]s.
-//! * `metrics`: metrics for a recorder of the `metrics` crate, listed in `ha_core::metrics`.
+//! * `metrics`: metrics for a recorder of the `metrics` crate, listed in the module `metrics`.
 //! * `test-util`: fault injection and statistics of the in-memory backend, for tests.
 //! * `tls`, `tls-ring`, `tls-own-provider`: the [TLS client](tls) of the backends, with `aws-lc-rs`,
 //!   with `ring`, or with the default provider that the service installs in `rustls`.
@@ -75,6 +74,7 @@ mod failure;
 mod fence;
 mod gate;
 pub mod group;
+#[doc(hidden)]
 pub mod guide;
 pub mod inspect;
 pub mod job;

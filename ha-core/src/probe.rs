@@ -1,12 +1,13 @@
 //! Answers for `/health` and `/leader`: a status code and a body, for any HTTP framework.
 //!
 //! ```
+//! # use ha_core as ha;
 //! use std::sync::Arc;
-//! use ha_core::{Coordinator, memory::MemoryBackend, probe};
+//! use ha::{Coordinator, memory::MemoryBackend, probe};
 //!
 //! # #[tokio::main(flavor = "current_thread")]
-//! # async fn main() -> Result<(), ha_core::Error> {
-//! let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+//! # async fn main() -> Result<(), ha::Error> {
+//! let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
 //! let timers = node.election("timers")?.observe();
 //!
 //! // In the handlers of the service, in any framework:

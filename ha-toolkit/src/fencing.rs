@@ -2,6 +2,6 @@
 //! [`Token`](crate::Token).
 //!
 //! A frozen holder can act after it has lost its grant. Only the resource can refuse that:
-//! [the guide](ha_core::guide::fencing) shows how.
+//! `docs/guides/fencing.md` shows how.
 
 pub use ha_core::{Entered, StaleToken};

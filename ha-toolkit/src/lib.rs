@@ -7,17 +7,26 @@
 //! ```
 //! use std::time::Duration;
 //!
+//! /// Runs on one node at a time.
+//! async fn tick(_: (), grant: ha::Grant) -> Result<(), ha::Failure> {
+//!     loop {
+//!         println!("tick, in term {}", grant.token());
+//!         tokio::time::sleep(Duration::from_secs(1)).await;
+//!     }
+//! }
+//!
 //! # #[tokio::main]
 //! # async fn main() -> Result<(), ha::Error> {
 //! let node = ha::builder().namespace("platform").node("node-1").connect("memory:").await?;
-//! let emitted = node.election("timers")?.run(|grant| async move { format!("tick, term {}", grant.token()) }).await?;
-//! assert!(emitted.starts_with("tick"));
-//! node.shutdown(Duration::from_secs(5)).await?;
+//! # node.shutdown(Duration::ZERO).await?;
+//! let timers = node.election("timers")?;
+//! tokio::try_join!(timers.run_with((), tick), node.shutdown_on_signal(Duration::from_secs(30)))?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! These pages describe the API. The [manual](guide) has a tutorial and a guide for each task.
+//! These pages describe the API. The manual, in the folder `docs` of the repository, has a tutorial
+//! and a guide for each task.
 //!
 //! | you want | look at |
 //! |---|---|
@@ -29,6 +38,7 @@
 //! | shared settings, and writes that depend on a lock | [`store::Store`], [`Grant::fence`] |
 //! | resources that refuse replaced holders | [`FencingGate`], [`fencing`] |
 //! | something to run once per hour, or at cron times | [`job::Job`] |
+//! | to limit the calls of all nodes together | [`rate`] |
 //! | to wait until all members have a version | [`group::Barrier`] |
 //! | to see who holds what; to hand over, drain or pause | [`inspect::Inspector`], [`steer::Steering`] |
 //! | to log or count what happens to the session | [`Event`], [`events`] |
@@ -60,8 +70,17 @@
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //! * `tower`: a service of `tower` as the handler of a work-set.
 //!
-//! All items of `ha-core` are re-exported here, so a service depends on one crate. A backend of
-//! your own gets its URLs by [`backend::register`].
+//! # Writing a backend
+//!
+//! A service depends on this crate alone. A backend of your own is built on `ha-core`, whose modules
+//! are also available under `ha::`. `docs/writing-a-backend.md` builds one.
+//!
+//! | module | what it has |
+//! |---|---|
+//! | [`cas`](ha_core::cas) | an engine for any store that can compare and swap |
+//! | [`spi`](ha_core::spi) | the contract between the recipes and a store |
+//! | [`backend`](ha_core::backend) | the parts that backends share, and the registration of a URL scheme |
+//! | [`runtime`](ha_core::runtime), [`setting`](ha_core::setting) | clocks and tasks; parsers of settings |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod backends;
@@ -69,6 +88,7 @@ mod builder;
 pub mod config;
 pub mod events;
 pub mod fencing;
+#[doc(hidden)]
 pub mod guide;
 #[cfg(unix)]
 mod process_1;
@@ -84,10 +104,11 @@ pub use ha_core::{
     Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
     LossReason, Token, with_causes,
 };
-pub use ha_core::{
-    backend, cas, election, group, inspect, job, lock, memory, partition, probe, rate, runtime, setting, spi,
-    steer, store, work_set,
-};
+pub use ha_core::{election, group, inspect, job, lock, memory, partition, probe, rate, slots, steer, store, work_set};
+
+// For authors of backends. The end of the first page links to their docs in `ha-core`.
+#[doc(hidden)]
+pub use ha_core::{backend, cas, runtime, setting, spi};
 
 #[cfg(feature = "metrics")]
 pub use ha_core::metrics;

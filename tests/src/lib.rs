@@ -1,7 +1,7 @@
 //! The test suite that every backend of the toolkit must pass, in this repository or in another.
 //!
-//! A [`Case`] tests one sentence that a backend can break, and names the guarantee in the guide of
-//! `ha-core` that it covers. All cases are in one registry, so a backend lists none and gets new
+//! A case tests one sentence that a backend can break, and names the guarantee of the manual that it
+//! covers. All cases are in one registry, so a backend lists none and gets new
 //! ones with each release. The cases of the recipes run on every backend too, because a recipe is
 //! only as safe as the backend below it.
 //!
@@ -91,16 +91,13 @@
 //!
 //! | to | use |
 //! |---|---|
-//! | run the suite | [`Harness`], [`Store`], [`run`], [`run_short`], [`judge`] |
+//! | run the suite | [`Harness`], [`Store`], [`run`], [`run_short`] |
 //! | test an adapter of `ha_core::cas` | `cas`, with the feature `servers` |
 //! | inject faults | [`Faults`], [`Fault`], [`FaultInjector`] |
-//! | find or write a case | [`cases`], [`Context`], [`verbs`], [`mirror`], [`kinds`], [`batches`] |
-//! | show that a case can fail | [`mutants`]: backends with one defect each |
-//! | check a recorded run | [`history`], [`invariants`] |
-//! | simulate a cluster | `sim`, with the feature `sim` |
-//! | start and break real servers | `servers`, with the feature `servers` |
-//! | open the data of earlier releases | `released`, with the feature `servers` |
-//! | benchmark a backend | `figures`, with the feature `servers` |
+//! | start your server, and break it | `servers`, with the same feature |
+//!
+//! The hidden modules serve the toolkit's own tests: the cases, the simulator, the checkers of
+//! histories, the benchmarks and the data of releases.
 
 #![expect(clippy::unwrap_used, clippy::missing_panics_doc, reason = "a case fails by panicking")]
 #![cfg_attr(test, expect(dead_code, unused_imports, unused_macros, reason = "the cases are left out"))]
@@ -111,30 +108,41 @@
 pub mod cas;
 mod case;
 #[cfg_attr(test, path = "runner/sample_cases.rs")]
+#[doc(hidden)]
 pub mod cases;
 mod faults;
 #[cfg(all(feature = "servers", not(test)))]
+#[doc(hidden)]
 pub mod figures;
 mod fixtures;
 mod harness;
+#[doc(hidden)]
 pub mod history;
+#[doc(hidden)]
 pub mod invariants;
 #[cfg(not(test))]
+#[doc(hidden)]
 pub mod mutants;
 #[cfg_attr(test, expect(unreachable_pub, reason = "the simulator exports it"))]
 mod random;
 #[cfg(feature = "servers")]
+#[doc(hidden)]
 pub mod released;
 mod runner;
 #[cfg(feature = "servers")]
 pub mod servers;
 #[cfg(all(feature = "sim", not(test)))]
+#[doc(hidden)]
 pub mod sim;
 
+#[doc(hidden)]
 pub use case::{Case, CaseFuture, Need};
 #[doc(hidden)]
 pub use faults::FaultInjector as Ways;
 pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults};
+#[doc(hidden)]
 pub use fixtures::{Context, batches, kinds, mirror, verbs};
 pub use harness::{Harness, MemoryHarness, Missing, Store};
-pub use runner::{Verdict, is_short_run, judge, run, run_short};
+#[doc(hidden)]
+pub use runner::{Verdict, is_short_run, judge};
+pub use runner::{run, run_short};

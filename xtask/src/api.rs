@@ -61,11 +61,13 @@ pub(crate) fn check_semver(workspace: &Workspace) -> Result<Verdict, Failure> {
     let (tool, [.., release]) = (install(workspace, SEMVER_CHECKS)?, RELEASES);
     let then = write_json(workspace, &release.sources(workspace)?, release.commit, ALL_ITEMS)?;
     let today = write_json(workspace, workspace.root(), "today", ALL_ITEMS)?;
-    for file in libraries(workspace)?.map(|library| format!("{library}.json")) {
+    for library in libraries(workspace)? {
+        let file = format!("{library}.json");
         if !then.join(&file).is_file() {
-            println!("{file} is newer than {}", release.commit);
+            println!("{file} is not in {}", release.commit);
             continue;
         }
+        prepare_for_semver(&today, library)?;
         let mut check = Command::new(&tool);
         // Without this, a version below 1.0 would be allowed to break.
         check.args(["semver-checks", "--release-type", "minor"]);
@@ -73,6 +75,16 @@ pub(crate) fn check_semver(workspace: &Workspace) -> Result<Verdict, Failure> {
         command::run(&mut check)?;
     }
     Ok(Verdict::Passed)
+}
+
+/// The tool does not follow re-exports into another crate, so a backend is checked by its package
+/// `-lite`. It also reports a hidden item as removed, although programs can still use it.
+fn prepare_for_semver(folder: &Path, library: &str) -> Result<(), Failure> {
+    let (file, lite) = (folder.join(format!("{library}.json")), format!("{library}_lite"));
+    let json = fs::read_to_string(folder.join(format!("{lite}.json"))).or_else(|_| fs::read_to_string(&file));
+    let json = json.map_err(Failure::because(format!("read {}", file.display())))?;
+    fs::write(&file, json.replace(&lite, library).replace("#[doc(hidden)]", "#[doc(inline)]"))
+        .map_err(Failure::because(format!("write {}", file.display())))
 }
 
 fn libraries(workspace: &Workspace) -> Result<impl Iterator<Item = &String>, Failure> {
@@ -88,7 +100,9 @@ fn write_json(workspace: &Workspace, root: &Path, name: &str, flags: &str) -> Re
     [&written, &folder].iter().for_each(|old| drop(fs::remove_dir_all(old)));
     let mut doc = workspace.cargo(["doc", "--no-deps", "--lib"]);
     let packages = workspace.packages_in(root)?;
-    for package in packages.iter().filter(|it| it.is_published && it.library.is_some()) {
+    // In 7421d15f these packages compile another one's sources, and have no docs.
+    let is_documented = |name: &str| root == workspace.root() || !name.ends_with("-lite");
+    for package in packages.iter().filter(|it| it.is_published && it.library.is_some() && is_documented(&it.name)) {
         doc.args(["--package", &package.name]).args(package.feature_flags());
     }
     doc.current_dir(root).env("CARGO_TARGET_DIR", &target).env("RUSTC_BOOTSTRAP", "1");

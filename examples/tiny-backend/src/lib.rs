@@ -1,4 +1,4 @@
-//! The backend that the guide [Writing a backend](ha_core::guide::writing_a_backend) builds.
+//! The backend that `docs/writing-a-backend.md` builds.
 //!
 //! Its store is Tiny, a server in `tests/store` that keeps rows in memory and loses replies.
 

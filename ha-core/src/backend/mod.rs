@@ -2,7 +2,7 @@
 //!
 //! A backend supplies single attempts, such as "send this transaction once". The kit supplies their
 //! order, the retries and the checks around them.
-//! [Writing a backend](crate::guide::writing_a_backend) builds one.
+//! `docs/writing-a-backend.md` builds one.
 //!
 //! | the backend needs | the kit has |
 //! |---|---|

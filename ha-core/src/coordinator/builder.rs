@@ -133,7 +133,7 @@ impl CoordinatorBuilder {
     ///
     /// It is off by default, because the children of a dead process and the requests that it had sent
     /// may still act. The ttl no longer gives them time to end. See
-    /// [Crash detection](crate::guide::crashes).
+    /// `docs/operating/crashes.md`.
     ///
     /// # Guarantees
     /// * No session of a living process is ended, also if it is stopped, traced or frozen. Copies of

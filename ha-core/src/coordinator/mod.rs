@@ -46,14 +46,15 @@ use crate::work_set::WorkSet;
 /// store, however many locks they hold.
 ///
 /// ```
+/// # use ha_core as ha;
 /// use std::sync::Arc;
 /// use std::time::Duration;
-/// use ha_core::{Coordinator, memory::MemoryBackend};
+/// use ha::{Coordinator, memory::MemoryBackend};
 ///
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// let store = Arc::new(MemoryBackend::new());
-/// let node = Coordinator::builder(store).namespace("platform").node("box-1").connect().await?;
+/// let node = Coordinator::builder(store).namespace("platform").node("node-1").connect().await?;
 ///
 /// let deploying = node.mutex("deploy")?.acquire().await?;
 /// println!("deploys with token {}", deploying.token());
@@ -238,21 +239,22 @@ impl Coordinator {
     }
 
     /// Publishes the state of this process's own tasks for operators, as `hactl` does for its
-    /// commands. An unhealthy task is reported as a [problem](crate::guide::problems). Returns when
-    /// a shutdown begins.
+    /// commands. An unhealthy task is reported as a problem (`docs/operating/monitoring.md`).
+    /// Returns when a shutdown begins.
     ///
     /// Each item of `changes` lists all tasks. The latest item applies, even after the stream has
     /// ended. Run this once for each coordinator.
     ///
     /// ```
+    /// # use ha_core as ha;
     /// # use std::sync::Arc;
     /// # use std::time::Duration;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # use ha::{Coordinator, memory::MemoryBackend};
     /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
-    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
     /// use futures_util::stream;
-    /// use ha_core::inspect::{TaskInfo, TaskState};
+    /// use ha::inspect::{TaskInfo, TaskState};
     ///
     /// let poller = TaskInfo::new("poller", TaskState::Failing).because("the feed answers with 503");
     /// // A service would pass the receiver of a channel.
@@ -408,11 +410,12 @@ impl Coordinator {
     /// work has ended, so none cuts another short:
     ///
     /// ```no_run
+    /// # use ha_core as ha;
     /// # use std::time::Duration;
-    /// # use ha_core::{Failure, Grant, work_set::Attempt};
+    /// # use ha::{Failure, Grant, work_set::Attempt};
     /// # async fn lead((): (), _: Grant) -> Result<(), Failure> { Ok(()) }
     /// # async fn send((): (), _: Attempt<String>) -> Result<(), Failure> { Ok(()) }
-    /// # async fn example(node: ha_core::Coordinator, app: ()) -> Result<(), ha_core::Error> {
+    /// # async fn example(node: ha::Coordinator, app: ()) -> Result<(), ha::Error> {
     /// let (timers, mails) = (node.election("timers")?, node.work_set("mails")?);
     /// tokio::try_join!(
     ///     timers.run_with(app.clone(), lead),

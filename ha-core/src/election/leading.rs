@@ -17,13 +17,14 @@ use crate::token::Token;
 /// that election in this coordinator.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-/// use ha_core::election::Leading;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
+/// use ha::election::Leading;
 ///
 /// fn handle(leading: &Leading) -> (u16, String) {
 ///     match leading.token() {

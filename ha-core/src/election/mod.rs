@@ -51,10 +51,11 @@ use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 /// [`Coordinator::election`](crate::Coordinator::election).
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
 /// # use std::time::Duration;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
-/// use ha_core::{Failure, Grant};
+/// # use ha::{Coordinator, memory::MemoryBackend};
+/// use ha::{Failure, Grant};
 ///
 /// async fn remind(recipient: String, grant: Grant) -> Result<(), Failure> {
 ///     loop {
@@ -64,7 +65,7 @@ use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 /// }
 ///
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
 /// # node.shutdown(Duration::ZERO).await?;
 /// let reminders = node.election("reminders")?;
@@ -266,13 +267,14 @@ impl Election {
     /// and the panic is propagated.
     ///
     /// ```
+    /// # use ha_core as ha;
     /// # use std::sync::Arc;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # use ha::{Coordinator, memory::MemoryBackend};
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
     /// # let backend = Arc::new(MemoryBackend::new());
-    /// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-    /// # async fn send(_: Arc<Vec<&str>>, _: ha_core::Grant) {}
+    /// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
+    /// # async fn send(_: Arc<Vec<&str>>, _: ha::Grant) {}
     /// let (election, recipients) = (node.election("reports")?, Arc::new(vec!["ops"]));
     ///
     /// // The task owns the election, and each term gets a clone of the state.

@@ -36,13 +36,14 @@ const LEADER: u8 = 0;
 /// It is a [`Stream`] of what [`next`](Self::next) returns.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-/// use ha_core::election::{LeaderObserver, Observation};
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
+/// use ha::election::{LeaderObserver, Observation};
 ///
 /// let election = node.election("timers")?;
 /// let _leadership = election.campaign().await?;

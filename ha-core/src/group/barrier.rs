@@ -17,16 +17,17 @@ const FIRST_ANSWER: Duration = Duration::from_secs(1);
 /// Get one from [`Group::barrier`]. Observers can wait too.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
 /// let api = node.group("api")?;
 ///
 /// // Each member, once it has loaded version 7:
-/// let membership = api.join(ha_core::group::Profile::new()).await?;
+/// let membership = api.join(ha::group::Profile::new()).await?;
 /// membership.reached("config", 7).await?;
 ///
 /// // The process that has published it:

@@ -2,7 +2,7 @@
 //!
 //! A node joins a [`Group`] with a [`Profile`], and stays a member while it keeps the
 //! [`Membership`]. Any process can read the [`View`], follow its [`Changes`], or wait at a
-//! [`Barrier`]. The [guide](crate::guide::members) has an example with a router.
+//! [`Barrier`]. `docs/guides/groups.md` has an example with a router.
 
 // A group has two machines. `state` keeps this process a member, and says why that is safe;
 // `driver` carries its results to `membership`. `observer` follows all members, and builds the
@@ -52,13 +52,14 @@ use state::{Request, State};
 /// can read a group, including an observer. Members join it.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-/// use ha_core::group::Profile;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
+/// use ha::group::Profile;
 ///
 /// let api = node.group("api")?;
 /// let membership = api.join(Profile::new().address("10.0.0.1:8080").ready(false)).await?;

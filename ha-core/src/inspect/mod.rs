@@ -1,7 +1,7 @@
 //! Inspects a running deployment: which recipes exist, and which nodes hold or wait for them.
 //!
 //! Start with [`Inspector`]. It keeps no state: each call reads the entries of one recipe and
-//! decodes them. The guide has the [tasks of operators](crate::guide::steering).
+//! decodes them. The guide has the tasks of operators (`docs/operating/steering.md`).
 
 mod gauges;
 pub(crate) mod node;
@@ -58,12 +58,13 @@ pub use QueueEntry as Place;
 /// works on an observer.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
-/// use ha_core::inspect::Kind;
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
+/// use ha::inspect::Kind;
 ///
 /// let _guard = node.mutex("deploy")?.note("release 17")?.acquire().await?;
 ///
@@ -329,15 +330,16 @@ impl Inspector {
     }
 
     /// The [backlogs](Self::backlog) of all work-sets and the state of all jobs, for
-    /// [alerts](crate::guide::operating).
+    /// alerts (`docs/operating/monitoring.md`).
     ///
     /// ```
+    /// # use ha_core as ha;
     /// # use std::sync::Arc;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # use ha::{Coordinator, memory::MemoryBackend};
     /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # async fn main() -> Result<(), ha::Error> {
     /// # let builder = Coordinator::builder(Arc::new(MemoryBackend::new()));
-    /// # let node = builder.namespace("shop").node("box-1").connect().await?;
+    /// # let node = builder.namespace("shop").node("node-1").connect().await?;
     /// assert!(node.work_set::<u32>("mails")?.add("order-17", &17).await?.is_new());
     ///
     /// let text = node.inspect().gauges().await?.found.to_string();
@@ -376,16 +378,17 @@ impl Inspector {
         recording::run(&self.shared, recording::Source::WorkSetsAndJobs, interval).await
     }
 
-    /// All [problems](crate::guide::problems) of the namespace, the worst first.
+    /// All problems (`docs/operating/monitoring.md`) of the namespace, the worst first.
     ///
     /// It reads every node and every recipe, so it takes a request for each lock.
     ///
     /// ```
+    /// # use ha_core as ha;
     /// # use std::sync::Arc;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
+    /// # use ha::{Coordinator, memory::MemoryBackend};
     /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
-    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
     /// assert!(node.work_set::<u32>("mails")?.add("order-17", &17).await?.is_new());
     ///
     /// let found = node.inspect().problems().await?.found;

@@ -173,10 +173,11 @@ impl Occurrence {
     /// Nothing is recorded. The grant is valid, and its fence holds, until the node shuts down.
     ///
     /// ```
+    /// # use ha_core as ha;
     /// # use std::sync::Arc;
     /// # use std::time::Duration;
-    /// # use ha_core::{Coordinator, Timestamp, memory::MemoryBackend};
-    /// use ha_core::job::{Occurrence, Schedule};
+    /// # use ha::{Coordinator, Timestamp, memory::MemoryBackend};
+    /// use ha::job::{Occurrence, Schedule};
     ///
     /// /// The start of the period that a report has to cover.
     /// fn since(run: &Occurrence) -> Timestamp {
@@ -184,7 +185,7 @@ impl Occurrence {
     /// }
     ///
     /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # async fn main() -> Result<(), ha::Error> {
     /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
     /// let job = node.job("report", Schedule::every(Duration::from_secs(3_600))?)?;
     /// let (one, two) = (Timestamp::from_millis(3_600_000), Timestamp::from_millis(7_200_000));

@@ -18,11 +18,12 @@ use crate::session::{Grant, Shared};
 /// Cheap to clone. Get one from [`Coordinator::rw_lock`](crate::Coordinator::rw_lock).
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
 /// let config = node.rw_lock("config")?;
 /// let writing = config.write().await?;
 /// assert!(config.try_read().await?.is_none(), "it is being changed");

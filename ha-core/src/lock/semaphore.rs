@@ -18,11 +18,12 @@ use crate::session::{Grant, Shared};
 /// Cheap to clone. Get one from [`Coordinator::semaphore`](crate::Coordinator::semaphore).
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
 /// // At most three executions at once. A large one counts twice.
 /// let executions = node.semaphore("executions", 3)?;
 /// let large = executions.acquire_many(2).await?;

@@ -67,12 +67,13 @@ use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
 /// assignor apply.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
 /// let sensors = node.partitions("sensors", 8)?;
 /// let mut owned = sensors.join().await?;
 ///
@@ -208,8 +209,8 @@ impl Partitions {
         self
     }
 
-    /// Lets this member join with fewer partitions than there are, to [lower the
-    /// count](crate::guide::partitions). The other partitions end when the last
+    /// Lets this member join with fewer partitions than there are, to lower the
+    /// count (`docs/guides/partitions.md`). The other partitions end when the last
     /// member that knows them has left.
     pub fn shrinking(mut self) -> Self {
         self.shrinks = true;

@@ -31,8 +31,9 @@ impl Partitions {
     /// first pause is that of [`restart_work`](Self::restart_work), or else a second.
     ///
     /// ```no_run
-    /// use ha_core::partition::Partition;
-    /// use ha_core::{Failure, Grant};
+    /// # use ha_core as ha;
+    /// use ha::partition::Partition;
+    /// use ha::{Failure, Grant};
     ///
     /// async fn poll(site: String, partition: Partition, grant: Grant) -> Result<(), Failure> {
     ///     while !partition.is_revoked() {
@@ -42,7 +43,7 @@ impl Partitions {
     ///     Ok(())
     /// }
     ///
-    /// # async fn example(node: ha_core::Coordinator) -> Result<(), ha_core::Error> {
+    /// # async fn example(node: ha::Coordinator) -> Result<(), ha::Error> {
     /// node.partitions("sensors", 64)?.run_with("plant-1".to_owned(), poll).await
     /// # }
     /// ```
@@ -80,7 +81,8 @@ impl Partitions {
     /// the panic is propagated.
     ///
     /// ```no_run
-    /// # async fn example(node: ha_core::Coordinator) -> Result<(), ha_core::Error> {
+    /// # use ha_core as ha;
+    /// # async fn example(node: ha::Coordinator) -> Result<(), ha::Error> {
     /// node.partitions("sensors", 64)?
     ///     .restart_work(std::time::Duration::from_secs(1))
     ///     .run(|partition, grant| async move {

@@ -1,8 +1,8 @@
 //! Rate limits across all nodes: at most *n* uses in any time window.
 //!
 //! A [`RateLimit`] limits calls to an external service. A work-set can have a
-//! [rate limit](crate::work_set::WorkSet::set_rate_limit) of its own. The
-//! [guide](crate::guide::limits) explains both.
+//! [rate limit](crate::work_set::WorkSet::set_rate_limit) of its own.
+//! `docs/guides/limits.md` explains both.
 
 // `ledger` is the stored record of recent uses, and says why none is taken to be older than it is.
 // `times` is its companion entry, and `clock` converts between the store's clock and the own one.
@@ -37,11 +37,12 @@ use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 /// Cheap to clone. Get it from [`Coordinator::rate_limit`](crate::Coordinator::rate_limit).
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
 /// let mails = node.rate_limit("mail-provider", "2/1m".parse()?)?;
 /// mails.acquire().await?;
 /// // Send one mail.
@@ -61,7 +62,7 @@ use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 /// * That the full rate is reached. If the store's clock cannot prove the age of a use, as after a
 ///   failover, the use counts for up to one more span. [`shortage`](Self::shortage) reports this.
 /// * The limit while the wall clock of a Redis, PostgreSQL or ZooKeeper server is stepped forward.
-///   The [guide](crate::guide::limits) has the details.
+///   `docs/guides/limits.md` has the details.
 /// * That a caller acts at once. A process that is frozen after `acquire` makes its call later.
 /// * The limit across a rollback of the store. Uses that the store has lost no longer count.
 #[derive(Clone)]

@@ -25,12 +25,13 @@ use crate::token::Token;
 /// releases nothing.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
-/// # async fn deploy(_: ha_core::Token) {}
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
+/// # async fn deploy(_: ha::Token) {}
 /// let guard = node.mutex("deploy")?.acquire().await?;
 ///
 /// let grant = guard.grant();

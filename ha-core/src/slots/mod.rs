@@ -31,12 +31,13 @@ use state::{ACQUIRE, Request, State, Want};
 /// Cheap to clone. Get it from [`Coordinator::slots`](crate::Coordinator::slots).
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
 /// let regions = ["north", "south", "east"];
 /// let slot = node.slots("collectors", 3)?.acquire().await?;
 /// println!("collects from {}", regions[slot.ordinal() as usize]);
@@ -104,7 +105,8 @@ impl Slots {
     /// work or the wait.
     ///
     /// ```no_run
-    /// use ha_core::{Failure, Grant};
+    /// # use ha_core as ha;
+    /// use ha::{Failure, Grant};
     ///
     /// async fn collect(regions: [&str; 3], slot: u32, grant: Grant) -> Result<(), Failure> {
     ///     loop {
@@ -113,7 +115,7 @@ impl Slots {
     ///     }
     /// }
     ///
-    /// # async fn example(node: ha_core::Coordinator) -> Result<(), ha_core::Error> {
+    /// # async fn example(node: ha::Coordinator) -> Result<(), ha::Error> {
     /// node.slots("collectors", 3)?.run_with(["north", "south", "east"], collect).await
     /// # }
     /// ```

@@ -1,7 +1,7 @@
 //! Operator commands for a running deployment: hand over, release, drain, pause, and end the
 //! session of a dead node.
 //!
-//! Start with [`Steering`]. The guide has the [tasks of operators](crate::guide::steering).
+//! Start with [`Steering`]. The guide has the tasks of operators (`docs/operating/steering.md`).
 
 // A command is an entry in the store. `call` is the operator's side: it writes the command and
 // polls for its effect. The node's side is `session::commands`.
@@ -36,19 +36,20 @@ const GRACE: Duration = Duration::from_secs(5);
 /// opens a session for each command, as a node named `operator-…`.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
-/// use ha_core::steer::Answer;
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
+/// use ha::steer::Answer;
 ///
-/// match node.steer().drain("box-1").await? {
-///     Answer::Done => println!("box-1 can be shut down"),
+/// match node.steer().drain("node-1").await? {
+///     Answer::Done => println!("node-1 can be shut down"),
 ///     other => println!("{other}"),
 /// }
 /// assert!(node.health().drained);
-/// node.steer().undrain("box-1").await?;
+/// node.steer().undrain("node-1").await?;
 /// # Ok(())
 /// # }
 /// ```

@@ -20,12 +20,13 @@ const ROUNDS: usize = 100;
 /// [`Store::documents`](super::Store::documents).
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
 /// #[derive(serde::Serialize, serde::Deserialize)]
 /// struct Rule { limit: u32 }
 ///

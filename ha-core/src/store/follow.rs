@@ -16,12 +16,13 @@ use crate::view::View;
 /// A [`Stream`] of the values of a document as it changes. Get one from [`Documents::follow`].
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
 /// let limits = node.store().documents::<u32>("limits")?;
 /// let mut cpu = limits.follow("cpu")?;
 /// assert_eq!(cpu.next().await.transpose()?, Some(None));

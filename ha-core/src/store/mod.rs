@@ -6,12 +6,13 @@
 //! transactions with the recipes. It is not a database.
 //!
 //! ```
+//! # use ha_core as ha;
 //! use std::sync::Arc;
-//! use ha_core::{Coordinator, memory::MemoryBackend, store::{Txn, Written}};
+//! use ha::{Coordinator, memory::MemoryBackend, store::{Txn, Written}};
 //!
 //! # #[tokio::main(flavor = "current_thread")]
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
+//! let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
 //! let cursors = node.store().collection("cursors")?;
 //!
 //! let stamp = cursors.create("timers", "0").await?.done().ok_or("it exists already")?;
@@ -89,13 +90,14 @@ const LAYOUT: &str = "store";
 /// the coordinator alive: dropping the last clone of the coordinator ends the session.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
-/// # let node = Coordinator::builder(backend).node("box-1").connect().await?;
-/// use ha_core::store::Txn;
+/// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
+/// use ha::store::Txn;
 ///
 /// let cursors = node.store().collection("cursors")?;
 /// cursors.create("timers", "17").await?;

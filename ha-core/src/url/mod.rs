@@ -66,7 +66,8 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 ///   have its password anywhere.
 ///
 /// ```
-/// use ha_core::{Scheme, StoreUrl};
+/// # mod ha { pub use ha_core::{self as config, *}; }
+/// use ha::config::{Scheme, StoreUrl};
 ///
 /// let url = StoreUrl::parse("redis+sentinel://app:s%40crt@10.0.0.1,[::1]:26380/main?db=2")?;
 /// assert_eq!(url.scheme(), Scheme::RedisSentinel);
@@ -75,7 +76,7 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 /// assert_eq!(url.option("db"), Some("2"));
 /// assert_eq!(url.password().map(|password| password.expose()), Some("s@crt"));
 /// assert_eq!(url.to_string(), "redis+sentinel://app:***@10.0.0.1,[::1]:26380/main?db=***");
-/// # Ok::<_, ha_core::Error>(())
+/// # Ok::<_, ha::Error>(())
 /// ```
 #[derive(Clone)]
 pub struct StoreUrl {

@@ -110,7 +110,7 @@ impl<T> Attempt<T> {
     }
 
     /// The span in which the handler's future runs. It is not yet entered when the handler is
-    /// called, so the handler can still [give it a parent](crate::guide::workers).
+    /// called, so the handler can still give it a parent (`docs/guides/work-sets.md`).
     #[must_use]
     pub fn span(&self) -> &Span {
         &self.span
@@ -127,7 +127,7 @@ impl<T> Attempt<T> {
     ///
     /// Several calls add up, and a [delay](Item::after) counts from its call.
     /// See [`Claim::complete_and_add`](super::Claim::complete_and_add) for
-    /// the guarantee, and the guide for [an example](crate::guide::work_sets).
+    /// the guarantee, and the guide for an example (`docs/guides/work-sets.md`).
     ///
     /// # Errors
     /// `TooLarge` or `InvalidInput`, as in `complete_and_add`. `Closed` once the handler has ended.
@@ -174,10 +174,11 @@ impl<T> Attempt<T> {
     /// down.
     ///
     /// ```
+    /// # use ha_core as ha;
     /// # use std::sync::Arc;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
-    /// use ha_core::Failure;
-    /// use ha_core::work_set::{Attempt, Item};
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// use ha::Failure;
+    /// use ha::work_set::{Attempt, Item};
     ///
     /// async fn export(attempt: Attempt<u32>) -> Result<(), Failure> {
     ///     if attempt.failures() >= 3 {
@@ -188,7 +189,7 @@ impl<T> Attempt<T> {
     /// }
     ///
     /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # async fn main() -> Result<(), ha::Error> {
     /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
     /// let attempt = Attempt::for_test(&node.work_set("export")?, Item::new("page-1", 1))?;
     /// export(attempt.clone()).await.unwrap();

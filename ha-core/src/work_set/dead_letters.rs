@@ -28,13 +28,14 @@ use crate::visible::Visible;
 /// it.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
 /// # use std::time::Duration;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
-/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("box-1").connect().await?;
-/// use ha_core::work_set::DeadLetterFilter;
+/// # async fn main() -> Result<(), ha::Error> {
+/// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
+/// use ha::work_set::DeadLetterFilter;
 ///
 /// let mails = node.work_set::<u32>("mails")?;
 /// # assert!(mails.add("order-17", &17).await?.is_new());

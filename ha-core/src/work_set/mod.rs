@@ -98,11 +98,12 @@ use state::{Ending, Request, State, Successors, Verdict, Want};
 /// handle that only adds items needs no options.
 ///
 /// ```
+/// # use ha_core as ha;
 /// # use std::sync::Arc;
 /// # use std::time::Duration;
-/// # use ha_core::{Coordinator, memory::MemoryBackend};
-/// use ha_core::Failure;
-/// use ha_core::work_set::{Attempt, WorkSet};
+/// # use ha::{Coordinator, memory::MemoryBackend};
+/// use ha::Failure;
+/// use ha::work_set::{Attempt, WorkSet};
 ///
 /// async fn confirm(mails: WorkSet<String>, order: Attempt<u32>) -> Result<(), Failure> {
 ///     let _ = mails.add(order.id(), &format!("order {} is confirmed", order.item())).await?;
@@ -110,7 +111,7 @@ use state::{Ending, Request, State, Successors, Verdict, Want};
 /// }
 ///
 /// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), ha_core::Error> {
+/// # async fn main() -> Result<(), ha::Error> {
 /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
 /// let (orders, mails) = (node.work_set("orders")?, node.work_set("mails")?);
 /// # let _ = orders.add("o-1", &1).await?;
@@ -211,7 +212,7 @@ impl<T> WorkSet<T> {
     /// have room for. Default: 0.
     ///
     /// Use it for handlers that take less time than a request to the store. It weakens ordering and
-    /// fairness: see [Prefetching](crate::guide::workers).
+    /// fairness: see Prefetching (`docs/guides/work-sets.md`).
     #[must_use]
     pub fn prefetch(mut self, items: usize) -> Self {
         self.policy.prefetch = items;
@@ -309,7 +310,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// The result can be shorter than `limit` though more items are ready; then ask again. That
     /// happens if the rest does not fit into the request, or if another worker is about to take it.
-    /// A call takes one [suspect](crate::guide::work_sets) at most.
+    /// A call takes one suspect (`docs/guides/work-sets.md`) at most.
     ///
     /// # Errors
     /// * `Unavailable`, or `Recovering` while the store holds back grants. Nothing was claimed.

@@ -128,12 +128,13 @@ impl<T> WorkSet<T> {
     /// does to its key. Call it at each start, before the first item is added.
     ///
     /// ```
+    /// # use ha_core as ha;
     /// # use std::sync::Arc;
-    /// # use ha_core::{Coordinator, memory::MemoryBackend};
-    /// use ha_core::work_set::{Item, OnDeadLetter};
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// use ha::work_set::{Item, OnDeadLetter};
     ///
     /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), ha_core::Error> {
+    /// # async fn main() -> Result<(), ha::Error> {
     /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
     /// let steps = node.work_set::<u32>("deployments")?;
     /// steps.enable_keys(OnDeadLetter::Block).await?;
@@ -157,7 +158,7 @@ impl<T> WorkSet<T> {
     /// * After a running item is cancelled or removed, the next one waits until its handler or its
     ///   [`Claim`](super::Claim) is dropped, or until its worker's session ends.
     ///
-    /// The [guide](crate::guide::keys) says how keys combine with the other features.
+    /// `docs/guides/keys.md` says how keys combine with the other features.
     ///
     /// # Errors
     /// `InUse` if the work-set has no keys and has items, even done ones. Otherwise as

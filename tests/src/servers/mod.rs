@@ -7,45 +7,48 @@
 //!
 //! | item | what it offers |
 //! |---|---|
-//! | **Starting servers** | |
-//! | [`etcd`], [`postgres`], [`redis`], [`zookeeper`] | one server or a cluster |
-//! | [`consul`], [`kubernetes`] | one server |
 //! | [`Program`] | finds the binary of a server, or explains how to get it |
 //! | [`Process`], [`Host`] | a child process to kill or freeze; a server that restarts with its data |
 //! | [`Folder`], [`Address`], [`Authority`] | a temporary folder, a loopback address, certificates |
-//! | **Injecting faults** | |
 //! | [`Proxy`] | a TCP proxy that cuts, resets, holds and delays connections |
-//! | [`Gateway`] | a gRPC proxy that loses, holds and delays single requests and replies |
-//! | [`administrator`] | deletes entries and ends sessions from outside |
-//! | [`holder`], [`Scene`], [`Recorder`] | processes that hold grants, and their common history |
-//! | [`dropping`] | drops futures at random points |
-//! | [`broken`] | backends with a defect, to show that the tests catch it |
-//! | **Running tests** | |
 //! | [`trial`](trial()), [`need`] | a test that shows as ignored if a server is missing |
-//! | [`rotation`] | tests of passwords that change |
 //! | [`setup`] | the suite on servers, with faults on the route of each node |
 //! | [`testbed`] | tests that kill and freeze servers and holders, and check the history |
 
+#[doc(hidden)]
 pub mod administrator;
+#[doc(hidden)]
 pub mod broken;
+#[doc(hidden)]
 pub mod consul;
+#[doc(hidden)]
 pub mod dropping;
+#[doc(hidden)]
 pub mod etcd;
 mod gateway;
+#[doc(hidden)]
 pub mod holder;
+#[doc(hidden)]
 pub mod kubernetes;
 mod launch;
+#[doc(hidden)]
 pub mod postgres;
 mod proxy;
+#[doc(hidden)]
 pub mod redis;
+#[doc(hidden)]
 pub mod rotation;
 pub mod setup;
 pub mod testbed;
 mod trial;
+#[doc(hidden)]
 pub mod zookeeper;
 
+#[doc(hidden)]
 pub use gateway::{Call, Fate, Gate, Gateway};
+#[doc(hidden)]
 pub use holder::recorder::{Recorder, recorded};
+#[doc(hidden)]
 pub use holder::scene::Scene;
 pub use launch::address::Address;
 pub use launch::authority::{Authority, Certificate, ListKind};
@@ -63,6 +66,7 @@ use crate::harness::{Missing, missing_is_a_failure};
 ///
 /// # Panics
 /// With `HA_TEST_REQUIRE=1`, if something is missing.
+#[doc(hidden)]
 #[deprecated = "the test then shows as passed; use `need` in a `trial`, which shows as ignored"]
 pub fn or_skip<T>(found: Result<T, Missing>) -> Option<T> {
     match found {

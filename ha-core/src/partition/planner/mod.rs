@@ -41,7 +41,8 @@ pub use sticky::{Requirement, Sticky};
 /// keeps all its grants, and its planner gets twice the time after a timeout.
 ///
 /// ```
-/// use ha_core::partition::planner::{Plan, Planner, Problem, Seat};
+/// # use ha_core as ha;
+/// use ha::partition::planner::{Plan, Planner, Problem, Seat};
 ///
 /// // Puts all partitions on the node whose name sorts first.
 /// let first = |problem: &Problem| Plan::new(vec![Some(0); problem.partitions()]);

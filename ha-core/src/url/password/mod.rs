@@ -50,13 +50,14 @@ type Supply = Box<dyn Fn(BoxFuture<'static, ()>) -> Result<String, Cause> + Send
 /// converts into a source that never changes.
 ///
 /// ```
-/// use ha_core::{PasswordSource, StoreUrl};
+/// # mod ha { pub use ha_core::{self as config, *}; }
+/// use ha::config::{PasswordSource, StoreUrl};
 ///
 /// # async fn token_from_vault() -> std::io::Result<String> { Ok("token".into()) }
 /// let source = PasswordSource::from_async_fn(|| async { Ok(token_from_vault().await?) });
 /// let url = StoreUrl::parse("redis://app@10.0.0.1")?.with_password_source(source)?;
 /// assert_eq!(url.to_string(), "redis://app:***@10.0.0.1");
-/// # Ok::<_, ha_core::Error>(())
+/// # Ok::<_, ha::Error>(())
 /// ```
 ///
 /// # Guarantees
