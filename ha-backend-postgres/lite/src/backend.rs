@@ -138,7 +138,7 @@ impl SessionProtocol for PostgresSession {
     async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let reads = Txn::new().read_back(collection.clone(), page);
         let mut pages = self.inner.retry(LIST, || self.listings.pages(&self.inner, reads.clone())).await?;
-        pages.pop().ok_or_else(|| malformed(LIST))
+        pages.pop().ok_or_else(|| malformed(LIST, "it has no page"))
     }
 
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {

@@ -88,7 +88,7 @@ impl Commits {
             Err(error) => return Reply::NotSent(error),
         };
         let mut replies = send_call(session, turn, std::slice::from_ref(part), Fences::Wait).await;
-        replies.pop().unwrap_or_else(|| Reply::Failed(malformed(COMMIT)))
+        replies.pop().unwrap_or_else(|| Reply::Failed(malformed(COMMIT, "it has no verdict")))
     }
 }
 
@@ -160,11 +160,15 @@ async fn decide(
         session.context.learn_epoch(epoch, answer.status.epoch.max(epoch));
         return Ok(Vec::new());
     }
-    let results = rounds.iter().zip(answer.body);
-    let verdicts =
-        results.map_while(|(round, result)| round.verdicts(result, &session.bounds, answer.lineage));
-    let verdicts: Vec<_> = verdicts.flatten().collect();
-    if verdicts.len() == requests.len() { Ok(verdicts) } else { Err(malformed(COMMIT)) }
+    if answer.body.len() != rounds.len() {
+        return Err(malformed(COMMIT, format!("{} rounds have {} results", rounds.len(), answer.body.len())));
+    }
+    let mut verdicts = Vec::with_capacity(requests.len());
+    for (round, result) in rounds.iter().zip(answer.body) {
+        let of_round = round.verdicts(result, &session.bounds, answer.lineage);
+        verdicts.extend(of_round.map_err(|mismatch| malformed(COMMIT, mismatch))?);
+    }
+    Ok(verdicts)
 }
 
 /// Whether the server has said that the session is over. It has then applied nothing.

@@ -8,7 +8,7 @@ use ha_core::backend::RollbackState;
 use ha_core::spi::{Lineage, Revision};
 use tokio_postgres::types::IsNull;
 
-use crate::wire::{self, Argument, Decode, Encode, Fields};
+use crate::wire::{Argument, Decode, Encode, Fields, Mismatch, composite};
 
 /// A call of a procedure, without its first argument: the [`Caller`].
 #[derive(Debug)]
@@ -68,77 +68,61 @@ pub(crate) enum Barrier {
     Standby = 2,
 }
 
-/// A `ha.caller`.
-pub(crate) struct Caller<'a> {
-    pub(crate) space: Vec<u8>,
-    pub(crate) session: Option<i64>,
-    pub(crate) generation: i64,
-    pub(crate) revision: i64,
-    pub(crate) hold_micros: i64,
-    pub(crate) barrier: Barrier,
-    pub(crate) lane: i64,
-    pub(crate) work_sets: &'a [Vec<u8>],
-}
-
-impl Encode for Caller<'_> {
+impl Encode for Barrier {
     fn encode(&self, out: &mut BytesMut) -> IsNull {
-        let Self { space, session, generation, revision, hold_micros, barrier, lane, work_sets } = self;
-        wire::row(
-            out,
-            &[space, session, generation, revision, hold_micros, &(*barrier as i32), lane, work_sets],
-        )
+        (*self as i32).encode(out)
     }
 }
 
-/// A `ha.status`.
-#[derive(Debug)]
-pub(crate) struct Status {
-    pub(crate) is_lost: bool,
-    pub(crate) epoch: u64,
-    pub(crate) generation: u64,
-    pub(crate) revision: Revision,
-    /// How long new grants are held back.
-    pub(crate) hold: Duration,
-    /// How soon a session of the namespace can run out.
-    pub(crate) due: Duration,
-    pub(crate) is_expiry_blocked: bool,
+composite! {
+    pub(crate) struct Caller<'a>, sent as ha.caller {
+        pub(crate) space: Vec<u8>,
+        pub(crate) session: Option<i64>,
+        pub(crate) generation: i64,
+        pub(crate) revision: i64,
+        /// In microseconds.
+        pub(crate) hold: i64,
+        pub(crate) barrier: Barrier,
+        pub(crate) lane: i64,
+        pub(crate) work_sets: &'a [Vec<u8>],
+    }
 }
 
-impl Decode for Status {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut fields = Fields::of(bytes)?;
-        Some(Self {
-            is_lost: fields.read()?,
-            epoch: fields.read()?,
-            generation: fields.read()?,
-            revision: fields.read()?,
-            hold: Duration::from_micros(fields.read()?),
-            due: Duration::from_micros(fields.read()?),
-            is_expiry_blocked: fields.read()?,
-        })
+composite! {
+    #[derive(Debug)]
+    pub(crate) struct Status, received as ha.status {
+        pub(crate) is_lost: bool,
+        pub(crate) epoch: u64,
+        pub(crate) generation: u64,
+        pub(crate) revision: Revision,
+        /// How long new grants are held back.
+        pub(crate) hold_micros: u64,
+        /// How soon a session of the namespace can expire.
+        pub(crate) due_micros: u64,
+        pub(crate) is_expiry_blocked: bool,
     }
 }
 
 /// The fields of an answer behind its status.
 pub(crate) trait Body: Sized {
-    fn read(fields: &mut Fields<'_>) -> Option<Self>;
+    fn read(fields: &mut Fields<'_>) -> Result<Self, Mismatch>;
 }
 
 impl Body for () {
-    fn read(_: &mut Fields<'_>) -> Option<Self> {
-        Some(())
+    fn read(_: &mut Fields<'_>) -> Result<Self, Mismatch> {
+        Ok(())
     }
 }
 
 impl<T: Decode> Body for Option<T> {
-    fn read(fields: &mut Fields<'_>) -> Option<Self> {
-        fields.read()
+    fn read(fields: &mut Fields<'_>) -> Result<Self, Mismatch> {
+        fields.read("result")
     }
 }
 
 impl<T: Decode> Body for Vec<T> {
-    fn read(fields: &mut Fields<'_>) -> Option<Self> {
-        fields.read()
+    fn read(fields: &mut Fields<'_>) -> Result<Self, Mismatch> {
+        fields.read("results")
     }
 }
 

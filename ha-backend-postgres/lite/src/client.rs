@@ -233,7 +233,7 @@ impl Dialer {
         let check = connection.client.query_typed_one(CHECK, &[]);
         let row = check.await.map_err(|error| translate(operation, endpoint, error))?;
         let (Ok(is_read_only), Ok(version)) = (row.try_get::<_, bool>(0), row.try_get::<_, i32>(1)) else {
-            return Err(malformed(operation));
+            return Err(malformed(operation, "it has no version"));
         };
         // A server that sees both ends of this socket as they are has no pooler in front of it.
         let end = |column: usize| {

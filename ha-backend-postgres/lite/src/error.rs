@@ -32,9 +32,9 @@ pub(crate) fn translate_login(
 }
 
 /// The error for an answer that the procedures of this format do not give.
-pub(crate) fn malformed(operation: &'static str) -> Error {
+pub(crate) fn malformed(operation: &'static str, mismatch: impl std::fmt::Display) -> Error {
     Error::new(ErrorKind::Corrupt, operation)
-        .because("the answer of the server is malformed; were the tables or routines of the schema edited?")
+        .because(format!("the answer of the server is malformed ({mismatch}); were the tables or routines of the schema edited?"))
 }
 
 /// The failure of a shared call, for one of its callers.

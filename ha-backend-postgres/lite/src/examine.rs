@@ -36,7 +36,7 @@ pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
     Ok(Examination {
         is_verified: mode == SslMode::VerifyFull || !has_network,
         checks_revocation: requires_tls && !config.tls.revocation_lists()?.is_empty(),
-        is_replicated: row.try_get(0).map_err(|error| malformed(EXAMINE).with_source(error))?,
+        is_replicated: row.try_get(0).map_err(|error| malformed(EXAMINE, &error).with_source(error))?,
         needs_upgrade: formats.is_some_and(|formats| schema::is_outdated(&formats)),
     })
 }

@@ -5,7 +5,7 @@
 
 use ha_core::spi::{Collection, Name, Revision, SessionId};
 
-use crate::wire::Decode;
+use crate::wire::{Decode, Mismatch};
 
 const END: u8 = 0xff;
 
@@ -62,13 +62,13 @@ pub(crate) fn session_number(id: &SessionId) -> Option<i64> {
 }
 
 impl Decode for Name {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        Self::parse(std::str::from_utf8(bytes).ok()?).ok()
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
+        Self::parse(std::str::from_utf8(bytes).map_err(Mismatch::new)?).map_err(Mismatch::new)
     }
 }
 
 impl Decode for Revision {
-    fn decode(bytes: &[u8]) -> Option<Self> {
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
         u64::decode(bytes).map(Self::new)
     }
 }

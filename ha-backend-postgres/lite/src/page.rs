@@ -7,7 +7,7 @@ use ha_core::spi::{Collection, Entry, Lineage, Listing, Name, Order, ReadBack, R
 use tokio_postgres::types::IsNull;
 
 use crate::keys::{Layout, bigint, session_id};
-use crate::wire::{self, Decode, Encode, Fields};
+use crate::wire::{Decode, Encode, Mismatch, composite};
 
 /// For how many places the oldest entry is remembered.
 const PLACES_MAX: usize = 4_096;
@@ -56,51 +56,65 @@ impl Scan {
         let place = layout.place(collection.segments());
         Self { sort, place, name: name.cloned(), created_max: i64::MAX, rows_max: None }
     }
-}
 
-/// A `ha.page`.
-pub(crate) struct PageRow<'a> {
-    pub(crate) tag: i64,
-    pub(crate) scan: &'a Scan,
-    pub(crate) created_min: i64,
-}
-
-impl Encode for PageRow<'_> {
-    fn encode(&self, out: &mut BytesMut) -> IsNull {
-        let Scan { sort, place, name, created_max, rows_max } = self.scan;
-        let sort = match sort {
-            Sort::Name => "name",
-            Sort::Only => "only",
-            Sort::Oldest => "oldest",
-            Sort::Newest => "newest",
-        };
+    /// The scan as the page number `tag`, of entries from the revision `created_min` on.
+    pub(crate) fn row(&self, tag: i64, created_min: i64) -> PageRow<'_> {
+        let Self { sort, ref place, ref name, created_max, rows_max } = *self;
         let name = name.as_ref().map_or("", Name::as_str);
-        wire::row(out, &[&self.tag, &sort, place, &name, &self.created_min, created_max, rows_max])
+        PageRow { tag, sort, place, name, created_min, created_max, rows_max }
     }
 }
 
-/// A `ha.tagged_entry`.
-#[derive(Debug)]
-pub(crate) struct TaggedEntry {
-    tag: i64,
-    name: Name,
-    created: Revision,
-    modified: Revision,
-    owner: Option<i64>,
-    value: Option<Bytes>,
+impl Encode for Sort {
+    fn encode(&self, out: &mut BytesMut) -> IsNull {
+        match self {
+            Self::Name => "name",
+            Self::Only => "only",
+            Self::Oldest => "oldest",
+            Self::Newest => "newest",
+        }
+        .encode(out)
+    }
 }
 
-impl Decode for TaggedEntry {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut fields = Fields::of(bytes)?;
-        Some(Self {
-            tag: fields.read()?,
-            name: fields.read()?,
-            created: fields.read()?,
-            modified: fields.read()?,
-            owner: fields.read()?,
-            value: fields.read()?,
-        })
+composite! {
+    pub(crate) struct PageRow<'a>, sent as ha.page {
+        tag: i64,
+        sort: Sort,
+        place: &'a [u8],
+        name: &'a str,
+        created_min: i64,
+        created_max: i64,
+        rows_max: Option<i32>,
+    }
+}
+
+/// What an entry of an answer was read for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Tag {
+    /// The page, or the watch, with this number.
+    Page(i64),
+    /// An item that the transaction with this number has claimed.
+    ClaimedBy(i64),
+}
+
+/// The routines send both in one column, and tell them apart by the sign.
+impl Decode for Tag {
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
+        let number = i64::decode(bytes)?;
+        Ok(if number < 0 { Self::ClaimedBy(number.saturating_neg()) } else { Self::Page(number) })
+    }
+}
+
+composite! {
+    #[derive(Debug)]
+    pub(crate) struct TaggedEntry, received as ha.tagged_entry {
+        tag: Tag,
+        name: Name,
+        created: Revision,
+        modified: Revision,
+        owner: Option<i64>,
+        value: Option<Bytes>,
     }
 }
 
@@ -117,21 +131,21 @@ impl TaggedEntry {
 
 /// The entries of an answer, by tag. Those of one tag keep their order.
 #[derive(Debug)]
-pub(crate) struct Found(pub(crate) BTreeMap<i64, Vec<TaggedEntry>>);
+pub(crate) struct Found(pub(crate) BTreeMap<Tag, Vec<TaggedEntry>>);
 
 impl Decode for Found {
-    fn decode(bytes: &[u8]) -> Option<Self> {
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         for entry in Vec::<TaggedEntry>::decode(bytes)? {
             groups.entry(entry.tag).or_default().push(entry);
         }
-        Some(Self(groups))
+        Ok(Self(groups))
     }
 }
 
 impl Found {
     /// Takes out the entries with this `tag`, which are in `collection`.
-    pub(crate) fn entries(&mut self, tag: i64, collection: &Collection) -> Vec<Entry> {
+    pub(crate) fn entries(&mut self, tag: Tag, collection: &Collection) -> Vec<Entry> {
         self.0.remove(&tag).into_iter().flatten().map(|entry| entry.into_entry(collection)).collect()
     }
 
@@ -143,7 +157,7 @@ impl Found {
         revision: Revision,
         lineage: Lineage,
     ) -> Listing {
-        let mut entries = self.entries(tag, &read.collection);
+        let mut entries = self.entries(Tag::Page(tag), &read.collection);
         let has_more = entries.len() > read.page.limit();
         entries.truncate(read.page.limit());
         // It may show later ones too. They become visible in the order of their revisions.
@@ -167,7 +181,7 @@ impl LowerBounds {
     /// The page for `scan`, in a call that is sent in `generation`.
     pub(crate) fn page<'a>(&self, tag: i64, scan: &'a Scan, generation: u64) -> PageRow<'a> {
         let bound = self.places.get(&scan.place).filter(|_| self.generation == generation);
-        PageRow { tag, scan, created_min: bound.copied().unwrap_or(0) }
+        scan.row(tag, bound.copied().unwrap_or(0))
     }
 
     /// Learns from a page that shows the oldest entry of its place, or that there is none.

@@ -11,7 +11,7 @@ use crate::error::for_operation;
 use crate::page::Found;
 use crate::session::SessionInner;
 use crate::txn::{self, Request};
-use crate::wire::Fields;
+use crate::wire::{Fields, Mismatch};
 
 pub(crate) const LIST: &str = "list";
 
@@ -26,8 +26,8 @@ struct Pages {
 }
 
 impl Body for Pages {
-    fn read(fields: &mut Fields<'_>) -> Option<Self> {
-        Some(Self { revision: fields.read()?, entries: fields.read()? })
+    fn read(fields: &mut Fields<'_>) -> Result<Self, Mismatch> {
+        Ok(Self { revision: fields.read("revision")?, entries: fields.read("entries")? })
     }
 }
 

@@ -3,19 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use ha_core::backend::lock;
 use ha_core::spi::{Conflict, Lineage, Listing, Outcome, Revision};
-use tokio_postgres::types::IsNull;
 
-use crate::page::{Found, LowerBounds, PageRow};
-use crate::take::TakenStep;
+use crate::keys::bigint;
+use crate::page::{Found, LowerBounds, PageRow, Tag};
+use crate::step::{Step, StepRow};
+use crate::take::{TakeRow, TakenStep};
 use crate::txn::Request;
-use crate::wire::{self, Decode, Encode, Fields};
+use crate::wire::{Mismatch, composite};
 
 /// Transactions of which none writes a recipe that another one uses.
-///
-/// Transactions, steps and pages are each numbered from 1 within their round.
 pub(crate) struct Round<'a>(&'a [&'a Request]);
 
 /// What the server has decided on one transaction.
@@ -46,140 +45,137 @@ impl<'a> Round<'a> {
         rounds
     }
 
-    /// The round as the argument of a call that is sent in `generation`.
-    pub(crate) fn row(&self, bounds: &LowerBounds, generation: u64) -> RoundRow<'a> {
-        let scans = self.0.iter().flat_map(|request| &request.scans);
-        let pages = (1..).zip(scans).map(|(tag, scan)| bounds.page(tag, scan, generation));
-        RoundRow { requests: self.0, pages: pages.collect() }
+    /// The transactions with their numbers. The request and the answer both refer to those.
+    fn numbered(&self) -> impl Iterator<Item = Numbered<'a>> {
+        let mut next_page = 1;
+        (1..).zip(self.0).map(move |(number, request)| {
+            let first_page = next_page;
+            next_page += bigint(request.scans.len());
+            Numbered { request, number, first_page }
+        })
     }
 
-    /// Returns one verdict for each transaction, or `None` if the result does not fit the round.
+    /// The round as the argument of a call that is sent in `generation`.
+    pub(crate) fn row(&self, bounds: &LowerBounds, generation: u64) -> RoundRow<'a> {
+        let mut row = RoundRow::default();
+        for Numbered { request, number, first_page } in self.numbered() {
+            row.txns.push(TxnRow {
+                receipt: request.receipt,
+                has_operations: !request.txn.operations().is_empty(),
+                is_granting: request.txn.is_granting(),
+                take: request.take.as_ref().map(|take| take.row(number)),
+            });
+            row.steps.extend(request.steps.iter().map(|step| step.row(number)));
+            let scans = (first_page..).zip(&request.scans);
+            row.pages.extend(scans.map(|(page, scan)| bounds.page(page, scan, generation)));
+        }
+        let operations = self.steps().filter(|step| step.value.is_some());
+        let (kinds, places): (BTreeSet<_>, BTreeSet<_>) = operations.map(|step| (step.kind, &*step.place)).unzip();
+        RoundRow { kinds: Vec::from_iter(kinds), places: Vec::from_iter(places), ..row }
+    }
+
+    fn steps(&self) -> impl Iterator<Item = &'a Step> {
+        self.0.iter().flat_map(|request| &request.steps)
+    }
+
+    /// Returns one verdict for each transaction.
     pub(crate) fn verdicts(
         &self,
         mut result: RoundResult,
         bounds: &Mutex<LowerBounds>,
         lineage: Lineage,
-    ) -> Option<Vec<Verdict>> {
-        let (mut verdicts, mut first_page) = (Vec::with_capacity(self.0.len()), 1);
-        for ((number, request), outcome) in (1..).zip(self.0).zip(std::mem::take(&mut result.outcomes)) {
-            verdicts.push(match &*outcome.verdict {
-                b"applied" => {
-                    let applied =
-                        Applied { request, number, first_page, revision: outcome.revision?, lineage };
-                    Verdict::Decided(applied.outcome(&mut result, bounds)?)
-                }
-                b"conflict" => {
-                    let mut steps = self.0.iter().flat_map(|request| &request.steps);
-                    let step = steps.nth(usize::try_from(outcome.failed_step?).ok()?.checked_sub(1)?)?;
-                    Verdict::Decided(Outcome::Conflict(Conflict::new(vec![step.key.clone()], lineage)))
-                }
-                b"held" => Verdict::Held,
-                b"blocked" => Verdict::Blocked,
-                _ => return None,
-            });
-            first_page += i64::try_from(request.scans.len()).ok()?;
+    ) -> Result<Vec<Verdict>, Mismatch> {
+        let (outcomes, sent) = (std::mem::take(&mut result.outcomes), self.0.len());
+        if outcomes.len() != sent {
+            return Err(Mismatch::new(format!("{sent} transactions have {} outcomes", outcomes.len())));
         }
-        (verdicts.len() == self.0.len()).then_some(verdicts)
+        let verdict = |(txn, outcome): (Numbered<'_>, OutcomeRow)| match (&*outcome.verdict, outcome.revision) {
+            (b"applied", Some(revision)) => txn.applied(revision, lineage, &mut result, bounds).map(Verdict::Decided),
+            (b"conflict", _) => {
+                let failed = (1..).zip(self.steps()).find(|(number, _)| Some(*number) == outcome.failed_step);
+                let (_, step) = failed.ok_or_else(|| Mismatch::new("a conflict names no step of its round"))?;
+                Ok(Verdict::Decided(Outcome::Conflict(Conflict::new(vec![step.key.clone()], lineage))))
+            }
+            (b"held", _) => Ok(Verdict::Held),
+            (b"blocked", _) => Ok(Verdict::Blocked),
+            _ => Err(Mismatch::new(format!("no transaction can end as {outcome:?}"))),
+        };
+        self.numbered().zip(outcomes).map(verdict).collect()
     }
 }
 
-/// A transaction of a round that the server has applied.
-struct Applied<'a> {
+/// A transaction of a round. Transactions, steps and pages count from 1, as the arrays of SQL do.
+struct Numbered<'a> {
     request: &'a Request,
     number: i32,
     first_page: i64,
-    revision: Revision,
-    lineage: Lineage,
 }
 
-impl Applied<'_> {
-    fn outcome(self, result: &mut RoundResult, bounds: &Mutex<LowerBounds>) -> Option<Outcome> {
-        let Self { request, number, first_page, revision, lineage } = self;
+impl Numbered<'_> {
+    /// The outcome, with the rows of `result` that belong to this transaction.
+    fn applied(
+        self,
+        revision: Revision,
+        lineage: Lineage,
+        result: &mut RoundResult,
+        bounds: &Mutex<LowerBounds>,
+    ) -> Result<Outcome, Mismatch> {
+        let Self { request, number, first_page } = self;
         let mut reads = Vec::with_capacity(request.scans.len() + 1);
-        for ((tag, read), scan) in (first_page..).zip(request.txn.reads()).zip(&request.scans) {
-            let listing = result.entries.listing(tag, read, revision, lineage);
+        for ((page, read), scan) in (first_page..).zip(request.txn.reads()).zip(&request.scans) {
+            let listing = result.entries.listing(page, read, revision, lineage);
             lock(bounds).learn(scan, &listing);
             reads.push(listing);
         }
         let mut taken = Vec::new();
         if let Some(take) = &request.take {
             let steps = result.taken.iter().filter(|step| step.txn == number);
-            taken = steps.map(|step| take.operation(step)).collect::<Option<_>>()?;
+            taken = steps.map(|step| take.operation(step)).collect::<Result<_, _>>()?;
             let [record, ..] = take.own_keys();
             if taken.iter().any(|operation| operation.key() == record) {
-                let items = result.entries.entries(-i64::from(number), &take.wanted.items);
+                let items = result.entries.entries(Tag::ClaimedBy(number.into()), &take.wanted.items);
                 reads.push(Listing::new(items, false, revision, lineage));
             }
         }
-        Some(Outcome::Committed(request.committed(revision, taken, reads, lineage)))
+        Ok(Outcome::Committed(request.committed(revision, taken, reads, lineage)))
     }
 }
 
-/// A `ha.round`.
-pub(crate) struct RoundRow<'a> {
-    requests: &'a [&'a Request],
-    pages: Vec<PageRow<'a>>,
-}
-
-impl Encode for RoundRow<'_> {
-    fn encode(&self, out: &mut BytesMut) -> IsNull {
-        let numbered = || (1..).zip(self.requests);
-        let txns: Vec<_> = numbered().map(|(number, request)| TxnRow { number, request }).collect();
-        let steps =
-            numbered().flat_map(|(number, request)| request.steps.iter().map(move |step| step.row(number)));
-        let operations =
-            self.requests.iter().flat_map(|request| &request.steps).filter(|step| step.value.is_some());
-        let (kinds, places): (BTreeSet<_>, BTreeSet<_>) =
-            operations.map(|step| (step.kind, &step.place)).unzip();
-        wire::row(
-            out,
-            &[&txns, &Vec::from_iter(steps), &self.pages, &Vec::from_iter(kinds), &Vec::from_iter(places)],
-        )
+composite! {
+    #[derive(Default)]
+    pub(crate) struct RoundRow<'a>, sent as ha.round {
+        txns: Vec<TxnRow<'a>>,
+        steps: Vec<StepRow<'a>>,
+        pages: Vec<PageRow<'a>>,
+        kinds: Vec<&'a str>,
+        places: Vec<&'a [u8]>,
     }
 }
 
-/// A `ha.txn`.
-struct TxnRow<'a> {
-    number: i32,
-    request: &'a Request,
-}
-
-impl Encode for TxnRow<'_> {
-    fn encode(&self, out: &mut BytesMut) -> IsNull {
-        let Request { txn, receipt, take, .. } = self.request;
-        let (has_operations, take) =
-            (!txn.operations().is_empty(), take.as_ref().map(|take| take.row(self.number)));
-        wire::row(out, &[receipt, &has_operations, &txn.is_granting(), &take])
+composite! {
+    struct TxnRow<'a>, sent as ha.txn {
+        receipt: Option<i64>,
+        has_operations: bool,
+        is_granting: bool,
+        take: Option<TakeRow<'a>>,
     }
 }
 
-/// A `ha.round_result`.
-#[derive(Debug)]
-pub(crate) struct RoundResult {
-    outcomes: Vec<OutcomeRow>,
-    entries: Found,
-    taken: Vec<TakenStep>,
-}
-
-impl Decode for RoundResult {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut fields = Fields::of(bytes)?;
-        Some(Self { outcomes: fields.read()?, entries: fields.read()?, taken: fields.read()? })
+composite! {
+    #[derive(Debug)]
+    pub(crate) struct RoundResult, received as ha.round_result {
+        outcomes: Vec<OutcomeRow>,
+        entries: Found,
+        taken: Vec<TakenStep>,
     }
 }
 
-/// A `ha.outcome`.
-#[derive(Debug)]
-struct OutcomeRow {
-    verdict: Bytes,
-    revision: Option<Revision>,
-    failed_step: Option<i32>,
-}
-
-impl Decode for OutcomeRow {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut fields = Fields::of(bytes)?;
-        Some(Self { verdict: fields.read()?, revision: fields.read()?, failed_step: fields.read()? })
+composite! {
+    #[derive(Debug)]
+    struct OutcomeRow, received as ha.outcome {
+        verdict: Bytes,
+        revision: Option<Revision>,
+        failed_step: Option<i32>,
     }
 }
 

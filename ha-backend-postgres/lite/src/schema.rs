@@ -145,7 +145,7 @@ pub(crate) async fn locate(
         let row = connection
             .answer(operation, asked.timeout, connection.client.query_typed_one(&query, &[]))
             .await?;
-        if row.try_get(0).map_err(|error| malformed(operation).with_source(error))? {
+        if row.try_get(0).map_err(|error| malformed(operation, &error).with_source(error))? {
             "ha".clone_into(&mut config.schema);
         }
     }
@@ -165,7 +165,7 @@ pub(crate) async fn formats(
 ) -> Result<Option<Vec<i32>>, Error> {
     let query = format!("select \"{}\".formats()", config.schema);
     match connection.answer(operation, config.timeout, connection.client.query_typed_one(&query, &[])).await {
-        Ok(row) => row.try_get(0).map_err(|error| malformed(operation).with_source(error)),
+        Ok(row) => row.try_get(0).map_err(|error| malformed(operation, &error).with_source(error)),
         Err(error)
             if matches!(
                 code(&error),

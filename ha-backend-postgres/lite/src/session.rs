@@ -20,7 +20,7 @@ use crate::keys::{self, Layout, bigint};
 use crate::page::LowerBounds;
 use crate::pool::{Lent, Pool};
 use crate::schema;
-use crate::wire::{Argument, Fields, Record};
+use crate::wire::{Argument, Fields, Mismatch, Record};
 
 pub(crate) const OPEN: &str = "open a session";
 
@@ -188,7 +188,7 @@ impl SessionInner {
             session: Some(self.number).filter(|_| self.context.ttl().is_some() && operation != OPEN),
             generation: bigint(call.known.generation()),
             revision: bigint(call.known.revision()),
-            hold_micros: bigint(hold.as_micros()),
+            hold: bigint(hold.as_micros()),
             barrier: match failover {
                 Failover::Async if !call.writes => Barrier::Nothing,
                 Failover::Async | Failover::None => Barrier::Disk,
@@ -290,14 +290,16 @@ impl SessionInner {
 
     /// Reads an answer, and follows its status.
     fn learn<B: Body>(&self, operation: &'static str, row: &tokio_postgres::Row) -> Result<Answer<B>, Error> {
-        let read = || {
-            let mut fields = Fields::of(row.try_get::<_, Record<'_>>(0).ok()?.0)?;
-            Some((fields.read::<Status>()?, B::read(&mut fields)?))
+        let read = || -> Result<(Status, B), Mismatch> {
+            let Record(answer) = row.try_get(0).map_err(Mismatch::new)?;
+            let mut fields = Fields::of(answer)?;
+            Ok((fields.read("status")?, B::read(&mut fields)?))
         };
-        let (status, body) = read().ok_or_else(|| malformed(operation))?;
+        let (status, body) = read().map_err(|mismatch| malformed(operation, mismatch))?;
+        let hold = Duration::from_micros(status.hold_micros);
         let (revision, now) = (status.revision.as_u64(), self.context.now());
         let Some(lineage) =
-            lock(&self.namespace.history).follow(status.generation, revision, status.hold, now)
+            lock(&self.namespace.history).follow(status.generation, revision, hold, now)
         else {
             return Err(Error::new(ErrorKind::Unavailable, operation)
                 .because("the answer is from before a restart or a failover of the server; try again"));

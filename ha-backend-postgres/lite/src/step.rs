@@ -1,11 +1,10 @@
 //! The guards and operations of a transaction, as the server takes them.
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use ha_core::spi::{Guard, Key, Operation, Stamp};
-use tokio_postgres::types::IsNull;
 
 use crate::keys::{Layout, bigint};
-use crate::wire::{self, Encode};
+use crate::wire::composite;
 
 /// A guard or an operation. `sql/types.sql` lists the kinds.
 #[derive(Debug)]
@@ -68,19 +67,19 @@ impl Step {
 
     /// The step as one of the transaction with this number in its round.
     pub(crate) fn row(&self, txn: i32) -> StepRow<'_> {
-        StepRow { txn, step: self }
+        let Self { kind, ref key, ref place, created, modified, ref value } = *self;
+        StepRow { txn, kind, place, name: key.name().as_str(), created, modified, value: value.as_deref() }
     }
 }
 
-/// A `ha.step`.
-pub(crate) struct StepRow<'a> {
-    txn: i32,
-    step: &'a Step,
-}
-
-impl Encode for StepRow<'_> {
-    fn encode(&self, out: &mut BytesMut) -> IsNull {
-        let Step { kind, key, place, created, modified, value } = self.step;
-        wire::row(out, &[&self.txn, kind, place, &key.name().as_str(), created, modified, &value.as_deref()])
+composite! {
+    pub(crate) struct StepRow<'a>, sent as ha.step {
+        txn: i32,
+        kind: &'a str,
+        place: &'a [u8],
+        name: &'a str,
+        created: i64,
+        modified: i64,
+        value: Option<&'a [u8]>,
     }
 }

@@ -1,12 +1,11 @@
 //! Takes: the server chooses the items that a worker claims, in `sql/takes.sql`.
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use ha_core::spi::{Entry, Guard, Key, Name, Naming, Operation, Revision, Stamp, Take, Wanted};
-use tokio_postgres::types::IsNull;
 
 use crate::keys::{Layout, bigint};
-use crate::step::Step;
-use crate::wire::{self, Decode, Encode, Fields};
+use crate::step::{Step, StepRow};
+use crate::wire::{Mismatch, composite};
 
 /// A take, with the places and steps that the server needs for it.
 #[derive(Debug)]
@@ -50,23 +49,43 @@ impl TakeRequest {
 
     /// The take as that of the transaction with this number in its round.
     pub(crate) fn row(&self, txn: i32) -> TakeRow<'_> {
-        TakeRow { txn, take: self }
+        let (wanted, int) = (&self.wanted, |number: usize| i32::try_from(number).unwrap_or(i32::MAX));
+        TakeRow {
+            ready: &self.ready,
+            later: &self.later,
+            items: &self.items,
+            // In the name of a list a '-' follows the time, and '.' is the next character.
+            first_not_due: format!("{:012x}.", wanted.now).into_bytes(),
+            due_max: int(wanted.items_max.max(Wanted::LATER_LISTS)),
+            is_sorted: wanted.is_sorted,
+            items_max: int(wanted.items_max),
+            lists_max: int(wanted.operations_max / 2),
+            bytes_max: bigint(wanted.bytes_max),
+            takes_suspect: wanted.takes_suspect,
+            counts: &wanted.counts,
+            is_tally_changed: wanted.is_tally_changed,
+            claim: self.claim.row(txn),
+            tally: self.tally.row(txn),
+            announcement: self.announcement.as_ref().map(|step| step.row(txn)),
+        }
     }
 
-    /// The operation that the server reports. Returns `None` if it is none of this take.
-    pub(crate) fn operation(&self, taken: &TakenStep) -> Option<Operation> {
+    /// The operation that the server reports.
+    pub(crate) fn operation(&self, taken: &TakenStep) -> Result<Operation, Mismatch> {
         let Wanted { ready, later, .. } = &self.wanted;
         let own = [&self.claim, &self.tally].into_iter().chain(&self.announcement);
         let own = own.map(|step| (&step.place, step.key.collection()));
         let mut places = [(&self.ready, ready), (&self.later, later)].into_iter().chain(own);
-        let (_, collection) = places.find(|(place, _)| **place == taken.place)?;
+        let Some((_, collection)) = places.find(|(place, _)| **place == taken.place) else {
+            return Err(Mismatch::new("a take has written outside of its work-set"));
+        };
         let (key, value) = (collection.key(taken.name.clone()), taken.value.clone());
         let stamp = Stamp::new(key.clone(), taken.created, taken.modified, Bytes::new());
         match &*taken.kind {
-            b"create" => Some(creation(key, value)),
-            b"update" => Some(Operation::Update { stamp, value }),
-            b"delete" => Some(Operation::Delete { stamp }),
-            _ => None,
+            b"create" => Ok(creation(key, value)),
+            b"update" => Ok(Operation::Update { stamp, value }),
+            b"delete" => Ok(Operation::Delete { stamp }),
+            kind => Err(Mismatch::new(format!("a take has a step of the kind {}", kind.escape_ascii()))),
         }
     }
 }
@@ -83,65 +102,36 @@ fn creation(key: Key, value: Bytes) -> Operation {
     Operation::Create { key, value, owned: false, naming: Naming::Unique }
 }
 
-/// A `ha.take`.
-pub(crate) struct TakeRow<'a> {
-    txn: i32,
-    take: &'a TakeRequest,
-}
-
-impl Encode for TakeRow<'_> {
-    fn encode(&self, out: &mut BytesMut) -> IsNull {
-        let TakeRequest { wanted, ready, later, items, claim, tally, announcement } = self.take;
-        let int = |number: usize| i32::try_from(number).unwrap_or(i32::MAX);
-        // In the name of a list a '-' follows the time, and '.' is the next character.
-        let first_not_due = format!("{:012x}.", wanted.now);
-        let (due_max, lists_max) = (wanted.items_max.max(Wanted::LATER_LISTS), wanted.operations_max / 2);
-        wire::row(
-            out,
-            &[
-                ready,
-                later,
-                items,
-                &first_not_due.as_str(),
-                &int(due_max),
-                &wanted.is_sorted,
-                &int(wanted.items_max),
-                &int(lists_max),
-                &bigint(wanted.bytes_max),
-                &wanted.takes_suspect,
-                &wanted.counts.as_slice(),
-                &wanted.is_tally_changed,
-                &claim.row(self.txn),
-                &tally.row(self.txn),
-                &announcement.as_ref().map(|step| step.row(self.txn)),
-            ],
-        )
+composite! {
+    pub(crate) struct TakeRow<'a>, sent as ha.take {
+        ready: &'a [u8],
+        later: &'a [u8],
+        items: &'a [u8],
+        first_not_due: Vec<u8>,
+        due_max: i32,
+        is_sorted: bool,
+        items_max: i32,
+        lists_max: i32,
+        bytes_max: i64,
+        takes_suspect: bool,
+        counts: &'a [i64],
+        is_tally_changed: bool,
+        claim: StepRow<'a>,
+        tally: StepRow<'a>,
+        announcement: Option<StepRow<'a>>,
     }
 }
 
-/// A `ha.step` that a take has chosen.
-#[derive(Debug)]
-pub(crate) struct TakenStep {
-    pub(crate) txn: i32,
-    kind: Bytes,
-    place: Bytes,
-    name: Name,
-    created: Revision,
-    modified: Revision,
-    value: Bytes,
-}
-
-impl Decode for TakenStep {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut fields = Fields::of(bytes)?;
-        Some(Self {
-            txn: fields.read()?,
-            kind: fields.read()?,
-            place: fields.read()?,
-            name: fields.read()?,
-            created: fields.read()?,
-            modified: fields.read()?,
-            value: fields.read()?,
-        })
+composite! {
+    /// A step that a take has chosen.
+    #[derive(Debug)]
+    pub(crate) struct TakenStep, received as ha.step {
+        pub(crate) txn: i32,
+        kind: Bytes,
+        place: Bytes,
+        name: Name,
+        created: Revision,
+        modified: Revision,
+        value: Bytes,
     }
 }

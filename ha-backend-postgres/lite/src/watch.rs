@@ -13,19 +13,21 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::BytesMut;
 use ha_core::backend::{WatchBuffer, WatchNotice, WatchSender, watch_channel};
 use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{Change, Collection, Lineage, Name, Revision, WatchStream, WatchTarget};
 use ha_core::{Error, ErrorKind};
 use tokio::sync::mpsc;
+use tokio_postgres::types::IsNull;
 
 use crate::call::{Answer, Body};
 use crate::client::Connection;
 use crate::keys::{self, part_of_work_set};
-use crate::page::{Found, PageRow, Scan, TaggedEntry};
+use crate::page::{Found, Scan, Tag, TaggedEntry};
 use crate::session::{Lane, SessionInner};
-use crate::wire::Fields;
+use crate::wire::{Encode, Fields, Mismatch};
 
 const WATCH: &str = "watch";
 
@@ -79,11 +81,24 @@ struct Follower {
 /// One registration in the server, which lasts as long as its connection.
 struct Watcher {
     connection: Connection,
-    id: i64,
+    id: WatcherId,
     /// No change of an earlier transaction is left; `None` before the first call.
     oldest_sender: Option<i64>,
     gets_notifications: bool,
     polling: Backoff,
+}
+
+#[derive(Clone, Copy)]
+struct WatcherId {
+    number: i64,
+    listens: bool,
+}
+
+/// The routines notify only the watchers with a positive id.
+impl Encode for WatcherId {
+    fn encode(&self, out: &mut BytesMut) -> IsNull {
+        if self.listens { self.number } else { -self.number }.encode(out)
+    }
 }
 
 /// The answer of `poll_watches`. The tag of an entry is the id of its watch.
@@ -95,8 +110,8 @@ struct Polled {
 }
 
 impl Body for Polled {
-    fn read(fields: &mut Fields<'_>) -> Option<Self> {
-        Some(Self { oldest_sender: fields.read()?, changes: fields.read()?, snapshots: fields.read()? })
+    fn read(fields: &mut Fields<'_>) -> Result<Self, Mismatch> {
+        Ok(Self { oldest_sender: fields.read("next_sender")?, changes: fields.read("changes")?, snapshots: fields.read("snapshots")? })
     }
 }
 
@@ -196,7 +211,7 @@ impl Follower {
                 watcher.polling = Backoff::new(POLLING.0, POLLING.1);
             }
             watcher.gets_notifications &= was_notified || !has_changes;
-            let next = self.next_call(&mut watcher, answer.status.due);
+            let next = self.next_call(&mut watcher, Duration::from_micros(answer.status.due_micros));
             self.deliver(&begun, answer);
             was_notified = self.wait(&mut watcher, next).await?;
             if !self.watches.is_empty() {
@@ -213,7 +228,7 @@ impl Follower {
         let scan = |watch: &Watch| Scan::of_watch(layout, &watch.collection, watch.name.as_ref());
         let scans: Vec<_> = targets().map(|(id, watch)| (id, scan(watch))).collect();
         let pages: Vec<_> =
-            scans.iter().map(|(id, scan)| PageRow { tag: *id, scan, created_min: 0 }).collect();
+            scans.iter().map(|(id, scan)| scan.row(*id, 0)).collect();
         let mut call = session
             .call(WATCH, "poll_watches")
             .with("me", watcher.id)
@@ -236,14 +251,14 @@ impl Follower {
 
     /// A buffer that waits for its snapshot ignores the changes, which are older.
     fn deliver(&mut self, begun: &[i64], Answer { status, lineage, mut body }: Answer<Polled>) {
-        for (id, changes) in body.changes.0 {
-            if let Some(watch) = self.watches.get(&id) {
+        for (tag, changes) in body.changes.0 {
+            if let Tag::Page(id) = tag && let Some(watch) = self.watches.get(&id) {
                 watch.change(changes, lineage);
             }
         }
         for id in begun {
             let Some(watch) = self.watches.get_mut(id) else { continue };
-            let entries = body.snapshots.entries(*id, &watch.collection);
+            let entries = body.snapshots.entries(Tag::Page(*id), &watch.collection);
             watch.enter(lineage);
             (watch.generation, watch.is_interrupted) = (Some(lineage.generation()), false);
             watch.buffer.update(|buffer| buffer.snapshot(entries, status.revision, lineage));
@@ -321,7 +336,7 @@ impl Watcher {
             connection.answer(WATCH, config.timeout, connection.client.batch_execute(&listen)).await?;
         }
         let (id, polling) =
-            (if config.listens { number } else { -number }, Backoff::new(POLLING.0, POLLING.1));
+            (WatcherId { number, listens: config.listens }, Backoff::new(POLLING.0, POLLING.1));
         Ok(Self { connection, id, oldest_sender: None, gets_notifications: config.listens, polling })
     }
 }

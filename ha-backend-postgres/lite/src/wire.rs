@@ -4,6 +4,7 @@
 //! which a pooler may not support.
 
 use std::error::Error;
+use std::fmt;
 
 use bytes::{Buf, BufMut, BytesMut};
 use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, to_sql_checked};
@@ -18,14 +19,82 @@ pub(crate) trait Encode {
     fn encode(&self, out: &mut BytesMut) -> IsNull;
 }
 
-/// A value that can be received. Each method returns `None` for malformed input.
+/// A value that can be received.
 pub(crate) trait Decode: Sized {
-    fn decode(bytes: &[u8]) -> Option<Self>;
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch>;
 
-    fn null() -> Option<Self> {
-        None
+    fn null() -> Result<Self, Mismatch> {
+        Err(Mismatch::new("it is null"))
     }
 }
+
+/// How an answer differs from what this release expects.
+#[derive(Debug)]
+pub(crate) struct Mismatch(String);
+
+impl Mismatch {
+    pub(crate) fn new(what: impl fmt::Display) -> Self {
+        Self(what.to_string())
+    }
+
+    fn truncated() -> Self {
+        Self::new("it is missing or cut short")
+    }
+}
+
+impl fmt::Display for Mismatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl From<bytes::TryGetError> for Mismatch {
+    fn from(_: bytes::TryGetError) -> Self {
+        Self::truncated()
+    }
+}
+
+/// Declares a struct that is `sent` or `received` as a composite type of the schema.
+///
+/// The protocol carries no names of fields. So each such struct gets a test, which compares the names
+/// and the order of its fields with the `create type` in `sql/`.
+macro_rules! composite {
+    (
+        $(#[$meta:meta])*
+        $visibility:vis struct $name:ident $(<$lifetime:lifetime>)?, $direction:ident as ha.$sql:ident {
+            $($(#[$field_meta:meta])* $field_visibility:vis $field:ident: $type:ty,)*
+        }
+    ) => {
+        $(#[$meta])*
+        $visibility struct $name $(<$lifetime>)? { $($(#[$field_meta])* $field_visibility $field: $type,)* }
+
+        $crate::wire::composite!(@$direction $name $(<$lifetime>)?, $sql, $($field)*);
+
+        #[cfg(test)]
+        mod $sql {
+            #[test]
+            fn has_the_fields_of_its_type_in_the_schema() {
+                assert_eq!($crate::wire::tests::fields_of(stringify!($sql)), [$(stringify!($field)),*]);
+            }
+        }
+    };
+    (@sent $name:ident $(<$lifetime:lifetime>)?, $sql:ident, $($field:ident)*) => {
+        impl $(<$lifetime>)? $crate::wire::Encode for $name $(<$lifetime>)? {
+            fn encode(&self, out: &mut bytes::BytesMut) -> tokio_postgres::types::IsNull {
+                $crate::wire::row(out, &[$(&self.$field),*])
+            }
+        }
+    };
+    (@received $name:ident, $sql:ident, $($field:ident)*) => {
+        impl $crate::wire::Decode for $name {
+            fn decode(bytes: &[u8]) -> Result<Self, $crate::wire::Mismatch> {
+                let mut fields = $crate::wire::Fields::of(bytes)?;
+                Ok(Self { $($field: fields.read(concat!(stringify!($sql), ".", stringify!($field)))?),* })
+            }
+        }
+    };
+}
+pub(crate) use composite;
 
 /// Appends a row with these `fields`.
 pub(crate) fn row(out: &mut BytesMut, fields: &[&dyn Encode]) -> IsNull {
@@ -55,19 +124,25 @@ fn count(number: usize) -> i32 {
 pub(crate) struct Fields<'a>(&'a [u8]);
 
 impl<'a> Fields<'a> {
-    pub(crate) fn of(row: &'a [u8]) -> Option<Self> {
-        row.get(4..).map(Self)
+    pub(crate) fn of(mut row: &'a [u8]) -> Result<Self, Mismatch> {
+        let _count = row.try_get_i32()?;
+        Ok(Self(row))
     }
 
-    pub(crate) fn read<T: Decode>(&mut self) -> Option<T> {
-        let _type = self.0.try_get_u32().ok()?;
-        next_value(&mut self.0)
+    /// Reads the next field. A mismatch calls it `name`.
+    pub(crate) fn read<T: Decode>(&mut self, name: &str) -> Result<T, Mismatch> {
+        let value = self.0.try_get_u32().map_err(Mismatch::from).and_then(|_type| next_value(&mut self.0));
+        value.map_err(|mismatch| Mismatch(format!("{name}: {mismatch}")))
     }
 }
 
-fn next_value<T: Decode>(bytes: &mut &[u8]) -> Option<T> {
-    let Ok(length) = usize::try_from(bytes.try_get_i32().ok()?) else { return T::null() };
-    T::decode(bytes.split_off(..length)?)
+fn next_value<T: Decode>(bytes: &mut &[u8]) -> Result<T, Mismatch> {
+    let Ok(length) = usize::try_from(bytes.try_get_i32()?) else { return T::null() };
+    T::decode(bytes.split_off(..length).ok_or_else(Mismatch::truncated)?)
+}
+
+fn exactly<const SIZE: usize>(bytes: &[u8], sql_type: &str) -> Result<[u8; SIZE], Mismatch> {
+    bytes.try_into().map_err(|_size| Mismatch(format!("{} bytes are no {sql_type}", bytes.len())))
 }
 
 impl Encode for [u8] {
@@ -136,53 +211,54 @@ impl<T: Encode> Encode for [T] {
 }
 
 impl Decode for bool {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        Some(*bytes.first()? != 0)
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
+        Ok(exactly(bytes, "bool")? != [0])
     }
 }
 
 impl Decode for i32 {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        bytes.try_into().ok().map(Self::from_be_bytes)
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
+        exactly(bytes, "int").map(Self::from_be_bytes)
     }
 }
 
 impl Decode for i64 {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        bytes.try_into().ok().map(Self::from_be_bytes)
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
+        exactly(bytes, "bigint").map(Self::from_be_bytes)
     }
 }
 
 impl Decode for u64 {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        i64::decode(bytes)?.try_into().ok()
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
+        let number = i64::decode(bytes)?;
+        number.try_into().map_err(|_range| Mismatch(format!("{number} is negative")))
     }
 }
 
 impl Decode for bytes::Bytes {
-    fn decode(bytes: &[u8]) -> Option<Self> {
-        Some(Self::copy_from_slice(bytes))
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
+        Ok(Self::copy_from_slice(bytes))
     }
 }
 
 impl<T: Decode> Decode for Option<T> {
-    fn decode(bytes: &[u8]) -> Option<Self> {
+    fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
         T::decode(bytes).map(Some)
     }
 
-    fn null() -> Option<Self> {
-        Some(None)
+    fn null() -> Result<Self, Mismatch> {
+        Ok(None)
     }
 }
 
 impl<T: Decode> Decode for Vec<T> {
-    fn decode(mut bytes: &[u8]) -> Option<Self> {
-        let (dimensions, _has_nulls) = (bytes.try_get_i32().ok()?, bytes.try_get_i32().ok()?);
-        let _type = bytes.try_get_u32().ok()?;
+    fn decode(mut bytes: &[u8]) -> Result<Self, Mismatch> {
+        let (dimensions, _has_nulls) = (bytes.try_get_i32()?, bytes.try_get_i32()?);
+        let _type = bytes.try_get_u32()?;
         if dimensions == 0 {
-            return Some(Self::new());
+            return Ok(Self::new());
         }
-        let (length, _first_index) = (bytes.try_get_i32().ok()?, bytes.try_get_i32().ok()?);
+        let (length, _first_index) = (bytes.try_get_i32()?, bytes.try_get_i32()?);
         (0..length).map(|_| next_value(&mut bytes)).collect()
     }
 }
@@ -220,5 +296,17 @@ impl<'a> FromSql<'a> for Record<'a> {
 
     fn accepts(of: &Type) -> bool {
         *of == Type::RECORD
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    /// The names of the fields of the type `ha.{name}`, in their order.
+    pub(crate) fn fields_of(name: &str) -> Vec<String> {
+        let lines = include_str!("sql/types.sql").lines().chain(include_str!("sql/tables.sql").lines());
+        let sql: String = lines.flat_map(|line| line.split("--").next()).collect();
+        let (_, rest) = sql.split_once(&format!("create type ha.{name} as (")).unwrap();
+        let fields = rest.split_once(')').unwrap().0.split(',');
+        fields.map(|field| field.split_whitespace().next().unwrap().to_owned()).collect()
     }
 }
