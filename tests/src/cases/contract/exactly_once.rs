@@ -295,10 +295,9 @@ async fn dropped_everywhere(
     let mut ended = 0;
     for polls in 0.. {
         let outcome = abandon_after(polls, session.commit(txn(polls))).await;
-        let stamp = outcome.map(|outcome| {
-            let committed = outcome.unwrap().committed().expect("no other session wrote");
-            committed.stamps.into_iter().flatten().next().unwrap()
-        });
+        // A commit can meet the entry of an earlier one, which was dropped and arrived late.
+        let committed = outcome.and_then(|outcome| outcome.unwrap().committed());
+        let stamp = committed.map(|committed| committed.stamps.into_iter().flatten().next().unwrap());
         ended += usize::from(stamp.is_some());
         check(polls, stamp).await;
         if ended == 3 {

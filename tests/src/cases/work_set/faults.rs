@@ -286,8 +286,12 @@ async fn a_claim_dropped_at_any_point_leaves_none(cx: Context) {
             assert!(claim.release().await.unwrap().is_applied(), "after {polls} polls");
         }
     }
-    let stats = work(&quick).stats().await.unwrap();
-    assert_eq!((stats.ready, stats.claimed), (3, 0));
+    // The last dropped claim may still be in flight.
+    cx.until("all items are ready", 10, async || {
+        let stats = work(&quick).stats().await.unwrap();
+        (stats.ready, stats.claimed) == (3, 0)
+    })
+    .await;
 }
 
 async fn a_completion_dropped_at_any_point_is_made_or_not(cx: Context) {
