@@ -72,7 +72,7 @@ fn a_probe_does_not_count_while_the_check_fails_or_a_dependency_is_away(site: &S
 }
 
 fn a_dependency_that_cannot_work_is_refused(site: &Site) {
-    site.fails("hactl run --join a --restart-with b -- true", 2, "--restart");
-    site.fails("hactl run --lock a --try --after b -- true", 2, "cannot be used with");
-    site.fails("hactl run --join a --after a -- true", 2, "would wait for itself");
+    site.fails("hactl run --join a --restart-with b -- true", 125, "--restart");
+    site.fails("hactl run --lock a --try --after b -- true", 125, "cannot be used with");
+    site.fails("hactl run --join a --after a -- true", 125, "would wait for itself");
 }

@@ -257,7 +257,7 @@ fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move
     assert_eq!(count(site, "--policy-engine"), (0, 0));
     fs::remove_file(site.path("no-datasources")).unwrap();
     site.wait("the engines", || count(site, "--policy-engine") == (2, 2));
-    site.ok("hactl transfer datasources");
+    site.ok("hactl --require processes transfer datasources");
     site.wait("new engines", || count(site, "--policy-engine") == (4, 2));
 }
 
