@@ -1,4 +1,4 @@
-// The login, and the dialog of a change: what will happen, and then what became of it.
+// The login, and the dialog that previews an action and then shows its outcome.
 
 /** @import { Child } from "./dom.mjs" */
 /** @import { Tone } from "./parts.mjs" */
@@ -14,7 +14,7 @@ import { badge, card, faint, table } from "./parts.mjs";
  * @property {string} verb The label of its button.
  * @property {string} title
  * @property {string[]} effects What will happen.
- * @property {string} done What is true once it is done.
+ * @property {string} done The message shown on success.
  * @property {object} request
  * @property {boolean} [isDrastic]
  */
@@ -29,7 +29,7 @@ const ANSWERS = {
   unknown: ["warn", "Outcome unknown"],
 };
 
-/** The storage of a tab is closed to other ports of the same host, which a cookie is not. */
+/** Unlike a cookie, a tab's storage is not shared with other ports of the same host. */
 const TOKEN = "ha-console-token";
 
 const dialog = document.body.appendChild(document.createElement("dialog"));
@@ -38,7 +38,7 @@ dialog.addEventListener("close", () => {
   if (!dialog.open) showing = undefined;
 });
 
-/** The actions of this tab, the newest first. @type {Attempt[]} */
+/** The actions of this tab, newest first. @type {Attempt[]} */
 const attempts = [];
 /** @type {Attempt | undefined} */
 let showing;
@@ -64,7 +64,7 @@ export function loginButton() {
 
 /**
  * The button of an action, on a console that allows changes.
- * @param {Kind} kind The action is not offered while this kind is unknown.
+ * @param {Kind} kind The action is not offered while the state of this kind is unknown.
  * @param {Action} action
  */
 export function actionButton(kind, action) {
@@ -104,7 +104,7 @@ function closeButton(label) {
 }
 
 /**
- * @param {Action} [action] It is proposed after the login.
+ * @param {Action} [action] The action to propose after the login.
  * @param {string} [problem]
  */
 function askForToken(action, problem) {
@@ -154,7 +154,7 @@ async function perform(action) {
   const { status, body } = await post("actions", action.request, {
     token: sessionStorage.getItem(TOKEN) ?? "",
   });
-  // The console rejects a request before it acts. Any other failure may have come afterwards.
+  // A rejected request had no effect. Any other failure may have come after the change.
   const isRejected = status >= 400 && status < 500;
   Object.assign(
     attempt,
@@ -162,7 +162,7 @@ async function perform(action) {
   );
   if (status === 401) sessionStorage.removeItem(TOKEN);
   lookAgain();
-  // An answer that is not "done" needs attention, also if its dialog was closed meanwhile.
+  // Any outcome other than "done" needs attention, even if its dialog has been closed.
   const isWanted = showing === attempt || (!dialog.open && attempt.answer !== "done");
   if (isWanted && status === 401) askForToken(action, body.error);
   else if (isWanted) show(attempt);
@@ -190,7 +190,7 @@ function explain({ action, answer, detail }) {
   }[answer];
 }
 
-/** The list of the actions that this tab has made, if there are any. */
+/** Lists the actions made in this tab, if there are any. */
 export function attemptsCard() {
   /** @type {import("./parts.mjs").Column<Attempt>[]} */
   const columns = [

@@ -1,4 +1,4 @@
-// The frame of the page: its navigation, its keys, and the choice of the view.
+// The page shell: navigation, keyboard shortcuts and view selection.
 
 /** @import { Child } from "./dom.mjs" */
 /** @import { Finding } from "./findings.mjs" */
@@ -35,7 +35,7 @@ const VIEWS = {
   slots,
 };
 
-/** The page is drawn at most this often, in milliseconds, unless the user acts. */
+/** The minimum time between redraws, in milliseconds, unless the user acts. */
 const REDRAW = 200;
 const THEME = "ha-console-theme";
 
@@ -49,7 +49,7 @@ function draw() {
   try {
     if (!document.hidden) drawPage();
   } catch (error) {
-    // The last picture must not stay, because it would pass for the present.
+    // Replace the previous view, which would otherwise look current.
     const home = h("a", { href: "#/" }, "Go to the overview");
     render(root, h("main", null, empty(`This view has a defect: ${error}. `, home)));
     reportError(error);
@@ -65,7 +65,7 @@ function drawPage() {
   }
   const { path, name } = route();
   const [kind, found] = [ALL_KINDS.find((it) => KINDS[it].path === path), findings()];
-  // A node shows what it has of every kind, and the overview judges each kind by itself.
+  // The node view depends on every kind; the overview checks each kind separately.
   const isStale = (kind && kind !== "node" ? [kind] : ALL_KINDS).some((it) => knowledge(it) === "unknown");
   const content = h(
     "div.view",
@@ -147,7 +147,7 @@ function navigation(path, found) {
 /** @type {(title: string, text: Child) => Child} */
 const banner = (title, text) => h("p.notice", { role: "alert" }, h("strong", null, title), " ", text);
 
-/** Says why the page does not show the present. */
+/** Explains why the page is out of date. */
 function notice() {
   const { frame, is_recovering: isRecovering } = platform.last;
   if (!connection.isOpen) {
@@ -231,7 +231,7 @@ function onNavigation(event) {
   const isOtherView =
     event instanceof HashChangeEvent && event.oldURL.split("?")[0] !== event.newURL.split("?")[0];
   if (!isOtherView) return;
-  // These need the layout of the new view, which gets a task of its own.
+  // These steps need the layout of the new view, so they run in a separate task.
   const focused = document.activeElement;
   setTimeout(() => {
     if (document.activeElement === focused) root.querySelector("main")?.focus({ preventScroll: true });

@@ -1,7 +1,7 @@
-// Describes elements as data, and brings the document in line with them.
+// Describes elements as data, and updates the document to match.
 //
-// A string only ever becomes a text node or the value of an attribute. So text from the store
-// cannot become markup. Elements are kept where they can be, and with them focus and selection.
+// Strings only become text nodes or attribute values, so text from the store cannot become markup.
+// Elements are reused where possible, which preserves focus and selection.
 
 /**
  * @typedef {Record<string, string | number | boolean | null | undefined | ((event: any) => unknown)>} Props
@@ -12,13 +12,13 @@
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** Characters that hide text or turn it around. Line breaks, tabs and joiners of emoji stay. */
+/** Invisible and direction-changing characters, except line breaks, tabs and emoji joiners. */
 const HIDDEN = /(?![\n\t\u200c\u200d])[\p{Cc}\p{Cf}]/gu;
 
 /** @type {WeakMap<Node, View>} */
 const shown = new WeakMap();
 
-/** The calls of `draw` wait until their elements are in the document. @type {(() => unknown)[]} */
+/** `draw` calls, deferred until their elements are in the document. @type {(() => unknown)[]} */
 const drawings = [];
 
 /**
@@ -81,7 +81,7 @@ function patchChildren(parent, children) {
   let next = parent.firstChild;
   for (const [identity, child] of wanted) {
     const node = old.get(identity) ?? create(parent, child);
-    // A new element is filled first, so that the document changes once for all its content.
+    // Fill a new element before inserting it, so that the document changes only once.
     if (typeof child !== "string") patch(/** @type {Element} */ (node), child);
     else if (node.nodeValue !== child) node.nodeValue = child;
     if (node === next) next = next.nextSibling;
@@ -90,7 +90,7 @@ function patchChildren(parent, children) {
 }
 
 /**
- * Pairs each sibling with its identity: its tag and key, and its number among equal ones.
+ * Pairs each sibling with its identity: tag, key, and index among equal siblings.
  * @template T
  * @param {(sibling: T) => View | string} viewOf
  * @returns {(sibling: T) => [string, T]}
@@ -141,7 +141,7 @@ function patch(element, view) {
 function setProperty(element, name, value) {
   if (name === "key" || name === "draw") return;
   if (name.startsWith("on")) Reflect.set(element, name, typeof value === "function" ? value : null);
-  // The policy of the page forbids the attribute `style`, and allows this way.
+  // The content security policy forbids the `style` attribute, but allows this.
   else if (name === "style") /** @type {HTMLElement} */ (element).style.cssText = String(value ?? "");
   else if (name === "checked") Reflect.set(element, name, Boolean(value));
   else if (name === "value") Reflect.set(element, name, value ?? "");

@@ -1,4 +1,4 @@
-// Collects the problems of all things, and so answers "is all well?". The rules are in `ha-core`.
+// Collects the problems of all objects to answer "is all well?". The rules are in `ha-core`.
 
 /** @import { Tone } from "./parts.mjs" */
 /** @import { Election, Group, Job, Judged, Kind, Lock, Partitions, Problem, Run, WorkSet } from "./types.mjs" */
@@ -7,13 +7,13 @@ import { MINUTE, SECOND, isOf, machineOf, number, span, withoutColours } from ".
 import { asOf, knowledge, now, platform } from "./live.mjs";
 import { toneOfProblem } from "./parts.mjs";
 
-/** A node that has left is shown for so long. */
+/** How long a node is still shown after it has left. */
 const MISSED_FOR = 5 * MINUTE;
 
 /** @typedef {[tone: Tone, state: string]} Verdict */
 /** @typedef {{tone: Tone, kind: Kind, name: string, text: string}} Finding */
 
-/** The state of a thing that has a problem. @type {(thing: Judged) => Verdict | undefined} */
+/** An object's worst problem. @type {(thing: Judged) => Verdict | undefined} */
 export function worstProblem({ problems: [worst] }) {
   return worst && [toneOfProblem(worst), worst.cause.replaceAll("-", " ")];
 }
@@ -61,8 +61,8 @@ export function judgeGroup(group) {
 }
 
 /**
- * The nodes that have left lately and are not back, each with the time. Scripts come and go, so a
- * node does not count if its stay was short and it had nothing but locks and runs.
+ * The nodes that left recently and have not returned, with their departure times. To skip scripts,
+ * this ignores short-lived nodes that held only locks and job runs.
  */
 export function departures() {
   /** @type {Map<string, number>} */
@@ -82,13 +82,13 @@ export function departures() {
 }
 
 /**
- * What the rules cannot see: the store keeps nothing of a node that is gone. A process that ends is
- * routine, so only a whole machine is a warning.
+ * Finds departed nodes, which the rules cannot see because the store keeps no record of them.
+ * Process exits are routine, so only the loss of a whole machine is a warning.
  * @returns {Finding[]}
  */
 function aboutNodes() {
   const machines = new Set(Array.from(platform.things.node.keys(), machineOf));
-  // The default name of a node is `HOST-PID`, so it has another one after a restart.
+  // The default node name is `HOST-PID`, so it changes on a restart.
   const unnamed = [...platform.things.node].filter(([node, { pid }]) => node.endsWith(`-${pid}`));
   const hosts = new Set(unnamed.map(([node]) => node.replace(/-\d+$/, "")));
   const drains = platform.last.frame.commands.filter(({ action }) => action === "drain");
@@ -122,7 +122,7 @@ function describe(problem) {
 /** @type {(finding: Finding) => boolean} */
 export const needsAttention = ({ tone }) => tone === "bad" || tone === "warn";
 
-/** All that an operator should know, the worst first. A kind that is unknown has no findings. */
+/** Returns all findings, worst first. A kind whose state is unknown has none. */
 export function findings() {
   const found = aboutNodes();
   for (const things of [...Object.values(platform.things), platform.unreadable]) {

@@ -1,4 +1,4 @@
-// Numbers, times and names as people read them.
+// Formats numbers, times and names for display.
 
 export const SECOND = 1_000;
 export const MINUTE = 60 * SECOND;
@@ -35,7 +35,7 @@ const both = (large, unit, small, smallUnit) =>
 /** @param {number} value */
 const twoDigits = (value) => String(value).padStart(2, "0");
 
-/** The time of day, in the zone of the browser. @param {number} time */
+/** The time of day in the browser's time zone. @param {number} time */
 export function clock(time) {
   const date = new Date(time);
   return [date.getHours(), date.getMinutes(), date.getSeconds()].map(twoDigits).join(":");
@@ -47,7 +47,7 @@ export function dateAndClock(time) {
   return `${date.getFullYear()}-${twoDigits(date.getMonth() + 1)}-${twoDigits(date.getDate())} ${clock(time)}`;
 }
 
-/** Removes the sequences that colour a text on a terminal. @param {string} text */
+/** Removes terminal colour escape sequences. @param {string} text */
 export function withoutColours(text) {
   const [first, ...others] = text.split("\u001b[");
   const plain = others.map((piece) => /^[\d;:]*[mK](.*)/s.exec(piece)?.[1] ?? `\u001b[${piece}`);
@@ -60,7 +60,7 @@ export function rate(perSecond) {
 }
 
 /**
- * Writes numbers as ranges, such as `0–3, 7`, and leaves out those beyond the first few ranges.
+ * Formats numbers as ranges, such as `0–3, 7`. Only the first few ranges are shown.
  * @param {readonly number[]} numbers
  */
 export function ranges(numbers, most = 8) {
@@ -102,7 +102,7 @@ export function isOf(node, machine) {
 }
 
 /**
- * Returns a test for texts that have all words of `query`, in any letter case.
+ * Returns a predicate that matches texts containing every word of `query`, ignoring case.
  * @param {string} query
  * @returns {(text: string) => boolean}
  */

@@ -1,4 +1,4 @@
-// What each node holds and waits for. The store has no index by node, so the page makes one.
+// What each node holds and waits for. The store has no index by node, so the page builds one.
 
 /** @import { Holder, Kind } from "./types.mjs" */
 
@@ -13,7 +13,7 @@ import { platform } from "./live.mjs";
  * @property {boolean} waits
  * @property {string} role
  * @property {number | null} since
- * @property {number} count Of partitions; else 1.
+ * @property {number} count The number of partitions, or 1 for other kinds.
  */
 
 /**

@@ -1,4 +1,4 @@
-// Draws the timeline: a lane for each node or machine, with its presence, its terms and its events.
+// Draws the timeline: one lane per node or machine, showing its presence, terms and events.
 
 /** @import { Child } from "./dom.mjs" */
 /** @import { Change, Gap } from "./types.mjs" */
@@ -10,11 +10,11 @@ import { ALL_KINDS, href } from "./route.mjs";
 
 const AXIS = 26;
 const RIGHT = 14;
-/** The width of a letter in a label, roughly. */
+/** The approximate width of a letter in a label. */
 const LETTER = 6.6;
 const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800].map((seconds) => seconds * SECOND);
 
-/** A time in which a lane has the same things. @typedef {{since: number, until: number, names: string[]}} Stretch */
+/** A period without changes. @typedef {{since: number, until: number, names: string[]}} Stretch */
 
 /**
  * @typedef {object} Scale
@@ -23,12 +23,12 @@ const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800].map((seconds)
  * @property {(lane: string) => number | undefined} y
  */
 
-/** The start of a timeline that shows all that the console has seen. */
+/** The start time that makes a timeline cover everything the console has seen. */
 export function earliest(most = 60 * MINUTE) {
   return Math.max(now() - most, Math.min(platform.last.frame.horizons[0], now() - 10 * SECOND));
 }
 
-/** The gaps that have ended, and those that go on. */
+/** Both past and ongoing gaps. */
 export function allGaps() {
   const { coverage, horizons } = platform.last.frame;
   /** @type {Gap[]} */
@@ -45,7 +45,7 @@ export function allGaps() {
  * @param {(node: string) => string} options.laneOf
  * @param {number} options.since
  * @param {Change[]} options.changes The events to mark.
- * @param {number} options.height Of one lane.
+ * @param {number} options.height The height of one lane.
  * @param {(lane: string, since: number, until: number) => void} [options.onPick]
  */
 export function drawLanes({ lanes, laneOf, since, changes, height, onPick }) {
@@ -90,14 +90,14 @@ export function drawLanes({ lanes, laneOf, since, changes, height, onPick }) {
       terms.get(lane)?.map((term) => drawTerm(term, y, scale)),
     );
   };
-  /** The lane of a machine does not mark a process that comes or goes beside others. @param {Change} change */
+  /** A process joining or leaving a live machine gets no mark. @param {Change} change */
   const isRoutine = ({ kind, node, at }) => {
     if (kind !== "node" || laneOf(node) === node) return false;
     const isPresent = (/** @type {number} */ time) =>
       presence.get(laneOf(node))?.some((it) => it.since <= time && time <= it.until);
     return isPresent(at - 3 * perPixel) && isPresent(Math.min(now(), at + 3 * perPixel));
   };
-  /** A term can be seen before its node, whose dot would then cover the label. @param {Change} change */
+  /** A node's dot would cover the label of a term seen before it. @param {Change} change */
   const isCovered = ({ kind, verb, node, at }) =>
     kind === "node" &&
     verb === "got" &&
@@ -136,7 +136,7 @@ function clip(text, pixels) {
 }
 
 /**
- * Finds what each lane had at each time, by undoing the events from the present backwards.
+ * Reconstructs the history of each lane by undoing events backwards from the present.
  * @param {"node" | "election"} kind
  * @param {(node: string) => string} laneOf
  * @param {Scale} scale
@@ -152,7 +152,7 @@ function stretches(kind, laneOf, { since, x, y }) {
   };
   /** @type {(state: NonNullable<ReturnType<typeof stateOf>>, at: number) => void} */
   const cut = (state, at) => {
-    // A stretch that is too short to see becomes a part of the one before it.
+    // Merge a stretch that is too short to see into the previous one.
     if (state.names.size > 0 && x(state.until) - x(at) < 2 && at > start) return;
     if (state.names.size > 0) state.past.push({ since: at, until: state.until, names: [...state.names] });
     state.until = at;
@@ -204,7 +204,7 @@ function drawAxis({ since, x }, perPixel, bottom) {
 }
 
 /**
- * A gap in nodes or elections covers all lanes. One in the other kinds is a strip below them.
+ * A gap in nodes or elections covers all lanes. Other gaps are drawn as a strip below them.
  * @type {(scale: Scale, bottom: number) => Child}
  */
 function drawGaps({ since, x }, bottom) {
@@ -239,7 +239,7 @@ function drawGaps({ since, x }, bottom) {
   ];
 }
 
-/** Joins gaps that overlap. @param {Gap[]} gaps */
+/** Merges overlapping gaps. @param {Gap[]} gaps */
 export function merged(gaps) {
   /** @type {Gap[]} */
   const joined = [];
@@ -252,7 +252,7 @@ export function merged(gaps) {
 }
 
 /**
- * All marks of one sort are one path, so that thousands of events cost a few elements.
+ * Draws all marks of one type as one path, so thousands of events need only a few elements.
  * @type {(changes: Change[], laneOf: (node: string) => string, scale: Scale, height: number) => Child}
  */
 function drawChanges(changes, laneOf, { x, y }, height) {
@@ -287,7 +287,7 @@ function drawChanges(changes, laneOf, { x, y }, height) {
   );
 }
 
-/** An arrow from the lane at `from` to the lane at `to`. @type {(x: number, from: number, to: number) => string} */
+/** An arrow between two lanes. @type {(x: number, from: number, to: number) => string} */
 function arrow(x, from, to) {
   const down = Math.sign(to - from);
   const [start, end] = [from + 9 * down, to - 10 * down];

@@ -1,4 +1,4 @@
-// What the page knows of the platform. It polls the console for frames, and asks for items.
+// The page's copy of the platform state. Polls the console for frames, and queries items.
 
 /** @import { Change, Gap, Kind, Message, Reports, Unreadable, WorkSet } from "./types.mjs" */
 
@@ -6,13 +6,13 @@ import { MINUTE, SECOND, isOf, sorted } from "./format.mjs";
 
 /** The pause between a frame and the next request. */
 const PAUSE = 400;
-/** After this long without a frame, the console counts as gone. */
+/** After this long without a frame, the console is considered unreachable. */
 const SILENCE = 4 * SECOND;
-/** A tab that stays hidden stops polling, so that the console stops reading for it. */
+/** A tab hidden for this long stops polling, so that the console stops reading for it. */
 const HIDDEN_FOR = 30 * SECOND;
 export const SAMPLED_FOR = 5 * MINUTE;
 
-/** One connection's picture of the platform. */
+/** The platform state received over one connection. */
 class Picture {
   /** @type {{[K in Kind]: Map<string, Reports[K]>}} */
   things = {
@@ -25,7 +25,7 @@ class Picture {
     group: new Map(),
     slots: new Map(),
   };
-  /** The things whose records cannot be read. @type {Map<string, Unreadable>} */
+  /** Objects whose records cannot be read. @type {Map<string, Unreadable>} */
   unreadable = new Map();
   /** Oldest first. @type {Change[]} */
   changes = [];
@@ -81,10 +81,10 @@ class Picture {
   }
 }
 
-/** The views run only once there is a picture. @type {Picture} */
+/** Views run only after this is set. @type {Picture} */
 export let platform;
 
-/** `failure` says why the last request for a frame has failed. */
+/** `failure` is the reason why the last frame request failed. */
 export const connection = { isOpen: false, failure: "", heardAt: 0 };
 
 /** @typedef {{at: number, ready: number, ended: number, total: number}} Sample */
@@ -97,7 +97,7 @@ let polling;
 let notify;
 let hiddenAt = 0;
 
-/** Follows the console for good. @param {() => void} onChange */
+/** Polls the console forever. @param {() => void} onChange */
 export function follow(onChange) {
   notify = onChange;
   document.addEventListener("visibilitychange", () => {
@@ -116,9 +116,9 @@ function supervise() {
   notify();
 }
 
-/** Polls until a request fails. Its frame may be lost, so the next connection begins anew. */
+/** Polls until a request fails. That may lose a frame, so the next connection starts over. */
 async function connect() {
-  /** The old picture stays until the new one is whole. @type {Picture | undefined} */
+  /** Replaces the old state once it is complete. @type {Picture | undefined} */
   let fresh;
   polling = new AbortController();
   const { signal } = polling;
@@ -133,7 +133,7 @@ async function connect() {
 }
 
 /**
- * Returns the picture with `message`. That is a new one if the console has forgotten this page.
+ * Applies `message` to the state. Returns a new state if the console has forgotten this page.
  * @param {Picture | undefined} before
  * @param {Message} message
  */
@@ -164,13 +164,13 @@ export function isAlwaysWatched(kind) {
   return kind === "node" || kind === "election";
 }
 
-/** The time on the clock of the console. It stands still while the console is gone. */
+/** The time on the console's clock. It does not advance while the console is unreachable. */
 export function now() {
   return platform.last.now;
 }
 
 /**
- * Whether the page knows how a kind is now.
+ * Whether the page has current data for a kind.
  * @param {Kind} kind
  * @returns {"live" | "loading" | "unknown"}
  */
@@ -180,12 +180,12 @@ export function knowledge(kind) {
   return state === "live" ? "live" : "loading";
 }
 
-/** The time at which what the page shows of a kind was true. Ages count up to it. @param {Kind} kind */
+/** When the data shown for a kind was last current. Ages end there. @param {Kind} kind */
 export function asOf(kind) {
   return knowledge(kind) === "unknown" ? platform.last.frame.coverage[kind].read_at : now();
 }
 
-/** The command that drains a node, by its own name or by that of its machine. @param {string} node */
+/** The drain command for a node, by node name or machine name. @param {string} node */
 export function drainOf(node) {
   const drains = platform.last.frame.commands.filter(
     ({ action, name }) => action === "drain" && isOf(node, name),
@@ -205,20 +205,20 @@ function sampleWorkSets() {
 }
 
 /**
- * Posts to the console, and returns its answer.
+ * Sends a POST request to the console and returns the response.
  * @param {string} path
  * @param {object} body
  * @param {{token?: string, signal?: AbortSignal}} [options]
- * @returns {Promise<{status: number, body: any}>} The status is 0 without an answer.
+ * @returns {Promise<{status: number, body: any}>} The status is 0 if there was no response.
  */
 export async function post(path, body, { token, signal = AbortSignal.timeout(2 * MINUTE) } = {}) {
-  // A proxy with a login of its own needs the header `Authorization`.
+  // An authenticating proxy needs the `Authorization` header for itself.
   const headers = { "content-type": "application/json", ...(token && { "x-console-token": token }) };
   /** @type {RequestInit} */
   const request = { method: "POST", headers, body: JSON.stringify(body), signal, redirect: "manual" };
   try {
     const response = await fetch(new URL(`api/${path}`, import.meta.url), request);
-    // The console itself answers in JSON, and redirects nothing.
+    // The console always responds with JSON and never redirects.
     const isLogin = response.type === "opaqueredirect" || response.status === 401;
     const error = isLogin
       ? "a proxy asks for a login; reload the page"
@@ -234,7 +234,7 @@ const onScreen = new Map();
 let reported = "";
 
 /**
- * Notes that the view that is being drawn shows this thing. The console reads those most often.
+ * Marks an object as visible in the current view. The console reads visible ones most often.
  * @param {Kind} kind
  * @param {string} name
  */
@@ -247,10 +247,10 @@ export function look(kind, name) {
 const lookups = new Map();
 
 /**
- * Returns the latest answer to a query. The page asks again for as long as a view shows it.
+ * Returns the latest result of a query. The page repeats the query while a view shows it.
  * @param {"work-set" | "items" | "dead-letters" | "item"} path
  * @param {object} query
- * @param {number} pause Between an answer and the next request.
+ * @param {number} pause The delay between a response and the next request.
  * @returns {{value?: any, error?: string}}
  */
 export function lookUp(path, query, pause = 1.5 * SECOND) {
@@ -274,18 +274,18 @@ async function refresh(lookup, request, pause) {
   lookup.dueAt = Infinity;
   const { status, body } = await request;
   Object.assign(lookup, status === 200 ? { value: body, error: undefined } : { error: body.error });
-  // A store that is slow to answer gets longer pauses.
+  // Back off if the store is slow.
   lookup.dueAt = performance.now() + Math.max(pause, 4 * (performance.now() - began));
   notify();
 }
 
-/** Asks anew for all items on the screen, because an action has changed some. */
+/** Reloads all visible items after an action has changed some. */
 export function lookAgain() {
   for (const lookup of lookups.values()) if (lookup.dueAt < Infinity) lookup.dueAt = 0;
   notify();
 }
 
-/** Tells the console what the view has looked at, and forgets the queries that it has not made. */
+/** Reports the visible objects to the console, and drops queries that the view did not use. */
 export function endOfView() {
   const things = [...onScreen.values()];
   const report = JSON.stringify(things);

@@ -1,4 +1,4 @@
-// The pieces that all views are made of.
+// The components that all views share.
 
 /** @import { Child, Children } from "./dom.mjs" */
 /** @import { Candidate, Holder, Kind, Member, Problem, Reports } from "./types.mjs" */
@@ -13,11 +13,11 @@ import { KINDS, href, parameter, withParameters } from "./route.mjs";
 /**
  * @template Row
  * @typedef {[heading: string, cell: (row: Row, name: string) => Child, classes?: string]} Column
- * The class `number` aligns a column to the right. On a phone `extra` hides it, and `long` gives it a line
- * of its own.
+ *   The class `number` right-aligns a column. On a phone, `extra` hides it and `long` puts it on
+ *   its own line.
  */
 
-/** A page of a table is short enough to draw within milliseconds. */
+/** Rows per table page: few enough to draw within milliseconds. */
 const PAGE = 50;
 
 export const NONE = h("span.faint", null, "–");
@@ -51,7 +51,7 @@ export function badge(tone, text) {
 }
 
 /**
- * The badge for the state of a thing. It claims no state that the page does not know.
+ * The state badge of an object. If the data is stale, it shows the state as a past one.
  * @param {Kind} kind
  * @param {[Tone, string]} state
  */
@@ -60,7 +60,7 @@ export function stateBadge(kind, [tone, text]) {
 }
 
 /**
- * How long something has lasted.
+ * Shows the time elapsed since `since`.
  * @param {Kind} kind
  * @param {number | null | undefined} since
  */
@@ -69,7 +69,7 @@ export function age(kind, since) {
 }
 
 /**
- * A time in the past or in the future, relative to the present.
+ * Shows a past or future time relative to now.
  * @param {Kind} kind
  * @param {number | null | undefined} time
  */
@@ -80,7 +80,7 @@ export function when(kind, time) {
   return h("time", { title: dateAndClock(time) }, Math.abs(ahead) < SECOND ? "now" : text);
 }
 
-/** Why something has failed. @param {string | null | undefined} text */
+/** Shows a failure reason. @param {string | null | undefined} text */
 export function reason(text) {
   return text ? h("span.reason", null, withoutColours(text)) : NONE;
 }
@@ -106,7 +106,7 @@ export function heading(title, { above, beside, actions } = {}) {
 /**
  * @param {string} title
  * @param {Child} content
- * @param {Child} [aside] Stands at the right of the title.
+ * @param {Child} [aside] Shown to the right of the title.
  */
 export function card(title, content, aside) {
   const header = h("header", null, h("h2", null, title), aside && h("div.aside", null, aside));
@@ -160,7 +160,7 @@ export function filterField(label) {
 }
 
 /**
- * The rows of the page that the parameter `name` chooses, and the links to its neighbours.
+ * Returns the rows of the page selected by the parameter `name`, and the pagination links.
  * @template Row
  * @param {readonly Row[]} rows
  */
@@ -196,7 +196,7 @@ export function table(all, columns, { none, key, page, size }) {
 }
 
 /**
- * What an empty list says. It says "none" only if the page knows that.
+ * The placeholder for an empty list. It says "none" only if the data is current.
  * @param {Kind} kind
  * @param {string} none
  */
@@ -205,10 +205,10 @@ export function unless(kind, none) {
 }
 
 /**
- * The view of all things of a kind.
+ * The list view of all objects of a kind.
  * @template {Kind} K
  * @param {K} kind
- * @param {Column<Reports[K]>[]} columns Those behind the name. A cell also gets the name.
+ * @param {Column<Reports[K]>[]} columns The columns after the name. A cell also receives the name.
  * @param {{words?: (report: Reports[K]) => string, only?: (report: Reports[K]) => boolean, tabs?: Child}} [options]
  * `words` is the text that the filter searches besides the name.
  */
@@ -239,7 +239,7 @@ export function listView(kind, columns, { words, only, tabs: choices } = {}) {
 }
 
 /**
- * The link to a thing whose state stands beside it.
+ * Links to an object whose state is shown next to it, and marks the object as visible.
  * @param {Kind} kind
  * @param {string} name
  */
@@ -249,7 +249,7 @@ export function watched(kind, name) {
 }
 
 /**
- * The view of one thing, or of its absence.
+ * The detail view of one object, or a notice that it does not exist.
  * @template {Kind} K
  * @param {K} kind
  * @param {string} name
@@ -282,7 +282,7 @@ export function toneOfProblem({ severity, cause }) {
   return severity === "warning" ? "warn" : "bad";
 }
 
-/** The problems that need attention, on the page of their thing. @param {Problem[]} problems */
+/** The problems card on an object's detail page. @param {Problem[]} problems */
 export function problemsCard(problems) {
   const items = problems
     .filter(({ severity }) => severity !== "notice")

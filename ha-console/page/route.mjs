@@ -16,7 +16,7 @@ export const KINDS = {
 
 export const ALL_KINDS = /** @type {Kind[]} */ (Object.keys(KINDS));
 
-/** The view that the address bar names. */
+/** Parses the current route from the address bar. */
 export function route() {
   const [, path = "", name = "", query = ""] = /^#\/([^/?]*)\/?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
   return { path, name: decode(name), query: new URLSearchParams(query) };
@@ -27,7 +27,7 @@ function decode(text) {
   try {
     return decodeURIComponent(text);
   } catch {
-    // An address that was typed can have a lone percent sign.
+    // A hand-typed address can contain a lone percent sign.
     return text;
   }
 }
@@ -42,13 +42,13 @@ export function href(kind, name, query) {
   return `#/${KINDS[kind].path}${path}${query ? `?${new URLSearchParams(query)}` : ""}`;
 }
 
-/** A parameter of the present view, or an empty string. @param {string} name */
+/** A parameter of the current view, or an empty string. @param {string} name */
 export function parameter(name) {
   return route().query.get(name) ?? "";
 }
 
 /**
- * The address of the present view with other parameters. An empty value removes one.
+ * The address of the current view with changed parameters. An empty value removes one.
  * @param {Record<string, string | number>} changes
  */
 export function withParameters(changes) {

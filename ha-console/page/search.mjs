@@ -1,4 +1,4 @@
-// The search for any thing by its name, and the list of keys.
+// Search for objects by name, and the list of keyboard shortcuts.
 
 /** @import { Kind } from "./types.mjs" */
 

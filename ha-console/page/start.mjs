@@ -1,7 +1,7 @@
-// Loads the page from the folder that its address names, with or without a slash at the end.
+// Loads the page relative to its own address, with or without a trailing slash.
 
 const folder = new URL(location.href);
 folder.pathname = folder.pathname.replace(/\/?$/, "/");
-// A browser refuses requests to an address with the login of a proxy.
+// Browsers refuse requests to a URL that contains credentials, such as a proxy login.
 Object.assign(folder, { username: "", password: "" });
 await import(new URL("app.mjs", folder).href);

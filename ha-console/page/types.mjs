@@ -1,6 +1,6 @@
 /* oxlint-disable unicorn/no-empty-file -- it has only types */
 // The JSON that the console sends, for the type checker. No browser loads this file.
-// `src/thing.rs`, `src/history.rs` and `src/stream.rs` write it. Times are milliseconds since 1970.
+// `src/thing.rs`, `src/history.rs` and `src/stream.rs` write it. Times are Unix milliseconds.
 
 /** @typedef {number | string} Token A string if it is too large for a number. */
 
@@ -10,11 +10,11 @@
  * @property {string} cause
  * @property {Kind} kind
  * @property {string} name
- * @property {string} message It continues a sentence that begins with the name.
+ * @property {string} message Continues a sentence that begins with the object's name.
  * @property {number | null} since
  */
 
-/** @typedef {{problems: Problem[]}} Judged Each thing has its problems, the worst first. */
+/** @typedef {{problems: Problem[]}} Judged Every object lists its problems, worst first. */
 /** @typedef {{unreadable: string} & Judged} Unreadable */
 /** @typedef {{name: string, state: string, reason: string | null, since: number | null}} Task */
 
@@ -73,7 +73,7 @@
  * @property {string | null} address
  * @property {Candidate[]} candidates
  * @property {"first" | {released?: {node: string}, vanished?: {node: string}} | null} last_term
- * @property {Term[]} terms The newest first.
+ * @property {Term[]} terms Newest first.
  */
 
 /** @typedef {Holder & {share: "whole" | "read" | {permits: number}}} QueueEntry */
@@ -117,12 +117,12 @@
  * @property {Problem[]} problems
  * @property {number} ready
  * @property {number} delayed
- * @property {number} queued Those that wait for an earlier item of their key.
+ * @property {number} queued Items that wait for an earlier item with the same key.
  * @property {number} uncounted
  * @property {number} claimed
  * @property {number} done
  * @property {number} dead
- * @property {number} ended Done and dead.
+ * @property {number} ended Done plus dead items.
  * @property {number} total
  * @property {number | null} since When the oldest ready item became due.
  * @property {number} workers
@@ -171,7 +171,7 @@
  * @property {string} node
  * @property {string | null} from The previous holder.
  * @property {string | null} reported_by The node that reported the crash of the holder.
- * @property {string[]} names One, or the first few of several locks.
+ * @property {string[]} names One name, or the first few of several locks.
  * @property {number} count
  * @property {number[]} parts The numbers of partitions or slots.
  * @property {string} token
@@ -199,7 +199,7 @@
  * @typedef {object} Frame
  * @property {[Kind, string, object | null][]} things
  * @property {(Change | Gap)[]} events
- * @property {[number, number]} horizons For nodes and elections, and for all other kinds.
+ * @property {[number, number]} horizons One for nodes and elections, one for all other kinds.
  * @property {Record<Kind, Coverage>} coverage
  * @property {Command[]} commands
  * @property {boolean} is_complete
@@ -227,7 +227,7 @@
  * @property {number | null} due
  * @property {number | null} ended
  * @property {string | null} reason
- * @property {PastAttempt[]} history The newest first.
+ * @property {PastAttempt[]} history Newest first.
  */
 
 /**
@@ -239,7 +239,7 @@
  * @property {number} attempts
  * @property {number} failures
  * @property {number} abandonments
- * @property {PastAttempt[]} history The newest first.
+ * @property {PastAttempt[]} history Newest first.
  * @property {string} reason
  * @property {{payload: string | null, result: string | null, headers: Record<string, string>} | null} content
  */

@@ -1,7 +1,6 @@
 //! The changes that a user with the token can make.
 //!
-//! Each ends as one of the three answers of `steer`: done, refused with nothing changed, or
-//! unknown.
+//! Each action has one of the three outcomes of `steer`: done, refused (no change), or unknown.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,11 +17,11 @@ use serde::{Deserialize, Serialize};
 use crate::items::Filter;
 use crate::shared::{Refusal, Shared, within};
 
-/// How long a change of items may take. `steer` waits as long for its commands.
+/// The timeout for changing items. `steer` uses the same timeout for its commands.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// The header in which the page sends the token. `Authorization` may belong to a proxy.
+/// The header that carries the token. A proxy may need `Authorization` for itself.
 const TOKEN_HEADER: &str = "x-console-token";
-/// The start of the name under which `steer` opens its sessions. Sixteen hex digits follow.
+/// The node name prefix of the sessions that `steer` opens. Sixteen hex digits follow.
 const OPERATOR: &str = "operator-";
 
 #[derive(Debug, Deserialize)]
@@ -43,7 +42,7 @@ pub(crate) enum Action {
     ResumeJob { name: String },
 }
 
-/// What has become of an action.
+/// The outcome of an action.
 #[derive(Debug, Serialize)]
 #[serde(tag = "answer", content = "detail", rename_all = "kebab-case")]
 pub(crate) enum Outcome {
@@ -52,8 +51,8 @@ pub(crate) enum Outcome {
     Unknown(String),
 }
 
-/// Proves that the request has the token. A browser never adds those headers by itself, as it would
-/// a cookie.
+/// Proves that the request has the token. Unlike a cookie, a browser never adds these headers
+/// automatically.
 #[derive(Debug)]
 pub(crate) struct LoggedIn;
 
@@ -86,7 +85,7 @@ pub(crate) async fn perform(
     State(shared): State<Arc<Shared>>,
     Json(action): Json<Action>,
 ) -> Json<Outcome> {
-    // In a task of its own, the action goes on and is logged although its page is closed.
+    // Spawn a task, so that the action completes and is logged even if the page is closed.
     let task = tokio::spawn(async move {
         tracing::info!(?action, "the console starts an action");
         let outcome = Box::pin(action.run(&shared.coordinator)).await.unwrap_or_else(Outcome::from);
@@ -96,7 +95,7 @@ pub(crate) async fn perform(
     Json(task.await.unwrap_or_else(|error| Outcome::Unknown(error.to_string())))
 }
 
-/// Whether `node` is the passing session of one command. The page does not show those.
+/// Whether `node` is the temporary session of one command. The page hides such nodes.
 pub(crate) fn is_operator(node: &str) -> bool {
     let id = node.strip_prefix(OPERATOR).unwrap_or_default();
     id.len() == 16 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -135,7 +134,7 @@ impl Action {
     }
 }
 
-/// Refuses a transfer that a higher priority would undo, because it only stops the service twice.
+/// Refuses a transfer that a higher priority would undo: it would just stop the service twice.
 async fn transfer(coordinator: &Coordinator, name: &str, to: &str) -> Result<Answer, Error> {
     if let Some(election) = within(PATIENCE, coordinator.inspect().election(name)).await?.found
         && let Some(successor) = election.candidates.iter().find(|candidate| candidate.node == to)
@@ -148,7 +147,7 @@ async fn transfer(coordinator: &Coordinator, name: &str, to: &str) -> Result<Ans
     coordinator.steer().hand_over(name, Some(to)).await
 }
 
-/// A change of items. It needs a node, where `steer` opens its own.
+/// A change to items. It needs a node, whereas `steer` opens its own session.
 #[derive(Clone, Copy)]
 enum Edit<'a> {
     Redrive(&'a str),
@@ -158,7 +157,7 @@ enum Edit<'a> {
 }
 
 async fn edit(coordinator: &Coordinator, name: &str, edit: Edit<'_>) -> Result<Outcome, Error> {
-    // A node that edits a work-set would create it.
+    // Editing a work-set that does not exist would create it.
     if within(PATIENCE, coordinator.inspect().backlog(name)).await?.found.is_none() {
         return Ok(Outcome::Refused(format!("work-set {name:?} is not there")));
     }
@@ -166,7 +165,7 @@ async fn edit(coordinator: &Coordinator, name: &str, edit: Edit<'_>) -> Result<O
     let node = format!("{OPERATOR}{:016x}", coordinator.runtime().random());
     let writer = Box::pin(builder.node(node).connect()).await?;
     let outcome = edit.apply(&writer, name).await;
-    // A session that cannot be closed ends by its ttl.
+    // If the session cannot be closed, it expires after its ttl.
     drop(writer.shutdown(Duration::from_secs(1)).await);
     outcome
 }

@@ -39,8 +39,8 @@ pub(crate) fn router() -> Router {
     })
 }
 
-/// The page does not know whether its address ends in a slash, so it cannot name a file beside
-/// itself. It names its first files by a query, and `start.mjs` finds the others.
+/// The page does not know whether its URL ends in a slash, so it cannot use relative paths. It
+/// requests its first files through a query string, and `start.mjs` locates the rest.
 async fn entry(uri: Uri) -> impl IntoResponse {
     let (kind, text) = match uri.query() {
         Some("start") => (SCRIPT, include_str!("../page/start.mjs")),

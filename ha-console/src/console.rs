@@ -14,12 +14,12 @@ use crate::{actions, assets, guard, items, reader, stream};
 /// Builds the router of a console. By default the page is read-only and shows no payloads.
 ///
 /// # Guarantees
-/// * All browsers share the one session of the coordinator. Without a browser, the console reads
-///   only nodes, elections and the commands of operators.
-/// * A request is refused unless its `Host` is loopback or [allowed](Self::allow_host). A request
-///   from a page of another origin is refused too.
+/// * All browsers share the coordinator's session. While no browser is open, the console reads only
+///   nodes, elections and operator commands.
+/// * A request is refused unless its `Host` is loopback or [allowed](Self::allow_host).
+///   Cross-origin requests are refused too.
 /// * A change needs [`allow_changes`](Self::allow_changes), and the token of that login.
-/// * No payload, header or result of an item leaves the process without
+/// * Item payloads, headers and results never leave the process without
 ///   [`show_payloads`](Self::show_payloads).
 ///
 /// # Not promised
@@ -33,10 +33,10 @@ pub struct Console {
 }
 
 impl Console {
-    /// A console for the namespace of `coordinator`.
+    /// Creates a console for the namespace of `coordinator`.
     ///
-    /// Give it an [observer](ha_core::CoordinatorBuilder::observer) of its own. The node of a
-    /// service works too, but then the reads of the console queue with those of the service.
+    /// Give it a dedicated [observer](ha_core::CoordinatorBuilder::observer). A service's node
+    /// works too, but the console's reads then share a queue with the service's.
     pub fn new(coordinator: Coordinator) -> Self {
         Self { coordinator, access: Access::default() }
     }
@@ -44,19 +44,19 @@ impl Console {
     /// Lets a user with the token of `login` transfer, drain, pause, redrive, cancel, delete dead
     /// letters and run jobs.
     ///
-    /// An observer opens a session for each change, so it needs the right to write.
+    /// An observer opens a session for each change, so it needs write permission.
     pub fn allow_changes(mut self, login: Login) -> Self {
         self.access.login = Some(login);
         self
     }
 
-    /// Shows the payloads, headers and results of items, to every user who can see the page.
+    /// Shows item payloads, headers and results to every user who can see the page.
     pub fn show_payloads(mut self) -> Self {
         self.access.shows_payloads = true;
         self
     }
 
-    /// Also answers under this name or address, such as `ops.example.com` or `10.0.0.5`.
+    /// Also accepts requests for this name or address, such as `ops.example.com` or `10.0.0.5`.
     ///
     /// Write it as it appears in the address bar, with the port if a proxy rewrites `Host`. A
     /// scheme and a path are ignored.
@@ -68,8 +68,8 @@ impl Console {
     /// Returns routes to serve until the coordinator has connected.
     ///
     /// They answer each request with 503 and the text of `reason`, and make browsers retry. `hosts`
-    /// are the names of [`allow_host`](Self::allow_host). No connection is kept open, so the port
-    /// can pass to the real console at any time.
+    /// are the names given to [`allow_host`](Self::allow_host). No connection is kept open, so the
+    /// real console can take over the port at any time.
     pub fn waiting(
         hosts: impl IntoIterator<Item = impl AsRef<str>>,
         reason: impl Fn() -> String + Clone + Send + Sync + 'static,

@@ -1,8 +1,8 @@
-//! Refuses requests of other sites, and tells the browser to run nothing but the console.
+//! Rejects cross-site requests, and sets headers so that browsers run only the console's scripts.
 //!
-//! A page of any site can make a browser send requests to loopback. `Origin` and `Sec-Fetch-Site`
-//! reveal those. A site can also point its own name at loopback, and is then of the same origin.
-//! Only `Host` reveals that.
+//! Any site can make a browser send requests to loopback. `Origin` and `Sec-Fetch-Site` identify
+//! those. A site can also point its own name at loopback (DNS rebinding), which makes its requests
+//! same-origin. Only `Host` identifies those.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use axum::response::{IntoResponse, Response};
 
 use crate::shared::Refusal;
 
-/// With trusted types, the browser itself refuses to make markup from a string.
+/// With Trusted Types, the browser itself refuses to turn a string into markup.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; \
     img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; \
     require-trusted-types-for 'script'; trusted-types 'none'";
@@ -25,12 +25,12 @@ const HEADERS: [(&str, &str); 6] = [
     ("content-security-policy", POLICY),
     ("cross-origin-resource-policy", "same-origin"),
     ("referrer-policy", "same-origin"),
-    // Without this, nginx holds server-sent events back.
+    // Without this, nginx buffers server-sent events.
     ("x-accel-buffering", "no"),
     ("x-content-type-options", "nosniff"),
 ];
 
-/// `hosts` are the names beside loopback.
+/// `hosts` are the names allowed in addition to loopback.
 pub(crate) async fn check(State(hosts): State<Arc<[String]>>, request: Request, next: Next) -> Response {
     let mut response = match objection(&request, &hosts) {
         Some(reason) => Refusal(StatusCode::FORBIDDEN, reason.to_owned()).into_response(),
@@ -42,7 +42,7 @@ pub(crate) async fn check(State(hosts): State<Arc<[String]>>, request: Request, 
     response
 }
 
-/// The host and the port in an address as people write it, in lowercase.
+/// Extracts the lowercase host and port from a user-supplied address.
 pub(crate) fn authority_of(address: &str) -> String {
     let address = address.trim();
     let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
@@ -74,7 +74,7 @@ fn objection(request: &Request, allowed: &[String]) -> Option<&'static str> {
     )
 }
 
-/// The port does not count, because tunnels and containers change it.
+/// Ignores the port, because tunnels and containers change it.
 fn is_own(host: &str, allowed: &[String]) -> bool {
     let Some(name) = without_port(host) else { return false };
     let is_loopback = name.trim_matches(['[', ']']).parse().is_ok_and(|it: IpAddr| it.is_loopback());

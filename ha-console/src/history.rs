@@ -1,4 +1,4 @@
-//! The timeline: what has changed hands in the last hour, and when the console could not see.
+//! The timeline: ownership changes of the last hour, and the periods that the console missed.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -13,12 +13,12 @@ use crate::thing::{Facts, Grant, Part};
 
 /// How long an event is kept: an hour, in milliseconds.
 const KEPT_FOR: u64 = 60 * 60 * 1_000;
-/// The size of each log, as JSON. That is about 15,000 events.
+/// The maximum size of each log, as JSON. That is about 15,000 events.
 const LOG_BYTES: usize = 2 * 1024 * 1024;
-/// How many locks an event names. It counts the others.
+/// The maximum number of locks that an event names. The rest are only counted.
 const NAMES_MAX: usize = 5;
 
-/// What has happened to a grant. Losses sort first, because they happen first.
+/// What happened to a grant. Losses sort first, because they happen first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum Verb {
@@ -31,14 +31,14 @@ enum Verb {
     Got,
 }
 
-/// What the changes that make up one event have in common.
+/// The fields shared by all changes that are grouped into one event.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Subject {
     verb: Verb,
     node: Arc<str>,
     /// The previous holder.
     from: Option<Arc<str>>,
-    /// `None` for locks, of which a node can get thousands in one round.
+    /// `None` for locks, because a node can acquire thousands in one round.
     name: Option<Arc<str>>,
 }
 
@@ -52,14 +52,14 @@ struct Details {
     reported_by: Option<Arc<str>>,
 }
 
-/// The changes that one round of a reader has found.
+/// The changes found in one round of a reader.
 #[derive(Debug)]
 pub(crate) struct Changes {
     kind: Kind,
     events: BTreeMap<Subject, Details>,
 }
 
-/// The last holder of each part of a thing. A part is often vacant between two holders.
+/// The last holder of each part of an object. A part is often vacant between two holders.
 pub(crate) type LastHolders = BTreeMap<Part, Arc<str>>;
 
 impl Changes {
@@ -67,9 +67,9 @@ impl Changes {
         Self { kind, events: BTreeMap::new() }
     }
 
-    /// Notes how the thing `name` differs between two reads.
+    /// Records how the object `name` changed between two reads.
     pub(crate) fn compare(&mut self, name: &Arc<str>, old: &Facts, new: &Facts, last: &mut LastHolders) {
-        // A run that leaves the history of its job has ended long ago.
+        // A run that drops out of its job's history ended long ago.
         let ends_count = self.kind != Kind::Job;
         for grant in old.grants.difference(&new.grants).filter(|_| ends_count) {
             let verb = match &new.last_term {
@@ -104,18 +104,18 @@ impl Changes {
     }
 }
 
-/// Why the console has not seen a kind for a while.
+/// Why the console has no data on a kind for some period.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Gap {
-    /// The store gave no answer, or this process did not run.
+    /// The store did not respond, or this process was not running.
     Away,
     /// No browser was open.
     Unwatched,
 }
 
-/// The events of the last hour. Nodes and elections have a log of their own, so that busy locks do
-/// not push them out.
+/// The events of the last hour. Nodes and elections have a separate log, so that busy locks do not
+/// evict their events.
 #[derive(Debug)]
 pub(crate) struct History {
     logs: [Log; 2],
@@ -130,7 +130,7 @@ struct Log {
     events: VecDeque<(u64, Box<RawValue>)>,
     dropped: usize,
     bytes: usize,
-    /// The log has all events after this time.
+    /// The log is complete after this time.
     horizon: u64,
 }
 
@@ -158,7 +158,7 @@ impl History {
         self.log_of(kind).push(now, &json!({ "at": now, "kind": kind, "since": since, "why": why }));
     }
 
-    /// Returns up to `most` events of each log behind `cursor`, and moves it on.
+    /// Returns up to `most` events of each log after `cursor`, and advances the cursor.
     pub(crate) fn read(&self, cursor: &mut Cursor, most: usize) -> Vec<&RawValue> {
         let mut events = Vec::new();
         for (log, next) in self.logs.iter().zip(cursor) {
@@ -174,7 +174,7 @@ impl History {
         self.logs.iter().zip(cursor).all(|(log, next)| next == log.dropped + log.events.len())
     }
 
-    /// Since when the events of nodes and elections are complete, and since when all others.
+    /// The times since which the logs are complete: for nodes and elections, and for the rest.
     pub(crate) fn horizons(&self) -> [u64; 2] {
         self.logs.each_ref().map(|log| log.horizon)
     }
@@ -204,7 +204,7 @@ impl Log {
     }
 }
 
-/// Whether the console reads this kind also without a browser.
+/// Whether the console reads this kind even when no browser is open.
 pub(crate) fn is_always_watched(kind: Kind) -> bool {
     matches!(kind, Kind::Node | Kind::Election)
 }
@@ -219,7 +219,7 @@ mod tests {
         Facts::of([Grant { node: node.into(), part, token }])
     }
 
-    /// Records one round for each step from a state to the next.
+    /// Records one round for each transition between consecutive states.
     fn play(history: &mut History, now: u64, kind: Kind, states: &[Facts]) {
         let mut last = LastHolders::new();
         for pair in states.windows(2) {

@@ -1,4 +1,4 @@
-//! Reads the items and the workers of a work-set when a page asks. They are too many to mirror.
+//! Reads the items and workers of a work-set on demand. There are too many to mirror.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,14 +15,14 @@ use serde_json::{Value, json};
 use crate::shared::{Refusal, Shared, within};
 use crate::thing::exact;
 
-/// How long a request may take, its wait for a turn included.
+/// The timeout of a request, including the time it spends queued.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The same for a filter, which reads all dead letters.
+/// The timeout of a filtered request, which reads all dead letters.
 const FILTER_PATIENCE: Duration = Duration::from_secs(60);
-/// How many items a page has, unless the request asks for another number.
+/// The default number of items per page.
 const PAGE: usize = 25;
-/// Most states have no index. A search for them looks at so many times so many items, and then
-/// says where it has stopped.
+/// Most states have no index. A search by state scans at most this many pages of items, and then
+/// reports where it stopped.
 const SEARCH_PAGES: usize = 5;
 const SEARCH_PAGE: usize = 500;
 
@@ -52,7 +52,7 @@ pub(crate) struct DeadLetterQuery {
     after: Option<String>,
 }
 
-/// A [`DeadLetterFilter`], as a request names it. A misspelt field must not choose all.
+/// A [`DeadLetterFilter`] in a request. A misspelt field must not select every item.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Filter {
@@ -72,7 +72,7 @@ impl Filter {
     }
 }
 
-/// [`ItemState`], as a request names it.
+/// An [`ItemState`] in a request.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Wanted {
@@ -85,7 +85,7 @@ enum Wanted {
     Cancelled,
 }
 
-/// The workers and the settings.
+/// Returns the workers and settings of a work-set.
 pub(crate) async fn work_set(
     State(shared): State<Arc<Shared>>,
     Json(query): Json<WorkSetQuery>,
@@ -159,7 +159,7 @@ async fn search(shared: &Shared, query: PageQuery) -> Result<Value, Error> {
     Ok(json!({ "items": exact(&items), "next": next }))
 }
 
-/// Payloads go out as text, because JavaScript would round their numbers.
+/// Payloads are sent as text, because JavaScript would round their numbers.
 fn describe(item: &Seen<Box<RawValue>>, shows_payloads: bool) -> Value {
     let (state, result) = match item.status() {
         Status::Claimed => ("claimed", None),

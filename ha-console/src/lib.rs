@@ -1,7 +1,7 @@
 //! A live web page for a platform: who leads, what moved when a node died, which queue is stuck.
 //!
-//! [`Console`] makes an [`axum::Router`] that a service can mount below any path. The page is a
-//! part of this crate. It needs no build step, and loads nothing from elsewhere.
+//! [`Console`] builds an [`axum::Router`] that a service can mount under any path. The page is
+//! embedded in this crate. It needs no build step and loads no external resources.
 //!
 //! ```no_run
 //! use ha_console::{Console, Login};
@@ -20,19 +20,19 @@
 //! # }
 //! ```
 //!
-//! `hactl console` serves the same page by itself. The manual has more, in `docs/operating/console.md`.
+//! `hactl console` serves the same page standalone. See `docs/operating/console.md`.
 
-// The way of a change from the store to the screen:
+// How a change travels from the store to the screen:
 //
 // `reader`   one task for each kind; decides what to read next
-// `tracking` watches the locks that are calm, so that `reader` need not read them
-// `thing`    reads one election, lock, …, and says which grants it has
+// `tracking` watches idle locks, so that `reader` need not read them
+// `thing`    reads one election, lock, …, and lists its grants
 // `history`  turns changed grants into the events of the timeline
-// `mirror`   what all readers know, and what each browser still lacks
-// `stream`   sends that in frames
+// `mirror`   the current state, and the updates pending for each browser
+// `stream`   sends those updates in frames
 // `page/`    the scripts, which `assets` serves
 //
-// Each request passes `guard` first. `items` and `actions` ask the store for one request.
+// Every request passes `guard` first. `items` and `actions` access the store per request.
 mod actions;
 mod assets;
 mod console;

@@ -1,11 +1,11 @@
-//! The token that a change needs.
+//! The token that authorizes changes.
 
 use std::fmt;
 
 use ha_core::{Error, ErrorKind, setting};
 use subtle::ConstantTimeEq;
 
-/// The console does not slow down guesses, so a token must be too long to guess.
+/// The console does not rate-limit login attempts, so a token must be too long to guess.
 const LENGTH_MIN: usize = 16;
 
 /// The secret with which a user logs in to make changes. `Debug` does not show it.
@@ -13,7 +13,7 @@ const LENGTH_MIN: usize = 16;
 pub struct Login(String);
 
 impl Login {
-    /// A login with this token. Surrounding spaces and line breaks are ignored.
+    /// Creates a login with this token. Surrounding spaces and line breaks are ignored.
     ///
     /// # Errors
     /// `InvalidInput` unless the token has at least 16 characters, all of them visible ASCII.
@@ -30,7 +30,7 @@ impl Login {
         Ok(Self(token.to_owned()))
     }
 
-    /// A login with a new token of 128 random bits.
+    /// Creates a login with a new token of 128 random bits.
     ///
     /// # Errors
     /// `Unavailable` if the operating system cannot provide random numbers.
@@ -42,7 +42,7 @@ impl Login {
         Ok(Self(format!("{:032x}", u128::from_be_bytes(bytes))))
     }
 
-    /// The token, to pass it on to the operator.
+    /// Returns the token, so that you can give it to the operator.
     #[must_use]
     pub fn token(&self) -> &str {
         &self.0

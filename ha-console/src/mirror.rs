@@ -1,7 +1,7 @@
-//! What the readers know of the store, and what each browser still lacks of it.
+//! The readers' copy of the store, and the updates that each browser has yet to receive.
 //!
-//! A browser has a set of the names that it lacks, and no queue of messages. So a slow browser
-//! skips states, and delays no other one.
+//! Each browser has a set of pending names instead of a message queue. A slow browser therefore
+//! skips intermediate states and does not delay other browsers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,22 +25,22 @@ pub(crate) const KINDS: [Kind; 8] = [
     Kind::Slots,
 ];
 
-/// A frame ends after this many bytes of things, so that a page parses it within milliseconds.
+/// The limit on object data per frame, so that a page parses a frame within milliseconds.
 const FRAME_BYTES: usize = 128 * 1024;
 const FRAME_EVENTS: usize = 500;
-/// A browser that lacks this many more names than there are things has stopped reading.
+/// A browser has stopped reading if its pending names outnumber the objects by this many.
 const BEHIND_MAX: usize = 50_000;
-/// How many things of one page are read in every round.
+/// The maximum number of visible objects per page that are read in every round.
 const ON_SCREEN_MAX: usize = 200;
-/// For how many milliseconds the console reads on after the last browser, which may be reloading.
+/// How long reading continues after the last browser leaves, in milliseconds. It may be reloading.
 const LINGER: u64 = 5_000;
-/// A longer time between two rounds is a gap, in milliseconds. The store was slow then, or this
-/// process did not run.
+/// A longer time between two rounds, in milliseconds, counts as a gap: the store was slow, or this
+/// process was not running.
 const SILENCE_MAX: u64 = 10_000;
 
-/// A page that has not asked for a frame for so many milliseconds is closed.
+/// A page that has not polled for this many milliseconds is considered closed.
 const POLL_MAX: u64 = 10_000;
-/// How many pages can poll. A further one takes the place of the page that has asked least lately.
+/// The maximum number of polling pages. A new one evicts the page that polled least recently.
 const PAGES_MAX: usize = 256;
 
 type Key = (Kind, Arc<str>);
@@ -56,11 +56,11 @@ pub(crate) struct Mirror {
     last_browser_left: Option<u64>,
 }
 
-/// How well the console knows one kind.
+/// How current the console's data on one kind is.
 #[derive(Debug, Serialize)]
 struct Coverage {
     state: State,
-    /// The end of the last round that succeeded, or the start of the console.
+    /// When the last successful round ended, or when the console started.
     read_at: u64,
     /// Why the last round failed.
     problem: Option<String>,
@@ -70,7 +70,7 @@ struct Coverage {
 #[serde(rename_all = "kebab-case")]
 enum State {
     Unwatched,
-    /// Some things have not been read since the start, or since the last gap.
+    /// Some objects have not been read since startup, or since the last gap.
     Loading,
     Live,
     Away,
@@ -81,15 +81,15 @@ struct Browser {
     lacks: BTreeSet<Key>,
     cursor: Cursor,
     on_screen: Vec<(Kind, String)>,
-    /// When it last asked for a frame. `None` for a stream, which leaves when its connection ends.
+    /// When it last polled. `None` for a stream, which is removed when its connection ends.
     polled_at: Option<u64>,
 }
 
-/// What one round of a reader has found.
+/// The result of one round of a reader.
 #[derive(Debug)]
 pub(crate) struct Round {
     pub(crate) kind: Kind,
-    /// `None` for a thing that is gone.
+    /// `None` for an object that no longer exists.
     pub(crate) things: Vec<(Arc<str>, Option<Box<RawValue>>)>,
     pub(crate) changes: Changes,
     pub(crate) is_loading: bool,
@@ -103,11 +103,11 @@ pub(crate) struct Frame<'a> {
     horizons: [u64; 2],
     coverage: &'a BTreeMap<Kind, Coverage>,
     commands: &'a [Command],
-    /// Whether the browser lacks nothing after this frame.
+    /// Whether the browser is up to date after this frame.
     pub(crate) is_complete: bool,
 }
 
-// For the readers.
+// Methods used by the readers.
 impl Mirror {
     pub(crate) fn new(now: u64) -> Self {
         let coverage = |kind| {
@@ -120,7 +120,7 @@ impl Mirror {
             commands: Vec::new(),
             history: History::new(now),
             browsers: BTreeMap::new(),
-            // A page that outlives a restart of the console must not meet its id again.
+            // Ids must not repeat after a restart, because a page can outlive the console.
             browsers_so_far: now.saturating_mul(1_000),
             last_browser_left: None,
         }
@@ -131,7 +131,7 @@ impl Mirror {
         !self.browsers.is_empty() || self.last_browser_left.is_some_and(|left| now.abs_diff(left) < LINGER)
     }
 
-    /// The things of this kind that any browser shows now.
+    /// The objects of this kind that are visible in any browser.
     pub(crate) fn on_screen(&self, kind: Kind) -> BTreeSet<String> {
         let all = self.browsers.values().flat_map(|browser| &browser.on_screen);
         all.filter(|(own, _)| *own == kind).map(|(_, name)| name.clone()).collect()
@@ -152,7 +152,7 @@ impl Mirror {
         self.commands = commands;
     }
 
-    /// Keeps the things of `kind` as the last that is known.
+    /// Records a failed round. The objects of `kind` keep their last known state.
     pub(crate) fn fail(&mut self, kind: Kind, problem: String) {
         if let Some(coverage) = self.coverage.get_mut(&kind) {
             (coverage.state, coverage.problem) = (State::Away, Some(problem));
@@ -190,9 +190,9 @@ impl Mirror {
     }
 }
 
-// For the browsers.
+// Methods used to serve browsers.
 impl Mirror {
-    /// Adds a browser that lacks everything. Returns its id.
+    /// Adds a browser with all objects pending. Returns its id.
     pub(crate) fn join(&mut self) -> u64 {
         let lacks = self.things.keys().cloned().collect();
         self.browsers_so_far += 1;
@@ -201,8 +201,8 @@ impl Mirror {
         self.browsers_so_far
     }
 
-    /// Notes that the page `id` asks for a frame. Returns its id, which is a new one if the mirror
-    /// does not know the page.
+    /// Records a poll by the page `id`. Returns the page's id, which is new if the mirror does not
+    /// know the page.
     pub(crate) fn poll(&mut self, id: Option<u64>, now: u64) -> u64 {
         let id = id.filter(|id| self.browsers.contains_key(id)).unwrap_or_else(|| self.join());
         self.browsers.entry(id).and_modify(|browser| browser.polled_at = Some(now));
@@ -225,7 +225,7 @@ impl Mirror {
         }
     }
 
-    /// A store that answers each request just in time fails no round, but makes it long.
+    /// Catches a store that meets each request's timeout, but makes the whole round too slow.
     pub(crate) fn fail_slow_rounds(&mut self, now: u64) {
         for coverage in self.coverage.values_mut() {
             let is_watched = matches!(coverage.state, State::Loading | State::Live);
@@ -235,7 +235,7 @@ impl Mirror {
         }
     }
 
-    /// Takes the next frame of a browser. Returns `None` for one that has fallen too far behind.
+    /// Takes the next frame for a browser. Returns `None` if the browser is too far behind.
     pub(crate) fn next_frame(&mut self, id: u64) -> Option<Frame<'_>> {
         let browser = self.browsers.get_mut(&id)?;
         let (mut things, mut bytes) = (Vec::new(), 0);

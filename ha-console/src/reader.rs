@@ -1,12 +1,12 @@
-//! Keeps the mirror current. Each kind has a task, so that many locks do not delay the nodes.
+//! Keeps the mirror current, with one task per kind so that many locks do not delay node updates.
 //!
-//! A store has no watch on a whole namespace, and reading 10,000 locks takes 20,000 requests. So a
-//! round lists all names, which shows what has come and gone, and then reads a bounded choice:
+//! A store cannot watch a whole namespace, and reading 10,000 locks takes 20,000 requests. So each
+//! round lists all names to find additions and removals, and then reads a bounded subset:
 //!
-//! 1. what a browser shows, and each election whose watch reports another leader;
-//! 2. what has not been read since it appeared, since its watch reported, or since the last gap;
-//! 3. locks that are not [watched](crate::tracking), in turn;
-//! 4. all others, in turn.
+//! 1. objects visible in a browser, and elections whose watch reports a new leader;
+//! 2. objects not read since they appeared, since their watch fired, or since the last gap;
+//! 3. locks that are not [watched](crate::tracking), round-robin;
+//! 4. all others, round-robin.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
@@ -25,19 +25,19 @@ use crate::shared::{Shared, within};
 use crate::thing::{self, Facts, Thing};
 use crate::tracking::{News, Tracking};
 
-/// The pause between two rounds. With it, a change shows within two seconds.
+/// The pause between rounds. It is short enough for a change to appear within two seconds.
 const PAUSE: Duration = Duration::from_millis(400);
 const PAUSE_WITHOUT_BROWSER: Duration = Duration::from_secs(1);
 const PAUSE_WHILE_LOADING: Duration = Duration::from_millis(20);
-/// After this time without an answer, the page shows the kind as unknown.
+/// After this long without a response, the page shows the kind as unknown.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// How many things one reader has under way.
+/// The maximum number of concurrent reads per reader.
 const AT_ONCE: usize = 16;
-/// How many things of the first two classes a round reads, each.
+/// The maximum number of reads per round for each of the first two classes.
 const URGENT_MAX: usize = 400;
-/// How many locks without a watch a round reads.
+/// The maximum number of unwatched locks that a round reads.
 const BUSY_MAX: usize = 200;
-/// From this number on the reader opens no further watch. Each costs memory here and in the store.
+/// The maximum number of watches. Each costs memory here and in the store.
 const WATCHES_MAX: usize = 20_000;
 
 /// Starts a task for each kind. The tasks end when `shared` is dropped or closing.
@@ -78,25 +78,25 @@ struct Reader {
 /// A name that the store lists.
 #[derive(Default)]
 struct Entry {
-    /// `None` until the first read of a thing that was there before the reader. That read is no
-    /// change, and so no event.
+    /// `None` until the first read of an object that predates the reader. That read is not a
+    /// change, so it produces no event.
     facts: Option<Facts>,
     last_holders: LastHolders,
     /// The round of the last read. `None` if that read is known to be outdated.
     read_in: Option<u64>,
-    /// Whether loading waits for its read. It waits for no name that came later, so that it ends
-    /// also on a platform that makes new names all the time.
+    /// Whether loading waits for this entry to be read. Names that appear later are not awaited, so
+    /// loading finishes even on a platform that constantly creates new names.
     is_awaited: bool,
-    /// Only an election has one.
+    /// Set only for elections.
     observer: Option<LeaderObserver>,
-    /// Only a lock has one.
+    /// Set only for locks.
     tracking: Option<Tracking>,
 }
 
-/// What a round has read of one name.
+/// The result of reading one name.
 struct Read {
     name: Arc<str>,
-    /// `None` if it is gone.
+    /// `None` if the object no longer exists.
     thing: Option<Thing>,
     /// The watch that was opened before the read.
     tracking: Option<Tracking>,
@@ -107,7 +107,7 @@ impl Reader {
         Self { kind, entries: BTreeMap::new(), rounds: 0, has_begun: false, is_loading: true }
     }
 
-    /// Makes one round, and returns the pause before the next.
+    /// Runs one round, and returns the pause before the next.
     async fn step(&mut self, shared: &Shared, has_audience: bool) -> Duration {
         self.has_begun = true;
         match self.round(shared, self.turns(has_audience)).await {
@@ -117,7 +117,7 @@ impl Reader {
                 shared.mirror().fail(self.kind, error.to_string());
                 for entry in self.entries.values_mut() {
                     (entry.read_in, entry.is_awaited) = (None, true);
-                    // A store that comes back would get the requests of all watches at once.
+                    // Drop the watches, or they would all hit the store at once when it recovers.
                     entry.tracking = entry.tracking.take().map(|_| Tracking::Busy);
                 }
                 self.is_loading = true;
@@ -130,7 +130,7 @@ impl Reader {
         if has_audience { PAUSE } else { PAUSE_WITHOUT_BROWSER }
     }
 
-    /// A round that fails changes no facts, so the next one finds all that it would have found.
+    /// A failed round updates no facts, so the next round still detects every change.
     async fn round(&mut self, shared: &Shared, turns: usize) -> Result<Round, Error> {
         let (kind, coordinator) = (self.kind, &shared.coordinator);
         let names = self.list(shared).await?;
@@ -183,7 +183,7 @@ impl Reader {
         self.rounds += 1;
     }
 
-    /// Marks each lock whose watch has reported. Returns the number of watches that are left.
+    /// Marks each lock whose watch has fired. Returns the number of remaining watches.
     fn take_news(&mut self) -> usize {
         let mut watches = 0;
         for entry in self.entries.values_mut() {
@@ -197,11 +197,11 @@ impl Reader {
         watches
     }
 
-    /// How many things a round reads only because it is their turn.
+    /// How many objects a round reads in round-robin order.
     fn turns(&self, has_audience: bool) -> usize {
         match self.kind {
             _ if !has_audience => 20,
-            // ZooKeeper lists a dead node for another minute, so only a read shows its death.
+            // ZooKeeper lists a dead node for another minute, so only a read detects it.
             Kind::Node => 100,
             // Each takes up to twenty requests, or has a record for each node.
             Kind::WorkSet | Kind::Partitions | Kind::Job | Kind::Group => 10,
@@ -209,7 +209,7 @@ impl Reader {
         }
     }
 
-    /// Chooses by the classes at the top of this file. In each class the oldest reads come first.
+    /// Selects names by the classes in the module docs, least recently read first in each class.
     fn choose(
         &self,
         names: &BTreeSet<String>,
@@ -272,7 +272,7 @@ async fn read(
 }
 
 impl Entry {
-    /// A lock that loading waits for gets its watch at once, because most locks are calm.
+    /// During loading, a lock is watched immediately, because most locks are idle.
     fn wants_watch(&self) -> bool {
         match self.tracking {
             Some(Tracking::Calm) => true,
@@ -281,7 +281,7 @@ impl Entry {
         }
     }
 
-    /// Whether the watch of an election shows another term than its last read.
+    /// Whether an election's watch shows a different term from its last read.
     fn has_another_leader(&self) -> bool {
         let (Some(observer), Some(facts)) = (&self.observer, &self.facts) else { return false };
         let term = facts.grants.first().map(|grant| grant.token);
@@ -301,7 +301,7 @@ mod tests {
     use crate::shared::Access;
     use crate::tests::{PATIENCE, builder};
 
-    /// A reader of locks that reads none only because it is its turn.
+    /// A lock reader that does no round-robin reads.
     struct Locks {
         reader: Reader,
         shared: Shared,

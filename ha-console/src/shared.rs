@@ -13,7 +13,7 @@ use tokio::sync::{Semaphore, watch};
 use crate::login::Login;
 use crate::mirror::Mirror;
 
-/// How many requests for items are at the store at once, for all browsers together.
+/// The maximum number of concurrent item queries to the store, across all browsers.
 const LOOKUPS_AT_ONCE: usize = 2;
 
 /// What the operator allows.
@@ -22,7 +22,7 @@ pub(crate) struct Access {
     /// `None` forbids all changes.
     pub(crate) login: Option<Login>,
     pub(crate) shows_payloads: bool,
-    /// Names beside loopback, in lowercase, and perhaps with a port.
+    /// The host names allowed in addition to loopback, in lowercase, with an optional port.
     pub(crate) hosts: Vec<String>,
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct Shared {
     pub(crate) coordinator: Coordinator,
     pub(crate) access: Access,
     pub(crate) lookups: Semaphore,
-    /// Rings after each round of a reader, and when a browser comes.
+    /// Notified after each round of a reader, and when a browser connects.
     pub(crate) news: watch::Sender<()>,
     mirror: Mutex<Mirror>,
 }
@@ -61,7 +61,7 @@ fn now(coordinator: &Coordinator) -> u64 {
     u64::try_from(coordinator.runtime().wall_clock().as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Waits for a read, but at most for `patience`.
+/// Awaits a read with a timeout of `patience`.
 pub(crate) async fn within<T>(
     patience: Duration,
     read: impl Future<Output = Result<T, Error>>,
@@ -72,7 +72,7 @@ pub(crate) async fn within<T>(
     })
 }
 
-/// The answer to a request that is not served: a status, and a sentence for the user.
+/// An error response: a status, and a message for the user.
 #[derive(Debug)]
 pub(crate) struct Refusal(pub(crate) StatusCode, pub(crate) String);
 

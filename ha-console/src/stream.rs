@@ -1,7 +1,7 @@
-//! Sends the mirror to a browser in frames: first all of it, then what changes.
+//! Sends the mirror to a browser in frames: a full snapshot first, then the changes.
 //!
-//! The page polls. A browser has only six connections to a host, so six pages with a stream each
-//! would block all other requests. Other clients can get the same frames as server-sent events.
+//! The page polls, because browsers allow only six connections per host: six streaming pages would
+//! block all other requests. Other clients can get the same frames as server-sent events.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -20,10 +20,10 @@ use tokio::sync::watch;
 use crate::mirror::Frame;
 use crate::shared::{Refusal, Shared};
 
-/// A frame comes at least this often, so that a page can tell a dead connection from a calm
+/// The maximum time between frames, so that a page can distinguish a dead connection from an idle
 /// platform.
 const HEARTBEAT: Duration = Duration::from_secs(1);
-/// The rounds of all readers that end within this time share a frame.
+/// Reader rounds that end within this window share a frame.
 const GATHER: Duration = Duration::from_millis(100);
 
 pub(crate) async fn events(State(shared): State<Arc<Shared>>) -> impl IntoResponse {
@@ -38,7 +38,7 @@ pub(crate) async fn events(State(shared): State<Arc<Shared>>) -> impl IntoRespon
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct Poll {
-    /// `None` in the first request, and after one that has failed and may have lost a frame.
+    /// `None` in the first request, and after a failed request, which may have lost a frame.
     browser: Option<u64>,
 }
 
@@ -55,7 +55,7 @@ pub(crate) async fn frame(
     Ok(([(header::CONTENT_TYPE, "application/json")], message))
 }
 
-/// What a page shows now. The readers read that in every round.
+/// The objects visible on a page. The readers read them in every round.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Look {
     browser: u64,
@@ -87,7 +87,7 @@ struct Message<'a> {
 }
 
 impl Browser {
-    /// Waits for the next message. Returns `None` when the stream is to end.
+    /// Waits for the next message. Returns `None` when the stream should end.
     async fn next(&mut self) -> Option<String> {
         if self.is_complete {
             drop(tokio::time::timeout(HEARTBEAT, self.news.changed()).await);
@@ -100,7 +100,7 @@ impl Browser {
     }
 }
 
-/// Takes the next message of a browser, and says whether it then lacks nothing.
+/// Takes the next message for a browser, and returns whether the browser is then up to date.
 fn next_message(shared: &Shared, id: u64) -> Option<(String, bool)> {
     let Shared { coordinator, access, .. } = shared;
     let health = coordinator.health();

@@ -1,4 +1,4 @@
-//! The router as a client sees it, on a store in memory. `tests/browser` has the page.
+//! Tests the router against an in-memory store. `tests/browser` tests the page.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -46,7 +46,7 @@ impl Site {
         builder(&self.store, name).connect().await.unwrap()
     }
 
-    /// A GET, or with a `body` a POST.
+    /// Sends a GET, or a POST if there is a `body`.
     async fn send(&self, path: &str, headers: &[(&str, &str)], body: Option<Value>) -> Response {
         let request = Request::builder().uri(path).method(if body.is_some() { "POST" } else { "GET" });
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
@@ -74,7 +74,7 @@ impl Site {
     }
 }
 
-/// What a page would know.
+/// The state that a page would have.
 struct Page {
     stream: BodyDataStream,
     last: Value,

@@ -1,4 +1,4 @@
-//! Reads one node, election, lock, … through `inspect`, in the form that the page gets.
+//! Reads one object (node, election, lock, …) through `inspect`, in the form sent to the page.
 //!
 //! `page/types.mjs` describes the same JSON for the scripts.
 
@@ -19,14 +19,14 @@ use serde_json::{Value, json};
 /// The largest integer that JavaScript reads exactly.
 const EXACT_MAX: u64 = (1 << 53) - 1;
 
-/// What one read has found.
+/// The result of reading one object.
 #[derive(Debug)]
 pub(crate) struct Thing {
     pub(crate) json: Box<RawValue>,
     pub(crate) facts: Facts,
 }
 
-/// What the timeline and the order of reads depend on.
+/// The data that determines timeline events and the order of reads.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Facts {
     pub(crate) grants: BTreeSet<Grant>,
@@ -38,34 +38,34 @@ pub(crate) struct Facts {
     pub(crate) last_waiter: Option<u64>,
 }
 
-/// Something that a node has. Its session counts as a grant too, and so does the run of a job.
+/// Anything that a node holds. Its session and its job runs count as grants here too.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Grant {
     pub(crate) node: Arc<str>,
     pub(crate) part: Part,
-    /// Tells successive grants of one node apart.
+    /// Distinguishes successive grants of one node.
     pub(crate) token: u64,
 }
 
-/// The part of a thing that a grant is for.
+/// The part of an object that a grant covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Part {
     Whole,
     /// A partition or a slot.
     Numbered(u32),
-    /// Others can have the same at the same time, so it is not handed over.
+    /// Several nodes can hold it at once, so there is no hand-over.
     Shared,
 }
 
-/// Reads a thing. Returns `None` if it is not there.
+/// Reads one object. Returns `None` if it does not exist.
 pub(crate) async fn read(coordinator: &Coordinator, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
     let error = match read_report(coordinator, kind, name).await {
-        // The toolkit keeps this name for itself.
+        // The name is reserved by the toolkit.
         Err(error) if error.kind() == ErrorKind::InvalidInput => return Ok(None),
         Err(error) => error,
         read => return read,
     };
-    // One bad record must not hide all other things of its kind.
+    // One bad record must not hide the other objects of its kind.
     let Some(problem) = Problem::of_error(kind, name, &error) else { return Err(error) };
     Ok(Some(Description::new(&json!({ "unreadable": error.to_string() }), Facts::default()).with(&[problem])))
 }
@@ -80,7 +80,7 @@ async fn read_report(coordinator: &Coordinator, kind: Kind, name: &str) -> Resul
         Kind::Job => thing(&inspect.job(name).await?, job),
         Kind::Group => thing(&inspect.group(name).await?, group),
         Kind::Slots => thing(&inspect.slots(name).await?, slots),
-        // `Inspector::work_set` has the counts too, but takes a request for each node.
+        // `Inspector::work_set` has the counts too, but needs one request per node.
         Kind::WorkSet => {
             let report = inspect.backlog_with_problems(name).await?;
             let counts = coordinator.work_set::<()>(name)?.stats().await?;
@@ -121,7 +121,7 @@ fn lock(info: &LockInfo) -> Description {
     Description::new(info, Facts { last_waiter, ..facts })
 }
 
-/// Leaves out the tokens, which would be most of the bytes.
+/// Omits the tokens, which would make up most of the size.
 fn partitions(info: &PartitionsInfo) -> Description {
     let (mut owners, mut grants) = (Vec::new(), Vec::new());
     for owner in &info.owners {
@@ -167,13 +167,13 @@ fn slots(info: &SlotsInfo) -> Description {
 fn work_set(backlog: Backlog, counts: Stats) -> Description {
     let mut json = json!(backlog);
     json["done"] = counts.done.into();
-    // The rates come from these sums, so they must be of one instant.
+    // Rates are computed from these sums, so they must come from one snapshot.
     json["ended"] = (counts.done + counts.dead).into();
     json["total"] = (counts.ready + counts.claimed + counts.done + counts.dead).into();
     Description::new(&json, Facts::default())
 }
 
-/// A thing without its problems.
+/// An object without its problems.
 struct Description {
     json: Value,
     facts: Facts,
@@ -202,7 +202,7 @@ impl Grant {
     }
 }
 
-/// The JSON of `report`, with each number that JavaScript would round as a string.
+/// Serializes `report`. Numbers that JavaScript would round become strings.
 pub(crate) fn exact(report: &impl Serialize) -> Value {
     let mut json = json!(report);
     quote_large_numbers(&mut json);

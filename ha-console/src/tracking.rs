@@ -1,8 +1,8 @@
-//! How the console learns that a lock has changed: it watches a calm lock, and reads a busy one.
+//! Detects changes to locks: the console watches idle locks and polls busy ones.
 //!
-//! Reading 10,000 locks in each round would load the store. Watching a busy lock would send each
-//! of its hand-overs to the console. So a watch ends at its first item, and the lock gets another
-//! one only after two reads have agreed.
+//! Reading 10,000 locks in each round would load the store. Watching a busy lock would send every
+//! hand-over to the console. So a watch is closed at its first event, and is reopened only after
+//! two consecutive reads return the same state.
 
 use futures_util::FutureExt;
 use ha_core::spi::WatchEvent;
@@ -11,7 +11,7 @@ use ha_core::{Coordinator, Error, ErrorKind};
 
 #[derive(Debug, Default)]
 pub(crate) enum Tracking {
-    /// The lock is new, or has changed lately. Each round reads it.
+    /// The lock is new or changed recently. Each round reads it.
     #[default]
     Busy,
     /// The next read opens a watch.
@@ -28,9 +28,9 @@ pub(crate) enum News {
 }
 
 impl Tracking {
-    /// Opens a watch, and waits for its snapshot. It reports every change that a later read misses.
+    /// Opens a watch and awaits its snapshot, so it reports any change that a later read misses.
     pub(crate) async fn watch(coordinator: &Coordinator, name: &str) -> Result<Self, Error> {
-        // The toolkit keeps some names for itself.
+        // Some names are reserved by the toolkit.
         let Ok(mut watch) = coordinator.inspect().watch_lock(name) else { return Ok(Self::Calm) };
         while let Some(event) = watch.next().await {
             if matches!(event, WatchEvent::Snapshot { .. }) {
@@ -40,7 +40,7 @@ impl Tracking {
         Err(Error::new(ErrorKind::Closed, "watch a lock").because("the coordinator has shut down"))
     }
 
-    /// Ends the watch if it has an item.
+    /// Closes the watch if it has an event, and returns what it reported.
     pub(crate) fn take_news(&mut self) -> Option<News> {
         let Self::Watched(watch) = self else { return None };
         let is_change = matches!(watch.next().now_or_never()?, Some(WatchEvent::Changed { .. }));
@@ -48,7 +48,7 @@ impl Tracking {
         Some(if is_change { News::Changed } else { News::Gap })
     }
 
-    /// Notes whether a read has found what the one before it found.
+    /// Records whether a read returned the same state as the previous one.
     pub(crate) fn note_read(&mut self, is_same: bool) {
         if !self.is_watched() {
             *self = if is_same { Self::Calm } else { Self::Busy };

@@ -1,4 +1,4 @@
-//! Reads the output of a command, to pass it on and to say why the command has failed.
+//! Reads the output of a command, to forward it and to extract a failure reason.
 
 use std::os::fd::OwnedFd;
 use std::time::Duration;
@@ -12,20 +12,20 @@ use crate::failure::{Failure, Result};
 use crate::guard::Ended;
 use crate::log;
 
-/// How much of the end of standard error is searched for the reason of a failure.
+/// How many trailing bytes of standard error are searched for a failure reason.
 const REASON_BYTES: usize = 4 * 1024;
 
-/// How long a pipe may stay open after its command is dead. The command may have passed it to a
-/// process that lives on, as ssh does to its master.
+/// How long a pipe may stay open after its command has exited. The command may have passed it to a
+/// longer-lived process, as ssh does with its control master.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// Our end, and that of the command.
+/// Returns our end of the pipe and the command's end.
 pub(crate) fn open_pipe() -> Result<(pipe::Receiver, OwnedFd)> {
     let open = || pipe::pipe().and_then(|(sender, receiver)| Ok((receiver, sender.into_blocking_fd()?)));
     open().map_err(Failure::own("open a pipe"))
 }
 
-/// Copies `text` to the log. A slow reader holds up the command, but not the verdict on it.
+/// Copies `text` to the log. A slow reader delays the command, but not the report of its result.
 async fn pass_on(text: &[u8], has_ended: &watch::Sender<bool>) {
     log::pass_on(text.to_vec());
     tokio::select! {
@@ -34,12 +34,12 @@ async fn pass_on(text: &[u8], has_ended: &watch::Sender<bool>) {
     }
 }
 
-/// Copies the output of a command to the log, and keeps its end for [`reason`].
+/// Copies the output of a command to the log, and keeps the tail for [`reason`].
 pub(crate) async fn relay(pipe: pipe::Receiver, has_ended: &watch::Sender<bool>) -> Vec<u8> {
     tail(pipe, REASON_BYTES, has_ended, async |text| pass_on(text, has_ended).await).await
 }
 
-/// Reads to the end, shows each piece to `visit`, and keeps the last `most` bytes.
+/// Reads until EOF, passes each chunk to `visit`, and keeps the last `most` bytes.
 pub(crate) async fn tail(
     mut pipe: pipe::Receiver,
     most: usize,
@@ -66,7 +66,7 @@ pub(crate) async fn tail(
     kept
 }
 
-/// The last line of `errors`, and how the command has ended.
+/// Formats the last line of `errors` together with the command's exit status.
 pub(crate) fn reason(errors: &[u8], ended: Ended) -> String {
     let errors = without_colours(&escape_invalid(errors));
     // A progress bar ends its lines with a carriage return alone.
@@ -74,12 +74,12 @@ pub(crate) fn reason(errors: &[u8], ended: Ended) -> String {
     said.map_or_else(|| ended.to_string(), |line| format!("{line:.200} ({ended})"))
 }
 
-/// Removes the sequences that colour a text on a terminal, or erase the rest of its line.
+/// Removes the terminal escape sequences for colours and for erasing the rest of a line.
 pub(crate) fn without_colours(text: &str) -> String {
     ha::spi::Visible(text).without_colours()
 }
 
-/// Shows the bytes that are no UTF-8 as `\xe9` and the like.
+/// Escapes bytes that are not valid UTF-8, for example as `\xe9`.
 fn escape_invalid(bytes: &[u8]) -> String {
     bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
 }

@@ -13,7 +13,7 @@ use crate::failure::{Cause, Failure, Result};
 use crate::settings::{Flags, LogForm, Settings};
 use crate::{console, guard, log, operate, output, render, rollout, run, serve, signals};
 
-/// How long the exit waits for file work that a stop has abandoned. On a dead disk it never ends.
+/// How long exit waits for file I/O abandoned by a stop. On a dead disk, that I/O never finishes.
 const ABANDONED_WORK: Duration = Duration::from_secs(1);
 
 /// High availability for programs that cannot link a library
@@ -100,7 +100,7 @@ fn suggest_double_dash(mut error: clap::Error) -> clap::Error {
     error
 }
 
-/// Whether the subcommand takes a command behind `--`, and the arguments have no `--`.
+/// Whether the subcommand takes a command after `--`, but the arguments have no `--`.
 fn lacks_command() -> bool {
     let cli = Cli::command();
     let Ok(matches) = cli.clone().ignore_errors(true).try_get_matches() else { return false };
@@ -111,7 +111,7 @@ fn lacks_command() -> bool {
         && std::env::args_os().all(|argument| argument != "--")
 }
 
-/// Whether the exit codes belong to a child. It has to be known for faulty arguments too.
+/// Whether the subcommand forwards a child's exit code. This must work for invalid arguments too.
 fn has_child() -> bool {
     let matches = Cli::command().ignore_errors(true).try_get_matches();
     match matches.as_ref().ok().and_then(clap::ArgMatches::subcommand_name) {
@@ -142,7 +142,7 @@ impl Command {
         }
     }
 
-    /// The others say nothing while all is well, because cron mails every line.
+    /// Whether progress is logged. The other commands log only problems, as cron mails any output.
     fn is_talkative(&self) -> bool {
         match self {
             Self::Run(options) => options.is_service(),
@@ -182,7 +182,7 @@ mod tests {
                 let words = shlex::split(line).unwrap_or_else(|| panic!("{line}"));
                 let words = words.into_iter().take_while(|word| !word.starts_with(['|', '&', '>', '<']));
                 let error = Cli::try_parse_from(words).err().map(|error| error.to_string());
-                // The shell would replace a variable.
+                // The shell would expand the variable.
                 let error = error.filter(|error| !error.contains("invalid value '$"));
                 assert_eq!(error, None, "{}: {line}", page.display());
                 count += 1;

@@ -1,11 +1,11 @@
-//! The clock that all deadlines count on.
+//! The clock used for all deadlines.
 
 use std::time::Duration;
 
 pub(crate) use ha::runtime::Instant;
 use rustix::time::{ClockId, clock_gettime};
 
-/// The time since boot. It counts suspend, and is the same in every process and in every grant.
+/// The time since boot, including suspend. All processes and grants share this clock.
 pub(crate) fn now() -> Instant {
     Instant::from_start(clock_gettime(ClockId::Boottime).try_into().unwrap_or_default())
 }
@@ -20,7 +20,7 @@ pub(crate) async fn sleep_until(instant: Instant) {
     }
 }
 
-/// Pauses between attempts, which double from one second to one minute.
+/// Exponential backoff from one second to one minute.
 #[derive(Debug, Default)]
 pub(crate) struct Backoff {
     failures: u32,

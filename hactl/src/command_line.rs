@@ -1,4 +1,4 @@
-//! Commands that users name, in one text or in words. No shell reads them.
+//! User-supplied commands, given as one string or as a list of words. They run without a shell.
 
 use std::ffi::{OsStr, OsString};
 use std::fmt;
@@ -11,11 +11,11 @@ use rustix::io::Errno;
 
 use crate::failure::{Cause, Failure, Result};
 
-/// Words that mean something to a shell only. They are refused unless they are quoted.
+/// Shell operators. They are rejected unless quoted.
 const OPERATORS: &[&str] = &["|", "||", "&", "&&", ";", "<", ">", ">>", "2>", "2>&1", ">/dev/null"];
 
-/// A shell acts on these anywhere in a word. Programs have uses for them too, as in `grep -E ok|up`
-/// or in a URL, so they get only a warning.
+/// Characters that a shell interprets anywhere in a word. They cause only a warning, because
+/// programs use them too, as in `grep -E ok|up` or in a URL.
 const SYNTAX: &str = "|&;<>`*";
 
 /// A program and its arguments.
@@ -23,23 +23,23 @@ const SYNTAX: &str = "|&;<>`*";
 pub(crate) struct CommandLine {
     pub(crate) program: OsString,
     pub(crate) arguments: Vec<OsString>,
-    /// The first character of its text that a shell would have acted on.
+    /// The first character that a shell would have interpreted.
     shell_syntax: Option<char>,
 }
 
 impl CommandLine {
-    /// `None` without words.
+    /// Returns `None` if `words` is empty.
     pub(crate) fn of(words: &[OsString]) -> Option<Self> {
         let (program, arguments) = words.split_first()?;
         Some(Self { program: program.clone(), arguments: arguments.to_vec(), shell_syntax: None })
     }
 
-    /// Fails unless the program is there and may be run, so that a typo holds nothing.
+    /// Fails unless the program exists and is executable, to catch a typo before taking a grant.
     pub(crate) fn check(&self) -> Result<()> {
         self.check_in(Path::new(""), None)
     }
 
-    /// The same for a command that starts in `folder`, and may have a `path` of its own.
+    /// Like `check`, for a command that starts in `folder` and may have its own `path`.
     pub(crate) fn check_in(&self, folder: &Path, path: Option<OsString>) -> Result<()> {
         self.warn_of_shell_syntax();
         let (program, program_paths) = (Path::new(&self.program), self.program_paths(folder, path));
@@ -59,7 +59,7 @@ impl CommandLine {
         Err(Failure::new(cause, format_args!("cannot run {program:?}: {advice}")))
     }
 
-    /// The files that the program may be, in the order in which they are tried.
+    /// The candidate paths of the program, in search order.
     pub(crate) fn program_paths(&self, folder: &Path, path: Option<OsString>) -> Vec<PathBuf> {
         if self.program.as_bytes().contains(&b'/') {
             return vec![folder.join(&self.program)];
@@ -118,7 +118,7 @@ impl fmt::Display for CommandLine {
 
 /// Whether the effective user of this thread may execute `file`.
 pub(crate) fn is_program(file: &Path) -> bool {
-    // Before Linux 5.8 only the real user can be asked about. The start then shows a missing right.
+    // Before Linux 5.8, only the real user can be checked. Missing permission then shows at spawn.
     let access = rustix::fs::accessat(CWD, file, Access::EXEC_OK, AtFlags::EACCESS);
     file.is_file() && matches!(access, Ok(()) | Err(Errno::NOSYS))
 }
@@ -136,7 +136,7 @@ fn quoted(word: &OsStr) -> String {
 #[derive(Debug, Default)]
 struct WrittenWord {
     text: String,
-    /// The first character outside of quotes that a shell would act on.
+    /// The first unquoted character that a shell would interpret.
     bare_syntax: Option<char>,
     /// Whether a shell would expand something between its double quotes.
     has_quoted_variable: bool,

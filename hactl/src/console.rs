@@ -15,7 +15,7 @@ use crate::settings::{self, Role, Settings};
 use crate::{output, systemd};
 
 const DEFAULT_PORT: u16 = 7070;
-/// The limit refuses an endless file, such as a device.
+/// The size limit protects against an endless file, such as a device.
 const TOKEN_BYTES: usize = 1024;
 
 #[derive(Debug, clap::Args)]
@@ -44,7 +44,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     })?;
     let address = listener.local_addr().map_err(Failure::own("read the local address"))?;
     let control = Control::of_process(true)?;
-    // The wait for the store has no end, and a boot must not depend on it.
+    // The wait for the store is unbounded, and must not block the boot.
     systemd::ready();
     let serve = async {
         let obstacle = watch::Sender::new("it has not answered yet".to_owned());
@@ -67,7 +67,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     beside(Box::pin(serve), systemd::feed_watchdog()).await
 }
 
-/// Returns a further handle of the port, so that it stays open from one server to the next.
+/// Duplicates the listener, so that the port stays open from one server to the next.
 fn clone_listener(listener: &std::net::TcpListener) -> Result<TcpListener> {
     let shared = listener.set_nonblocking(true).and_then(|()| TcpListener::from_std(listener.try_clone()?));
     shared.map_err(Failure::own("serve the console"))
@@ -92,7 +92,7 @@ impl Options {
         if self.show_payloads { console.show_payloads() } else { console }
     }
 
-    /// Prints the link. A token from a file stays out of it, and so out of logs.
+    /// Prints the link. A token read from a file is omitted, to keep it out of logs.
     fn announce(&self, settings: &Settings, mut address: SocketAddr, login: Option<&Login>) -> Result<()> {
         if !address.ip().is_loopback() {
             tracing::warn!(
@@ -123,7 +123,7 @@ fn read_token(file: &Path) -> Result<Login> {
     Login::new(&text).map_err(|error| refuse(&error.reason()))
 }
 
-/// Reads `8080`, `:8080`, `10.0.0.5`, `localhost:8080` and `[::1]:8080`.
+/// Parses `8080`, `:8080`, `10.0.0.5`, `localhost:8080` and `[::1]:8080`.
 fn address(text: &str) -> std::result::Result<SocketAddr, String> {
     let text = ha::setting::trimmed(text);
     if let Ok(port) = text.strip_prefix(':').unwrap_or(text).parse::<u16>() {

@@ -1,4 +1,4 @@
-//! What the commands that keep running share: signals, the session, the guard, and the way out.
+//! Code shared by the long-running subcommands: signals, the session, the guard and shutdown.
 
 use std::future::pending;
 use std::net::SocketAddr;
@@ -19,7 +19,7 @@ use crate::listen::{Board, Server};
 use crate::settings::{self, Role, Settings};
 use crate::{signals, systemd};
 
-/// SIGTERM and SIGINT ask for a stop. The others go to the command.
+/// SIGTERM and SIGINT request a stop. The others are forwarded to the command.
 const CAUGHT: [Signal; 9] = [
     Signal::TSTP,
     Signal::TERM,
@@ -32,19 +32,19 @@ const CAUGHT: [Signal; 9] = [
     Signal::ALARM,
 ];
 
-/// How `hactl` ends.
+/// How `hactl` exits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
     Code(u8),
     Signal(i32),
-    /// By the Ctrl-C that the command alone has got.
+    /// By a Ctrl-C that only the command received.
     Interrupt,
 }
 
 impl Exit {
     pub(crate) const SUCCESS: Self = Self::Code(0);
 
-    /// As a command has ended.
+    /// Mirrors how the command exited.
     pub(crate) fn like(ended: Ended) -> Result<Self> {
         match (ended.reason, ended.status) {
             (Reason::Interrupt, _) => Ok(Self::Interrupt),
@@ -56,7 +56,7 @@ impl Exit {
         }
     }
 
-    /// Dies by the same signal as the command, so that a shell or systemd sees what it would see without `hactl`.
+    /// Returns the exit code, or re-raises the command's signal so a shell or systemd sees it.
     pub(crate) fn take(self) -> ExitCode {
         let signal = match self {
             Self::Code(code) => return ExitCode::from(code),
@@ -67,9 +67,9 @@ impl Exit {
                 Signal::INT.as_raw()
             }
         };
-        // No second core dump over that of the command.
+        // Do not overwrite the command's core dump.
         rustix::process::setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) }).ok();
-        // Process 1 cannot kill itself, and the library would then call `abort`, which crashes.
+        // PID 1 cannot kill itself. The library would fall back to `abort`, which crashes.
         if !signals::is_process_1() {
             signal_hook::low_level::emulate_default_handler(signal).ok();
         }
@@ -87,7 +87,7 @@ impl std::fmt::Display for Exit {
     }
 }
 
-/// How a task is told to stop, and of signals for its command.
+/// Delivers stop requests to a task, and signals to its command.
 #[derive(Clone, Debug)]
 pub(crate) struct Control {
     wish: watch::Sender<Wish>,
@@ -125,13 +125,13 @@ impl Control {
         self.signals.send(signal).ok();
     }
 
-    /// Asks for a new look at templates.
+    /// Requests that templates be rendered again.
     pub(crate) fn refresh(&self) {
         self.wish.send_modify(|wish| wish.was_refreshed = true);
         self.refreshes.send_replace(());
     }
 
-    /// Whether a SIGHUP has come at any time, also before there was a listener.
+    /// Whether a SIGHUP has ever arrived, even before there was a listener.
     pub(crate) fn was_refreshed(&self) -> bool {
         self.wish.borrow().was_refreshed
     }
@@ -144,7 +144,7 @@ impl Control {
         self.signals.receiver_count() > 0
     }
 
-    /// The signal that has asked for a stop.
+    /// The signal that requested the stop.
     pub(crate) fn stop_signal(&self) -> Option<Signal> {
         self.wish.borrow().stop
     }
@@ -154,7 +154,7 @@ impl Control {
         self.stop_signal().unwrap_or(Signal::TERM)
     }
 
-    /// Waits for a stop, and then for the time that running work has to finish by itself.
+    /// Waits for a stop, and then for the grace period in which running work may finish.
     pub(crate) async fn stopped_after(&self, finish: Option<Duration>) {
         self.stopped().await;
         if let Some(time) = finish {
@@ -171,7 +171,7 @@ impl Control {
         self.signals.subscribe()
     }
 
-    /// `None` if a stop comes first.
+    /// Runs `work`. Returns `None` if a stop is requested first.
     pub(crate) async fn unless_stopped<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         tokio::select! {
             biased;
@@ -180,9 +180,9 @@ impl Control {
         }
     }
 
-    /// A control that the signals of this process act on.
+    /// Creates a control that is driven by the signals of this process.
     ///
-    /// With `ends_on_hang_up`, a SIGHUP that no command gets is a stop, unless under `nohup`.
+    /// With `ends_on_hang_up`, a SIGHUP that no command receives is a stop, except under `nohup`.
     pub(crate) fn of_process(ends_on_hang_up: bool) -> Result<Self> {
         let (control, ends_on_hang_up) = (Self::new(), ends_on_hang_up && !signals::ignores_hang_up());
         for caught in CAUGHT {
@@ -215,10 +215,10 @@ impl Control {
     }
 }
 
-/// Ends the process if this future is not polled for about two ttls, as on a dead network disk.
+/// Exits the process if this future is not polled for about two ttls, as on a dead network disk.
 ///
-/// Renewals have a thread of their own. They would keep a grant for good whose command the keeper has
-/// long killed. The thread counts its own turns and no time, so a freeze of the process does not count.
+/// Renewals run on their own thread, so they would keep a grant forever after the keeper killed its
+/// command. The thread counts iterations, not time, so a process freeze does not trigger it.
 async fn exit_when_hung(ttl: Duration) {
     let missed = Arc::new(AtomicU8::new(0));
     let counted = Arc::downgrade(&missed);
@@ -236,18 +236,18 @@ async fn exit_when_hung(ttl: Duration) {
     }
 }
 
-/// Waits until the value is as wanted.
+/// Waits until the value satisfies `wanted`.
 pub(crate) async fn until<T>(value: &watch::Sender<T>, wanted: impl FnMut(&T) -> bool) {
     drop(value.subscribe().wait_for(wanted).await);
 }
 
-/// The output of the first future that ends. Without futures it waits for ever.
+/// Returns the output of the first future to complete. With no futures, it waits forever.
 pub(crate) async fn first<F: Future>(futures: impl IntoIterator<Item = F>) -> F::Output {
     let futures: Vec<_> = futures.into_iter().map(Box::pin).collect();
     if futures.is_empty() { pending().await } else { select_all(futures).await.0 }
 }
 
-/// Runs `background` for as long as `work` takes.
+/// Runs `background` until `work` completes.
 pub(crate) async fn beside<T>(work: impl Future<Output = T>, background: impl Future) -> T {
     let background = async {
         background.await;
@@ -275,15 +275,15 @@ pub(crate) struct Startup {
     /// The last part of its node name.
     pub(crate) task: String,
     pub(crate) pass_password: bool,
-    /// Whether it waits for the store beyond the connect timeout.
+    /// Whether to keep waiting for the store after the connect timeout.
     pub(crate) is_patient: bool,
-    /// A single run ends with its terminal, but SIGHUP must not end a service that stands by.
+    /// A one-off run exits with its terminal, but SIGHUP must not stop a standby service.
     pub(crate) ends_on_hang_up: bool,
     pub(crate) listen: Option<SocketAddr>,
 }
 
 impl Daemon {
-    /// Starts the guard, connects, does `work`, and ends both. `work` is never dropped half way,
+    /// Starts the guard, connects, runs `work`, and shuts both down. `work` is never cancelled,
     /// because its grants must outlive its commands.
     pub(crate) async fn run(
         settings: Settings,
@@ -299,7 +299,7 @@ impl Daemon {
         let session = async {
             let connect = async {
                 if startup.is_patient {
-                    // The wait has no end, and a boot must not depend on it.
+                    // This wait is unbounded, and must not block the boot.
                     systemd::ready();
                     systemd::status("connecting to the store");
                     settings.connect_patiently(&role).await

@@ -1,4 +1,4 @@
-//! Work on files, on a disk that may be slow or dead.
+//! File I/O on a disk that may be slow or dead.
 
 use std::time::Duration;
 
@@ -8,13 +8,13 @@ use crate::daemon::Control;
 use crate::failure::{Cause, Failure, Result};
 use crate::log;
 
-/// A step may take this long at any ttl. It has up to three `fsync`, which a busy disk makes slow.
+/// The minimum timeout of a step. Its `fsync` calls, up to three, are slow on a busy disk.
 const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
-/// How long a step may go on after a kill. Other tasks release their grants meanwhile.
+/// How long a step may continue after a kill. Other tasks release their grants meanwhile.
 const AFTER_KILL: Duration = Duration::from_secs(1);
 
-/// Does work that waits for the disk or computes for long.
+/// Runs work that blocks on the disk or is CPU-heavy.
 ///
 /// The runtime has one thread, which also feeds the watchdog and extends deadlines and addresses.
 pub(crate) async fn blocking<T: Send + 'static>(
@@ -23,31 +23,31 @@ pub(crate) async fn blocking<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.map_err(Failure::own("work on files"))?
 }
 
-/// Says how long a task waits for one step of work on files.
+/// Limits how long a task waits for one step of file I/O.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Disk<'a> {
     control: &'a Control,
     limit: Duration,
-    /// Whether the limit holds before a stop too.
+    /// Whether the timeout applies even before a stop.
     is_urgent: bool,
 }
 
 impl<'a> Disk<'a> {
-    /// A step has any time until `control` is stopped, and two ttls from then on.
+    /// A step has no timeout until `control` is stopped, and gets two ttls from then on.
     pub(crate) fn new(node: &Coordinator, control: &'a Control) -> Self {
         let ttl = node.granted_ttl().unwrap_or(Duration::from_secs(10));
         Self { control, limit: ttl.saturating_mul(2).max(SHORTEST_LIMIT), is_urgent: false }
     }
 
-    /// An urgent step has two ttls from its start, because it keeps others waiting.
+    /// An urgent step times out two ttls after it starts, because other work waits for it.
     pub(crate) fn urgent(self, is_urgent: bool) -> Self {
         Self { is_urgent, ..self }
     }
 
-    /// As [`blocking`], but ends the process if `work` takes too long.
+    /// Like [`blocking`], but exits the process if `work` times out.
     ///
-    /// Only an exit stops the thread, which could otherwise replace a file at any later time. The
-    /// next start takes back what is half done.
+    /// Only exiting stops the thread, which could otherwise replace a file at any later time. The
+    /// next start rolls back any partial change.
     pub(crate) async fn work<T: Send + 'static>(
         self,
         work: impl FnOnce() -> Result<T> + Send + 'static,
@@ -71,7 +71,7 @@ impl<'a> Disk<'a> {
         if !self.is_urgent {
             self.control.stopped().await;
         }
-        // A freeze of the process uses up only one of these parts.
+        // Sleep in slices, so that a freeze of the process uses up only one of them.
         for _ in 0..8 {
             tokio::time::sleep(self.limit / 8).await;
         }

@@ -6,11 +6,11 @@ use ha::{Effect, ErrorKind};
 
 pub(crate) type Result<T> = std::result::Result<T, Failure>;
 
-/// Why nothing is granted while [`ha::Health::recovering`] holds.
+/// Why nothing is granted while [`ha::Health::recovering`] is true.
 pub(crate) const HELD_BACK: &str = "the store holds back all grants for up to the longest ttl, \
     because the namespace is new or the server may have lost data; try again after that";
 
-/// A sentence for the operator, and a cause for the script.
+/// A message for the operator, and a cause for scripts.
 #[derive(Clone, Debug)]
 pub(crate) struct Failure {
     pub(crate) cause: Cause,
@@ -35,7 +35,7 @@ pub(crate) enum Cause {
     Overdue,
     CannotRun,
     NotFound,
-    /// The reader of standard output has gone, as `head` does. `hactl` then ends by SIGPIPE.
+    /// The reader of standard output has exited, as `head` does. `hactl` then dies of SIGPIPE.
     BrokenPipe,
 }
 
@@ -54,7 +54,7 @@ impl Cause {
         }
     }
 
-    /// The exit code of a command that passes on the codes of a child. They keep out of its way.
+    /// The exit code of a command that forwards a child's codes, chosen not to collide with them.
     pub(crate) fn code_beside_child(self) -> u8 {
         match self {
             Self::Lost => 120,
@@ -79,12 +79,12 @@ impl Failure {
         Self::new(Cause::Usage, message)
     }
 
-    /// For `map_err`: `attempt` has failed on this machine.
+    /// For `map_err`: reports that `attempt` failed locally.
     pub(crate) fn own<E: Display>(attempt: impl Display) -> impl FnOnce(E) -> Self {
         move |error| Self::new(Cause::Own, format_args!("cannot {attempt}: {error}"))
     }
 
-    /// The same, saying where it happened.
+    /// Adds the location to the message.
     pub(crate) fn at(self, location: impl Display) -> Self {
         Self::new(self.cause, format_args!("{location}: {}", self.message))
     }

@@ -1,7 +1,7 @@
-//! The log, and the events of a holder without a command. A stalled reader of them stops nothing.
+//! The log, and the events of a holder without a command. A stalled reader never blocks `hactl`.
 //!
-//! A thread writes the lines, because the thread of the runtime has to extend deadlines. The caller
-//! waits a moment for its line, so lines normally keep their order with the output of commands.
+//! A separate thread writes the lines, because the runtime thread has to extend deadlines. The
+//! caller waits briefly for its line, so lines normally stay in order with the output of commands.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -18,13 +18,13 @@ use tracing_subscriber::util::SubscriberInitExt;
 use crate::output;
 use crate::settings::{Flags, LogForm};
 
-/// How long the caller waits for its line. It does not wait behind an earlier line.
+/// How long the caller waits for its line. It does not wait if an earlier line is pending.
 const PATIENCE: Duration = Duration::from_millis(50);
 
-/// How long the exit waits for a reader. A reader that takes nothing for so long has stalled.
+/// How long exit waits for a reader. A reader that reads nothing for this long counts as stalled.
 const LAST_WORDS: Duration = Duration::from_secs(5);
 
-/// So many lines wait for a reader. Beyond that the oldest are dropped.
+/// The maximum number of queued lines. Beyond it, the oldest are dropped.
 const BACKLOG: usize = 1_000;
 
 static ERRORS: Queue = Queue::new(|line| output::write(io::stderr().as_fd(), line));
@@ -39,7 +39,7 @@ pub(crate) fn start(flags: &Flags, is_talkative: bool) {
         (if is_talkative { Level::INFO } else { Level::WARN }, Level::WARN)
     };
     let levels = Targets::new().with_default(library).with_target("hactl", own);
-    // A backend warns of an old server at each connection. Services and `doctor` are the place for that.
+    // Backends warn about an old server on every connect. Only services and `doctor` show that.
     let tells_of_versions = is_talkative || flags.verbose;
     let levels = filter_fn(move |event| {
         levels.would_enable(event.target(), event.level())
@@ -58,17 +58,17 @@ pub(crate) fn event(line: impl std::fmt::Display) {
     EVENTS.push(format!("{line}\n").into_bytes());
 }
 
-/// Prints `bytes` on standard error as they are, behind the lines of the log.
+/// Prints `bytes` unchanged on standard error, after the queued log lines.
 pub(crate) fn pass_on(bytes: Vec<u8>) {
     drop(ERRORS.enqueue(bytes));
 }
 
-/// Waits until standard error has taken all that is queued now, or until its reader has stalled.
+/// Waits until all currently queued lines are written to standard error, or its reader stalls.
 pub(crate) async fn caught_up() {
     ERRORS.caught_up().await;
 }
 
-/// Waits until all lines are written, but not for ever.
+/// Waits, with a timeout, until all lines are written.
 pub(crate) fn finish() {
     for queue in [&EVENTS, &ERRORS] {
         queue.wait(queue.lock(), LAST_WORDS);
@@ -86,9 +86,9 @@ struct Queue {
 struct State {
     lines: VecDeque<Vec<u8>>,
     is_writing: bool,
-    /// How many lines were ever queued.
+    /// The total number of lines queued so far.
     queued: u64,
-    /// Whether a task has waited in vain for the line that is being written.
+    /// Whether a task has timed out waiting for the line that is being written.
     is_stalled: bool,
 }
 
@@ -121,7 +121,7 @@ impl Queue {
         }
     }
 
-    /// `None` if there is no thread, so that the caller has written the line itself.
+    /// Returns `None` if there is no writer thread and the line was written directly.
     fn enqueue(&'static self, line: Vec<u8>) -> Option<MutexGuard<'static, State>> {
         let start = || std::thread::Builder::new().name("log".into()).spawn(|| self.drain()).is_ok();
         if !self.has_thread.get_or_init(start) {
@@ -162,7 +162,7 @@ impl Queue {
             };
             state.is_writing = true;
             drop(state);
-            // A full disk, or a reader that has gone, is no reason to give up a grant.
+            // A full disk or a closed pipe is no reason to give up a grant.
             (self.write)(&line).ok();
             state = self.lock();
             (state.is_writing, state.is_stalled) = (false, false);

@@ -43,7 +43,7 @@ fn main() -> ExitCode {
         report(panic);
         std::process::abort();
     }));
-    // The TLS of that crate takes the default provider. Nothing has installed one before this line.
+    // That crate's TLS uses the default provider. None is installed before this line.
     #[cfg(feature = "zookeeper-client")]
     rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
     guard::play_role().unwrap_or_else(cli::run)

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::failure::{Cause, Failure, Result};
 
-/// The version of every JSON document. Fields may be added without a new one.
+/// The format version of every JSON document. Adding fields does not change it.
 const FORMAT: u32 = 1;
 
 /// The fields of reports that hold a time.
@@ -30,7 +30,7 @@ pub(crate) fn bytes(bytes: &[u8]) -> Result<()> {
     })
 }
 
-/// Writes all `bytes`, also if another process has made the shared `stream` non-blocking.
+/// Writes all `bytes`, even if another process has made the shared `stream` non-blocking.
 pub(crate) fn write(stream: BorrowedFd<'_>, mut bytes: &[u8]) -> io::Result<()> {
     while !bytes.is_empty() {
         match rustix::io::write(stream, bytes) {
@@ -43,15 +43,15 @@ pub(crate) fn write(stream: BorrowedFd<'_>, mut bytes: &[u8]) -> io::Result<()> 
     Ok(())
 }
 
-/// Prints a line on standard error. `eprintln!` would panic if its reader has gone.
+/// Prints a line on standard error. `eprintln!` would panic if the pipe is closed.
 pub(crate) fn complain(text: impl Display) {
     write(io::stderr().as_fd(), format!("{text}\n").as_bytes()).ok();
 }
 
-/// Waits until the reader of standard output has gone, and returns the failure of the next write.
+/// Waits until the reader closes standard output, and returns the error that a write would get.
 pub(crate) async fn closed() -> Failure {
     let (tell, told) = tokio::sync::oneshot::channel();
-    // The runtime cannot watch a file, nor a stream that blocks.
+    // Use a thread, because the runtime cannot poll a regular file or a blocking stream.
     let watch = move || wait(io::stdout().as_fd(), PollFlags::empty()).map(|()| tell.send(()));
     if std::thread::Builder::new().spawn(watch).is_err() || told.await.is_err() {
         std::future::pending::<()>().await;
@@ -59,7 +59,7 @@ pub(crate) async fn closed() -> Failure {
     broken_pipe()
 }
 
-/// Fails as a write would if the reader of standard output has gone.
+/// Fails, as a write would, if the reader has closed standard output.
 pub(crate) fn check_reader() -> Result<()> {
     let ready = poll(&mut [PollFd::new(&io::stdout(), PollFlags::empty())], Some(&Timespec::default()));
     if ready == Ok(1) { Err(broken_pipe()) } else { Ok(()) }
@@ -79,7 +79,7 @@ pub(crate) fn line(text: impl Display) -> Result<()> {
     bytes(format!("{text}\n").as_bytes())
 }
 
-/// Prints `object` in one line if JSON is wanted, and else `text`.
+/// Prints `object` as one line of JSON if `as_json` is set, and `text` otherwise.
 pub(crate) fn show(as_json: bool, object: Value, text: impl Display) -> Result<()> {
     if as_json { line(versioned(object)) } else { line(text) }
 }
@@ -89,7 +89,7 @@ pub(crate) fn versioned(mut object: Value) -> Value {
     object
 }
 
-/// A report of the library as JSON, with its times in RFC 3339.
+/// Converts a library report to JSON, with times in RFC 3339.
 pub(crate) fn json(report: &impl Serialize) -> Value {
     fn convert(value: &mut Value) {
         match value {
@@ -111,7 +111,7 @@ pub(crate) fn time(millis: u64) -> String {
     time.map_or_else(|| "unknown".into(), |time| time.to_string())
 }
 
-/// The two largest units, such as `3m 12s`.
+/// Formats a duration with its two largest units, such as `3m 12s`.
 pub(crate) fn span(span: Duration) -> String {
     match span.as_secs() {
         seconds @ ..60 => format!("{seconds}s"),
@@ -130,7 +130,7 @@ pub(crate) fn predecessor(predecessor: &Predecessor) -> String {
     }
 }
 
-/// A variant of the library, as its JSON names it.
+/// The JSON name of a library enum variant.
 pub(crate) fn word(variant: &impl Serialize) -> String {
     json(variant).as_str().unwrap_or("unknown").to_owned()
 }
@@ -139,7 +139,7 @@ pub(crate) fn or_none(value: Option<impl Display>) -> String {
     value.map_or_else(|| NONE.into(), |value| value.to_string())
 }
 
-/// Columns that line up. Stored text cannot break a row or steer the terminal.
+/// A table with aligned columns. Stored text cannot break a row or control the terminal.
 #[derive(Debug)]
 pub(crate) struct Table {
     rows: Vec<Vec<String>>,

@@ -6,14 +6,14 @@ use clap::{Arg, ArgAction, Command, CommandFactory};
 
 use super::Cli;
 
-/// The releases, the oldest first. A list may leave out the lines that an earlier one has.
+/// The releases, oldest first. A list may omit lines that an earlier list has.
 const RELEASES: [(&str, &str); 3] = [
     ("2ca5d23", include_str!("../tests/released/2ca5d23/flags.txt")),
     ("a4be32a", include_str!("../tests/released/a4be32a/flags.txt")),
     ("7421d15f", include_str!("../tests/released/7421d15f/flags.txt")),
 ];
 
-/// What holds for each command and argument, such as `hactl run --stop` and `default=10s`.
+/// The properties of each command and argument, such as `hactl run --stop` and `default=10s`.
 type Facts = BTreeMap<String, BTreeSet<String>>;
 
 fn facts_of_today() -> Facts {
@@ -68,7 +68,7 @@ fn parse(text: &str) -> Facts {
     text.lines().map(line).collect()
 }
 
-/// What a command line of the `released` program could stumble over `today`.
+/// Lists the changes in `today` that could break a command line written for `released`.
 fn breaks(released: &Facts, today: &Facts) -> Vec<String> {
     let mut breaks = Vec::new();
     for (name, facts) in released {

@@ -1,6 +1,6 @@
 //! `hactl serve`: many runs and renders from one file, with one session and one guard.
 //!
-//! A table is turned into the arguments that it stands for, so fields and flags cannot differ.
+//! Each table is converted to command-line arguments, so fields and flags cannot diverge.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -22,7 +22,7 @@ use crate::rollout::{Following, install};
 use crate::settings::{self, File, Settings};
 use crate::{output, render, run, setup, systemd};
 
-/// The most tables of a file, and the most values of a table. A longer check would hold up a reload.
+/// The limit on tables per file and values per table. Validating more would delay a reload.
 const TABLES_MAX: usize = 2_000;
 const VALUES_MAX: usize = 5_000;
 
@@ -46,7 +46,7 @@ pub(crate) struct Options {
 struct Task {
     /// Such as `[[run]] 2`.
     location: String,
-    /// What tells whether it has changed.
+    /// Compared on reload to detect a change.
     table: Table,
     work: Work,
 }
@@ -63,7 +63,7 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
         .file
         .clone()
         .ok_or_else(|| Failure::usage("there is no configuration file to serve; give -c FILE"))?;
-    // What the store makes of the ttl is known only later.
+    // The share of the ttl that a renewal guarantees is known only after connecting.
     let tasks = read(&file, settings.ttl(), 1_000)?;
     if options.check {
         let (count, json) = (tasks.len(), settings.flags.json);
@@ -95,7 +95,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
     let mut running: Vec<(Table, Control)> = Vec::new();
     let mut tasks = FuturesUnordered::new();
     let mut signals = process.signals();
-    // A reload may have come during the wait for the store.
+    // A reload may have been requested while waiting for the store.
     if process.was_refreshed() {
         let again = read_again(daemon, process, file);
         wanted = again
@@ -109,7 +109,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
             .iter()
             .filter(|(table, _)| !is_wanted(table))
             .for_each(|(_, control)| control.stop(Signal::TERM));
-        // A changed table starts after its old form has ended, because both may want the same port.
+        // Start a changed table only after its old task has ended: both may need the same port.
         if running.iter().all(|(_, control)| control.stop_signal().is_none()) {
             for task in &wanted {
                 if running.iter().all(|(table, _)| *table != task.table) {
@@ -124,8 +124,8 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
             _ = process.stopped() => break,
             Some(ended) = tasks.next() => running.retain(|(table, _)| *table != ended),
             Ok(signal) = signals.recv() => match signal {
-                // The tasks go on while the disk is slow, because they extend the deadlines of
-                // commands.
+                // Keep polling the tasks while the disk is slow, because they extend the deadlines
+                // of commands.
                 Signal::HUP => match crate::daemon::beside(read_again(daemon, process, file), async {
                     while let Some(ended) = tasks.next().await {
                         running.retain(|(table, _)| *table != ended);
@@ -155,7 +155,7 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
 async fn read_again(daemon: &Daemon, process: &Control, file: &Path) -> Result<Vec<Task>> {
     let ttl = daemon.node.granted_ttl().unwrap_or_default();
     let (path, per_mille) = (file.to_owned(), daemon.node.capabilities().validity_per_mille);
-    // No signal is heeded meanwhile.
+    // No signal is handled during the read.
     let disk = Disk::new(&daemon.node, process).urgent(true);
     let tasks = disk.work(move || read(&path, ttl, per_mille)).await?;
     let is_unchecked =
@@ -194,7 +194,7 @@ impl Task {
         }
     }
 
-    /// Does what systemd does for a single `hactl`: a task that ends starts again.
+    /// Restarts the task whenever it ends, as systemd would for a standalone `hactl`.
     async fn keep_running(self, daemon: &Daemon, control: Control) -> Table {
         match &self.work {
             Work::Run(options) => {
@@ -231,7 +231,7 @@ impl Task {
             if clock::now() > began + Backoff::LONGEST {
                 backoff.reset();
             }
-            // A `[[run]]` table reports the failures of its command by itself.
+            // A `[[run]]` task reports the failures of its command itself.
             let has_failed = !ended.as_ref().is_ok_and(|_| matches!(self.work, Work::Run(_)));
             let (pause, how) = (backoff.next(), ended.map_or_else(|it| it.to_string(), |it| it.to_string()));
             tracing::warn!("{} starts again in {pause:?}: {how}", self.location);
@@ -247,7 +247,7 @@ impl Task {
     }
 }
 
-/// A renewal counts for `per_mille` of the `ttl`.
+/// A renewal is valid for `per_mille` of the `ttl`.
 fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
     let file = File::read(path)?;
     let count = file.run.len() + file.render.len() + file.install.len();
@@ -321,7 +321,7 @@ fn task(
     Ok(Task { location, table, work })
 }
 
-/// Joins tables that differ only in their files, so that a service is reloaded once for all of them.
+/// Merges tables that differ only in their files, so that a service is reloaded once for all.
 fn renders(path: &Path, tables: Vec<Table>) -> Result<Vec<(String, Table)>> {
     let mut services: Vec<(String, Table, Vec<Value>)> = Vec::new();
     for (at, mut table) in tables.into_iter().enumerate() {
@@ -403,7 +403,7 @@ fn arguments(table: &Table) -> Result<Vec<String>> {
             "it has over {VALUES_MAX} values; let the command read them from a file"
         )));
     }
-    // The errors of clap would repeat the whole value.
+    // A clap error would repeat the whole value.
     if let Some(word) = words.iter().find(|word| word.len() > setup::WORD_BYTES) {
         let field = word.strip_prefix("--").and_then(|it| it.split_once('=')).map_or("command", |it| it.0);
         return Err(Failure::usage(format_args!(
@@ -414,7 +414,7 @@ fn arguments(table: &Table) -> Result<Vec<String>> {
     Ok(words)
 }
 
-/// A list is the words of a command.
+/// Converts a value to an argument. A list is joined into a command line.
 fn text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),

@@ -1,4 +1,4 @@
-//! Where the store is and who this process is: from flags, variables and a file, in this order.
+//! The store's location and this process's identity, from flags, variables and a file, in order.
 
 use std::ffi::OsString;
 use std::io::Read;
@@ -19,7 +19,7 @@ const DEFAULT_FILE: &str = "/etc/hactl.toml";
 const DEFAULT_TTL: Duration = Duration::from_secs(10);
 const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Room for tens of thousands of tables. The limit refuses an endless file, such as a device.
+/// Room for tens of thousands of tables. The limit protects against endless files, such as devices.
 const FILE_BYTES: usize = 16 * 1024 * 1024;
 
 /// The flags that every command takes.
@@ -82,7 +82,7 @@ pub(crate) enum LogForm {
 }
 
 impl Flags {
-    /// Each flag that was given, by the variable that it overrides.
+    /// The flags that were given, each under the name of the variable that it overrides.
     fn variables(&self) -> impl Iterator<Item = (&'static str, &String)> {
         let flags = [
             ("HA_URL", &self.url),
@@ -114,7 +114,7 @@ impl Flags {
     }
 }
 
-/// The file of settings.
+/// The settings file.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct File {
@@ -135,7 +135,7 @@ pub(crate) struct Serving {
     pub(crate) listen: Option<SocketAddr>,
 }
 
-/// A port may stand with or without quotes.
+/// Accepts a port with or without quotes.
 fn listen_address<'de, D: Deserializer<'de>>(field: D) -> std::result::Result<Option<SocketAddr>, D::Error> {
     let value = toml::Value::deserialize(field)?;
     let address = listen::address(&value.as_str().map_or_else(|| value.to_string(), str::to_owned));
@@ -156,12 +156,12 @@ impl File {
             )));
         }
         let text = String::from_utf8(bytes).map_err(|error| refuse(format!("{error}; save it as UTF-8")))?;
-        // A text of several lines would keep its carriage returns, and pass them to a command.
+        // A multi-line string would keep its carriage returns, and pass them to a command.
         Self::parse(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
             .map_err(|reason| Failure::usage(format_args!("{}, {reason}", path.display())))
     }
 
-    /// The errors of `toml` quote their line, which may hold a password. So only their messages are used.
+    /// Reports only the messages of `toml` errors, because the line they quote may hold a password.
     fn parse(text: &str) -> std::result::Result<Self, String> {
         let line_at = |offset: usize| text.get(..offset).unwrap_or_default().matches('\n').count();
         let line_of = |error: &toml::de::Error| error.span().map_or(0, |span| line_at(span.start));
@@ -188,7 +188,7 @@ impl File {
     }
 }
 
-/// Names a character that came with text from a web page, and looks like a blank or a quote.
+/// Identifies a character that looks like a space or a quote, as pasted from a web page.
 fn look_alike(line: &str) -> Option<String> {
     line.chars().find_map(|character| {
         let meant = match character {
@@ -203,7 +203,7 @@ fn look_alike(line: &str) -> Option<String> {
     })
 }
 
-/// The fields of a task become arguments, and as a number the version `3.10` would become `3.1`.
+/// Task fields become arguments. Parsed as a number, the version `3.10` would become `3.1`.
 fn keep_fractions_as_written<'a>(value: &mut Spanned<DeValue<'a>>, text: &'a str) {
     let written = text.get(value.span()).unwrap_or_default();
     match value.get_mut() {
@@ -216,29 +216,29 @@ fn keep_fractions_as_written<'a>(value: &mut Spanned<DeValue<'a>>, text: &'a str
     }
 }
 
-/// What all sources say together.
+/// The settings merged from all sources.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) config: ha::Config,
     pub(crate) flags: Flags,
     pub(crate) file: Option<PathBuf>,
-    /// What that file said at the start. It may hold the password.
+    /// The content of that file at startup. It may contain the password.
     pub(crate) file_text: Option<Secret>,
 }
 
-/// How a process takes part.
+/// How a process participates in the platform.
 #[derive(Clone, Debug)]
 pub(crate) enum Role {
-    /// It reads, and needs no right to write.
+    /// Only reads, and needs no write permission.
     Observer,
-    /// It has the node name `<machine>/<task>`. Its grants outlive it until the process `guard` is gone.
+    /// A node named `<machine>/<task>`. Its grants outlive it until the process `guard` exits.
     Node { task: String, guard: Option<u32> },
-    /// It holds nothing, and reports the crashes of other processes.
+    /// Holds nothing, and reports the crashes of other processes.
     CrashWatcher,
 }
 
 impl Role {
-    /// A node whose name no other process has.
+    /// A temporary node with a unique name.
     pub(crate) fn passing(task: &str) -> Self {
         Self::Node { task: format!("{task}/{}", std::process::id()), guard: None }
     }
@@ -267,32 +267,32 @@ impl Settings {
         self.config.node.clone().unwrap_or_else(host)
     }
 
-    /// The ttl that is asked for. The store may grant another.
+    /// The requested ttl. The store may grant a different one.
     pub(crate) fn ttl(&self) -> Duration {
         self.config.ttl.unwrap_or(DEFAULT_TTL)
     }
 
-    /// How long a single request may take.
+    /// The timeout of a single request.
     pub(crate) fn patience(&self) -> Duration {
         self.config.connect_timeout.unwrap_or(DEFAULT_CONNECT_TIMEOUT)
     }
 
-    /// The variables that stand for the flags of this process.
+    /// The environment variables equivalent to this process's flags.
     pub(crate) fn variables(&self) -> impl Iterator<Item = (&'static str, OsString)> {
         let file = self.file.as_ref().and_then(|file| std::path::absolute(file).ok());
         let flags = self.flags.variables().map(|(variable, value)| (variable, value.into()));
         flags.chain(file.map(|file| ("HA_CONFIG", file.into())))
     }
 
-    /// Lets `command` reach the same store. It reads the rest where this process has read it.
+    /// Passes the store flags to `command`. It reads other settings from the same sources as we do.
     pub(crate) fn pass_on(&self, command: &mut Command, with_password: bool) {
         command.envs(self.variables());
-        // A command that uses the toolkit itself would claim the name of its parent. And only the
+        // A command that uses the toolkit itself would claim its parent's node name. Also, only the
         // command can know whether crash detection is safe for it.
         for variable in ["HA_NODE", "HA_CRASH_DETECTION"].into_iter().chain(systemd::VARIABLES) {
             command.env_remove(variable);
         }
-        // The assertion is about the name of this process, also if it stands in the file.
+        // The exclusive identity applies only to this process, even if it is set in the file.
         if self.config.exclusive_identity {
             command.env("HA_EXCLUSIVE_IDENTITY", "false");
         }
@@ -307,13 +307,13 @@ impl Settings {
 
     pub(crate) async fn connect(&self, role: &Role) -> std::result::Result<Coordinator, ha::Error> {
         let mut config = self.config.clone();
-        // Only a process with a guard replaces another. `doctor` tries the names of live ones.
+        // Only a guarded process may replace another. `doctor` tries the names of live processes.
         let has_guard = matches!(role, Role::Node { guard: Some(_), .. });
         config.exclusive_identity &= has_guard;
         config.crash_detection &= has_guard;
         let (builder, url) = config.into_builder()?;
         let builder = match role {
-            // A name outside of the machine's, so that a drain of the machine does not wait for it.
+            // Use a name outside the machine's prefix, so that a drain does not wait for it.
             Role::Observer => {
                 builder.observer().node(format!("hactl@{}/{}", self.machine(), std::process::id()))
             }
@@ -326,12 +326,12 @@ impl Settings {
         builder.own_signals().connect_to(&url).await
     }
 
-    /// Connects, however long the store is away.
+    /// Connects, retrying for as long as the store is unreachable.
     pub(crate) async fn connect_patiently(&self, role: &Role) -> Result<Coordinator> {
         self.connect_reporting(role, |_| {}).await
     }
 
-    /// The same. It calls `failed` with the error of each attempt that it repeats.
+    /// Like `connect_patiently`, but calls `failed` with the error of each attempt that it retries.
     pub(crate) async fn connect_reporting(
         &self,
         role: &Role,
@@ -350,12 +350,12 @@ impl Settings {
         }
     }
 
-    /// Waits for a read, but not for ever.
+    /// Awaits a read, with a timeout.
     pub(crate) async fn read<T>(&self, read: impl Future<Output = HaResult<T>>) -> Result<T> {
         self.answer(read, Cause::Unreachable, "see `hactl doctor`").await
     }
 
-    /// Waits for a write, but not for ever.
+    /// Awaits a write, with a timeout.
     pub(crate) async fn write<T>(&self, write: impl Future<Output = HaResult<T>>) -> Result<T> {
         self.answer(write, Cause::Unknown, "the change may or may not have happened").await
     }
@@ -390,14 +390,14 @@ pub(crate) fn duration(text: &str) -> std::result::Result<Duration, String> {
     setting::duration(text).map_err(|error| error.reason().to_owned())
 }
 
-/// The name of an election, a lock, a group, …, without the blanks that files and scripts leave.
+/// Parses the name of an election, lock, group, …, trimming whitespace left by files and scripts.
 pub(crate) fn name(text: &str) -> std::result::Result<String, String> {
     let name = setting::trimmed(text);
     ha::spi::Name::parse_user("it", name).map_err(|error| error.reason().to_owned())?;
     Ok(name.to_owned())
 }
 
-/// Reads `NAME=NUMBER` and the like. `form` is shown when the text has another form.
+/// Parses `NAME=NUMBER` and similar forms. On a mismatch, the error shows `form`.
 pub(crate) fn named_number(
     text: &str,
     separator: char,

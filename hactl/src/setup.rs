@@ -1,4 +1,4 @@
-//! The user, group, variables and folder of a task's commands.
+//! The user, group, environment and working directory of a task's commands.
 
 use std::ffi::{CString, OsString};
 use std::fs::File;
@@ -16,7 +16,7 @@ use crate::guard::{self, Identity, Place};
 
 /// The longest argument or variable that Linux passes to a process.
 pub(crate) const WORD_BYTES: usize = 128 * 1024 - 1;
-/// The longest name of a user or a group. A much longer one crashes some modules of NSS.
+/// The maximum length of a user or group name. Much longer names crash some NSS modules.
 const NAME_BYTES: usize = 256;
 
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -28,7 +28,7 @@ pub(crate) struct Setup {
     #[arg(long, value_parser = group, help_heading = "The command")]
     group: Option<u32>,
     /// Sets an environment variable for the commands; may be repeated
-    // It is checked later, because the errors of clap would show a secret value.
+    // Validated later, because a clap error would show a secret value.
     #[arg(long, value_name = "NAME=VALUE", help_heading = "The command")]
     env: Vec<String>,
     /// The working directory of the commands
@@ -39,14 +39,14 @@ pub(crate) struct Setup {
 #[derive(Clone, Debug)]
 struct Account {
     id: u32,
-    /// `None` for a number that the machine does not list, as is usual in containers.
+    /// `None` for a numeric id that is not in the user database, as is common in containers.
     listed: Option<User>,
     /// The groups that list the user as a member.
     groups: Vec<u32>,
 }
 
 impl Setup {
-    /// Finds what is wrong with the setup, or with the `commands` that are to run in it.
+    /// Validates the setup, and the `commands` that will run in it.
     pub(crate) fn check<'a>(&self, commands: impl IntoIterator<Item = &'a CommandLine>) -> Result<()> {
         self.env.iter().try_for_each(|pair| check_variable(pair))?;
         if let Some(Account { id, listed: None, .. }) = self.user.as_ref().filter(|_| self.group.is_none()) {
@@ -74,7 +74,7 @@ impl Setup {
         })
     }
 
-    /// Refuses what the kernel would refuse to pass to `command`.
+    /// Rejects arguments and variables that are too large for the kernel to pass to `command`.
     fn check_size(&self, command: &CommandLine) -> Result<()> {
         let variables = self.variables();
         let variables = variables.iter().map(|(name, value)| (name.len() + 1 + value.len(), "a variable"));
@@ -90,17 +90,17 @@ impl Setup {
         if let Some((size, what)) = sizes.iter().find(|(size, _)| *size > WORD_BYTES) {
             return refuse(what, *size, WORD_BYTES);
         }
-        // The rule of execve(2). Each word also takes a zero byte and a pointer.
+        // The limit from execve(2). Each string also needs a NUL byte and a pointer.
         let stack = rustix::process::getrlimit(Resource::Stack).current.and_then(|it| it.try_into().ok());
         let most = (stack.unwrap_or(usize::MAX) / 4).clamp(WORD_BYTES, 6 << 20);
         let total = sizes.iter().map(|(size, _)| size + 1 + size_of::<usize>()).sum();
         if total > most { refuse("its arguments and variables", total, most) } else { Ok(()) }
     }
 
-    /// Checks the folder and the `program_paths` with the rights of the task's user.
+    /// Checks the directory and the `program_paths` with the permissions of the task's user.
     fn check_rights(&self, command: &CommandLine, program_paths: &[PathBuf]) -> Result<()> {
         let Some(identity) = self.identity() else { return Ok(()) };
-        // The interpreter of a script has to read it.
+        // A script must also be readable by its interpreter.
         let scripts: Vec<&PathBuf> =
             program_paths.iter().filter(|file| is_program(file) && is_script(file)).collect();
         let can_run =
@@ -135,7 +135,7 @@ impl Setup {
         self.pairs().into_iter().map(|(name, value)| (place.hide(name), value)).collect()
     }
 
-    /// Of two variables with one name, the later one counts.
+    /// If two variables have the same name, the later one wins.
     fn pairs(&self) -> Vec<(&str, OsString)> {
         let mut variables: Vec<(&str, OsString)> = Vec::new();
         if let Some(user) = self.user.as_ref().and_then(|account| account.listed.as_ref()) {
@@ -171,15 +171,15 @@ fn is_script(file: &Path) -> bool {
     File::open(file).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == *b"#!"
 }
 
-/// Without `CAP_KILL` no keeper could end the command. And only a process that was root loses its
-/// capabilities with the change.
+/// Without `CAP_KILL`, a keeper could not kill the command. Also, only a process that was root
+/// loses its capabilities when it switches user.
 fn may_change_identity() -> bool {
     let needed = CapabilitySet::SETUID | CapabilitySet::SETGID | CapabilitySet::KILL;
     Uid::effective().is_root()
         && rustix::thread::capabilities(None).is_ok_and(|sets| sets.effective.contains(needed))
 }
 
-/// The refusals show no value, which may be a secret.
+/// The errors omit the value, which may be a secret.
 fn check_variable(pair: &str) -> Result<()> {
     let is_name = |name: &str| {
         !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || "_.-".contains(it))
@@ -211,7 +211,7 @@ fn account(text: &str) -> Parsed<Account> {
     };
     let id = listed.as_ref().map(|user| user.uid.as_raw()).or(id(name));
     let id = id.ok_or("there is no such user; create it with `useradd --system`, or give a number")?;
-    // The list always has the group that it is given, and `--group` may replace the primary one.
+    // `getgrouplist` always includes the given group, and `--group` may replace the primary one.
     let no_group = Gid::from_raw(u32::MAX);
     let groups = match listed.as_ref().and_then(|user| CString::new(&*user.name).ok()) {
         Some(name) => nix::unistd::getgrouplist(&name, no_group).map_err(look_up)?,

@@ -1,10 +1,10 @@
-//! The state of signals that `hactl` inherits, and the one that it passes on.
+//! The signal state that `hactl` inherits, and the state that it passes to its children.
 //!
-//! Blocked and ignored signals survive `exec`. With SIGCHLD ignored, no end of a command is seen.
-//! With SIGINT ignored, as after `&` in a script, a command misses that stop signal.
+//! Blocked and ignored signals survive `exec`. If SIGCHLD is ignored, command exits go unnoticed.
+//! If SIGINT is ignored, as after `&` in a script, a command misses that stop signal.
 //!
-//! Safe Rust cannot restore the default action. But `exec` restores it for each signal that has a
-//! handler. So an ignored signal gets a handler that does nothing.
+//! Safe Rust cannot restore the default action, but `exec` restores it for every signal that has a
+//! handler. So each ignored signal gets a no-op handler.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,14 +13,14 @@ use std::sync::{Arc, LazyLock};
 use nix::sys::signal::{SIGTTIN, SIGTTOU, SigSet, SigmaskHow};
 use signal_hook::consts::{SIGBUS, SIGFPE, SIGHUP, SIGILL, SIGINT, SIGPIPE, SIGQUIT, SIGSEGV, SIGTERM};
 
-/// These stay ignored. `nohup` protects the command too, Rust restores SIGPIPE in each child, and
-/// the kernel delivers a fault although it is ignored.
+/// These stay ignored: `nohup` should protect the command too, Rust restores SIGPIPE in each child,
+/// and the kernel delivers fault signals even if they are ignored.
 const LEFT_ALONE: [i32; 6] = [SIGHUP, SIGPIPE, SIGBUS, SIGFPE, SIGILL, SIGSEGV];
 
-/// Whether process 1 exits on a signal that would end any other process.
+/// Whether PID 1 exits on a signal that would terminate any other process.
 static EXITS_AT_ONCE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool::new(true)));
 
-/// Undoes what the parent has blocked or ignored. Call it before the first thread starts.
+/// Resets the signals that the parent blocked or ignored. Call it before starting any thread.
 pub(crate) fn reset() {
     let ignored = ignored();
     for signal in ignored.iter().filter(|signal| !LEFT_ALONE.contains(signal)) {
@@ -33,26 +33,26 @@ pub(crate) fn reset() {
                 .ok();
         }
     }
-    // A command may have the terminal, and a line of the log must not stop this process then.
+    // While a command has the terminal, writing a log line must not suspend this process.
     let mut blocked = SigSet::from(SIGTTOU);
-    // With a handler, a read in the background would be repeated without end.
+    // With a handler, a read from the background would be retried forever.
     if ignored.contains(&(SIGTTIN as i32)) {
         blocked.add(SIGTTIN);
     }
     blocked.thread_set_mask().ok();
 }
 
-/// Gives `signal` its default action in the programs that this process starts or becomes.
+/// Gives `signal` its default action in the programs that this process spawns or executes.
 pub(crate) fn restore_on_exec(signal: i32) {
     signal_hook::flag::register(signal, Arc::new(AtomicBool::new(false))).ok();
 }
 
-/// Notes that the signals for a stop have handlers, which end the process in good order.
+/// Records that the stop signals now have handlers that shut down gracefully.
 pub(crate) fn stops_are_caught() {
     EXITS_AT_ONCE.store(false, Ordering::SeqCst);
 }
 
-/// The first process of a container. The kernel drops each signal that it has no handler for.
+/// Whether this is PID 1, as in a container. The kernel then drops signals that have no handler.
 pub(crate) fn is_process_1() -> bool {
     rustix::process::getpid().is_init()
 }

@@ -1,7 +1,7 @@
 //! What templates and `hactl watch` read from the store.
 //!
-//! A watch only says *that* something has changed. The value always comes from a new read, which
-//! fails while the store is away. So no old or half-known view can pass for the present one.
+//! A watch only reports *that* something changed. The value always comes from a new read, which
+//! fails during a store outage. So a stale or partial view is never mistaken for the current one.
 
 use std::fmt;
 
@@ -22,7 +22,7 @@ pub(crate) enum Source {
     Group(String),
     /// The leader, or null.
     Leader(String),
-    /// The text of an entry, or null. Bytes that are no UTF-8 are `{"base64": "…"}`.
+    /// The text of an entry, or null. Invalid UTF-8 is returned as `{"base64": "…"}`.
     Entry {
         collection: String,
         name: String,
@@ -31,8 +31,8 @@ pub(crate) enum Source {
     Collection(String),
     Lock(String),
     WorkSet(String),
-    /// The value of the roll-out that a renderer follows. Only that renderer knows it, so it reads
-    /// as null.
+    /// The value of the rollout that a renderer follows. Only that renderer knows it, so reading
+    /// this source returns null.
     Rollout,
 }
 
@@ -95,19 +95,19 @@ impl fmt::Display for Source {
     }
 }
 
-/// Rings when a source may have changed.
+/// Fires when a source may have changed.
 #[derive(Debug)]
 pub(crate) enum Alarm {
-    /// The changes of a group tell of no outage, but any watch on the store does.
+    /// A group's change stream does not report outages, but any store watch does.
     Group(Changes, Watch),
     Leader(LeaderObserver),
     Store(Watch),
-    /// The source has no watch, and has to be read again and again.
+    /// The source has no watch, and must be polled.
     None,
 }
 
 impl Alarm {
-    /// It can be dropped and called again.
+    /// Waits for a possible change. This method is cancel safe.
     pub(crate) async fn rings(&mut self) {
         let has_rung = match self {
             Self::Group(changes, outages) => tokio::select! {
@@ -142,7 +142,7 @@ fn text(bytes: &[u8]) -> Value {
     str::from_utf8(bytes).map_or_else(|_| json!({ "base64": BASE64_STANDARD.encode(bytes) }), Value::from)
 }
 
-/// The stored bytes of an entry that [`Source::read`] has given. `None` for null.
+/// The stored bytes of an entry returned by [`Source::read`], or `None` for null.
 pub(crate) fn bytes(entry: &Value) -> Option<Vec<u8>> {
     match entry {
         Value::String(text) => Some(text.clone().into_bytes()),

@@ -1,10 +1,10 @@
-//! Notifications for units of `Type=notify`. Without systemd they go nowhere.
+//! Notifications for `Type=notify` units. Without systemd, they do nothing.
 
 use std::time::Duration;
 
 use ha::spi::Visible;
 
-/// Meant for `hactl` alone, so no command inherits them.
+/// These variables are meant only for `hactl`, so commands do not inherit them.
 pub(crate) const VARIABLES: [&str; 3] = ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"];
 
 pub(crate) fn ready() {

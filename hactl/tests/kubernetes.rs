@@ -22,14 +22,14 @@ fn main() -> ExitCode {
 
 fn command(kubeconfig: &Path, line: &str) -> Command {
     let mut hactl = Command::new(env!("CARGO_BIN_EXE_hactl"));
-    // As for kubectl, a file of the list may be absent, and no proxy is used for this host.
+    // As with kubectl, a listed file may be missing, and no proxy is used for this host.
     hactl.env_clear().env("KUBECONFIG", format!("/missing:{}", kubeconfig.display()));
     hactl.env("HTTPS_PROXY", "http://127.0.0.1:1").env("HA_URL", "kubernetes://");
     hactl.env("HA_NAMESPACE", "platform").env("HA_TTL", "4s").args(line.split(' '));
     hactl
 }
 
-/// Returns whether it has succeeded, and all that it has printed.
+/// Returns whether the command succeeded, and all of its output.
 fn hactl(kubeconfig: &Path, line: &str) -> (bool, String) {
     let output = command(kubeconfig, line).output().unwrap();
     (output.status.success(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
@@ -37,7 +37,7 @@ fn hactl(kubeconfig: &Path, line: &str) -> (bool, String) {
 
 fn doctor_names_the_missing_rule_and_then_a_command_leads() {
     let cluster = need(Kubernetes::start());
-    // Without this verb a session opens, and only its hand-overs are slow.
+    // Without this verb a session still opens, but hand-overs are slow.
     let lacking = ROLE.replace("[get, patch, watch]", "[get, patch]");
     cluster.install("apps", &lacking);
     let token = cluster.kubectl("create token platform --namespace apps");

@@ -1,4 +1,4 @@
-// The dead letters of a work-set: a filter, a selection, and what can be done with both.
+// The dead letters of a work-set: filtering, selection and bulk actions.
 
 /** @import { Column } from "../parts.mjs" */
 /** @import { Item, PastAttempt } from "../types.mjs" */
@@ -21,18 +21,18 @@ const AGES = [
   ["over-week", "Over a week", { older_than_ms: 7 * 24 * HOUR }],
 ];
 
-/** The ticked ids, and the address of their page. No item that is out of sight stays ticked. */
+/** The selected ids and the address of their page. Only visible items stay selected. */
 let selection = { page: "", ids: /** @type {string[]} */ ([]) };
 
 /**
  * @param {string} name
- * @param {number} dead How many the work-set has.
+ * @param {number} dead The number of dead letters in the work-set.
  */
 export function deadLetters(name, dead) {
   const [text, after] = [parameter("reason"), parameter("after") || null];
   const [age, ageLabel, byAge] = AGES.find(([value]) => value === parameter("age")) ?? AGES[0];
   const filter = { ...byAge, ...(text && { text }) };
-  // Each answer costs a pass over all dead letters.
+  // Each query scans all dead letters.
   const pause = Math.max(1.5 * SECOND, dead / 5);
   /** @type {{value?: {matching: number, items: Item[], next: string | null}, error?: string}} */
   const { value, error } = lookUp("dead-letters", { name, filter, after }, pause);
@@ -69,7 +69,7 @@ export function deadLetters(name, dead) {
 }
 
 /**
- * Names the items of a filter, for a button and for its dialog.
+ * Describes the items that a filter matches, for a button and its dialog.
  * @type {(conditions: unknown[], count: number) => [string, string]}
  */
 function scope(conditions, count) {
@@ -148,7 +148,7 @@ export function redriveButton(name, id) {
 /**
  * @param {string} name
  * @param {Filter} filter
- * @param {string} word Stands on the buttons.
+ * @param {string} word The text used on the buttons.
  * @param {string} subject Begins the sentence of each dialog.
  */
 function changeButtons(name, filter, word, subject) {

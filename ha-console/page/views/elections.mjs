@@ -123,7 +123,7 @@ function why(term) {
 }
 
 /**
- * A leader that has vanished leaves no time, but its term was over when the next one began.
+ * A vanished leader records no end time, so the start of the next term is the upper bound.
  * @param {Term} term
  * @param {Term | undefined} next
  */

@@ -43,7 +43,7 @@ function nextRun({ paused, request, next_due: due }) {
   return request ? "requested" : when("job", due);
 }
 
-/** A mark for each run, the newest at the right. @param {Job} job */
+/** One mark per run, with the newest on the right. @param {Job} job */
 function outcomes({ history, running }) {
   const marks = history.map((run, index) => {
     const [tone, text] = judgeRun(run, running && index === 0);

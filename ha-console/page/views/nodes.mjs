@@ -1,4 +1,4 @@
-// Nodes, and machines as all nodes named `MACHINE/…`.
+// Nodes, and machines, which group all nodes named `MACHINE/…`.
 
 /** @import { Child } from "../dom.mjs" */
 /** @import { Holding } from "../holdings.mjs" */
@@ -79,7 +79,7 @@ function nodeTable(names, none) {
   return table(names, columns, { none, key: String });
 }
 
-/** Names a single thing of a kind, and counts several. @param {Holding[]} held */
+/** Shows the name of a single holding, or a count of several. @param {Holding[]} held */
 function summary(held) {
   const phrases = NOUNS.flatMap(([kind, noun]) => {
     const own = held.filter((holding) => holding.kind === kind && holding.count > 0);
@@ -187,7 +187,7 @@ function holdingTable(held, page, isMachine) {
 }
 
 /**
- * The items that the node works on. Each work-set costs a query, so only the first few are asked.
+ * The items that the node has claimed. Only the first few work-sets are read, at one query each.
  * @param {(node: string) => boolean} isMeant
  */
 function claims(isMeant) {

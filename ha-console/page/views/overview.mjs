@@ -1,4 +1,4 @@
-// The first view. It answers "is all well?".
+// The landing page. It answers "is all well?".
 
 /** @import { Finding } from "../findings.mjs" */
 /** @import { Column } from "../parts.mjs" */
@@ -14,9 +14,9 @@ import { age, card, empty, faint, link, paged, stateBadge, table, unless, watche
 import { ALL_KINDS, KINDS, href } from "../route.mjs";
 import { sentence, toneOf } from "./timeline.mjs";
 
-/** How many rows each part of this view has at most. */
+/** The maximum number of rows in each section. */
 const ROWS = 6;
-/** Nodes that come or go within this time do so together. */
+/** Nodes that join or leave within this window are grouped. */
 const TOGETHER = 5 * SECOND;
 
 /** @param {Finding[]} found */
@@ -31,7 +31,7 @@ export function overview(found) {
 }
 
 /**
- * The page says that all is well only if it knows every kind.
+ * Reports that all is well only if every kind has current data.
  * @param {Finding[]} found
  * @returns {[tone: string, title: string]}
  */
@@ -131,7 +131,7 @@ function tiles(found) {
   });
 }
 
-/** The timeline with a lane for each machine. Those with the latest events come first. */
+/** The timeline with one lane per machine, ordered by most recent event. */
 function machines() {
   const since = earliest(15 * MINUTE);
   const changes = platform.changes.filter(({ at }) => at >= since);
@@ -175,8 +175,8 @@ function leaders() {
 }
 
 /**
- * Locks, runs and members come and go all the time, so they stay out of this list. The nodes of a
- * machine that come or go together are one line.
+ * The latest events, except those of locks, runs and members, which change constantly. Nodes of one
+ * machine that join or leave together share a line.
  */
 function latest() {
   /** @type {Map<unknown, Change[]>} */

@@ -23,21 +23,21 @@ import {
 import { parameter, withParameters } from "../route.mjs";
 import { eventsCard } from "./timeline.mjs";
 
-/** A partition is marked as moved for so long. */
+/** How long a partition stays marked as moved. */
 const MOVED_FOR = MINUTE;
-/** One page of the map. */
+/** The number of cells on one page of the map. */
 const CELLS = 16_384;
 /** A map with more cells is painted after the rest of the page. */
 const LARGE = 2_000;
-/** Red is left for trouble. Further nodes get these hues again, turned and in other shades. */
+/** Red is reserved for problems. Further nodes reuse these hues, rotated and in other shades. */
 const HUES = [255, 170, 310, 85, 215, 350, 130, 55];
-/** From this size on, in pixels, a cell shows its number. */
+/** The minimum cell size, in pixels, at which a cell shows its number. */
 const LABELLED = 30;
 
-/** For marks and numbers on the colour of an owner, in both themes. */
+/** The colour of marks and numbers on top of an owner's colour, in both themes. */
 const DARK = "#10141c";
 
-/** A node keeps its colours while others come and go. @type {Map<string, [string, string]>} */
+/** A node keeps its colours when others join or leave. @type {Map<string, [string, string]>} */
 const colours = new Map();
 
 /** @param {string} node */
@@ -52,7 +52,7 @@ function colourOf(node, isPale = false) {
   return pair[Number(isPale)];
 }
 
-/** The owners in the order of their names, in which they get their colours. @param {Partitions} partitions */
+/** The owners in name order, which also assigns colours. @param {Partitions} partitions */
 function ownersOf({ owners }) {
   const byName = new Map(owners.map((owner) => [owner.node, owner]));
   return sorted(byName.keys()).flatMap((node) => (colourOf(node) && byName.get(node)) || []);
@@ -257,7 +257,7 @@ function canvas(chart) {
     tabindex: 0,
     role: "img",
     "aria-label": `Map of ${counted(count, "partition")}`,
-    // A large map gets a task of its own, so that the page answers between the layout and the paint.
+    // Paint a large map in a separate task, so that the page stays responsive.
     draw: (element) => (cells.length > LARGE ? paintLater(element, chart) : paint(element, chart)),
     onclick: (event) => choose(under(event)),
     onmousemove: (event) => {

@@ -1,4 +1,4 @@
-// The timeline with all its lanes, and the list of events that other views show too.
+// The full timeline, and the event list that other views also use.
 
 /** @import { Child } from "../dom.mjs" */
 /** @import { Column } from "../parts.mjs" */
@@ -49,7 +49,7 @@ function onPick(lane, from, to) {
 }
 
 /**
- * The events near the place of a lane that was clicked, or else all.
+ * The events near the clicked point of a lane, or all events if there is no selection.
  * @param {Change[]} changes
  * @param {number} since
  */
@@ -90,7 +90,7 @@ export function eventsCard(events, { title = "Events", aside, size = 15 } = {}) 
 }
 
 /**
- * The events of one thing.
+ * The events of one object.
  * @param {Change["kind"]} kind
  * @param {string} name
  * @param {string} [title]

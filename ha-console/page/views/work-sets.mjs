@@ -26,7 +26,7 @@ import { href, parameter } from "../route.mjs";
 import { redriveButton } from "./dead-letters.mjs";
 import { itemView, itemsCard } from "./items.mjs";
 
-/** A rate is the mean of this time. */
+/** The window over which a rate is averaged. */
 const RATE_OVER = 15 * SECOND;
 
 export function list() {
@@ -51,10 +51,10 @@ function atLeast({ uncounted }, count) {
 }
 
 /**
- * The growth of a sum in each second, up to the sample at `last`.
+ * The growth of a counter per second, up to the sample at `last`.
  *
- * The store counts the done items that it still remembers. A step in which that count falls has
- * deleted or redriven some, and says nothing about a rate.
+ * The store counts only the done items that it still retains. If that count falls between two
+ * samples, items were deleted or redriven, so that interval says nothing about the rate.
  * @param {Sample[]} series
  * @param {"total" | "ended"} sum
  */
@@ -113,7 +113,7 @@ export function detail(name) {
 }
 
 /**
- * A figure with its course since the page was opened.
+ * A number with its trend since the page was opened.
  * @param {string} title
  * @param {import("../dom.mjs").Child} figure
  * @param {Sample[]} series

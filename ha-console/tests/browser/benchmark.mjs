@@ -1,7 +1,7 @@
-// Measures the page beside 200 nodes, 10,000 locks and 10,000 partitions.
+// Benchmarks the page with 200 nodes, 10,000 locks and 10,000 partitions.
 //
-// Its arguments are stores: memory (the default), local, etcd, postgres, redis, zk. It prints the lines that
-// `cargo xtask bench` reads. The clock of a change starts before the scene is told to make it.
+// The arguments are stores: memory (the default), local, etcd, postgres, redis, zk. The output is
+// read by `cargo xtask bench`. Each change is timed from before it is requested from the scene.
 
 /** @import { Browser, Page } from "playwright-core" */
 /** @import { Scene } from "./harness.mjs" */
@@ -27,7 +27,7 @@ async function populate(scene) {
 }
 
 /**
- * Waits in the page itself. The selectors of Playwright would block it for longer than its scripts.
+ * Waits inside the page. Playwright's selectors would block it longer than its own scripts do.
  * @param {Page} page
  * @param {string} selector
  * @param {RegExp} pattern
@@ -41,7 +41,7 @@ function appears(page, selector, pattern, patience = PATIENCE) {
 const goTo = (page, path) => page.evaluate((it) => (location.hash = `#/${it}`), path);
 
 /**
- * The changes of one round: the view, what happens, and the text that shows it.
+ * The changes of one round, each with its view, its action and the expected text.
  * @param {Scene} scene
  * @param {number} round
  * @returns {[what: string, path: string, change: () => Promise<unknown>, shown: RegExp][]}
@@ -52,7 +52,7 @@ function changes(scene, round) {
     await scene.play("stop", { node: NODES[0], name: lock });
     await scene.play("hold", { node: other, names: [lock] });
   };
-  // The overview and the timeline name no lock, so only its watch shows these changes.
+  // The overview and the timeline show no lock, so only a watch can detect these changes.
   const [unseen, holder, waiter] = [`tenant-${120 * LOCKS_OF_EACH + round}`, NODES[120], NODES[50]];
   const stepDown = () => scene.play("stop", { node: NODES[round], name: `shard-${round}` });
   return [
@@ -86,7 +86,7 @@ function changes(scene, round) {
   ];
 }
 
-/** The resident memory of the tab at its peak, in MiB. @param {Browser} browser */
+/** The peak resident memory of the tab, in MiB. @param {Browser} browser */
 async function peakMemory(browser) {
   const { processInfo } = await (await browser.newBrowserCDPSession()).send("SystemInfo.getProcessInfo");
   const tabs = processInfo.filter(({ type }) => type === "renderer");
@@ -94,7 +94,7 @@ async function peakMemory(browser) {
   return Math.max(...states.map((state) => Number(/VmHWM:\s*(\d+)/.exec(state)?.[1]))) / 1_024;
 }
 
-/** Returns a function for the longest task so far. The browser reports those above 50 ms. @param {Page} page */
+/** Tracks the longest task. The browser reports only those over 50 ms. @param {Page} page */
 async function watchTasks(page) {
   const longest = await page.evaluateHandle(() => {
     const seen = { millis: 0, view: "" };

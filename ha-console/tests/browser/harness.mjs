@@ -1,4 +1,4 @@
-// Starts Chromium and the program of scenes. `xtask/src/console.rs` sets the variables.
+// Starts Chromium and the scene server. `xtask/src/console.rs` sets the environment variables.
 
 /** @import { Locator, Page } from "playwright-core" */
 
@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** How long a test waits for what takes a second on an idle machine. */
+/** The timeout for steps that take a second on an idle machine. */
 export const PATIENCE = 30_000 * Number(process.env.HA_TEST_PATIENCE ?? 2);
 
 /** @param {string} name */
@@ -80,7 +80,7 @@ export async function until(what, holds, patience = PATIENCE) {
 }
 
 /**
- * Waits until an element has a text.
+ * Waits until an element shows the given text.
  * @param {Locator} within
  * @param {string | RegExp} text
  */
@@ -105,7 +105,7 @@ async function post(url, body) {
   return JSON.parse(text);
 }
 
-/** A platform of `scenes/`, which has the steps and the tasks. */
+/** A test platform run by `scenes/`, which defines the steps and tasks. */
 export class Scene {
   /**
    * @param {string} control
@@ -130,7 +130,7 @@ export class Scene {
 export async function openStage() {
   /** @type {typeof import("playwright-core")} */
   const { chromium } = createRequire(join(variable("HA_TEST_NPM"), "index.js"))("playwright-core");
-  // Chromium looks up no name, so it reaches nothing but loopback.
+  // Disable name resolution, so that Chromium can reach only loopback.
   const args = [
     "--disable-gpu",
     "--disable-quic",
@@ -147,7 +147,7 @@ export async function openStage() {
       return new Scene(`${address}/${started.number}`, started);
     },
     /**
-     * Opens a page. `faults` collects its errors, and its requests to other origins.
+     * Opens a page. `faults` collects its errors and cross-origin requests.
      * @param {string} url
      * @param {import("playwright-core").BrowserContextOptions} [options]
      */
@@ -175,7 +175,7 @@ export async function openStage() {
   };
 }
 
-/** Lets a change of scripts or styles be tried without a build. @param {Page} page */
+/** Loads scripts and styles from disk, so edits need no rebuild. @param {Page} page */
 async function loadFromDisk(page) {
   await page.route(/\.mjs$|\?style$/, async (route) => {
     const file = /(views\/)?[\w-]+\.mjs$/.exec(route.request().url())?.[0] ?? "style.css";
@@ -185,7 +185,7 @@ async function loadFromDisk(page) {
 }
 
 /**
- * Saves a screenshot for people to look at.
+ * Saves a screenshot for manual review.
  * @param {Page} page
  * @param {string} name
  */
@@ -196,7 +196,7 @@ export async function picture(page, name) {
 /** @type {(page: Page, name: string) => Locator} */
 export const region = (page, name) => page.getByRole("region", { name, exact: true });
 
-/** The row that has a link of this name. @type {(within: Page | Locator, name: string) => Locator} */
+/** Finds a row by its link. @type {(within: Page | Locator, name: string) => Locator} */
 export function row(within, name) {
   const page = "goto" in within ? within : within.page();
   return within.getByRole("row").filter({ has: page.getByRole("link", { name, exact: true }) });
@@ -215,10 +215,10 @@ export async function visit(page, view, ...names) {
 }
 
 /**
- * Clicks the button of an action, confirms it, and closes its answer.
+ * Clicks the button of an action, confirms it, and dismisses the result.
  * @param {Page} page
  * @param {string} title
- * @param {RegExp} promise What the dialog has to say beforehand.
+ * @param {RegExp} promise The text expected in the confirmation dialog.
  * @param {RegExp} answer
  */
 export async function act(page, title, promise, answer) {

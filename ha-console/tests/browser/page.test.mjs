@@ -26,10 +26,10 @@ const stage = await openStage();
 after(() => stage.close());
 
 /**
- * A test with a platform and a page of its own. It fails on any error of a script.
+ * Defines a test with its own platform and page. Any script error fails it.
  * @param {string} name
- * @param {{token?: string, payloads?: boolean, crashes?: boolean, below?: string}} setup
- * With a token it is logged in.
+ * @param {{token?: string, payloads?: boolean, crashes?: boolean, below?: string}} setup With a
+ *   token, the page is logged in.
  * @param {(page: Page, scene: Scene) => Promise<void>} body
  */
 function test(name, setup, body) {
@@ -48,7 +48,7 @@ function test(name, setup, body) {
 }
 
 /**
- * Lets the nodes begin a task in this order. Each waits until the page shows the one before.
+ * Starts a task on each node in order, waiting until the page shows the previous one.
  * @param {Page} page
  * @param {Scene} scene
  * @param {[task: string, name: string, fields?: object]} task
@@ -68,7 +68,7 @@ const goTo = (page, scene, path) => page.goto(`${scene.url}#/${path}`);
 const items = (payloads, seconds = 0) =>
   Object.fromEntries(Object.entries(payloads).map(([id, payload]) => [id, [payload, seconds, {}]]));
 
-/** A platform with some of everything. @param {Scene} scene */
+/** Sets up a platform with objects of every kind. @param {Scene} scene */
 async function shop(scene) {
   for (const box of ["box-1", "box-2", "box-3"]) {
     await scene.begin(`${box}/api`, "lead", "scheduler");
@@ -104,7 +104,7 @@ describe("the page", { concurrency: 3 }, () => {
     for (const node of ["box-1/api", "box-2/api"])
       await shows(chart.locator(`[data-lane="${node}"] .term`), "leads timers");
     for (const mark of [".loss", ".hand-over"]) assert.ok(await chart.locator(mark).getAttribute("d"), mark);
-    // A young timeline changes its scale with each drawing, so this aims and clicks in one step.
+    // A short timeline rescales on every redraw, so locate and click the mark in one step.
     await chart.evaluate((svg) => {
       const cross = /** @type {SVGPathElement} */ (svg.querySelector(".loss"));
       const { x, y } = cross.getPointAtLength(0).matrixTransform(cross.getScreenCTM() ?? undefined);

@@ -1,4 +1,4 @@
-//! Control groups: one for each command, and that of the systemd unit.
+//! Control groups: one per command, and that of the systemd unit.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -9,16 +9,16 @@ use rustix::process::{Pid, geteuid, getpid};
 use super::tree::ignore;
 use crate::failure::{Cause, Failure, Result};
 
-/// Where the unified hierarchy is mounted: alone, or beside the old ones.
+/// The mount points of the unified hierarchy: cgroup v2 only, or alongside v1.
 const MOUNTS: [&str; 2] = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"];
 
-/// The group of one command, where this user may make one (`Delegate=yes`). It is the only way to
-/// kill a descendant that became another user, as by `sudo`. It is removed when it is dropped.
+/// The cgroup of one command, if this user may create one (`Delegate=yes`). It is the only way to
+/// kill a descendant that has switched user, as with `sudo`. It is removed on drop.
 #[derive(Debug)]
 pub(super) struct Cgroup(PathBuf);
 
 impl Cgroup {
-    /// Makes the group of this keeper. Root needs none, because it may kill any process.
+    /// Creates the cgroup of this keeper. Root needs none, because it may kill any process.
     pub(super) fn create() -> Option<Self> {
         let path = path(getpid()).filter(|_| !geteuid().is_root())?;
         fs::create_dir(&path).ok().map(|()| Self(path))
@@ -50,7 +50,7 @@ impl Drop for Cgroup {
 /// The group of the unit that this process belongs to.
 #[derive(Debug)]
 pub(crate) struct UnitGroup {
-    /// As [`Processes::cgroup`] writes it.
+    /// The name in the format of [`Processes::cgroup`].
     name: String,
     folder: PathBuf,
 }
@@ -75,7 +75,7 @@ impl UnitGroup {
         group.strip_prefix(&self.name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
-    /// Fails if the group or a subgroup has any process but this one.
+    /// Fails if the group or a subgroup contains any other process.
     pub(crate) fn require_empty(&self) -> Result<()> {
         let found = other_process(&self.folder, &getpid().as_raw_pid().to_string());
         let Some(pid) = found.map_err(Failure::own(format!("read {}", self.folder.display())))? else {

@@ -1,4 +1,4 @@
-//! The keeper process: starts one command, and kills its tree in time. One thread, no network.
+//! The keeper process: starts one command and kills its tree on time. One thread, no network.
 
 use std::fs::File;
 use std::io::{self, BufReader};
@@ -20,11 +20,11 @@ use super::terminal::Terminal;
 use super::tree::{self, Left, ignore};
 use crate::clock;
 
-/// How often a keeper looks whether the rest of a process group has ended, which no signal tells.
+/// How often a keeper polls for the exit of the rest of a process group. No signal reports that.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-/// How long the rest of the process group may outlive the command. A logger in it, such as `tee`,
-/// has yet to write the last lines.
+/// How long the rest of the process group may outlive the command, so that a logger such as `tee`
+/// can write its last lines.
 const LOGGER_GRACE: Duration = Duration::from_secs(1);
 
 struct Keeper {
@@ -32,7 +32,7 @@ struct Keeper {
     command: Pid,
     stopped: Addressee,
     deadlines: Deadlines,
-    /// When a stop that `hactl` has ordered, or the grace for a logger, ends in a kill.
+    /// When to kill, after a stop ordered by `hactl` or the grace period for a logger.
     dead_by: Nanos,
     /// Set once a stop has begun, or the command has ended.
     reason: Option<Reason>,
@@ -92,10 +92,10 @@ impl Keeper {
         })
     }
 
-    /// Returns when it is time to kill what is left.
+    /// Returns when it is time to kill the remaining processes.
     fn watch(&mut self, hactl: &Socket, children: &SignalFd, timer: &OwnedFd) -> io::Result<Reason> {
         loop {
-            // The clock comes first: after a thaw, a message from before it must revive nothing.
+            // Check the clock first: after a freeze, a stale message must not revive the command.
             let now = Nanos::from(clock::now());
             if now >= self.deadlines.kill.min(self.dead_by) {
                 return Ok(self.reason.unwrap_or(Reason::Deadline));
@@ -126,9 +126,9 @@ impl Keeper {
         }
     }
 
-    /// The deadlines still hold during the grace, so it ends before the grant does.
+    /// The deadlines still apply during the grace period, so it ends before the grant does.
     fn begin_grace(&mut self, hactl: &Socket) {
-        // What gets no time to stop, such as a check, gets none here.
+        // A command that is stopped with SIGKILL, such as a check, gets no grace period.
         if self.deadlines.signal == Signal::KILL.as_raw() {
             return;
         }
@@ -151,7 +151,7 @@ impl Keeper {
 
     fn obey(&mut self, order: Order) {
         match order {
-            // A renewal that comes too late neither undoes the stop nor prolongs it.
+            // A late renewal neither cancels nor prolongs the stop.
             Order::Extend(deadlines) if self.reason == Some(Reason::Deadline) => {
                 self.deadlines.kill = self.deadlines.kill.min(deadlines.kill);
             }
@@ -168,14 +168,14 @@ impl Keeper {
         if self.reason.is_none() {
             self.reason = Some(reason);
             if self.stopped == Addressee::Command && signal != Signal::KILL.as_raw() {
-                // The id is still that of the command, because its end would have set a reason.
+                // The PID has not been reused: the command's exit would have set a reason.
                 ignore(Signal::from_named_raw(signal).map_or(Ok(()), |it| kill_process(self.command, it)));
             } else {
-                // The background jobs of a shell script ignore SIGINT, so they get only the grace.
+                // Background jobs of a script ignore SIGINT, so they get only the grace period.
                 self.waits_for_group = signal != Signal::INT.as_raw();
                 self.signal(signal);
             }
-            // A stopped command could not react.
+            // A suspended command cannot handle the signal, so resume it.
             self.signal(Signal::CONT.as_raw());
         }
     }

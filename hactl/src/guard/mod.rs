@@ -1,20 +1,20 @@
-//! Commands that die in time, whichever process fails.
+//! Ensures that commands are killed on time, whichever process fails.
 //!
 //! ```text
 //! hactl ── ha-guard ─┬─ ha-keeper ── command ── its descendants
 //!                    └─ ha-keeper ── another command, a hook, a check
 //! ```
 //!
-//! All three are this program, started under another name, and each adopts the orphans below it.
+//! All three are this executable under different names. Each adopts its orphaned descendants.
 //!
-//! * A *keeper* has one command and its deadlines. It kills the whole tree at the deadline, after the
-//!   command ends, and when `hactl` is gone.
-//! * The *guard* outlives all keepers, and ends what a dead keeper has left. The session is held on
-//!   its behalf: only when its process id is free may a grant be freed before its ttl (rule R13).
-//!   With crash detection, the guard has the session of a dead `hactl` ended once it has no child.
-//! * `hactl` ends what a dead guard has left, and reaps the guard last.
+//! * A *keeper* supervises one command and its deadlines. It kills the whole process tree at the
+//!   deadline, after the command exits, and when `hactl` dies.
+//! * The *guard* outlives all keepers, and kills what a dead keeper leaves behind. The session is
+//!   held on its behalf: a grant may be freed before its ttl only once its PID is free (rule R13).
+//!   With crash detection, it reports a dead `hactl` once it has no children, ending the session.
+//! * `hactl` kills what a dead guard leaves behind, and reaps the guard last.
 //!
-//! A stopped keeper or guard is continued by its parent at once.
+//! If a keeper or the guard is suspended, its parent resumes it immediately.
 
 mod cgroup;
 mod keeper;
@@ -58,7 +58,7 @@ const GUARD: &str = "ha-guard";
 const KEEPER: &str = "ha-keeper";
 const SHIM: &str = "ha-shim";
 
-/// What `hactl` tells a command. A nested one does not pass on what its own parent has told it.
+/// The variables that `hactl` sets for a command. A nested `hactl` does not pass on inherited ones.
 const TOLD: [&str; 16] = [
     "HA_TOKEN",
     "HA_KIND",
@@ -78,13 +78,13 @@ const TOLD: [&str; 16] = [
     "HA_REMAINING_MS",
 ];
 
-/// How the variable of each header of an item begins. These are not passed on either.
+/// The prefix of the variables that carry item headers. These are not passed on either.
 pub(crate) const HEADER_PREFIX: &str = "HA_HEADER_";
 
 /// How long a keeper may take to report a kill before the guard takes over.
 const KEEPER_PATIENCE: Duration = Duration::from_millis(100);
 
-/// How long a kill by the guard may take before `hactl` reports it, and reports it again.
+/// How long a kill by the guard may take before `hactl` reports it; also the repeat interval.
 const GUARD_PATIENCE: Duration = Duration::from_secs(5);
 
 /// The one guard of this process. Only [`Guard::dismiss`] may reap it.
@@ -108,8 +108,8 @@ pub(crate) fn play_role() -> Option<ExitCode> {
     ))
 }
 
-/// This program under another name, in a process group of its own. The path also works after an
-/// upgrade has replaced the file.
+/// Builds a command that runs this executable under another name, in its own process group. The
+/// path still works after an upgrade has replaced the file.
 fn myself(name: &str) -> Command {
     let mut command = Command::new("/proc/self/exe");
     command.arg0(name).process_group(0);
@@ -147,8 +147,8 @@ pub(crate) fn spawn_unguarded(command: &mut tokio::process::Command) -> io::Resu
         .map_err(|error| shim::explain(command.as_std().get_program(), error))
 }
 
-/// Reaps the orphans that come to `hactl`, such as a daemon that a reload has started. They come to
-/// the parent of a guard, and to process 1.
+/// Reaps the orphans that `hactl` adopts, such as a daemon started by a reload. It adopts orphans
+/// when it is the parent of a guard, or PID 1.
 pub(crate) async fn reap_orphans() {
     let Ok(mut ended) = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::child()) else {
         return;
@@ -156,13 +156,13 @@ pub(crate) async fn reap_orphans() {
     while ended.recv().await.is_some() {
         let mut dead = tree::children();
         dead.retain(|child| Some(child) != GUARD_PID.get() && tree::is_zombie(*child));
-        // A child that a task waits for is reaped by that task meanwhile.
+        // Give a task that waits for this child time to reap it.
         tokio::time::sleep(Duration::from_secs(1)).await;
         dead.into_iter().for_each(tree::reap);
     }
 }
 
-/// The guard process, as `hactl` sees it.
+/// A handle to the guard process.
 #[derive(Clone, Debug)]
 pub(crate) struct Guard(Rc<Shared>);
 
@@ -171,7 +171,7 @@ struct Shared {
     pid: Pid,
     socket: Socket,
     commands: Cell<u64>,
-    /// True once the guard is dead, and all below it too.
+    /// True once the guard and all its descendants are dead.
     gone: watch::Receiver<bool>,
 }
 
@@ -184,7 +184,7 @@ pub(crate) struct Start<'a> {
     pub(crate) environment: Vec<(String, OsString)>,
     /// Standard input, output and error.
     streams: [OwnedFd; 3],
-    /// Whether it may take the terminal, and gets the signals of `hactl`.
+    /// Whether the command may take the terminal, and receives the signals sent to `hactl`.
     pub(crate) interactive: bool,
 }
 
@@ -200,7 +200,7 @@ impl<'a> Start<'a> {
         Ok(Self { interactive: true, ..Self::new(line, streams) })
     }
 
-    /// One of several commands that share the outputs of `hactl`. None of them gets its input.
+    /// One of several commands that share the output streams of `hactl`. None gets its input.
     pub(crate) fn one_of_many(line: &'a CommandLine) -> Result<Self> {
         let streams = [nothing()?, copy(io::stdout())?, copy(io::stderr())?];
         Ok(Self { interactive: true, ..Self::new(line, streams) })
@@ -225,7 +225,7 @@ impl<'a> Start<'a> {
         Ok(ours)
     }
 
-    /// The same command with the user, group, variables and folder of its task.
+    /// Applies the user, group, environment and working directory of the command's task.
     pub(crate) fn with(self, setup: &Setup) -> Self {
         Self { place: setup.place(), environment: setup.variables(), ..self }
     }
@@ -240,14 +240,14 @@ fn nothing() -> Result<OwnedFd> {
     Ok(null.map_err(Failure::own("open /dev/null"))?.into())
 }
 
-/// A file in memory that reads as `bytes`.
+/// Creates an in-memory file that contains `bytes`.
 pub(crate) fn input(bytes: &[u8]) -> Result<OwnedFd> {
     protocol::memory_file(bytes).map_err(Failure::own("prepare the input of a command"))
 }
 
 impl Guard {
-    /// Starts the guard. Call it before signals are caught, so that commands ignore SIGHUP under
-    /// `nohup`.
+    /// Starts the guard. Call it before installing signal handlers, so that commands ignore SIGHUP
+    /// under `nohup`.
     pub(crate) fn start(settings: &Settings, pass_password: bool) -> Result<Self> {
         let start = || -> io::Result<Self> {
             tree::adopt_orphans()?;
@@ -281,7 +281,7 @@ impl Guard {
         self.0.pid.as_raw_pid().unsigned_abs()
     }
 
-    /// Waits until the guard is dead, and with it every command.
+    /// Waits until the guard and all commands are dead.
     pub(crate) async fn gone(&self) {
         drop(self.0.gone.clone().wait_for(|gone| *gone).await);
     }
@@ -290,7 +290,7 @@ impl Guard {
         *self.0.gone.borrow()
     }
 
-    /// Ends the guard with all commands, and frees its process id.
+    /// Terminates the guard and all commands, and frees the guard's PID.
     pub(crate) async fn dismiss(&self) {
         tree::ignore(self.0.socket.send(&Request::Dismiss, &[]));
         self.0.socket.close();
@@ -307,7 +307,7 @@ impl Guard {
                 program: line.program.clone(),
                 arguments: line.arguments.clone(),
                 environment: start.environment,
-                // In a PID namespace the group can be 0, which rustix has no value for.
+                // In a PID namespace the process group can be 0, which rustix cannot represent.
                 terminal_of: start.interactive.then(|| nix::unistd::getpgrp().as_raw()),
                 place: start.place,
                 stopped: start.stopped,
@@ -334,27 +334,27 @@ impl Guard {
     }
 }
 
-/// The file of a [`Reporter`] with the settings of this process.
+/// Writes a [`Reporter`] with the settings of this process to a file.
 fn reporter(settings: &Settings) -> io::Result<OwnedFd> {
-    // A report is useful for as long as the session lasts.
+    // A crash report is only useful until the session expires.
     let mut flags = vec![format!("--connect-timeout={}ms", settings.ttl().as_millis())];
     flags.extend((settings.flags.log == LogForm::Json).then(|| "--log=json".to_owned()));
     flags.extend(settings.flags.quiet.then(|| "--quiet".to_owned()));
     let overrides = settings.variables().map(|(variable, value)| (variable.into(), value));
-    // `--password-file` wins over the variable, but the variable would win over `HA_PASSWORD_FILE`.
+    // `--password-file` overrides the variable, but the variable would override `HA_PASSWORD_FILE`.
     let has_file = settings.config.password_file.is_some();
     let inherited = std::env::vars_os().filter(|(variable, _)| !(has_file && variable == "HA_PASSWORD"));
     let reporter = Reporter { flags, environment: inherited.chain(overrides).collect() };
     protocol::memory_file(&serde_json::to_vec(&reporter)?)
 }
 
-/// Keeps the guard running until it dies, then ends all that it has left. The guard is not reaped.
+/// Resumes the guard whenever it is suspended. Once it dies, kills its orphans without reaping it.
 fn outlive(guard: Pid) {
     let change = WaitIdOptions::EXITED | WaitIdOptions::STOPPED | WaitIdOptions::NOWAIT;
     loop {
         match waitid(WaitId::Pid(guard), change) {
             Ok(Some(status)) if status.stopped() => tree::ignore(kill_process(guard, Signal::CONT)),
-            // A guard that exits in good order has left nothing.
+            // A guard that exits cleanly leaves no orphans.
             Ok(Some(status)) if status.exit_status() == Some(0) => return,
             Err(rustix::io::Errno::INTR) => {}
             _ => break,
@@ -372,26 +372,26 @@ pub(crate) struct Child {
     guard: Guard,
     id: u64,
     socket: Socket,
-    /// The same socket, as the runtime knows it.
+    /// The same socket, registered with the runtime.
     readiness: UnixDatagram,
     deadlines: Deadlines,
-    /// When it has to be dead because it was told to stop.
+    /// The kill deadline set by a stop request.
     dead_by: Instant,
-    /// When the guard was last asked to kill it in the place of its keeper.
+    /// When the guard was last asked to kill the command in place of its keeper.
     abandoned: Option<Instant>,
 }
 
-/// What has become of a [`Child`].
+/// How far a [`Child`] has got in exiting.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Progress {
-    /// The command has ended by itself. Its descendants may still run.
+    /// The command has exited on its own. Its descendants may still be running.
     Finished,
-    /// Neither the command nor any descendant runs.
+    /// The command and all its descendants have exited.
     Ended(Ended),
 }
 
 impl Child {
-    /// Replaces the deadlines. One that has passed stays passed.
+    /// Replaces the deadlines. A deadline that has already passed is not extended.
     pub(crate) fn extend(&mut self, deadlines: Deadlines) {
         if deadlines != self.deadlines && clock::now() < self.deadlines.kill.into() {
             self.deadlines = deadlines;
@@ -404,7 +404,7 @@ impl Child {
         self.order(&Order::Signal(signal.as_raw()));
     }
 
-    /// Sends `signal` unless a stop has begun, and kills what is left after `grace`.
+    /// Sends `signal` unless a stop has begun, and kills any remaining processes after `grace`.
     pub(crate) fn stop(&mut self, signal: Signal, grace: Duration) {
         self.dead_by = self.dead_by.min(clock::now() + grace);
         self.order(&Order::Stop { signal: signal.as_raw(), kill: Nanos::from(self.dead_by) });
@@ -414,10 +414,10 @@ impl Child {
         self.stop(Signal::KILL, Duration::ZERO);
     }
 
-    /// Waits until neither the command nor any descendant runs.
+    /// Waits until the command and all its descendants have exited.
     ///
-    /// It waits for ever for a process that cannot be killed, so the caller releases nothing. It can
-    /// be dropped and called again.
+    /// If a process cannot be killed, this waits forever, so the caller releases nothing. This
+    /// method is cancel safe.
     pub(crate) async fn wait(&mut self) -> Ended {
         loop {
             if let Progress::Ended(ended) = self.progress().await {
@@ -426,10 +426,10 @@ impl Child {
         }
     }
 
-    /// As [`wait`](Self::wait), but also returns when the command alone has ended.
+    /// Like [`wait`](Self::wait), but also returns when only the command itself has exited.
     pub(crate) async fn progress(&mut self) -> Progress {
         loop {
-            // After a freeze the deadline is long past, so the guard's time counts from the request.
+            // After a freeze the deadline is long past, so time the guard from the request.
             let due = self.dead_by.min(self.deadlines.kill.into());
             let overdue = self.abandoned.map_or(due + KEEPER_PATIENCE, |asked| asked + GUARD_PATIENCE);
             tokio::select! {
@@ -449,13 +449,13 @@ impl Child {
         if self.abandoned.is_none() {
             return Ended { status: None, reason: Reason::Abandoned };
         }
-        // The keeper was too slow, so the guard has done the kill that was due.
+        // The keeper was too slow, so the guard killed the command instead.
         let reason =
             if self.dead_by <= self.deadlines.kill.into() { Reason::Asked } else { Reason::Deadline };
         Ended { status: Some(Status::Signaled(Signal::KILL.as_raw())), reason }
     }
 
-    /// A closed socket proves nothing about the command, so this waits on.
+    /// A closed socket does not prove that the command is dead, so this keeps waiting.
     async fn next_report(&self) -> Report {
         let receive = || match self.socket.receive() {
             Received::Message(report, _) => Ok(report),
@@ -478,7 +478,7 @@ impl Child {
         }
     }
 
-    /// An order that is lost only lets the command die earlier, or by the hand of the guard.
+    /// If an order is lost, the command only dies earlier, or is killed by the guard.
     fn order(&self, order: &Order) {
         tree::ignore(self.socket.send(order, &[]));
     }
@@ -507,7 +507,7 @@ mod tests {
             Received::Message(request, _) => Some(request),
             _ => None,
         });
-        // Each request after the first comes with an alarm.
+        // Each request after the first also raises an alarm.
         assert_eq!(requests.filter(|request| matches!(request, Request::Abandon(_))).count(), 1);
     }
 }

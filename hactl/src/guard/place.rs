@@ -1,4 +1,4 @@
-//! Who a command is, and where it starts.
+//! The user, groups and working directory of a command.
 
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd};
@@ -10,13 +10,13 @@ use rustix::fs::{FsWord, Mode, OFlags};
 use rustix::{process, thread};
 use serde::{Deserialize, Serialize};
 
-/// Stands before the name of a variable that the shim must not heed.
+/// The prefix for variables that are meant for the command and must not affect the shim.
 const HIDDEN: &str = "HA_HIDDEN_";
 
-/// The file system of pipes that have no name.
+/// The file system type of anonymous pipes.
 const PIPEFS: FsWord = 0x5049_5045;
 
-/// By default, a command is the user of `hactl`, in its folder.
+/// By default, a command inherits the user and working directory of `hactl`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Place {
     pub(crate) identity: Option<Identity>,
@@ -32,7 +32,7 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Calls `test` on a thread that has the rights of this identity for files.
+    /// Calls `test` on a thread that has the file permissions of this identity.
     ///
     /// Only the effective ids change, so that user cannot send signals to this process meanwhile.
     pub(crate) fn impersonate<T: Send>(&self, test: impl FnOnce() -> T + Send) -> io::Result<T> {
@@ -44,7 +44,7 @@ impl Identity {
             thread::set_thread_res_uid(own_user, process::Uid::from_raw(self.user), own_user)?;
             Ok(test())
         };
-        // The change makes the kernel forbid core dumps of the whole process.
+        // Changing ids makes the kernel disable core dumps for the whole process.
         let dumps = process::dumpable_behavior()?;
         let tested = std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().spawn_scoped(scope, as_user)?;
@@ -56,8 +56,8 @@ impl Identity {
 }
 
 impl Place {
-    /// The name under which a variable of the task passes the shim. A shim that changes the user
-    /// starts as root, so it must load no library from that user's `LD_LIBRARY_PATH`.
+    /// The name under which a task's variable is passed through the shim. A shim that switches user
+    /// starts as root, so it must not load libraries from that user's `LD_LIBRARY_PATH`.
     pub(crate) fn hide(&self, variable: &str) -> String {
         format!("{}{variable}", if self.identity.is_some() { HIDDEN } else { "" })
     }
@@ -71,11 +71,11 @@ impl Place {
         }
     }
 
-    /// Moves this process there. The folder comes last, so the rights of the new user count for it.
+    /// Switches user and then directory, so the directory is entered with the new user's rights.
     pub(super) fn enter(&self) -> Result<(), String> {
         if let Some(Identity { user, group, groups }) = &self.identity {
             for stream in [io::stdin().as_fd(), io::stdout().as_fd(), io::stderr().as_fd()] {
-                // The command still has the stream itself.
+                // If this fails, the command can still use the inherited stream.
                 allow_reopening(stream).ok();
             }
             let groups: Vec<Gid> = groups.iter().copied().map(Gid::from_raw).collect();
@@ -90,10 +90,10 @@ impl Place {
     }
 }
 
-/// Lets another user open a pipe again as `/dev/stderr` or the like, in the direction that it has.
+/// Lets another user reopen a pipe, for example as `/dev/stderr`, in its current direction.
 ///
-/// That gives nothing away: only a process that has a pipe without a name can reach it. A change of
-/// the owner would also open the other direction, and would serve only one of several users.
+/// This is safe, because only a process that already holds an anonymous pipe can reach it. Changing
+/// the owner would also open the other direction, and would work for only one of several users.
 fn allow_reopening(stream: BorrowedFd<'_>) -> io::Result<()> {
     if rustix::fs::fstatfs(stream)?.f_type != PIPEFS {
         return Ok(());

@@ -1,4 +1,4 @@
-//! The guard process: starts keepers, and ends only when nothing runs below it.
+//! The guard process: starts keepers, and exits only when it has no descendants left.
 
 use std::fs::File;
 use std::io::{self, BufReader};
@@ -15,20 +15,20 @@ use super::protocol::{Received, Report, Reporter, Request, Socket};
 use super::tree::{self, Left, ignore};
 use crate::{clock, output};
 
-/// When `hactl` is gone, keepers get this long to end their commands and restore the terminal.
+/// When `hactl` dies, keepers get this long to kill their commands and restore the terminal.
 const LAST_WORDS: Duration = Duration::from_millis(50);
 
 struct Keeper {
     id: u64,
     pid: Pid,
-    /// A copy of the keeper's end, to speak in its place.
+    /// A copy of the keeper's end of the socket, used to report on its behalf.
     socket: Socket,
 }
 
 #[derive(Default)]
 struct Keepers {
     running: Vec<Keeper>,
-    /// The sockets of keepers that are gone, whose orphans may still run.
+    /// The sockets of dead keepers whose orphans may still be running.
     orphaned: Vec<Socket>,
     cgroups: Vec<Cgroup>,
 }
@@ -70,7 +70,7 @@ fn report_crash([reporter, configuration]: [OwnedFd; 2]) -> io::Result<()> {
     command.env_clear().envs(environment).stdin(configuration).spawn().map(drop)
 }
 
-/// Waits until one of `sources` can be read.
+/// Waits until one of `sources` is readable.
 pub(super) fn wait(sources: &[&dyn AsFd], at_most: Option<Duration>) {
     let mut sources: Vec<PollFd<'_>> =
         sources.iter().map(|source| PollFd::from_borrowed_fd(source.as_fd(), PollFlags::IN)).collect();
@@ -96,7 +96,7 @@ impl Keepers {
         }
     }
 
-    /// Reaps, and kills every child that is no keeper. True if there was none.
+    /// Reaps children, and kills those that are not keepers. Returns true if none needs more work.
     fn tidy(&mut self, children: &SignalFd) -> bool {
         ignore(children.read_signal());
         let left = tree::reap_some(|child, status| self.changed(child, status));

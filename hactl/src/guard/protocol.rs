@@ -1,4 +1,4 @@
-//! What `hactl`, the guard and a keeper tell each other: one JSON message in each packet.
+//! The messages between `hactl`, the guard and the keepers: one JSON message per packet.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -23,25 +23,25 @@ use crate::clock::Instant;
 /// From `hactl` to the guard.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Request {
-    /// Starts a keeper with this id, for the socket that comes along.
+    /// Starts a keeper with this id, on the attached socket.
     Keep(u64),
-    /// Kills that keeper, and all below it.
+    /// Kills that keeper and all its descendants.
     Abandon(u64),
-    /// If `hactl` dies, starts a [`Reporter`]. That comes as a file, and so does the configuration.
+    /// Starts a [`Reporter`] if `hactl` dies. The reporter and configuration are attached as files.
     ReportCrash,
-    /// `hactl` is about to close the socket in good order.
+    /// `hactl` is about to close the socket cleanly.
     Dismiss,
 }
 
-/// How the guard starts the `hactl` that ends the session of a dead one. The guard's own variables
-/// are those of the commands, which lack the password.
+/// How the guard starts the `hactl` that ends the session of a dead one. The guard's own
+/// environment is that of the commands, so it lacks the password.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Reporter {
     pub(super) flags: Vec<String>,
     pub(super) environment: Vec<(OsString, OsString)>,
 }
 
-/// What a keeper starts. It comes as a file, because arguments can be longer than a packet.
+/// The command that a keeper starts. It is sent as a file, because arguments can exceed a packet.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Launch {
     pub(super) program: OsString,
@@ -59,7 +59,7 @@ pub(crate) enum Addressee {
     /// The process group of the command.
     #[default]
     Group,
-    /// The command alone, which ends its children itself.
+    /// Only the command, which stops its children itself.
     Command,
 }
 
@@ -71,10 +71,10 @@ pub(super) enum Order {
     Stop { signal: i32, kill: Nanos },
 }
 
-/// To `hactl`. The last two say that no process of the command is left.
+/// A message to `hactl`. The last two variants mean that no process of the command is left.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Report {
-    /// From the keeper: the command has ended by itself, and the rest of its group has a moment.
+    /// From the keeper: the command exited on its own; the rest of its group gets a grace period.
     Finished,
     /// From the keeper.
     Ended(Ended),
@@ -82,7 +82,7 @@ pub(super) enum Report {
     Empty,
 }
 
-/// When a keeper ends its command unless it hears from `hactl` again.
+/// When a keeper stops its command, unless `hactl` extends the deadlines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Deadlines {
     pub(super) signal: i32,
@@ -91,7 +91,7 @@ pub(crate) struct Deadlines {
 }
 
 impl Deadlines {
-    /// `signal` at `stop`, and SIGKILL at `kill`.
+    /// Sends `signal` at `stop`, and SIGKILL at `kill`.
     pub(crate) fn new(signal: Signal, stop: Instant, kill: Instant) -> Self {
         Self { signal: signal.as_raw(), stop: stop.into(), kill: kill.into() }
     }
@@ -103,7 +103,7 @@ impl Deadlines {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Ended {
-    /// `None` if it never began, or if its keeper died.
+    /// `None` if the command never started, or if its keeper died.
     pub(crate) status: Option<Status>,
     pub(crate) reason: Reason,
 }
@@ -131,11 +131,11 @@ pub(crate) enum Status {
     Signaled(i32),
 }
 
-/// What ended a command first.
+/// The first cause of a command's termination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Reason {
     Itself,
-    /// Ctrl-C at the terminal, which the command had for itself.
+    /// Ctrl-C while the command had the terminal to itself.
     Interrupt,
     Asked,
     Deadline,
@@ -159,7 +159,7 @@ impl From<Nanos> for Instant {
     }
 }
 
-/// One end of a connection. No call blocks, so a frozen process freezes no other.
+/// One end of a connection. No call blocks, so a frozen process cannot block its peer.
 #[derive(Debug)]
 pub(super) struct Socket(OwnedFd);
 
@@ -176,7 +176,7 @@ impl Socket {
         Ok((Self(one), Self(other)))
     }
 
-    /// Safe Rust cannot adopt an inherited descriptor by its number, so the socket is standard input.
+    /// The socket is standard input, as safe Rust cannot adopt a descriptor by its number.
     pub(super) fn from_parent() -> io::Result<Self> {
         io::stdin().as_fd().try_clone_to_owned().map(Self)
     }
@@ -201,7 +201,7 @@ impl Socket {
             match rustix::net::recvmsg(&self.0, &mut [IoSliceMut::new(&mut bytes)], &mut attached, flags) {
                 Ok(received) => received.bytes,
                 Err(Errno::AGAIN) => return Received::Nothing,
-                // A peer that left orders unread resets the connection once. Its last report still follows.
+                // A peer that exits with unread orders causes one reset. Its last report follows.
                 Err(Errno::INTR | Errno::CONNRESET) => return self.receive(),
                 Err(_) => return Received::Closed,
             };

@@ -1,6 +1,6 @@
-//! The steps that must happen inside the new process, before it becomes the command.
+//! The setup steps that must run inside the new process, before it executes the command.
 //!
-//! `pre_exec` is unsafe. Starting this program once more, and then calling `exec`, is not.
+//! `pre_exec` is unsafe, so this program starts itself again and then calls `exec`.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -23,7 +23,7 @@ use crate::{clock, output, signals};
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Steps {
     pub(super) keeper: i32,
-    /// From then on the command must not begin.
+    /// The command must not start after this time.
     pub(super) latest: Nanos,
     pub(super) enters_cgroup: bool,
     pub(super) stop_signal: i32,
@@ -32,7 +32,7 @@ pub(super) struct Steps {
 }
 
 impl Steps {
-    /// The shim, which takes these steps and then becomes `program`.
+    /// Builds the shim, which performs these steps and then executes `program`.
     pub(super) fn command(&self, program: &OsStr) -> io::Result<Command> {
         let mut shim = super::myself(super::SHIM);
         shim.arg(serde_json::to_string(self)?).arg(program);
@@ -55,7 +55,7 @@ pub(super) fn run() -> ExitCode {
         output::complain(format_args!("hactl: cannot run {program:?}: {reason}"));
         return ExitCode::from(126);
     }
-    // A change of the user has cleared the signal.
+    // Switching user clears the parent-death signal.
     if die_with(steps.keeper).is_none() {
         return ExitCode::from(125);
     }
@@ -63,28 +63,28 @@ pub(super) fn run() -> ExitCode {
     if steps.stop_signal == Signal::HUP.as_raw() {
         signals::restore_on_exec(steps.stop_signal);
     }
-    // The keeper blocks all signals, and a mask is inherited.
+    // The keeper blocks all signals, and the signal mask is inherited.
     ignore(SigSet::all().thread_unblock());
     let mut command = Command::new(&program);
     steps.place.reveal(command.args(words));
-    // This process may have been frozen since the keeper looked.
+    // This process may have been frozen since the keeper checked the deadline.
     if clock::now() >= steps.latest.into() {
         return ExitCode::from(125);
     }
     let error = explain(&program, command.exec());
-    // The attempt has restored SIGPIPE, and a closed log must not change the exit code.
+    // The failed `exec` restored SIGPIPE, and a closed log must not change the exit code.
     ignore(SigSet::from(SIGPIPE).thread_block());
     output::complain(format_args!("hactl: cannot run {program:?}: {error}"));
     ExitCode::from(if error.kind() == ErrorKind::NotFound { 127 } else { 126 })
 }
 
-/// Has this process killed when its parent dies. `None` if the parent is no longer `keeper`.
+/// Sets the parent-death signal. Returns `None` if the parent is no longer `keeper`.
 fn die_with(keeper: i32) -> Option<Pid> {
     ignore(set_parent_process_death_signal(Some(Signal::KILL)));
     getppid().filter(|parent| parent.as_raw_pid() == keeper)
 }
 
-/// Names the cause where the kernel says "no such file" of a script that exists.
+/// Explains the cause when the kernel reports "no such file" for a script that exists.
 pub(super) fn explain(program: &OsStr, error: io::Error) -> io::Error {
     let line = first_line(Path::new(program)).filter(|_| error.kind() == ErrorKind::NotFound);
     let cause = match line.as_ref().and_then(|line| line.strip_prefix("#!")) {

@@ -1,4 +1,4 @@
-//! Lending the terminal to a command, which has a process group of its own.
+//! Lends the terminal to a command, which runs in its own process group.
 
 use std::fs::File;
 use std::os::fd::OwnedFd;
@@ -21,15 +21,15 @@ pub(super) struct Terminal {
     /// The process group of `hactl`.
     owner: Pid,
     is_lent: bool,
-    /// The command was stopped because it used the terminal without having it.
+    /// The command was suspended because it used the terminal from the background.
     is_wanted: bool,
     next_search: Instant,
 }
 
 impl Terminal {
-    /// `None` without a terminal.
+    /// Returns `None` if there is no terminal.
     ///
-    /// A command in a pipeline gets it only on demand, because a pager beside it may need it more.
+    /// A command in a pipeline gets the terminal only on demand, because a pager may need it.
     pub(super) fn open(owner: i32, input: &OwnedFd, output: &OwnedFd) -> Option<Self> {
         let device = File::open("/dev/tty").ok()?;
         let (modes, owner) = (tcgetattr(&device).ok()?, Pid::from_raw(owner)?);
@@ -55,15 +55,15 @@ impl Terminal {
         self.is_wanted |= signal == Signal::TTIN.as_raw() || signal == Signal::TTOU.as_raw();
     }
 
-    /// Lets a stopped command go on, with the terminal if it waits for that and `hactl` is in front.
+    /// Resumes a suspended command, with the terminal if needed and `hactl` is in the foreground.
     ///
-    /// Returns when to call it again. No signal tells of a stop below the keeper's own child, as that
-    /// of a script's `sleep`. And `fg` sends none to a job that the shell believes to run.
+    /// Returns when to call it again. No signal reports a suspended grandchild, such as a script's
+    /// `sleep`, and `fg` does not signal a job that the shell thinks is running.
     pub(super) fn tend(&mut self, command: Pid) -> Duration {
         if !self.is_wanted && clock::now() >= self.next_search {
             self.next_search = clock::now() + SEARCH_EVERY;
             if tree::has_stopped_member(command) {
-                // Behind another group, the likely cause is a use of the terminal.
+                // In the background, the likely cause is an access to the terminal.
                 self.is_wanted = front(&self.device) != Some(command);
                 if !self.is_wanted {
                     resume(command);
@@ -78,10 +78,10 @@ impl Terminal {
         SEARCH_EVERY
     }
 
-    /// Gives it back to `hactl`, with the modes that a killed editor could not restore. False if the
-    /// command did not have it.
+    /// Returns the terminal to `hactl`, and restores the modes that a killed editor could not.
+    /// Returns false if the command did not have the terminal.
     pub(super) fn take_back(self, restore_modes: bool) -> bool {
-        // If `hactl` was killed, its shell has taken the terminal. A group of the command is gone.
+        // If `hactl` was killed, its shell has the terminal. A group of the command would be dead.
         let is_ours = self.is_lent
             && front(&self.device)
                 .is_some_and(|group| rustix::process::test_kill_process_group(group).is_err());
@@ -104,7 +104,7 @@ fn front(device: &File) -> Option<Pid> {
     rustix::termios::tcgetpgrp(device).ok()
 }
 
-/// Brings the group of this process to the front. SIGTTOU has to be blocked.
+/// Moves this process group to the foreground. SIGTTOU must be blocked.
 pub(super) fn take() {
     if let Ok(device) = File::open("/dev/tty") {
         ignore(tcsetpgrp(&device, getpid()));

@@ -1,8 +1,8 @@
-//! Ending every descendant of this process, layer by layer.
+//! Kills all descendants of this process, one generation at a time.
 //!
-//! Only direct children are killed. Their orphans come to this process, and are next. The id of a
-//! direct child stays taken until it is reaped, so no signal can reach a stranger. A walk over the
-//! whole tree has no such safety.
+//! Only direct children are killed. This process adopts their orphans, and kills them next. A
+//! direct child's PID cannot be reused until it is reaped, so no signal can reach an unrelated
+//! process. A walk over the whole tree would not guarantee that.
 
 use std::collections::VecDeque;
 use std::ffi::CStr;
@@ -18,23 +18,23 @@ use rustix::process::{
     Pid, Signal, WaitOptions, WaitStatus, getpid, kill_process, kill_process_group, wait, waitpid,
 };
 
-/// A command that forks all the time sends thousands of orphans a second. Reaping all of them before
-/// looking at the clock again would never end.
+/// A command that forks constantly creates thousands of orphans per second. Without this limit, the
+/// reaping loop would never get back to checking the deadlines.
 const REAPED_AT_ONCE: usize = 64;
 
-/// How many descendants one search for a stopped process looks at. The clock waits meanwhile.
+/// The most descendants that one search for a suspended process visits. It delays deadline checks.
 const SEARCHED_AT_ONCE: usize = 500;
 
-/// A signal or a message for a process that has just ended fails, and that is fine.
+/// Ignores a result: signalling or messaging a process that has just exited is expected to fail.
 pub(super) fn ignore<T, E>(_: Result<T, E>) {}
 
 pub(super) fn adopt_orphans() -> io::Result<()> {
     Ok(rustix::process::set_child_subreaper(Some(getpid()))?)
 }
 
-/// Makes this process a supervisor that only SIGKILL ends. The descriptor tells of its children.
+/// Makes this process a subreaper that only SIGKILL ends. The descriptor reports child events.
 pub(super) fn supervise(name: &CStr) -> io::Result<SignalFd> {
-    // With a name of its own, `killall hactl` does not end it too.
+    // A distinct name keeps `killall hactl` from killing this process too.
     rustix::thread::set_name(name)?;
     SigSet::all().thread_block()?;
     adopt_orphans()?;
@@ -42,7 +42,7 @@ pub(super) fn supervise(name: &CStr) -> io::Result<SignalFd> {
     Ok(SignalFd::with_flags(&children, SfdFlags::SFD_NONBLOCK | SfdFlags::SFD_CLOEXEC)?)
 }
 
-/// What [`reap_some`] has left.
+/// What remains after [`reap_some`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Left {
     NoChild,
@@ -50,7 +50,7 @@ pub(super) enum Left {
     MoreToReap,
 }
 
-/// Tells `changed` of children that have ended or stopped.
+/// Calls `changed` for children that have exited or been suspended.
 pub(super) fn reap_some(mut changed: impl FnMut(Pid, WaitStatus)) -> Left {
     for _ in 0..REAPED_AT_ONCE {
         match wait(WaitOptions::NOHANG | WaitOptions::UNTRACED) {
@@ -66,25 +66,25 @@ pub(super) fn reap(child: Pid) {
     ignore(waitpid(Some(child), WaitOptions::NOHANG));
 }
 
-/// Kills and reaps until the kernel says that no child is left, however long that takes.
+/// Kills and reaps until the kernel reports no children, however long that takes.
 pub(super) fn kill_all(mut changed: impl FnMut(Pid, WaitStatus)) {
     let mut rounds = 0_u64;
     while reap_some(&mut changed) != Left::NoChild {
         kill_children(|_| false);
         rounds += 1;
-        // A chain of forks must be outrun. After that, the dying need the processor more.
+        // Start fast to outrun a fork chain, then back off to leave CPU time to exiting processes.
         std::thread::sleep(Duration::from_micros(rounds.saturating_sub(100).min(1_000) * 20));
     }
 }
 
-/// Kills the direct children that are not `spared`, and returns them, the dead ones too.
+/// Kills the direct children that are not `spared`, and returns them, including zombies.
 pub(super) fn kill_children(spared: impl Fn(Pid) -> bool) -> Vec<Pid> {
     let mut doomed = children();
     doomed.retain(|child| !spared(*child));
     let own_session = Stat::of(getpid()).map(|stat| stat.session);
     for child in &doomed {
-        // A group dies at once, with the forks that are under way in it. But a child can have joined a
-        // group of the caller's shell.
+        // Killing a whole group also catches forks in progress. But a child may have joined a group
+        // of the caller's shell, which must survive.
         if let Some(stat) = Stat::of(*child)
             && (stat.group == child.as_raw_pid() || own_session.is_some_and(|own| own != stat.session))
             && let Some(group) = Pid::from_raw(stat.group).filter(|group| !group.is_init())
@@ -101,7 +101,7 @@ pub(super) fn children() -> Vec<Pid> {
     listed_children("self").unwrap_or_else(children_by_scan)
 }
 
-/// `None` if the kernel has no lists of children, or the process is gone.
+/// Returns `None` if the kernel does not provide child lists, or the process is gone.
 fn listed_children(process: impl Display) -> Option<Vec<Pid>> {
     let threads = fs::read_dir(format!("/proc/{process}/task")).ok()?.flatten();
     let lists: Vec<String> =
@@ -123,7 +123,7 @@ pub(super) fn has_stopped_member(group: Pid) -> bool {
     false
 }
 
-/// For kernels that were built without lists of children.
+/// The fallback for kernels built without child lists.
 fn children_by_scan() -> Vec<Pid> {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let all = entries.filter_map(|entry| parse_pid(entry.file_name().to_str()?));
@@ -138,10 +138,10 @@ fn parse_pid(text: &str) -> Option<Pid> {
     Pid::from_raw(text.parse().ok()?)
 }
 
-/// A process as `/proc` shows it. Group and session are 0 if they lie outside of our namespace.
+/// A process as `/proc` shows it. Group and session are 0 if they are outside our namespace.
 struct Stat {
     is_zombie: bool,
-    /// By a signal, and not by a debugger.
+    /// Stopped by a signal, not by a debugger.
     is_stopped: bool,
     parent: i32,
     group: i32,
@@ -152,7 +152,7 @@ impl Stat {
     fn of(pid: Pid) -> Option<Self> {
         let bytes = fs::read(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
         let text = String::from_utf8_lossy(&bytes);
-        // The name before it can contain anything.
+        // The process name before the `)` can contain any character.
         let mut fields = text.rsplit_once(')')?.1.split_whitespace();
         let state = fields.next()?;
         let (is_zombie, is_stopped) = (state == "Z", state == "T");

@@ -1,4 +1,4 @@
-//! What the tasks report about themselves, and the answers that follow from it.
+//! The status that tasks report, and the HTTP responses derived from it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -15,14 +15,14 @@ use tokio::sync::Notify;
 use super::recorder::{head, labels, lock};
 use crate::clock::{self, Backoff, Instant};
 
-/// For so long after a failure, a task counts as restarted. No pause before a restart is longer.
+/// How long after a failure a task counts as restarted. This is the longest restart backoff.
 const RECENT: Duration = Backoff::LONGEST;
-/// The least time between two reports for the store. A busy worker changes with each item.
+/// The minimum time between reports to the store. A busy worker changes state with each item.
 const REPORT_EVERY: Duration = Duration::from_millis(250);
-/// After so many failed items in a row, the worker is failing, and not only an item.
+/// After this many consecutive failed items, the worker itself counts as failing.
 const STREAK: u32 = 3;
 
-/// The reports of one process. Tasks write them also if no server reads them.
+/// The task reports of one process. Tasks write them even if no server reads them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Board(Arc<Mutex<Reports>>);
 
@@ -33,11 +33,11 @@ struct Reports {
     node: Option<Coordinator>,
     is_stopping: bool,
     tasks: BTreeMap<String, Task>,
-    /// Learns of each change of a task.
+    /// Notified whenever a task changes.
     changed: Arc<Notify>,
 }
 
-/// The place of one task on the board. Dropping it removes the task.
+/// A task's entry on the board. Dropping it removes the task.
 #[derive(Debug)]
 pub(crate) struct Entry {
     board: Board,
@@ -46,12 +46,12 @@ pub(crate) struct Entry {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// It is not ready while its command starts.
+    /// Not ready while its command starts.
     #[default]
     Service,
-    /// Its commands come and go, as those of jobs and partitions do.
+    /// Starts and stops commands over time, as jobs and partitions do.
     Changing,
-    /// It runs a command for each item, and holds nothing in between.
+    /// Runs a command for each item, and holds nothing in between.
     Worker,
 }
 
@@ -59,43 +59,43 @@ pub(crate) enum Kind {
 pub(crate) struct Task {
     kind: Kind,
     election: Option<(String, LeaderObserver)>,
-    /// Whether it has begun, and its check succeeds.
+    /// Whether the task has started and its check succeeds.
     pub(crate) is_healthy: bool,
-    /// For each term, by its partition: whether its command runs and has passed the probe.
+    /// For each term, keyed by partition: whether its command is running and has passed the probe.
     pub(crate) terms: BTreeMap<Option<u32>, bool>,
     pub(crate) held_back_until: Option<Instant>,
-    /// Why the check, the probe or the command has failed last.
+    /// The reason for the last failure of the check, the probe or the command.
     pub(crate) failure: Option<String>,
-    /// The end of what that check or probe has printed.
+    /// The tail of the output of that check or probe.
     pub(crate) output: Option<String>,
     pub(crate) starts: u64,
     pub(crate) failures: u64,
     pub(crate) troubles: Troubles,
 }
 
-/// What keeps a task from its work. Each part of the task sets and clears its own field.
+/// The problems that block a task. Each part of the task sets and clears its own field.
 #[derive(Debug, Default)]
 pub(crate) struct Troubles {
-    /// Why the check fails now.
+    /// Why the check is currently failing.
     pub(crate) check: Option<String>,
     pub(crate) lacks_link: bool,
-    /// Which group that the command needs has no ready member.
+    /// The required group that has no ready member.
     pub(crate) dependency: Option<String>,
-    /// When and why a command has failed last.
+    /// The time and reason of the last command failure.
     pub(crate) command: Option<(Instant, String)>,
-    /// The partitions that the node owns, and that rest after a failure.
+    /// The owned partitions that are backing off after a failure.
     pub(crate) resting: BTreeSet<u32>,
-    /// How many items in a row the command of a worker has failed at.
+    /// The number of consecutive items for which a worker's command has failed.
     pub(crate) failed_items: u32,
-    /// Why the task has ended, while `serve` waits to start it again.
+    /// Why the task ended, while `serve` waits to restart it.
     pub(crate) end: Option<String>,
-    /// Why a file is not as its template says.
+    /// Why a file does not match its template.
     pub(crate) file: Option<String>,
     pub(crate) rollout: Option<(TaskState, String)>,
 }
 
 impl Troubles {
-    /// Why the node is not fit for the task.
+    /// Why the node cannot run the task.
     pub(crate) fn unfit(&self) -> Option<&str> {
         self.check.as_deref().or(self.lacks_link.then_some("an address has no link"))
     }
@@ -159,10 +159,10 @@ impl Board {
         lock(&self.0).is_stopping = true;
     }
 
-    /// Adds a task. A second one of the same name gets a number.
+    /// Adds a task. A duplicate name gets a numeric suffix.
     pub(crate) fn enter(&self, name: &str, kind: Kind, election: Option<&str>) -> Entry {
         let mut reports = lock(&self.0);
-        // Without a server, a standby needs no further watch.
+        // Without an HTTP server, a standby does not need the extra watch.
         let node = reports.node.as_ref().filter(|_| reports.has_server);
         let election = election.and_then(|it| Some((it.to_owned(), node?.election(it).ok()?.observe())));
         let mut names = [name.to_owned()].into_iter().chain((2_u32..).map(|it| format!("{name}#{it}")));
@@ -172,7 +172,7 @@ impl Board {
         Entry { board: self.clone(), name }
     }
 
-    /// What the store is told of the tasks. While all is well, only a change wakes it.
+    /// The task reports to publish in the store. While all is well, it yields only on changes.
     pub(crate) fn reports(&self) -> impl Stream<Item = Vec<TaskInfo>> {
         stream::unfold(false, move |is_calm| async move {
             tokio::time::sleep(REPORT_EVERY).await;
@@ -180,7 +180,7 @@ impl Board {
             if is_calm {
                 changed.notified().await;
             }
-            // A trouble can end by the mere passing of time.
+            // A problem can expire without a notification, so keep polling while there is one.
             let report = self.report();
             let is_calm = report.iter().all(|it| matches!(it.state, TaskState::Standby | TaskState::Running));
             Some((report, is_calm))
@@ -195,8 +195,8 @@ impl Board {
         lock(&self.0).tasks.iter().map(describe).collect()
     }
 
-    /// A standby is ready, or a rollout would wait for ever. An outage of the store changes
-    /// nothing, or it would take all nodes out of a load balancer at once.
+    /// A standby counts as ready, or a rollout would wait forever. A store outage does not affect
+    /// readiness, or it would remove all nodes from a load balancer at once.
     pub(super) fn readiness(&self) -> (u16, Value) {
         let reports = lock(&self.0);
         let state = if reports.is_stopping {
@@ -217,7 +217,7 @@ impl Board {
         answer.map_or_else(connecting, |answer| (answer.status(), json!(answer.body())))
     }
 
-    /// Without a `name`, the process must stand in exactly one election.
+    /// Without a `name`, the process must campaign in exactly one election.
     pub(super) fn leader(&self, name: Option<&str>) -> (u16, Value) {
         let reports = lock(&self.0);
         let Some(node) = reports.node.as_ref().filter(|_| !reports.tasks.is_empty()) else {
@@ -235,7 +235,7 @@ impl Board {
         let mut body = json!(answer.body());
         let serves =
             |task: &Task| task.serving() > 0 && task.election.as_ref().is_some_and(|it| it.0 == *name);
-        // A load balancer must not send requests to a command that does not answer them.
+        // A load balancer must not route requests to a command that cannot serve them.
         if answer.status() == 200 && (reports.is_stopping || !reports.tasks.values().any(serves)) {
             body["state"] = if reports.is_stopping { "stopping" } else { "not-serving" }.into();
             return (503, body);
@@ -274,7 +274,7 @@ impl Entry {
         reports.changed.notify_one();
     }
 
-    /// Why the node is not fit for the task.
+    /// Why the node cannot run the task.
     pub(crate) fn unfit(&self) -> Option<String> {
         lock(&self.board.0).tasks.get(&self.name)?.troubles.unfit().map(str::to_owned)
     }
@@ -303,8 +303,8 @@ impl Task {
         }
     }
 
-    /// The state for operators, with the worst trouble or the last failure. Unlike readiness, it does
-    /// not look well during each short life of a command that keeps crashing.
+    /// The state shown to operators, with the worst problem or the last failure. Unlike readiness,
+    /// it does not turn healthy during each brief run of a crash-looping command.
     fn verdict(&self) -> (TaskState, Option<&str>) {
         let Troubles { command, resting, failed_items, end, file, rollout, .. } = &self.troubles;
         let failure = command.as_ref().map(|(_, reason)| reason.as_str());

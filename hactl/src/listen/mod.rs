@@ -1,7 +1,7 @@
 //! `--listen`: answers probes, load balancers and Prometheus over HTTP.
 //!
-//! No answer asks the store. The server shares the thread that extends the deadlines of commands,
-//! so any answer shows that this thread turns.
+//! No request accesses the store. The server shares the thread that extends command deadlines, so
+//! any response proves that this thread is making progress.
 
 mod board;
 mod recorder;
@@ -27,14 +27,14 @@ use crate::failure::{Failure, Result};
 use crate::output;
 use recorder::Recorder;
 
-/// One more connection closes the oldest. So idle clients neither use up the descriptors that
-/// commands need, nor keep a probe out.
+/// The connection limit. A new connection beyond it closes the oldest, so idle clients can neither
+/// use up the descriptors that commands need nor lock out a probe.
 const CONNECTIONS: usize = 64;
 
-/// How long a client may take for its request and the answer.
+/// The timeout for a client to send its request and read the response.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The most that the head of a request may have.
+/// The maximum size of a request head.
 const REQUEST_BYTES: usize = 32 * 1024;
 
 const PATHS: [&str; 6] = ["/live", "/ready", "/health", "/leader", "/leader/ELECTION", "/metrics"];
@@ -69,7 +69,7 @@ struct Answers {
 }
 
 impl Server {
-    /// Opens the port. Call it before connecting, so that the metrics of the session are recorded.
+    /// Opens the port. Call it before connecting, so that the session's metrics are recorded.
     pub(crate) async fn open(address: SocketAddr, board: &Board) -> Result<Self> {
         let listener = TcpListener::bind(address).await.map_err(|error| {
             let advice = match error.kind() {
@@ -84,12 +84,12 @@ impl Server {
         Ok(Self { listener, answers: Answers { board: board.clone(), recorder: Recorder::install() } })
     }
 
-    /// Answers for as long as it is polled.
+    /// Serves requests for as long as it is polled.
     pub(crate) async fn serve(&self) {
         let mut open: VecDeque<JoinHandle<()>> = VecDeque::new();
         loop {
             let Ok((stream, _)) = self.listener.accept().await else {
-                // Without a free descriptor, the next attempt would fail at once too.
+                // If descriptors have run out, an immediate retry would fail too.
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
             };
@@ -98,7 +98,7 @@ impl Server {
             if open.len() > CONNECTIONS {
                 open.pop_front().iter().for_each(JoinHandle::abort);
             }
-            // The new connection is served, and the oldest closed, before the next one comes in.
+            // Serve the new connection and close the oldest before accepting the next.
             tokio::task::yield_now().await;
         }
     }

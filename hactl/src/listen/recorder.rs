@@ -1,4 +1,4 @@
-//! Keeps the metrics of the library, and writes the text format of Prometheus.
+//! Records the library's metrics, and renders them in the Prometheus text format.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,17 +7,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use ha::metrics::Kind;
 use metrics::{Counter, Gauge, Histogram, HistogramFn, Key, KeyName, Metadata, SharedString, Unit};
 
-/// The upper bounds of the buckets, in seconds: from a request to a term.
+/// The upper bounds of the buckets, in seconds. They cover both requests and terms.
 const BOUNDS: [f64; 14] =
     [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0, 3_600.0, f64::INFINITY];
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Recorder(Arc<Mutex<Families>>);
 
-/// The series by the name of their metric, and then by their labels.
+/// The series, keyed by metric name and then by labels.
 type Families = BTreeMap<String, BTreeMap<String, Series>>;
 
-/// A counter or a gauge uses only the value. A gauge keeps the bits of a float in it.
+/// Counters and gauges use only the value. A gauge stores the bits of a float in it.
 #[derive(Clone, Debug, Default)]
 struct Series {
     value: Arc<AtomicU64>,
@@ -110,7 +110,7 @@ impl Buckets {
     }
 }
 
-/// The lines that come before the series of a metric.
+/// The header lines of a metric.
 pub(super) fn head(name: &str, kind: Kind, description: &str) -> String {
     format!("# HELP {name} {description}\n# TYPE {name} {}\n", format!("{kind:?}").to_lowercase())
 }

@@ -1,4 +1,4 @@
-//! `hactl bench`: what this store, on this network, makes of three things that matter.
+//! `hactl bench`: measures commit, hand-over and failover latency on this store and network.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::failure::{Cause, Failure, Result};
 use crate::output::Table;
 use crate::settings::{self, Role};
 
-/// The collection that commits go to. Its entry is deleted again.
+/// The collection used for the commits. Its entry is deleted afterwards.
 pub(super) const COLLECTION: &str = "hactl-bench";
 
 #[derive(Debug, clap::Args)]
@@ -67,7 +67,7 @@ pub(super) async fn commits(operator: &Operator, count: usize) -> Result<Vec<Dur
     Ok(times)
 }
 
-/// From the start of a release until a waiter in another session holds the lock.
+/// Measures the time from the start of a release until a waiter in another session holds the lock.
 async fn hand_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Vec<Duration>> {
     let other = operator.settings.connect(&Role::passing("hactl-waiter")).await?;
     let (locks, mut times) = ([other.mutex(lock.name())?, lock.clone()], Vec::new());
@@ -82,7 +82,7 @@ async fn hand_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Ve
     Ok(times)
 }
 
-/// From `kill -9` of a holding `hactl` until a waiter holds the lock.
+/// Measures the time from `kill -9` of a holding `hactl` until a waiter holds the lock.
 async fn fail_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Vec<Duration>> {
     let mut times = Vec::new();
     for _ in 0..rounds {
@@ -91,7 +91,7 @@ async fn fail_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Ve
         operator.settings.pass_on(command.as_std_mut(), true);
         let holder = command.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true).spawn();
         let holder = holder.map_err(Failure::own("start a holder"))?;
-        // For a moment this process may still have a place of the round before.
+        // This process may briefly still have a queue entry from the previous round.
         let own = operator.node.node();
         until(operator, lock, |lock| lock.holders.first().is_some_and(|it| it.holder.node != own)).await?;
         let (held, time) = take_over(operator, lock, async { drop(holder) }).await?;
@@ -101,7 +101,7 @@ async fn fail_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Ve
     Ok(times)
 }
 
-/// Queues behind the holder, lets `end` end it, and times the rest.
+/// Queues behind the holder, ends the holder with `end`, and times the takeover.
 async fn take_over(
     operator: &Operator,
     lock: &Mutex,
@@ -118,7 +118,7 @@ async fn take_over(
     Ok((held, granted.saturating_since(began)))
 }
 
-/// Waits until the queue of the lock is as wanted.
+/// Waits until the lock's queue satisfies `wanted`.
 async fn until(operator: &Operator, lock: &Mutex, wanted: impl Fn(&LockInfo) -> bool) -> Result<()> {
     let limit = clock::now() + operator.settings.patience() * 2;
     while clock::now() < limit {

@@ -1,5 +1,5 @@
-//! `hactl crashes`: ends the sessions of crashed processes for a host that has no other process to
-//! do so, and lists the reports.
+//! `hactl crashes`: ends the sessions of crashed processes on a host where no other process does
+//! so, and lists the crash reports.
 
 use std::time::Duration;
 
@@ -17,10 +17,10 @@ use crate::output::{self, Table};
 use crate::settings::{self, Role, Settings};
 use crate::{clock, systemd};
 
-/// A dying process closes its files and leaves its control group a moment before it has exited.
+/// A dying process closes its files and leaves its cgroup shortly before it exits.
 const LAST_STEPS: Timespec = Timespec { tv_sec: 1, tv_nsec: 0 };
 
-/// How long a guard that has survived gets to end its commands, and to report the crash itself.
+/// How long a surviving guard gets to kill its commands and report the crash itself.
 const CLEAN_UP: Duration = Duration::from_secs(2);
 
 #[derive(Debug, clap::Subcommand)]
@@ -85,7 +85,7 @@ async fn watch(settings: &Settings) -> Result<()> {
     check_host().map_err(|error| Failure::new(Cause::Denied, error))?;
     let control = Control::of_process(false)?;
     let session = async {
-        // The wait for the store has no end, and a boot must not depend on it.
+        // The wait for the store is unbounded, and must not block the boot.
         systemd::ready();
         let connect = settings.connect_patiently(&Role::CrashWatcher);
         let Some(node) = control.unless_stopped(connect).await.transpose()? else { return Ok(()) };
@@ -107,7 +107,7 @@ pub(super) fn check_host() -> std::result::Result<(), String> {
 
 async fn report_unit(settings: Settings) -> Result<()> {
     let group = UnitGroup::of_this_process()?;
-    // After its watchdog has fired, systemd runs this before it kills the rest of the unit.
+    // After a watchdog timeout, systemd runs this before it kills the rest of the unit.
     let give_up = clock::now() + CLEAN_UP;
     while group.require_empty().is_err() && clock::now() < give_up {
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -115,13 +115,13 @@ async fn report_unit(settings: Settings) -> Result<()> {
     group.require_empty()?;
     let is_dead = |it: &Neighbour| {
         it.cgroup.as_ref().is_some_and(|cgroup| group.contains(cgroup))
-            // A process may have come since the first check, or one may have moved to another group.
+            // Since the first check, a process may have started or moved to another cgroup.
             && group.require_empty().is_ok()
             && it.on_behalf_of.iter().chain([&it.process]).all(has_exited)
     };
     Operator::write(settings, async |operator| {
         let crashes = report(operator, is_dead).await?;
-        // Without `--json` the log has it all, and a unit that stops cleanly adds nothing to it.
+        // Without `--json` the log is enough, and a unit that stops cleanly should print nothing.
         if operator.settings.flags.json { show(operator, &crashes) } else { Ok(()) }
     })
     .await

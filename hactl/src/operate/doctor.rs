@@ -1,4 +1,4 @@
-//! `hactl doctor`: tries what `run` would need, and names the remedy for each failure.
+//! `hactl doctor`: checks what `run` needs, and suggests a fix for each failure.
 
 use std::time::Duration;
 
@@ -16,10 +16,10 @@ use crate::vip::{self, Vip};
 /// How many commits are timed.
 const SAMPLES: usize = 5;
 
-/// The session of the examination has to last even if the ttl of the settings is too short.
+/// The ttl of the doctor's own session, which must survive even if the configured ttl is too short.
 const OWN_TTL: Duration = Duration::from_secs(30);
 
-/// On ZooKeeper this ttl outlasts an outage of 8.6 s, in which its servers can elect a leader.
+/// On ZooKeeper this ttl survives an outage of 8.6 s, enough for its servers to elect a leader.
 const ZOOKEEPER_TTL: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Args)]
@@ -32,14 +32,14 @@ pub(crate) struct Options {
     vip: Vec<Vip>,
 }
 
-/// What each check has found.
+/// The result of each check.
 type Findings = Vec<(&'static str, Result<Passed>)>;
 
-/// The finding of a check that has not failed.
+/// The result of a check that did not fail.
 #[derive(Debug)]
 enum Passed {
     Fine(String),
-    /// It works, but the operator has to know this. The exit code stays 0.
+    /// It works, but the operator should be warned. The exit code stays 0.
     Warning(String),
 }
 
@@ -59,11 +59,11 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
             kept = guarantees(&operator, is_verified).await;
             settings::leave(&operator.node).await;
         }
-        // Those errors name their remedy, and no password or host is in the URL.
+        // These errors already suggest a fix, and the URL has no password or host.
         Err(error) if scheme(&settings) == Some(Scheme::Kubernetes) => {
             findings.push(("store", Err(error.into())))
         }
-        // Those name the certificate or the origin of the password, which libpq has more places for.
+        // These errors name the certificate, or which of libpq's sources gave the password.
         Err(error)
             if scheme(&settings) == Some(Scheme::Postgres) && error.kind() == ha::ErrorKind::Denied =>
         {
@@ -74,7 +74,7 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
     report(findings, &kept, as_json)
 }
 
-/// On Kubernetes, adds the findings about the rights. Returns whether its server is verified.
+/// On Kubernetes, adds the permission findings. Returns whether the API server is verified.
 async fn check_rights(settings: &Settings, findings: &mut Findings) -> Option<bool> {
     #[cfg(feature = "kubernetes")]
     if let Some(found) = super::rights::examine(settings).await {
@@ -99,13 +99,13 @@ fn can_be_set(vip: &Vip) -> Result<Passed> {
     })
 }
 
-/// Redis and PostgreSQL remember the longest ttl of any session, and hold back grants for so long
+/// Redis and PostgreSQL remember the longest ttl of any session, and withhold grants for that long
 /// after a restart.
 fn forgets_ttls(settings: &Settings) -> bool {
     matches!(scheme(settings), Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))
 }
 
-/// Prints the findings, and fails as the first check has that failed. A promise fails nothing.
+/// Prints the findings, and returns the first failure. An unmet promise is not a failure.
 fn report(findings: Findings, promises: &[Promise], as_json: bool) -> Result<()> {
     let (mut table, mut objects) = (Table::new(&["CHECK", "RESULT", "FINDING"]), Vec::new());
     for (check, finding) in &findings {
@@ -151,7 +151,7 @@ fn advise(error: ha::Error) -> Failure {
         }
         _ => return failure,
     };
-    // The backends give the same advice as a question, such as "are the servers reachable?".
+    // The backends already give this advice as a question, such as "are the servers reachable?".
     let text = failure.to_string();
     let facts: Vec<&str> = text.split("; ").filter(|part| !part.ends_with('?')).collect();
     Failure::new(failure.cause, format_args!("{}; {advice}", facts.join("; ")))
@@ -182,7 +182,7 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
     findings.push(("crashes", Ok(crash_detection(operator))));
 }
 
-/// Says whether crash detection works on this host. That is a warning only if it is wanted.
+/// Reports whether crash detection works on this host. Warns only if it was requested.
 fn crash_detection(operator: &Operator) -> Passed {
     if scheme(&operator.settings) == Some(Scheme::Local) {
         return Passed::Fine("a file detects crashes without `crash_detection`".to_owned());
@@ -209,7 +209,7 @@ fn crash_detection(operator: &Operator) -> Passed {
     }
 }
 
-/// Says which promises the store meets.
+/// Reports which promises the store meets.
 async fn guarantees(operator: &Operator, is_verified: Option<bool>) -> Vec<Promise> {
     let Ok((_, url)) = operator.settings.config.clone().into_builder() else { return Vec::new() };
     let mut servers = promises::ask_servers(&url, operator.node.runtime()).await;
@@ -220,7 +220,7 @@ async fn guarantees(operator: &Operator, is_verified: Option<bool>) -> Vec<Promi
     ]
 }
 
-/// Says how long the store holds back grants. Only its refusal of one tells that.
+/// Reports how long the store withholds grants, which only a refused grant reveals.
 async fn wait_for_grants(operator: &Operator) -> String {
     let (store, runtime) = (operator.node.store(), operator.node.runtime());
     let refusal = async {
@@ -233,7 +233,7 @@ async fn wait_for_grants(operator: &Operator) -> String {
     format!("nothing is granted for {span}, because the namespace is new or the server may have lost data")
 }
 
-/// The store has to answer within a sixth of the validity, so that a renewal is rarely sent twice.
+/// The store must respond within a sixth of the validity, so that renewals are rarely retried.
 fn ttl_fits(capabilities: &Capabilities, ttl: Duration, slowest: Duration) -> Result<Passed> {
     if ttl < capabilities.ttl_min {
         let finding = format!("this store refuses {ttl:?}; take --ttl {:?} or more", capabilities.ttl_min);

@@ -1,4 +1,4 @@
-//! `hactl job`: runs, pauses, resumes, deletes and mends a job.
+//! `hactl job`: runs, pauses, resumes, deletes and repairs a job.
 
 use std::time::Duration;
 
@@ -65,13 +65,13 @@ impl Command {
 }
 
 async fn forget(operator: &Operator, job: &str) -> Result<()> {
-    // A record that cannot be read is a reason to forget it, so only a clear "no" stops this.
+    // An unreadable record is a reason to forget the job, so fail only if it is missing.
     let report = operator.settings.read(operator.node.inspect().job(job)).await;
     if report.is_ok_and(|report| report.found.is_none()) {
         let message = format!("job {job:?} is not there; `hactl status jobs` lists them");
         return Err(Failure::new(Cause::No, message));
     }
-    // Forgetting looks at no schedule.
+    // `forget` ignores the schedule.
     let handle = operator.node.job(job, Schedule::every(Duration::from_secs(1))?)?;
     operator.settings.write(handle.forget_last_run()).await?;
     let text = format!("the last run of {job:?} is forgotten; nodes that wait notice it within 30s");

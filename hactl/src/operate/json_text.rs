@@ -1,36 +1,36 @@
 //! Payloads and results: JSON that `hactl` passes on as text.
 //!
-//! Reading it as a value would round large numbers, turn `19.90` into `19.9`, and sort the keys.
+//! Parsing it would round large numbers, turn `19.90` into `19.9`, and sort the keys.
 
 use ha::work_set::WorkSet;
 use serde_json::value::RawValue;
 
-/// Checked JSON, as it was written.
+/// Validated JSON in its original form.
 pub(super) type JsonText = Box<RawValue>;
 
-/// The most bytes that a work-set takes.
+/// The maximum payload size of a work-set.
 pub(super) const MOST_BYTES: usize = WorkSet::<JsonText>::PAYLOAD_BYTES;
 
 pub(super) fn null() -> JsonText {
     RawValue::NULL.to_owned()
 }
 
-/// JSON that `hactl` makes itself.
+/// Converts JSON that `hactl` generates itself.
 pub(super) fn of(value: &serde_json::Value) -> JsonText {
     serde_json::value::to_raw_value(value).unwrap_or_else(|_| null())
 }
 
-/// Fails for JSON that a worker cannot read as a value, such as `1E400` or half a surrogate pair.
+/// Rejects JSON that a worker cannot parse, such as `1E400` or an unpaired surrogate.
 pub(super) fn check(json: &RawValue) -> serde_json::Result<()> {
     serde_json::from_str::<serde_json::Value>(json.get()).map(drop)
 }
 
-/// Drops the white space between tokens, so that a script gets all of it by reading one line.
+/// Removes whitespace between tokens, so that a script can read the value as one line.
 pub(super) fn one_line(json: &RawValue) -> JsonText {
     rewrite(json, str::to_owned)
 }
 
-/// One line. If that is too long, escapes such as `\u00e4` become their shorter letters.
+/// Compacts `json` to one line. If that is too long, decodes escapes such as `\u00e4` too.
 pub(super) fn to_store(json: &RawValue) -> JsonText {
     let line = one_line(json);
     if line.get().len() <= MOST_BYTES {

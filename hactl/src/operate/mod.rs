@@ -1,4 +1,4 @@
-//! The commands of operators: look, steer, and use work-sets and the store from a script.
+//! Operator commands: inspect and control the platform, and use work-sets and the store in scripts.
 
 mod bench;
 mod crashes;
@@ -139,8 +139,8 @@ impl Operator {
         Self::session(settings, Role::passing("hactl"), work).await
     }
 
-    /// Like [`write`](Self::write), for work that needs a grant. On Kubernetes each process counts the
-    /// hold of a new store anew, so giving up early would fail every time.
+    /// Like [`write`](Self::write), for work that needs a grant. On Kubernetes, each process times
+    /// a new store's hold period from its own start, so giving up early would fail every time.
     async fn write_after_hold(settings: Settings, work: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
         Self::write(settings, async |operator| {
             if operator.node.health().recovering {
@@ -162,8 +162,8 @@ impl Operator {
         done
     }
 
-    /// Waits for a call that takes many requests, for as long as the store answers. `silence` is the
-    /// cause of the failure if it does not.
+    /// Waits for a call that makes many requests, for as long as the store responds. If the store
+    /// stops responding, fails with the cause `silence`.
     async fn at_length<T>(
         &self,
         call: impl Future<Output = std::result::Result<T, ha::Error>>,
@@ -189,7 +189,7 @@ impl Operator {
         }
     }
 
-    /// A node takes its name by a grant too. So meanwhile the store shows no node that is new.
+    /// Claiming a node name also needs a grant, so new nodes are not listed during the hold period.
     fn warn_if_held_back(&self) {
         if self.node.health().recovering {
             tracing::warn!("waiting nodes may not be listed yet: {HELD_BACK}");
@@ -214,7 +214,7 @@ fn is_of(node: &str, machine: &str) -> bool {
     node.strip_prefix(machine).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// Reads standard input, but not without end.
+/// Reads standard input. Fails if it exceeds `most` bytes.
 fn read_input(most: usize) -> Result<Vec<u8>> {
     use std::io::Read;
 

@@ -29,7 +29,7 @@ pub(super) fn table(problems: &[Problem], now: Timestamp) -> Table {
     table
 }
 
-/// Shows the problems, and fails if one reaches `threshold`. `is_deserted` if no node is connected.
+/// Shows the problems, and fails if one reaches `threshold`. `is_deserted` means no live nodes.
 pub(super) fn check(
     operator: &Operator,
     Problems { problems, time, namespace, .. }: &Problems,

@@ -1,6 +1,6 @@
-//! Whether a store, as it is set up, keeps the promises that depend on its settings.
+//! Checks whether a store's configuration meets the promises that depend on it.
 //!
-//! The table in `docs/promises.md`, "Settings that the guarantees need", says the same in words.
+//! `docs/promises.md` lists the same rules under "Settings that the guarantees need".
 
 use std::sync::Arc;
 
@@ -14,21 +14,21 @@ use serde::Serialize;
 #[expect(clippy::struct_field_names, reason = "the fields are the keys of the JSON")]
 pub(super) struct Promise {
     pub(super) promise: &'static str,
-    /// `None` if `hactl` cannot find out.
+    /// `None` if `hactl` cannot determine it.
     pub(super) met: Option<bool>,
     pub(super) finding: &'static str,
 }
 
-/// What only the backend or its servers can say. `None` means that they have not.
+/// Facts that only the backend or its servers can report. `None` means unknown.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Servers {
-    /// Of ZooKeeper.
+    /// ZooKeeper only.
     can_lose_data: Option<bool>,
-    /// Of PostgreSQL.
+    /// PostgreSQL only.
     is_replicated: Option<bool>,
-    /// Of PostgreSQL.
+    /// PostgreSQL only.
     checks_revocation: bool,
-    /// Of PostgreSQL and Kubernetes.
+    /// PostgreSQL and Kubernetes only.
     pub(super) is_verified: Option<bool>,
 }
 
@@ -58,7 +58,7 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
     Servers::default()
 }
 
-/// Whether two processes never hold the same thing at once, also while a server is replaced.
+/// Whether two processes can never hold the same grant at once, even while a server is replaced.
 pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: Servers) -> Promise {
     let (met, finding) = match url.scheme() {
         Scheme::Memory | Scheme::Local => (Some(true), "one holder among the processes of this machine"),
@@ -106,7 +106,7 @@ fn one_holder_on_postgres(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'
     }
 }
 
-/// Whether a connection proves that it leads to the right server.
+/// Whether a connection verifies the server's identity.
 pub(super) fn verified_server(url: &StoreUrl, servers: Servers) -> Promise {
     let names_its_servers = url.option("ca").or(url.option("domain")).is_some();
     let (met, finding) = match url.scheme() {

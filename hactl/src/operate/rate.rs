@@ -1,4 +1,4 @@
-//! `hactl rate`: keeps a script within a rate limit of the whole platform.
+//! `hactl rate`: keeps a script within a platform-wide rate limit.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use super::Operator;
 use crate::failure::{Cause, Failure, Result};
 use crate::settings::{duration, name};
 
-/// How long the store gets for its first answer, also with a shorter timeout.
+/// How long to wait for the store's first response, even if the timeout is shorter.
 const FIRST_ANSWER: Duration = Duration::from_secs(5);
 
 #[derive(Debug, clap::Subcommand)]
@@ -54,7 +54,7 @@ impl Command {
                     ));
                 };
                 acquired?;
-                // Without `--json` it is silent, because a script calls it before each request.
+                // Print nothing without `--json`, because a script calls this before each request.
                 if operator.settings.flags.json { operator.show(json!({ "uses": uses }), "") } else { Ok(()) }
             }
             Self::Reset { name } => {
@@ -67,7 +67,7 @@ impl Command {
     }
 }
 
-/// Returns after `timeout`, once the store has said that there is no room.
+/// Returns after `timeout`, once the store has confirmed that the limit is exhausted.
 async fn give_up(limit: &RateLimit, timeout: Duration) {
     tokio::time::sleep(timeout).await;
     let refusal = async {

@@ -1,4 +1,4 @@
-//! `hactl status`: the reports of the library as tables, or as they are.
+//! `hactl status`: prints the library's reports as tables or as JSON.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -23,7 +23,7 @@ use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, NONE, Table, or_none};
 use crate::settings;
 
-/// How many things are looked at together.
+/// How many objects are inspected concurrently.
 const AT_ONCE: usize = 16;
 
 #[derive(Debug, clap::Args)]
@@ -46,7 +46,7 @@ enum Subject {
     Name(String),
 }
 
-/// Takes any name, and still lists the kinds for `--help` and for completions.
+/// Accepts any name, but still lists the kinds for `--help` and shell completions.
 #[derive(Clone, Copy, Debug)]
 struct SubjectParser;
 
@@ -102,7 +102,7 @@ impl Topic {
     }
 }
 
-/// All things of one kind, in the form that is wanted.
+/// All objects of one kind, in the requested format.
 #[derive(Debug)]
 struct Section {
     key: &'static str,
@@ -112,7 +112,7 @@ struct Section {
     problems: Vec<Problem>,
 }
 
-/// What one or more reports have found of a thing.
+/// The data that one or more reports returned for an object.
 #[derive(Debug)]
 struct Found<T> {
     found: Option<T>,
@@ -135,7 +135,7 @@ trait Rows: Serialize {
 
     fn rows(&self, name: &str, now: Timestamp, table: &mut Table);
 
-    /// Further rows, for a thing that was asked for by its name.
+    /// Adds detail rows for an object that was requested by name.
     fn details(&self, _name: &str, _table: &mut Table) {}
 }
 
@@ -153,7 +153,7 @@ impl Options {
     }
 }
 
-/// Reads `topics`. Fails if `name` is in none of them.
+/// Reads `topics`. Fails if none of them contains `name`.
 async fn sections(operator: &Operator, topics: &[Topic], name: Option<&str>) -> Result<Vec<Section>> {
     let mut sections = Vec::new();
     for topic in topics {
@@ -177,7 +177,7 @@ async fn check(operator: &Operator, options: &Options, threshold: Threshold) -> 
         let is_named = |name| own == name || *kind == Some(Kind::Node) && is_of(own, name);
         kind.is_none_or(|kind| topics.iter().any(|it| it.kind() == kind) && name.is_none_or(is_named))
     });
-    // A misspelt name has no problem either.
+    // A misspelt name also yields no problems, so check that the name exists.
     if name.is_some() && found.problems.is_empty() {
         sections(operator, topics, name).await?;
     }
@@ -218,7 +218,7 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
     operator.show(document, if texts.is_empty() { nothing } else { texts.join("\n\n") })
 }
 
-/// Keeps in the table of nodes only those that no other table names.
+/// Removes from the node table the nodes that another table already shows.
 fn leave_out_shown_nodes(sections: &mut [Section]) {
     let Some((nodes, others)) = sections.split_last_mut().filter(|(last, _)| last.key == NodeInfo::KEY)
     else {
@@ -242,7 +242,7 @@ async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Resul
         Topic::Partitions => gather(operator, name, async |it| inspect.partitions(it).await).await,
         Topic::WorkSets => gather(operator, name, async |it| WorkSet::read(&inspect, it).await).await,
         Topic::Nodes if name.is_some() => gather(operator, name, async |it| inspect.node(it).await).await,
-        // The details of one node take a look at every recipe, so a list of all has only the names.
+        // Node details require reading every recipe, so the full list has only names.
         Topic::Nodes => all_nodes(operator).await,
     }
 }
@@ -431,12 +431,12 @@ fn second(time: Timestamp) -> String {
     output::time(time.as_millis() / 1_000 * 1_000)
 }
 
-/// What a run was for.
+/// The time at which a run was due, or "on request".
 fn occasion(run: &LastRun) -> String {
     if run.requested_by.is_some() { "on request".to_owned() } else { output::time(run.due.as_millis()) }
 }
 
-/// How a run that is over has ended.
+/// The outcome of a finished run.
 fn outcome(run: &LastRun) -> String {
     match (&run.failure, run.finished) {
         (Some(reason), _) => format!("failed ({})", without_colours(reason)),

@@ -1,4 +1,4 @@
-//! Wishes: `transfer`, `let-go`, `drain`, `undrain` and `end`.
+//! Control commands: `transfer`, `let-go`, `drain`, `undrain` and `end`.
 
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use crate::failure::{Cause, Failure, Result};
 use crate::settings::{duration, name};
 use crate::{clock, output};
 
-/// How long a transfer looks whether it lasts. A leader yields to a higher priority after half a
-/// second, and its command needs a moment to end.
+/// How long to watch whether a transfer sticks. A leader yields to a higher priority after half a
+/// second, and its command needs a moment to exit.
 const SETTLING: Duration = Duration::from_secs(3);
 const FOR_GOOD: &str =
     "to move it permanently, use `hactl drain MACHINE`, or run all nodes with --no-preempt";
@@ -124,7 +124,7 @@ async fn transfer(
     }
 }
 
-/// The node of `machine` that leads or stands. The library refuses any other name with its own words.
+/// The leader or candidate on `machine`. The library rejects any other name with its own error.
 fn node_of(election: &ElectionInfo, machine: &str) -> Option<String> {
     let nodes =
         || election.leader.iter().map(|it| &it.node).chain(election.candidates.iter().map(|it| &it.node));
@@ -135,7 +135,7 @@ fn successor<'a>(election: &'a ElectionInfo, to: Option<&str>) -> Option<&'a Can
     election.candidates.iter().find(|it| to.is_none_or(|to| to == it.node))
 }
 
-/// Why the transfer would only stop the service twice, if it is known to.
+/// Why the transfer would be undone and just stop the service twice, if that is known in advance.
 fn doomed(election: &ElectionInfo, to: Option<&str>) -> Option<String> {
     let successor = successor(election, to)?;
     let (rival, priority) = election.outranking(successor)?;
@@ -145,8 +145,8 @@ fn doomed(election: &ElectionInfo, to: Option<&str>) -> Option<String> {
     ))
 }
 
-/// Looks whether a higher priority undoes a transfer that was done. A node of an earlier release does
-/// not say beforehand whether it has `--no-preempt`.
+/// Checks whether a higher priority undoes a completed transfer. A node of an earlier release does
+/// not advertise whether it has `--no-preempt`.
 async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to: Option<&str>) -> Answer {
     let Some((old, successor)) = before.leader.as_ref().zip(successor(before, to)) else {
         return Answer::Done;
@@ -207,7 +207,7 @@ async fn end(operator: &Operator, machine: &str) -> Result<Answer> {
     })
 }
 
-/// Prints the answer to a wish, and makes it the exit code.
+/// Prints the answer to a control command, and maps it to the exit code.
 pub(super) fn report(operator: &Operator, answer: Answer) -> Result<()> {
     if operator.settings.flags.json || answer == Answer::Done {
         operator.show(output::json(&answer), "done")?;

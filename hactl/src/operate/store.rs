@@ -1,4 +1,4 @@
-//! `hactl store`: small values, written on condition that a grant is still held.
+//! `hactl store`: small values, written only if a grant is still held.
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
@@ -13,7 +13,7 @@ use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, Table};
 use crate::settings::{Settings, name};
 
-/// What every backend takes.
+/// The largest value that every backend accepts.
 const VALUE_BYTES: usize = 64 * 1024;
 
 #[derive(Debug, clap::Subcommand)]
@@ -131,7 +131,7 @@ async fn list(operator: &Operator, collection: &str) -> Result<()> {
 
 struct Write {
     path: EntryPath,
-    /// `None` deletes.
+    /// `None` deletes the entry.
     value: Option<Vec<u8>>,
     if_absent: bool,
     conditions: Conditions,

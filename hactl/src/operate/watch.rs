@@ -45,7 +45,7 @@ enum Kind {
 }
 
 pub(super) async fn run(settings: Settings, options: Options) -> Result<()> {
-    // A command may print nothing, so it needs no reader.
+    // A command may print nothing, so a closed standard output does not matter then.
     let prints = options.command.is_empty();
     tokio::select! {
         biased;
@@ -100,7 +100,7 @@ fn object(state: &Option<Value>) -> Value {
     output::versioned(json!({ "known": state.is_some(), "value": state }))
 }
 
-/// Text for a pipe or a file has no time, because scripts compare whole lines.
+/// Text for a pipe or a file has no timestamp, because scripts compare whole lines.
 fn show(settings: &Settings, mut object: Value, text: &str) -> Result<()> {
     let now = jiff::Timestamp::now();
     object["time"] = format!("{now:.3}").into();

@@ -87,7 +87,7 @@ struct Worker<'a> {
     entry: Entry,
 }
 
-/// What becomes of an item.
+/// The outcome for an item.
 enum Verdict {
     Done(JsonText),
     Failed(String),
@@ -136,7 +136,7 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
 }
 
 impl Worker<'_> {
-    /// Runs the commands until a stop. After a failure, the others end before anything is released.
+    /// Runs commands until stopped. After a failure, the others exit before anything is released.
     async fn serve(&self) -> Result<()> {
         // The stream replaces a lost claim at once, while its command may still be stopping.
         let (lanes, failure) = (Semaphore::new(self.options.parallel.into()), Cell::new(None));
@@ -158,7 +158,7 @@ impl Worker<'_> {
         if let Err(error) = settle(claim, verdict).await {
             tracing::warn!("{error}");
         }
-        // A slow reader holds up the next item and the exit, so that it misses no output.
+        // A slow reader delays the next item and the exit, so that no output is lost.
         tokio::select! {
             () = self.control.killed() => {}
             () = log::caught_up() => {}
@@ -227,7 +227,7 @@ impl Worker<'_> {
     }
 
     fn judge(&self, id: &str, ended: Ended, output: &[u8], errors: &[u8]) -> Verdict {
-        // A command that was told to stop may exit with 0 in the middle of its work.
+        // A command that was asked to stop may exit with 0 without finishing its work.
         if ended.reason != Reason::Itself {
             return Verdict::Interrupted;
         }
@@ -246,10 +246,10 @@ impl Worker<'_> {
     }
 }
 
-/// The variables that bring `headers` to a command.
+/// The environment variables that pass `headers` to a command.
 ///
-/// `HA_HEADERS` has all of them as JSON. A header also gets a variable of its own, if a shell can
-/// name that, no other header maps to it, and it can hold the value.
+/// `HA_HEADERS` has all headers as JSON. A header also gets its own variable if the name is valid
+/// in a shell, no other header maps to it, and a variable can hold the value.
 fn variables(headers: &Headers) -> Vec<(String, String)> {
     let mut values: BTreeMap<String, Vec<&String>> = BTreeMap::new();
     for (name, value) in headers {
@@ -265,7 +265,7 @@ fn variables(headers: &Headers) -> Vec<(String, String)> {
     own.chain([("HA_HEADERS".to_owned(), serde_json::json!(headers).to_string())]).collect()
 }
 
-/// The delay that the last line of `output` asks for, as a span or as a point in time. `wall` is
+/// Parses the delay requested by the last line of `output`, as a duration or a timestamp. `wall` is
 /// the time since 1970.
 fn delay(output: &[u8], wall: Duration) -> Option<Duration> {
     let text = String::from_utf8_lossy(output);
@@ -276,7 +276,7 @@ fn delay(output: &[u8], wall: Duration) -> Option<Duration> {
     })
 }
 
-/// The output of the command for item `id`, if it is JSON that fits.
+/// The output of the command for item `id`, if it is JSON within the size limit.
 fn result(id: &str, output: &[u8]) -> Option<JsonText> {
     if output.len() > json_text::MOST_BYTES {
         return None;
@@ -299,7 +299,7 @@ async fn settle(claim: InFlight<JsonText>, verdict: Verdict) -> std::result::Res
     let settled = match verdict {
         Verdict::Done(mut result) => loop {
             match claim.complete(&result).await {
-                // The work is done, so the item must not come again for the sake of its result.
+                // The work is done, so do not retry the item just because its result is too large.
                 Err(error) if error.kind() == ha::ErrorKind::TooLarge && result.get() != "null" => {
                     tracing::warn!("item {id:?} is done without its result: {error}");
                     result = json_text::null();

@@ -1,6 +1,6 @@
-//! Notices that a template or a rendered file has changed behind the back of `hactl`.
+//! Detects changes made to a template or a rendered file outside `hactl`.
 //!
-//! It only warns. A render would undo an operator's repair, or use a template that is half edited.
+//! It only warns: rendering again could undo an operator's fix, or use a half-edited template.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -13,11 +13,11 @@ use crate::systemd;
 
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-/// A file as it was at one moment.
+/// A snapshot of a file's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Seen {
     pub(super) path: PathBuf,
-    /// `None` if it was not there.
+    /// `None` if the file did not exist.
     version: Option<Version>,
 }
 
@@ -39,7 +39,7 @@ impl Seen {
     }
 }
 
-/// Warns of each change of the `templates` and of the files of `options`, for as long as it is
+/// Warns about each change to the `templates` and to the files of `options`, for as long as it is
 /// polled.
 pub(super) async fn warn(mut templates: Vec<Seen>, options: &Options) -> Result<()> {
     templates.sort_by(|one, other| one.path.cmp(&other.path));

@@ -1,19 +1,19 @@
-//! Replacing a file so that a reader sees the old or the new one, and a crash can be undone.
+//! Replaces a file atomically, in a way that can be rolled back after a crash.
 //!
-//! The helper files stand beside it. Their names begin with a dot, so `include *` does not read them.
+//! The helper files are in the same directory. They are dotfiles, so `include *` skips them.
 //!
-//! | name | there while |
+//! | name | exists while |
 //! |---|---|
 //! | `.NAME.hactl-new-PID` | the new content is verified |
 //! | `.NAME.hactl-new-PID.EXT` | the same, for a verification that needs the extension |
-//! | `.NAME.hactl-undo` | the service may run on other content than the file has |
-//! | `.NAME.hactl-rollout` | the file follows a roll-out; it is the default of `--state` |
+//! | `.NAME.hactl-undo` | the service may have loaded content that differs from the file |
+//! | `.NAME.hactl-rollout` | the file follows a rollout; it is the default of `--state` |
 //!
-//! A process locks the undo file while it replaces and reloads. So an unlocked one is left by a dead
-//! process, or by a reload that is still owed.
+//! A process locks the undo file while it replaces and reloads. An unlocked undo file therefore
+//! means that a process died, or that a reload is still pending.
 //!
-//! All of this waits for the disk, also the drop of a [`Staged`] or a [`Replacement`]. So none of
-//! it belongs on the thread of the runtime.
+//! Everything here blocks on the disk, including dropping a [`Staged`] or a [`Replacement`], so
+//! none of it may run on the runtime thread.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -28,7 +28,7 @@ use super::options::Options;
 use super::rights::{Attributes, Rights};
 use crate::failure::{Failure, Result};
 
-/// What an undo file holds. An empty one only says that a reload is owed.
+/// The content of an undo file. An empty file only marks a pending reload.
 #[derive(Debug, Serialize, Deserialize)]
 struct Undo {
     /// `None` if there was no file.
@@ -45,7 +45,7 @@ pub(super) struct Destination {
 }
 
 impl Destination {
-    /// A link stays a link: the file behind it is replaced, or created.
+    /// A symlink is preserved: its target is replaced or created.
     pub(super) fn new(path: &Path, options: &Options) -> Self {
         let asked = Rights { mode: options.mode, ..options.owner.unwrap_or_default() };
         Self { path: resolve(path), asked, in_place: options.in_place, backup: options.backup }
@@ -81,14 +81,14 @@ impl Destination {
             || self.in_place && inode(other).is_some() && inode(other) == inode(&self.path)
     }
 
-    /// The lines that say what `--owner` and `--mode` would change. Empty if nothing.
+    /// Describes what `--owner` and `--mode` would change. Empty if nothing would change.
     pub(super) fn difference_of_rights(&self) -> Result<String> {
         let present = open(&self.path).and_then(|file| file.as_ref().map(Rights::of).transpose());
         let present = present.map_err(Failure::own(format!("read {}", self.path.display())))?;
         Ok(present.map(|present| self.asked.difference(present)).unwrap_or_default())
     }
 
-    /// Applies `--owner` and `--mode` to a file whose content stays, and to its backup.
+    /// Applies `--owner` and `--mode` to a file whose content is unchanged, and to its backup.
     pub(super) fn give_rights(&self) -> Result<()> {
         let backup = Some(self.backup_path()).filter(|backup| self.backup && !backup.is_symlink());
         for path in [self.path.clone()].into_iter().chain(backup) {
@@ -102,7 +102,7 @@ impl Destination {
         Ok(())
     }
 
-    /// Writes `content` where it can be verified. The file goes when the result is dropped.
+    /// Writes `content` to a temporary file for verification. Dropping the result deletes it.
     pub(super) fn stage(&self, content: &[u8], with_extension: bool) -> Result<Staged> {
         let mut path = self.helper(&format!("new-{}", std::process::id())).into_os_string();
         if let Some(extension) = self.path.extension().filter(|_| with_extension) {
@@ -113,7 +113,7 @@ impl Destination {
         Ok(staged)
     }
 
-    /// Saves what is needed to take `new` back. The caller then installs it.
+    /// Saves what is needed to roll back `new`. The caller then installs it.
     pub(super) fn begin(&self, old: Option<Vec<u8>>, new: String) -> Result<Replacement> {
         let begin = || {
             let was_owed = self.lock_undo()?.is_some();
@@ -129,7 +129,7 @@ impl Destination {
         begin().map_err(self.failure())
     }
 
-    /// Takes back what a dead process has left half done. True if the service is owed a reload.
+    /// Rolls back a change that a dead process left unfinished. Returns true if a reload is needed.
     pub(super) fn recover(&self) -> Result<bool> {
         let lock = match self.lock_undo() {
             Err(error) if error.kind() == ErrorKind::WouldBlock => None,
@@ -137,7 +137,7 @@ impl Destination {
         };
         let Some(lock) = lock else { return Ok(false) };
         if let Ok(undo) = serde_json::from_reader::<_, Undo>(io::BufReader::new(&lock)) {
-            // A file with other content was never replaced, or an operator has mended it since.
+            // If the content differs, the file was never replaced or an operator has fixed it.
             if self.read()?.as_deref() == Some(undo.new.as_bytes()) {
                 self.restore(undo.old.as_deref())?;
             }
@@ -145,7 +145,7 @@ impl Destination {
         lock.set_len(0).and_then(|()| lock.unlock()).map(|()| true).map_err(self.failure())
     }
 
-    /// The service has loaded the file, so nothing is owed.
+    /// Records that the service has loaded the file, so no reload is pending.
     pub(super) fn settle(&self) -> Result<()> {
         match self.lock_undo() {
             Ok(Some(_lock)) => remove(&self.helper("undo")).map_err(self.failure()),
@@ -153,7 +153,7 @@ impl Destination {
         }
     }
 
-    /// Fails with `WouldBlock` while a living process has it. A file of another user does not count.
+    /// Fails with `WouldBlock` while a live process holds the lock. Ignores another user's file.
     fn lock_undo(&self) -> io::Result<Option<File>> {
         let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let Ok(file) = rustix::fs::open(self.helper("undo"), flags, Mode::empty()).map(File::from) else {
@@ -173,7 +173,7 @@ impl Destination {
     fn install(&self, staged: &Staged) -> io::Result<()> {
         if self.in_place {
             let content = fs::read(&staged.0)?;
-            // Written first and cut afterwards, so that it is never empty.
+            // Write first and truncate afterwards, so that the file is never empty.
             let mut file = File::options().write(true).create(true).truncate(false).open(&self.path)?;
             self.asked.give(&file)?;
             let (rights, attributes) = (Rights::of(&file)?, Attributes::of(&file));
@@ -197,7 +197,7 @@ impl Destination {
         fs::rename(&part.0, path)
     }
 
-    /// Creates a file with the rights and attributes of the destination, and follows no link.
+    /// Creates a file with the destination's permissions and attributes. Does not follow symlinks.
     fn create(&self, path: &Path, content: &[u8]) -> io::Result<()> {
         remove(path)?;
         let old = open(&self.path)?;
@@ -217,11 +217,11 @@ impl Destination {
 
     fn dress(&self, file: &File, old: &File) -> io::Result<()> {
         let rights = self.asked.or(Rights::of(old)?);
-        // With `--in-place` this file never becomes the destination, and its user need not own
-        // that.
+        // With `--in-place` this file never becomes the destination, and the user need not own the
+        // destination.
         if self.in_place { self.asked } else { rights }.give_owner(file)?;
         match Attributes::of(old).and_then(|attributes| attributes.give(file)) {
-            // Without the access list, the mode could open the file to its group. So it stays
+            // Without the ACL, the mode could expose the file to its group, so keep the file
             // private.
             Err(_) if self.in_place => Ok(()),
             given => given.and_then(|()| rights.give_mode(file)),
@@ -272,13 +272,13 @@ impl Destination {
     }
 }
 
-/// A file between its old content and a reload.
+/// A file that is being replaced, and whose reload has not yet completed.
 #[derive(Debug)]
 pub(super) struct Replacement {
     destination: Destination,
     undo: Undo,
     lock: File,
-    /// Whether a reload was owed before.
+    /// Whether a reload was already pending.
     was_owed: bool,
 }
 
@@ -293,7 +293,7 @@ impl Replacement {
         Ok(())
     }
 
-    /// Leaves the new content. A reload is owed until [`Destination::settle`] is called.
+    /// Keeps the new content. A reload stays pending until [`Destination::settle`] is called.
     pub(super) fn keep(self) -> Result<()> {
         self.lock.set_len(0).and_then(|()| self.lock.unlock()).map_err(self.destination.failure())
     }
@@ -319,13 +319,13 @@ impl Drop for Staged {
     }
 }
 
-/// The file that `path` stands for, also if the last link leads to a file that is not there yet.
+/// Resolves the symlinks in `path`, even if the final target does not exist yet.
 fn resolve(path: &Path) -> PathBuf {
-    /// As many as the kernel follows.
+    /// The kernel's limit on symlinks.
     const LINKS: usize = 40;
     let mut path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     for _ in 0..LINKS {
-        // A loop gives another error, and so does a link that the kernel forbids to follow.
+        // A loop gives a different error, as does a symlink that the kernel refuses to follow.
         let is_missing = path.metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
         let Some(target) = fs::read_link(&path).ok().filter(|_| is_missing) else { break };
         path.pop();
@@ -335,7 +335,7 @@ fn resolve(path: &Path) -> PathBuf {
     fs::canonicalize(&path).ok().or_else(in_real_folder).unwrap_or(path)
 }
 
-/// `None` if there is no file. It follows no link, and does not wait for a pipe.
+/// Returns `None` if there is no file. Does not follow symlinks or block on a FIFO.
 fn open(path: &Path) -> io::Result<Option<File>> {
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     match rustix::fs::open(path, flags, Mode::empty()) {

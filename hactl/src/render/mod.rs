@@ -1,4 +1,4 @@
-//! `hactl render`: keeps files as their templates say, and decides when a service is reloaded.
+//! `hactl render`: keeps files in sync with their templates, and decides when to reload a service.
 
 mod edits;
 mod file;
@@ -39,7 +39,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     let all = services(&settings, &options)?;
     all.iter().try_for_each(Options::check)?;
     Options::check_together(&all)?;
-    // The store may be away for long, and a file that was never verified must not wait for it.
+    // Recover before connecting: an unverified file must not stay during a long store outage.
     for service in all.iter().filter(|_| !options.dry_run) {
         service.recover();
     }
@@ -60,7 +60,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     }
     let takes_turns = !options.dry_run && all.iter().any(|options| options.one_at_a_time.is_some());
     let role = if takes_turns { Role::passing("render") } else { Role::Observer };
-    // A stop waits for the end of a pass, so that it leaves no file half done.
+    // A stop waits for the current pass, so that no file is left half replaced.
     let control = Control::of_process(!options.keeps_running())?;
     if !options.keeps_running() {
         if let Some(node) = control.unless_stopped(settings.connect(&role)).await.transpose()? {
@@ -90,7 +90,7 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     beside(Box::pin(work), systemd::feed_watchdog()).await
 }
 
-/// Those of the command line, or else those of the file of settings.
+/// The services from the command line, or else from the settings file.
 fn services(settings: &Settings, options: &Options) -> Result<Vec<Options>> {
     if !options.files.is_empty() {
         return Ok(vec![options.clone()]);
@@ -128,13 +128,13 @@ async fn once(services: impl Iterator<Item = Service<'_>>, control: &Control, is
     last.map_or(Ok(()), Err)
 }
 
-/// Puts the task on the board, under the name of its first file.
+/// Registers the task on the board, under the name of its first file.
 pub(crate) fn entry(daemon: &Daemon, options: &Options) -> Entry {
     let name = options.files.first().map(|pair| pair.file.display().to_string());
     daemon.board.enter(&name.unwrap_or_default(), Kind::Service, None)
 }
 
-/// Renders in the session of `daemon`, and runs the command once all files are there.
+/// Renders in the session of `daemon`, and runs the command once all files are written.
 pub(crate) async fn unit(
     daemon: &Daemon,
     options: &Options,
@@ -201,10 +201,10 @@ pub(crate) async fn unit(
 struct Renderer<'a> {
     service: Service<'a>,
     control: &'a Control,
-    /// Where the signal for a reload goes.
+    /// The command that receives the reload signal.
     command: Option<&'a Control>,
     next_reload: Instant,
-    /// The service may run on other content than its files have.
+    /// The service may have loaded content that differs from its files.
     owes_reload: bool,
     alarms: BTreeMap<Source, Alarm>,
     refreshes: watch::Receiver<()>,
@@ -230,19 +230,19 @@ impl<'a> Renderer<'a> {
         }
     }
 
-    /// Renders until it is told to stop. Sets `is_written` once all files are as their templates say.
+    /// Renders until stopped. Sets `is_written` once all files match their templates.
     async fn keep(mut self, is_written: &watch::Sender<bool>) {
         let (mut backoff, mut told) = (Backoff::default(), BTreeSet::new());
         while self.control.stop_signal().is_none() {
             if self.control.unless_stopped(self.orders.until_value()).await.is_none() {
                 break;
             }
-            // An order must not wait: it may take back a version that has failed.
+            // Do not delay an order: it may roll back a failed version.
             if self.orders.is_pending() {
                 self.next_reload = clock::now();
             }
             let plan = self.pass().await;
-            // A pass that a stop has cut short shows no failure.
+            // A pass interrupted by a stop is not reported as a failure.
             if self.control.stop_signal().is_none() {
                 self.orders.answer(&plan.failures);
             }
@@ -323,7 +323,7 @@ impl<'a> Renderer<'a> {
             }
             reloaded = reload => reloaded,
         };
-        // A reload that was never tried says nothing against the new files.
+        // A reload that was never attempted is no reason to roll back the new files.
         let keeps = options.keep || is_put_off;
         self.next_reload = clock::now() + options.reload_every;
         self.owes_reload = reloaded.is_err() && (keeps || self.owes_reload);
@@ -383,7 +383,7 @@ impl<'a> Renderer<'a> {
         }
     }
 
-    /// Each new alarm rings once, which covers a change between the read and the start of its watch.
+    /// Each new watch fires once, which covers a change between the read and the watch's start.
     fn watch(&mut self, sources: BTreeSet<Source>) {
         self.alarms.retain(|source, _| sources.contains(source));
         for source in sources {
@@ -395,7 +395,7 @@ impl<'a> Renderer<'a> {
         }
     }
 
-    /// Waits until sources have changed and settled, until SIGHUP or an order comes, or for `retry`.
+    /// Waits until sources change and settle, SIGHUP or an order arrives, or `retry` elapses.
     async fn next_change(&mut self, retry: Duration) {
         tokio::select! {
             biased;

@@ -109,8 +109,8 @@ pub(super) struct Settle {
 }
 
 impl Pair {
-    /// consul-template has a command behind a second colon, and other tools take `-` for the
-    /// output.
+    /// Catches the syntax of other tools: consul-template takes a command after a second colon, and
+    /// others use `-` for standard output.
     fn check_name(&self) -> Result<()> {
         let name = self.file.display().to_string();
         let command = name.split_once(':').map(|(_, command)| command);
@@ -135,7 +135,7 @@ impl Pair {
 }
 
 impl Options {
-    /// Finds what is wrong before anything is changed.
+    /// Validates the options before anything is changed.
     pub(crate) fn check(&self) -> Result<()> {
         for pair in &self.files {
             Template::load(&pair.template, "")?;
@@ -160,7 +160,7 @@ impl Options {
             .check(self.verify.iter().chain(&self.reload).chain(&self.following.check).chain(&self.line()))
     }
 
-    /// Refuses two templates for one file, which would replace each other's text for ever.
+    /// Rejects two templates for one file, which would overwrite each other forever.
     pub(crate) fn check_together<'a>(all: impl IntoIterator<Item = &'a Self>) -> Result<()> {
         let (mut written, mut templates) = (BTreeSet::new(), BTreeSet::new());
         for options in all {
@@ -181,7 +181,7 @@ impl Options {
         Ok(())
     }
 
-    /// Takes back what a dead process has left half done. True if the service is owed a reload.
+    /// Rolls back changes that a dead process left unfinished. Returns true if a reload is needed.
     pub(crate) fn recover(&self) -> bool {
         let recover = |it: Destination| it.recover().inspect_err(|failure| tracing::error!("{failure}"));
         self.destinations().filter_map(|it| recover(it).ok()).filter(|is_owed| *is_owed).count() > 0

@@ -22,9 +22,9 @@ use crate::settings::Settings;
 use crate::setup::Setup;
 use crate::source::Source;
 
-/// The argument of `--verify` that stands for the new file.
+/// The placeholder for the new file in `--verify`.
 pub(super) const FILE: &str = "{file}";
-/// The same, for a program that wants the extension of the destination. It is not the default,
+/// The placeholder for a program that needs the destination's extension. It is not the default,
 /// because a service that reads `*.yml` could then read the file before it is verified.
 pub(super) const FILE_WITH_EXTENSION: &str = "{file.ext}";
 
@@ -41,11 +41,11 @@ pub(super) struct Service<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Plan {
     pub(super) changes: Vec<Change>,
-    /// The files whose text is current, and whose owner or mode is not.
+    /// The files whose content is current, but whose owner or mode is not.
     adjustments: Vec<Change>,
-    /// Why files stay as they are. The other files go on.
+    /// Why some files cannot be updated. The other files still are.
     pub(super) failures: Vec<Failure>,
-    /// What the templates have read, or tried to.
+    /// The sources that the templates read, or tried to read.
     pub(super) sources: BTreeSet<Source>,
     pub(super) templates: Vec<Seen>,
 }
@@ -55,7 +55,7 @@ pub(super) struct Change {
     destination: Destination,
     old: Option<Vec<u8>>,
     new: String,
-    /// The lines that say how its owner and mode change.
+    /// A description of the changes to its owner and mode.
     rights: String,
 }
 
@@ -116,7 +116,7 @@ impl Service<'_> {
         }
     }
 
-    /// Prints what a pass would do. It verifies as far as no file has to move for that.
+    /// Prints what a pass would do. Verifies only what can be verified without replacing a file.
     pub(super) async fn show(&self, plan: &mut Plan) -> Result<()> {
         for change in plan.changes.drain(..).chain(plan.adjustments.drain(..)) {
             if self.verifies_each().is_some() && change.has_new_text() {
@@ -132,16 +132,16 @@ impl Service<'_> {
         Ok(())
     }
 
-    /// Gives the files whose text is current their owner and mode. That takes no reload.
+    /// Fixes the owner and mode of files whose content is current. This needs no reload.
     pub(super) async fn adjust(&self, plan: &mut Plan) {
         for change in std::mem::take(&mut plan.adjustments) {
             plan.failures.extend(self.disk.work(move || change.destination.give_rights()).await.err());
         }
     }
 
-    /// Puts the changes in place that pass the verification.
+    /// Installs the changes that pass verification.
     ///
-    /// The caller keeps or takes back each one that is in `replaced` afterwards, also after a failure.
+    /// The caller must then keep or roll back each entry of `replaced`, even after a failure.
     pub(super) async fn replace(&self, plan: &mut Plan, replaced: &mut Vec<Replacement>) -> Result<()> {
         let mut verified = Vec::new();
         for change in std::mem::take(&mut plan.changes) {
@@ -173,7 +173,7 @@ impl Service<'_> {
         installed
     }
 
-    /// Drops staged files, which waits for the disk.
+    /// Drops staged files, which blocks on the disk.
     async fn discard(&self, staged: impl Send + 'static) {
         let remove = move || {
             drop(staged);
@@ -191,7 +191,7 @@ impl Service<'_> {
         let (destination, new) = (change.destination.clone(), change.new.clone());
         let staged = self.disk.work(move || destination.stage(new.as_bytes(), with_extension)).await?;
         let Some(verify) = self.verifies_each() else { return Ok(staged) };
-        // The verification may start in another folder.
+        // The verification may run in another directory.
         let path = std::path::absolute(&staged.0).unwrap_or_else(|_| staged.0.clone()).into_os_string();
         let verify = verify.replacing(FILE_WITH_EXTENSION, &path).replacing(FILE, &path);
         if let Err(failure) = self.execute(&verify, &self.options.setup).await {
@@ -201,7 +201,7 @@ impl Service<'_> {
         Ok(staged)
     }
 
-    /// Runs a verification or a reload. It has no keeper, because a reload may leave a daemon behind.
+    /// Runs a verification or a reload. It has no keeper, because a reload may start a daemon.
     pub(super) async fn execute(&self, line: &CommandLine, setup: &Setup) -> Result<()> {
         let command = crate::guard::unguarded(line, setup.place());
         let mut command = command.map_err(Failure::own(format!("run {:?}", line.program)))?;
@@ -252,13 +252,13 @@ impl Change {
     }
 }
 
-/// A byte that is no UTF-8 shows as its number, such as `\xe9`.
+/// Escapes bytes that are not valid UTF-8, for example as `\xe9`.
 fn text(bytes: &[u8]) -> String {
     bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
 }
 
-/// Stored text cannot steer the terminal. Tabs and the ends of lines stay, so that `patch` can read
-/// it.
+/// Escapes control characters, so that stored text cannot control the terminal. Tabs and line
+/// endings are kept, so that `patch` can read the output.
 fn harmless(text: &str) -> String {
     let show = |(at, c): (usize, char)| {
         let is_layout =
@@ -268,12 +268,12 @@ fn harmless(text: &str) -> String {
     text.char_indices().map(show).collect()
 }
 
-/// A child whose process group is killed unless it has ended by itself.
+/// A child whose process group is killed on drop, unless the child has already exited.
 struct Unfinished(tokio::process::Child);
 
 impl Drop for Unfinished {
     fn drop(&mut self) {
-        // It has an id only until it is reaped, so this reaches no stranger.
+        // The id is `None` once the child is reaped, so this cannot hit an unrelated process.
         if let Some(group) = self.0.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
             kill_process_group(group, Signal::KILL).ok();
         }

@@ -1,4 +1,4 @@
-//! All that a file has beside its content: owner, mode, access list and other attributes.
+//! File metadata: owner, mode, ACL and other attributes.
 
 use std::collections::BTreeMap;
 use std::fs::{File, Permissions};
@@ -10,16 +10,16 @@ use rustix::io::Errno;
 
 const ACCESS_LIST: &[u8] = b"system.posix_acl_access";
 
-/// Signatures of the old content, which would make the kernel refuse the new one.
+/// Signatures of the old content, which would make the kernel reject the new content.
 const SIGNATURES: [&[u8]; 2] = [b"security.ima", b"security.evm"];
 
-/// The flags of `chattr` that an owner may set, and that do not hinder a rename.
+/// The `chattr` flags that an owner may set and that do not prevent a rename.
 const FLAGS: IFlags = IFlags::NODUMP.union(IFlags::NOATIME).union(IFlags::SYNC);
 
 /// The kernel's limit for one extended attribute, and for the list of their names.
 const ATTRIBUTE_BYTES: usize = 64 << 10;
 
-/// What `--owner` and `--mode` ask for. `None` leaves it as it is.
+/// The values of `--owner` and `--mode`. `None` means unchanged.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Rights {
     pub(super) user: Option<u32>,
@@ -33,7 +33,7 @@ impl Rights {
         Ok(Self { user: Some(file.uid()), group: Some(file.gid()), mode: Some(file.mode() & 0o7777) })
     }
 
-    /// These, and `others` for what is left open.
+    /// Fills unset fields from `others`.
     pub(super) fn or(self, others: Self) -> Self {
         Self {
             user: self.user.or(others.user),
@@ -42,7 +42,7 @@ impl Rights {
         }
     }
 
-    /// The lines that say what these change about `present`, as Git writes them. Empty if nothing.
+    /// Describes the changes to `present`, in Git's diff format. Empty if there are none.
     pub(super) fn difference(self, present: Self) -> String {
         let describe = |rights: Self| {
             let [user, group, mode] = [rights.user, rights.group, rights.mode].map(Option::unwrap_or_default);
@@ -57,7 +57,7 @@ impl Rights {
         let present = Self::of(file)?;
         let rights = self.or(present);
         if (rights.user, rights.group) != (present.user, present.group) {
-            // A change of the owner clears capabilities and the set-user-ID bit.
+            // Changing the owner clears capabilities and the set-user-ID bit.
             let attributes = Attributes::of(file);
             rights.give_owner(file)?;
             if let Err(error) = attributes.and_then(|attributes| attributes.give(file)) {
@@ -87,7 +87,7 @@ impl Rights {
     }
 }
 
-/// The extended attributes of a file, among them its access list and its SELinux label.
+/// The extended attributes of a file, including its ACL and SELinux label.
 #[derive(Debug)]
 pub(super) struct Attributes {
     by_name: BTreeMap<Vec<u8>, Vec<u8>>,
@@ -117,16 +117,16 @@ impl Attributes {
         Ok(Self { by_name, flags: flags(file) & FLAGS })
     }
 
-    /// It comes after the content and the owner, because a change of either clears capabilities.
+    /// Call this after setting the content and owner, because changing either clears capabilities.
     pub(super) fn give(&self, file: &File) -> io::Result<()> {
         let present = Self::of(file)?;
-        // A new file inherits an access list from its folder, which the old one may not have had.
+        // A new file inherits an ACL from its directory, which the old file may not have had.
         if present.by_name.contains_key(ACCESS_LIST) && !self.by_name.contains_key(ACCESS_LIST) {
             fremovexattr(file, ACCESS_LIST).map_err(failed("remove the access list of its folder"))?;
         }
         let mut missing: Vec<_> =
             self.by_name.iter().filter(|(name, value)| present.by_name.get(*name) != Some(value)).collect();
-        // The access list can take away the right to write, which the other attributes need.
+        // Set the ACL last: it can remove the write permission that other attributes need.
         missing.sort_by_key(|(name, _)| name.starts_with(b"system."));
         for (name, value) in missing {
             fsetxattr(file, &name[..], value, XattrFlags::empty())
@@ -140,7 +140,7 @@ impl Attributes {
     }
 }
 
-/// Empty on a file system that has none.
+/// Empty if the file system does not support flags.
 fn flags(file: &File) -> IFlags {
     rustix::fs::ioctl_getflags(file).unwrap_or(IFlags::empty())
 }

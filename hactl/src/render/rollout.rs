@@ -1,4 +1,4 @@
-//! Renders the value of a roll-out. Its follower decides which version `rollout()` gives.
+//! Renders the value of a rollout. The follower decides which version `rollout()` returns.
 
 use futures_util::future::OptionFuture;
 use ha::Grant;
@@ -13,12 +13,12 @@ use crate::rollout::{Follower, Means, Order, Rollout, Target};
 use crate::run::Timing;
 use crate::systemd;
 
-/// What a follower has asked of its renderer. By default there is no follower.
+/// The requests from a follower to its renderer. By default there is no follower.
 #[derive(Debug, Default)]
 pub(super) struct Orders {
     incoming: Option<mpsc::UnboundedReceiver<Order>>,
     value: Option<String>,
-    /// The two belong to the order that the next pass answers.
+    /// This field and `done` belong to the order that the next pass completes.
     turn: Option<Grant>,
     done: Option<oneshot::Sender<Result<()>>>,
 }
@@ -56,7 +56,7 @@ pub(super) fn follow<'a>(
     Ok((Orders { incoming: Some(incoming), ..Orders::default() }, Some(Box::pin(follow)).into()))
 }
 
-/// It waits for the disk.
+/// Blocks on the disk.
 fn state_file(options: &Options) -> Option<std::path::PathBuf> {
     options.following.state.clone().or_else(|| Some(options.destinations().next()?.helper("rollout")))
 }
@@ -82,7 +82,7 @@ impl Orders {
         self.done.is_some()
     }
 
-    /// Waits while the files follow a roll-out, and this node has no version to render.
+    /// If the files follow a rollout, waits until this node has a version to render.
     pub(super) async fn until_value(&mut self) {
         if self.incoming.is_some() && self.value.is_none() {
             systemd::status("the files wait for a version of their roll-out");
@@ -90,21 +90,21 @@ impl Orders {
         }
     }
 
-    /// Waits for an order. It can be dropped and called again.
+    /// Waits for an order. This method is cancel safe.
     pub(super) async fn next(&mut self) {
         let order = OptionFuture::from(self.incoming.as_mut().map(mpsc::UnboundedReceiver::recv)).await;
         let Some(Order { value, turn, done }) = order.flatten() else { return std::future::pending().await };
         (self.value, self.turn, self.done) = (Some(value), turn, Some(done));
     }
 
-    /// Tells the follower how the pass has ended.
+    /// Reports the outcome of the pass to the follower.
     pub(super) fn answer(&mut self, failures: &[Failure]) {
         let (Some(done), turn) = (self.done.take(), self.turn.take()) else { return };
         let failure = failures.first().map(|failure| match failure.cause {
             Cause::Unreachable | Cause::Unknown => Failure::new(Cause::Lost, failure),
             _ => failure.clone(),
         });
-        // A later pass must not try the version again outside of a turn.
+        // A later pass must not retry the version outside a turn.
         if failure.is_some() && turn.is_some() {
             self.value = None;
         }

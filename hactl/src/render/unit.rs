@@ -1,7 +1,7 @@
-//! Waits until a unit of systemd can take a reload.
+//! Waits until a systemd unit can be reloaded.
 //!
-//! systemd drops the reload of a unit that is starting, and reports success. The service may have
-//! read its files by then, and would run on the old ones.
+//! systemd ignores a reload of a unit that is starting, but reports success. The service may
+//! already have read its files, and would keep using the old content.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::systemd;
 
 const ASK_EVERY: Duration = Duration::from_millis(250);
 
-/// False if a stop comes first. True if systemd gives no answer, because the reload then says why.
+/// Returns false if stopped first, and true if systemd does not respond: the reload reports why.
 pub(super) async fn has_started(unit: &str, control: &Control) -> bool {
     let own_invocation = std::env::var("INVOCATION_ID").ok();
     let mut has_told = false;
@@ -27,7 +27,7 @@ pub(super) async fn has_started(unit: &str, control: &Control) -> bool {
     true
 }
 
-/// One paragraph for each unit, because the name can be a pattern.
+/// Returns one paragraph per unit, because the name can be a pattern.
 async fn show(unit: &str) -> String {
     let mut command = tokio::process::Command::new("systemctl");
     command.args(["show", "--property=ActiveState,SubState,CanReload,InvocationID", "--", unit]);
@@ -42,8 +42,8 @@ fn drops_reload(state: &str, own_invocation: Option<&str>) -> bool {
     let has = |property: &str| state.lines().any(|line| line.starts_with(property));
     // As `ExecStartPre` of the unit, this process would wait for itself.
     let is_own = own_invocation.is_some_and(|id| !id.is_empty() && has(&format!("InvocationID={id}")));
-    // A unit that waits for its restart reads the files anew, and one without a reload is
-    // restarted.
+    // A unit that awaits a restart will read the files again, and a unit that cannot reload is
+    // restarted instead.
     has("ActiveState=activating") && !has("SubState=auto-restart") && !has("CanReload=no") && !is_own
 }
 

@@ -1,4 +1,4 @@
-//! The loop of a node: it reports what it has, and applies each new version in its turn.
+//! The main loop of a node: reports its version, and applies each new version in its turn.
 
 use std::path::Path;
 use std::time::Duration;
@@ -20,7 +20,7 @@ use crate::failure::{Cause, Result};
 use crate::listen::Entry;
 use crate::systemd;
 
-/// The pause after the store has failed, or has not answered.
+/// The delay before retrying after a store error or timeout.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// How long a stop waits for the store.
@@ -34,7 +34,7 @@ pub(crate) struct Follower<'a> {
     membership: Membership,
     path: &'a Path,
     state: State,
-    /// A failure that the record does not show yet.
+    /// A failure that has not been written to the record yet.
     unrecorded: Option<Turn>,
     /// Set while the node cannot get a version that is known to be good.
     trouble: Option<Trouble>,
@@ -51,10 +51,10 @@ struct Trouble {
 #[derive(Debug)]
 enum Step {
     Wait,
-    /// Writes how its last turn has ended, or that the version is complete.
+    /// Records the outcome of its last turn, or that the version is complete.
     Record,
     TakeTurn,
-    /// Applies a version that is known to be good. The node has no other one, so it needs no turn.
+    /// Applies a known-good version. The node has no working version, so it needs no turn.
     Recover(Fallback),
 }
 
@@ -65,8 +65,7 @@ enum Fallback {
 }
 
 impl<'a> Follower<'a> {
-    /// Follows the roll-out until the control of `target` is stopped. `path` is the file of
-    /// `--state`.
+    /// Follows the rollout until the control of `target` is stopped. `path` is the `--state` file.
     pub(crate) async fn run(target: &'a Target<'a>, entry: &'a Entry, path: &'a Path) {
         let (control, mut backoff) = (target.control, Backoff::default());
         while control.stop_signal().is_none() {
@@ -82,7 +81,7 @@ impl<'a> Follower<'a> {
         }
     }
 
-    /// `None` if a stop comes first.
+    /// Returns `None` if a stop is requested first.
     async fn join(target: &'a Target<'a>, entry: &'a Entry, path: &'a Path) -> Result<Option<Self>> {
         let (daemon, name, file) = (target.daemon, target.name.to_owned(), path.to_owned());
         let state = Disk::new(&daemon.node, target.control).work(move || State::load(&file, &name)).await?;
@@ -140,24 +139,24 @@ impl<'a> Follower<'a> {
         Ok(())
     }
 
-    /// Records a turn that has just ended, because it would hold back the others until a restart.
+    /// Records a turn that has just ended, which would otherwise block other nodes until a restart.
     async fn leave(self) -> Result<()> {
         self.report().await?;
         loop {
             let mut snapshot = self.rollout.read().await?;
             let has_news = matches!(self.decide(&mut snapshot.situation), Step::Record);
             if !has_news || self.rollout.save(&snapshot, Txn::new()).await? {
-                // The task may start again at once, and a process can be a member only once.
+                // The task may restart immediately, and a process can join a group only once.
                 return Ok(self.membership.leave().await?);
             }
         }
     }
 
-    /// False if there is nothing to do. A stop never drops work that has changed something.
+    /// Returns false if there is nothing to do. A stop never cancels work that has made changes.
     async fn step(&mut self) -> Result<bool> {
         let look = async {
             self.report().await?;
-            // Most changes concern other nodes, and a glance spares the read of all members.
+            // Most changes concern other nodes, so check the watch before reading all members.
             let mut situation = self.rollout.glance().await?;
             let own = || self.trouble.as_ref().map(|it| (TaskState::Failing, it.reason.clone()));
             let trouble = own().or_else(|| situation.trouble_of(self.membership.node()));
@@ -190,7 +189,7 @@ impl<'a> Follower<'a> {
     /// For [`Step::Record`], it leaves the new record in `situation`.
     fn decide(&self, situation: &mut Situation) -> Step {
         let (node, before) = (self.membership.node(), situation.record.clone());
-        // Until the store shows the report, the node could misread how its turn has ended.
+        // Until the store has the node's report, the outcome of its turn could be misread.
         let number =
             |has: &Release| before.versions.iter().find(|it| it.mark == has.mark).map(|it| it.number);
         if situation.version_of(node) != self.state.has().and_then(number) {
@@ -268,7 +267,7 @@ impl<'a> Follower<'a> {
         }
     }
 
-    /// A version that has failed must not stay for as long as the store is away.
+    /// A failed version must not stay in place for the whole of a store outage.
     async fn recover_without_store(&mut self) {
         if self.unrecorded.is_some()
             && self.may_recover(false)
@@ -316,7 +315,7 @@ impl<'a> Follower<'a> {
         Ok(Release { number: version.number, mark: version.mark.clone(), value })
     }
 
-    /// Stores what the node has between two changes.
+    /// Stores the node's version between two changes.
     async fn report(&self) -> Result<()> {
         self.show();
         let profile = self.profile(self.trouble.as_ref().map_or("", |trouble| &trouble.reason));
@@ -326,7 +325,7 @@ impl<'a> Follower<'a> {
         self.target.daemon.settings.write(self.membership.update(|_| profile)).await
     }
 
-    /// Reports without waiting for the store. The library makes the change in any case.
+    /// Reports without waiting for the store. The library completes the write in the background.
     fn announce(&self, activity: &str) {
         tracing::info!("roll-out {:?}: {activity}", self.target.name);
         self.show();
@@ -337,7 +336,7 @@ impl<'a> Follower<'a> {
         situation::profile(self.target.name, self.state.has(), activity)
     }
 
-    /// Tells `/ready` and systemd. A renderer does that itself.
+    /// Updates `/ready` and the systemd status. A renderer does this itself.
     fn show(&self) {
         if matches!(self.target.means, Means::Command(_)) {
             let has = self.state.has().map(|has| format!("version {}", has.number));

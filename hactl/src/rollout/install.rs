@@ -1,4 +1,4 @@
-//! `hactl install`: runs a command for each version of a roll-out.
+//! `hactl install`: runs a command for each version of a rollout.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -38,7 +38,7 @@ pub(crate) struct Options {
     command: Vec<OsString>,
 }
 
-/// What every `install` has to name.
+/// The options that every `install` requires.
 struct Required<'a> {
     name: &'a str,
     state: &'a Path,
@@ -46,7 +46,7 @@ struct Required<'a> {
 }
 
 impl Options {
-    /// Finds what is wrong with a table before anything is changed.
+    /// Validates a table before anything is changed.
     pub(crate) fn check_table(&self) -> Result<()> {
         if self.pass_password || self.listen.listen.is_some() {
             return Err(Failure::usage(
@@ -94,12 +94,12 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     .await
 }
 
-/// Puts the task on the board, under the name of its roll-out.
+/// Registers the task on the board, under the name of its rollout.
 pub(crate) fn entry(daemon: &Daemon, options: &Options) -> Entry {
     daemon.board.enter(options.following.rollout.as_deref().unwrap_or_default(), Kind::Service, None)
 }
 
-/// Follows the roll-out in the session of `daemon`.
+/// Follows the rollout in the session of `daemon`.
 pub(crate) async fn unit(
     daemon: &Daemon,
     options: &Options,

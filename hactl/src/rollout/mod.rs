@@ -1,4 +1,4 @@
-//! Roll-outs: a publisher stores a version of a value, and each node applies it in its turn.
+//! Rollouts: a publisher stores a version of a value, and each node applies it in its turn.
 //!
 //! | in the store | holds |
 //! |---|---|
@@ -7,12 +7,12 @@
 //! | group `rollout.NAME` | the live nodes, with the version that each one has |
 //! | mutex `rollout.NAME@NODE` | held during a turn, so that its commands end with the session |
 //!
-//! Every write of the record compares its stamp. A node writes its turn into the record *before*
-//! it changes anything, and removes it only after its check has passed. So a failure needs no write
-//! to hold back the later nodes. A semaphore would not do: the death of its holder frees the
-//! permit, and the next node would install the version that has killed the first.
+//! Every write of the record is conditional on its stamp. A node records its turn *before* it
+//! changes anything, and removes the turn only after its check has passed. So a failure blocks
+//! later nodes without a further write. A semaphore would not work: the holder's death frees the
+//! permit, and the next node would install the version that killed the first.
 //!
-//! Publishers decide nothing after their one write, so the death of a publisher changes nothing.
+//! A publisher makes a single write and no later decisions, so its death has no effect.
 //!
 //! | file | what it does |
 //! |---|---|
@@ -20,7 +20,7 @@
 //! | `situation` | the rules: which node may begin, and why the others lag |
 //! | `follower` | the loop of a node |
 //! | `target` | applies and checks one version |
-//! | `state` | the file in which a node notes what it has |
+//! | `state` | the file in which a node records its version |
 //! | `install` | `hactl install`; `render` and `operate::rollout` have the other commands |
 
 mod follower;
@@ -50,7 +50,7 @@ use crate::settings::{self, Settings, duration};
 
 /// The collection of all records.
 pub(crate) const RECORDS: &str = "hactl.rollouts";
-/// How the name of each roll-out's group begins.
+/// The prefix of each rollout's group name.
 pub(crate) const GROUP_PREFIX: &str = "rollout.";
 
 /// Leaves room for the name of a node in the name of its mutex.
@@ -75,18 +75,18 @@ pub(crate) struct Following {
 }
 
 impl Following {
-    /// The last part of the node name. It stays the same, so that a restart finds its turn.
+    /// The last part of the node name. It is stable, so that a restarted node finds its turn.
     pub(crate) fn task(&self) -> Option<String> {
         self.rollout.as_ref().map(|name| format!("rollout/{name}"))
     }
 
-    /// Refuses a file of `--state` that is of no use, or belongs to something else.
+    /// Rejects a `--state` file that is unusable or belongs to something else.
     pub(crate) fn check_state(&self) -> Result<()> {
         let given = self.rollout.as_ref().zip(self.state.as_ref());
         given.map_or(Ok(()), |(name, path)| state::State::load(path, name).map(drop))
     }
 
-    /// Refuses two tasks of one process in one roll-out, because they would have one name.
+    /// Rejects two tasks of one process in the same rollout, because they would share a name.
     pub(crate) fn check_together<'a>(all: impl IntoIterator<Item = &'a Self>) -> Result<()> {
         let mut names = std::collections::BTreeSet::new();
         match all.into_iter().filter_map(|it| it.rollout.as_ref()).find(|name| !names.insert(*name)) {
@@ -98,7 +98,7 @@ impl Following {
     }
 }
 
-/// One roll-out in the store. Each request has the patience of the settings.
+/// One rollout in the store. Each request uses the timeout from the settings.
 #[derive(Debug)]
 pub(crate) struct Rollout<'a> {
     pub(crate) name: &'a str,
@@ -108,7 +108,7 @@ pub(crate) struct Rollout<'a> {
     group: Group,
 }
 
-/// A [`Situation`] with the stamp that a write of its record needs.
+/// A [`Situation`] with the stamp needed to write its record.
 #[derive(Debug)]
 pub(crate) struct Snapshot {
     pub(crate) situation: Situation,
@@ -127,12 +127,12 @@ impl<'a> Rollout<'a> {
     }
 
     /// Reads the record, then the members. In this order, a turn without a member proves that the
-    /// session which took the turn has ended.
+    /// session that took the turn has ended.
     pub(crate) async fn read(&self) -> Result<Snapshot> {
         self.read_with(self.group.read()).await
     }
 
-    /// As [`read`](Self::read), but takes the members from the watch. It gives no right to act.
+    /// Like [`read`](Self::read), but with possibly stale members from the watch. Do not act on it.
     async fn glance(&self) -> Result<Situation> {
         Ok(self.read_with(self.group.view()).await?.situation)
     }
@@ -167,8 +167,8 @@ impl<'a> Rollout<'a> {
         Failure::new(Cause::No, message)
     }
 
-    /// Commits `txn` together with the record of `snapshot`. False if another process has written
-    /// the record since it was read.
+    /// Commits `txn` together with the record of `snapshot`. Returns false if another process has
+    /// written the record since it was read.
     pub(crate) async fn save(&self, snapshot: &Snapshot, txn: Txn) -> Result<bool> {
         let (key, record) = (self.records.entries().key(self.name)?, &snapshot.situation.record);
         let txn = match snapshot.stamp.clone() {
@@ -188,7 +188,7 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    /// Adds to `txn` that version `number` has `value`. `None` deletes the value.
+    /// Adds a write of `value` for version `number` to `txn`. `None` deletes the value.
     pub(crate) async fn set_value(&self, txn: Txn, number: u64, value: Option<&str>) -> Result<Txn> {
         let name = number.to_string();
         let stamp = self.settings.read(self.values.get(&name)).await?.map(|entry| entry.stamp().clone());
@@ -209,7 +209,7 @@ impl<'a> Rollout<'a> {
     }
 }
 
-/// Rings when the situation may have changed, and when an outage begins or ends.
+/// Fires when the situation may have changed, and when an outage begins or ends.
 #[derive(Debug)]
 pub(crate) struct Alarm {
     record: Watch,
@@ -217,7 +217,7 @@ pub(crate) struct Alarm {
 }
 
 impl Alarm {
-    /// Rings once for all changes that have come so far. It can be dropped and called again.
+    /// Waits for a change, coalescing all pending ones. This method is cancel safe.
     pub(crate) async fn rings(&mut self) {
         self.change().await;
         while self.change().now_or_never().is_some() {}

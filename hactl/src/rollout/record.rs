@@ -1,24 +1,24 @@
-//! The stored format of a roll-out.
+//! The stored format of a rollout.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The most turns at a time. With a reason in each, the record still fits into an entry.
+/// The maximum number of concurrent turns. With a reason in each, the record still fits an entry.
 pub(crate) const MOST_AT_A_TIME: u32 = 64;
 
-/// So many of the latest versions are kept, and the latest complete one.
+/// How many recent versions are kept, in addition to the latest complete one.
 const KEPT: usize = 10;
 
-/// The most that is stored of the reason for a failure.
+/// The maximum stored length of a failure reason.
 const REASON_BYTES: usize = 300;
 
-/// A roll-out without versions has no entry in the store.
+/// A rollout without versions has no entry in the store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Record {
-    /// The oldest comes first.
+    /// Oldest first.
     pub(crate) versions: Vec<Version>,
-    /// By node.
+    /// Keyed by node.
     #[serde(default)]
     pub(super) turns: BTreeMap<String, Turn>,
     /// The machine from which an operator has stopped the latest version.
@@ -29,20 +29,20 @@ pub(crate) struct Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Version {
     pub(crate) number: u64,
-    /// Random. A number comes again after a deletion or a rollback of the store, but a mark does not.
+    /// A random id. Unlike the number, it is not reused after a deletion or a store rollback.
     pub(crate) mark: String,
-    /// `None` for all nodes at once.
+    /// `None` means all nodes at once.
     pub(crate) at_a_time: Option<u32>,
     /// The machine of the publisher.
     pub(crate) by: String,
     /// When it was published, in milliseconds since 1970.
     pub(crate) time: u64,
     pub(crate) note: Option<String>,
-    /// Whether all live nodes have had it at one moment.
+    /// Whether all live nodes had this version at the same time.
     pub(crate) is_complete: bool,
 }
 
-/// A node has begun with a version, and has not passed its check.
+/// A node has started to apply a version, and has not yet passed its check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Turn {
     pub(super) version: u64,
@@ -54,9 +54,9 @@ pub(super) struct Turn {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Phase {
-    /// Commands of the node may run, unless its session has ended.
+    /// The node's commands may be running, unless its session has ended.
     Running,
-    /// The node was interrupted, or an operator has let it try again.
+    /// The node was interrupted, or an operator has allowed a retry.
     Due,
     Failed(String),
 }
@@ -92,7 +92,7 @@ impl Turn {
     }
 }
 
-/// Keeps the start and the end, because the end of a message names the cause.
+/// Keeps the start and the end of `reason`, because the end names the cause.
 pub(super) fn shortened(reason: &str) -> String {
     let reason = ha::spi::Visible(reason).to_string();
     if reason.len() <= REASON_BYTES {

@@ -1,4 +1,4 @@
-//! The rules of a roll-out: which node may begin, and why the others lag. They do no I/O.
+//! The rules of a rollout: which node may begin, and why the others lag. They do no I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,30 +8,30 @@ use ha::inspect::TaskState;
 use super::record::{MOST_AT_A_TIME, Phase, Record, Turn, Version};
 use super::state::Release;
 
-/// A version may be what kills its node. So a turn that is interrupted so often has failed.
+/// A version may crash its node, so a turn that is interrupted this many times counts as failed.
 const ATTEMPTS: u32 = 3;
 
 /// The label with the mark of a member's version.
 const MARK: &str = "mark";
 
-/// The record of a roll-out, and its live nodes.
+/// The record of a rollout, and its live nodes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Situation {
     pub(crate) record: Record,
     reports: BTreeMap<String, Report>,
 }
 
-/// What a live node says of itself.
+/// The status that a live node reports.
 #[derive(Clone, Debug, Default)]
 struct Report {
     version: Option<u64>,
     mark: Option<String>,
-    /// What it does or what has failed, in its own words.
+    /// A free-form description of its current activity or failure.
     activity: String,
     is_drained: bool,
 }
 
-/// Where one node stands.
+/// The rollout status of one node.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub(crate) struct Standing {
     pub(crate) node: String,
@@ -42,7 +42,7 @@ pub(crate) struct Standing {
     pub(crate) reason: Option<String>,
 }
 
-/// Writes a report into a profile. The label of the number is the one that a barrier reads.
+/// Encodes a report as a profile. The version number goes in the label that a barrier reads.
 pub(super) fn profile(name: &str, has: Option<&Release>, activity: &str) -> Profile {
     let profile = Profile::new().ready(has.is_some()).state(activity);
     has.into_iter().fold(profile, |profile, has| {
@@ -77,13 +77,13 @@ impl Situation {
         self.live_nodes().filter(|node| self.is_active(node))
     }
 
-    /// The version that `node` has, if it is one of this record.
+    /// The version that `node` has, if it belongs to this record.
     pub(crate) fn version_of(&self, node: &str) -> Option<u64> {
         let mark = self.reports.get(node)?.mark.as_ref()?;
         self.record.versions.iter().find(|version| version.mark == *mark).map(|version| version.number)
     }
 
-    /// Whether a node has begun, and has not passed its check.
+    /// Whether any node has started and has not yet passed its check.
     pub(crate) fn has_open_turns(&self) -> bool {
         self.turns().next().is_some()
     }
@@ -102,12 +102,12 @@ impl Situation {
             .or_else(|| Some(format!("an operator on {} has stopped it", self.record.stopped_by.as_ref()?)))
     }
 
-    /// A node that has died or was drained in its turn. It holds back the others.
+    /// A node that died or was drained during its turn. It blocks the others.
     pub(crate) fn deserter(&self) -> Option<&str> {
         self.turns().find(|(node, turn)| !self.can_end(node, turn)).map(|(node, _)| node)
     }
 
-    /// What `node` has to report to operators. The first live node speaks for the whole roll-out.
+    /// The problem that `node` reports to operators. The first live node reports for the rollout.
     pub(super) fn trouble_of(&self, node: &str) -> Option<(TaskState, String)> {
         let version = self.record.number();
         if let Some(Turn { phase: Phase::Failed(reason), .. }) =
@@ -126,7 +126,7 @@ impl Situation {
         Some((TaskState::Stalled, format!("the roll-out of version {version} does not go on: {reason}")))
     }
 
-    /// Whether all active nodes have the latest version, and there is one.
+    /// Whether a version exists, and all active nodes have the latest one.
     pub(crate) fn is_everywhere(&self) -> bool {
         self.active_nodes().next().is_some()
             && self.active_nodes().all(|node| self.has_latest(node))
@@ -142,7 +142,7 @@ impl Situation {
         let limit = latest.at_a_time.unwrap_or(MOST_AT_A_TIME) as usize;
         let others = self.turns().filter(|(other, _)| *other != node);
         match self.record.turns.get(node) {
-            // Nodes that an earlier version has broken go first, and must not wait for each other.
+            // Nodes broken by an earlier version go first, and must not wait for each other.
             Some(own) => {
                 let busy = others.filter(|(_, turn)| turn.phase == Phase::Running || self.is_latest(turn));
                 busy.count() < limit && (self.is_latest(own) || self.deserter().is_none())
@@ -164,7 +164,7 @@ impl Situation {
         self.record.turns.insert(node.to_owned(), turn);
     }
 
-    /// Records how the last turn of `node` has ended. Only that node calls it, between its turns.
+    /// Records the outcome of the last turn of `node`. Only that node calls it, between turns.
     pub(super) fn end_turn(&mut self, node: &str, failure: Option<&Turn>) {
         let has = self.version_of(node);
         let turn = failure.cloned().or(self.record.turns.remove(node)).and_then(|turn| match turn.phase {
@@ -186,7 +186,7 @@ impl Situation {
         self.record.push(version)
     }
 
-    /// Lets failed nodes try again, and goes on without those that have left their turns.
+    /// Lets failed nodes retry, and continues without the nodes that abandoned their turns.
     pub(crate) fn resume(&mut self) {
         self.record.stopped_by = None;
         self.drop_deserted_turns();
@@ -195,7 +195,7 @@ impl Situation {
         }
     }
 
-    /// All live nodes, and those that have left a turn behind.
+    /// The status of all live nodes, and of those that abandoned a turn.
     pub(crate) fn standings(&self) -> Vec<Standing> {
         let nodes: BTreeSet<&str> = self.live_nodes().chain(self.turns().map(|(node, _)| node)).collect();
         let standing = |node: &str| {
@@ -234,13 +234,13 @@ impl Situation {
         }
     }
 
-    /// The turns that count. That of an earlier version counts only while its node can end it.
+    /// The relevant turns. A turn for an earlier version counts only while its node can end it.
     fn turns(&self) -> impl Iterator<Item = (&str, &Turn)> {
         let turns = self.record.turns.iter().map(|(node, turn)| (node.as_str(), turn));
         turns.filter(|(node, turn)| self.is_latest(turn) || self.can_end(node, turn))
     }
 
-    /// Nodes go in the order of their names. Latecomers do not, because a new one needs no turn.
+    /// Nodes go in name order, except latecomers to a complete version: a new node needs no turn.
     fn ahead_of(&self, node: &str) -> impl Iterator<Item = &str> {
         let is_ordered = self.record.latest().is_some_and(|latest| !latest.is_complete);
         let waits = |other: &&str| !self.has_latest(other) && !self.has_turn(other);

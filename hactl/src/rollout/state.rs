@@ -1,7 +1,7 @@
-//! The file in which a node notes what it has.
+//! The file in which a node records its installed version.
 //!
-//! The store cannot know that: a machine that is set up anew keeps its name, but not its content.
-//! All of this waits for the disk.
+//! The store cannot track this: a reinstalled machine keeps its name, but not its content.
+//! Everything here blocks on the disk.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
@@ -12,19 +12,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::failure::{Failure, Result};
 
-/// More than a value takes, also if JSON escapes each of its bytes.
+/// Large enough for any value, even if JSON escapes every byte.
 const MOST_BYTES: u64 = 1024 * 1024;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct State {
     rollout: String,
-    /// The last version that has passed the check here.
+    /// The last version that passed the check on this node.
     pub(super) passed: Option<Release>,
-    /// Whether a change has begun since.
+    /// Whether a change has started since then.
     pub(super) is_touched: bool,
 }
 
-/// A version with its value, so that a node can go back to it without the store.
+/// A version with its value, so that a node can roll back to it without the store.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Release {
     pub(super) number: u64,
@@ -33,7 +33,7 @@ pub(super) struct Release {
 }
 
 impl State {
-    /// A file that is missing or empty says that the node has nothing.
+    /// A missing or empty file means that the node has no version.
     pub(super) fn load(path: &Path, rollout: &str) -> Result<Self> {
         let refuse = |reason: &str| Failure::usage(format_args!("--state {}: {reason}", path.display()));
         let foreign =
@@ -56,12 +56,12 @@ impl State {
         Ok(state)
     }
 
-    /// The version that the node can vouch for.
+    /// The installed version, if it passed the check and no change has started since.
     pub(super) fn has(&self) -> Option<&Release> {
         self.passed.as_ref().filter(|_| !self.is_touched)
     }
 
-    /// Replaces the file in one step. Only its owner can read it, because it holds the value.
+    /// Replaces the file atomically. Only its owner can read it, because it contains the value.
     pub(super) fn save(&self, path: &Path) -> Result<()> {
         let save = || -> io::Result<()> {
             let mut part = path.as_os_str().to_owned();

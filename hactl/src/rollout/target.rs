@@ -16,12 +16,12 @@ use crate::guard::{self, Reason, Start};
 use crate::run::{Supervision, Timing};
 use crate::setup::Setup;
 
-/// The pause between two tries of a check.
+/// The pause between attempts of a check.
 const CHECK_PAUSE: Duration = Duration::from_secs(1);
 
 /// What versions are applied to.
 ///
-/// A failure with the cause [`Cause::Lost`] is an interruption. It says nothing against the version.
+/// A failure with [`Cause::Lost`] is an interruption, and does not count against the version.
 #[derive(Debug)]
 pub(crate) struct Target<'a> {
     pub(crate) daemon: &'a Daemon,
@@ -31,9 +31,9 @@ pub(crate) struct Target<'a> {
     pub(crate) means: Means,
     pub(crate) setup: &'a Setup,
     pub(crate) timing: Timing,
-    /// The limit of each command.
+    /// The timeout of each command.
     pub(crate) timeout: Duration,
-    /// Whether a version that has failed stays in place.
+    /// Whether a failed version stays in place.
     pub(crate) keeps: bool,
 }
 
@@ -54,10 +54,10 @@ pub(crate) struct Order {
 }
 
 impl Target<'_> {
-    /// Tells a renderer of the version that the node had before its start.
+    /// Passes a renderer the version that the node had before it started.
     pub(super) async fn resume(&self, release: &Release) {
         if matches!(self.means, Means::Renderer(_)) {
-            // The renderer reports a failure, and tries again by itself.
+            // The renderer reports a failure and retries on its own.
             self.apply(release, None).await.ok();
         }
     }
@@ -98,7 +98,7 @@ impl Target<'_> {
             return Err(interrupted("hactl stops"));
         }
         let mut supervision = Supervision::new("rollout", turn.into_iter().cloned().collect(), self.timing);
-        // Not every run has a turn, so none gets the variables of a grant.
+        // Not every run has a turn, so for consistency none gets the grant variables.
         supervision.environment.clear();
         supervision.set_env("HA_ROLLOUT", self.name);
         supervision.set_env("HA_ROLLOUT_VERSION", release.number);
@@ -118,7 +118,7 @@ impl Target<'_> {
         };
         let (ended, output) = tokio::join!(command, relay(output, &has_ended));
         let ended = ended?;
-        // A command that was told to stop may exit with 0 in the middle of its work.
+        // A command that was asked to stop may exit with 0 without finishing its work.
         let reason = match ended.reason {
             Reason::Itself if ended.is_success() => return Ok(()),
             // systemd may send its stop signal to the command too.

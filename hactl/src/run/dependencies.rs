@@ -27,16 +27,16 @@ struct Dependency {
     restarts: bool,
 }
 
-/// The latest view of one group. It stays while the store is away.
+/// The latest view of one group. It is kept during a store outage.
 #[derive(Clone, Debug, Default)]
 struct Seen {
     /// The incarnations of its ready members.
     ready: BTreeSet<Token>,
-    /// How often a member has become ready.
+    /// How many times a member has become ready.
     arrivals: u64,
 }
 
-/// What a command has found at its start.
+/// The state of the groups when a command started.
 #[derive(Debug)]
 pub(super) struct Found(Vec<Seen>);
 
@@ -50,7 +50,7 @@ impl Dependencies {
         Ok(Self { seen: watch::Sender::new(vec![Seen::default(); groups.len()]), groups })
     }
 
-    /// Follows the groups, and reports one without a ready member as the trouble of `entry`.
+    /// Watches the groups, and reports a group without a ready member as a problem of `entry`.
     pub(super) async fn follow(&self, entry: &Entry) {
         let follow = async |(at, Dependency { group, .. }): (usize, &Dependency)| {
             let ready = |view: &View| view.members().filter(|it| it.ready).map(|it| it.incarnation).collect();
@@ -80,13 +80,13 @@ impl Dependencies {
         Found(self.seen.borrow().clone())
     }
 
-    /// Waits until a group has none.
+    /// Waits until some group has no ready member.
     pub(super) async fn lost(&self) {
         until(&self.seen, |all| all.iter().any(|seen| seen.ready.is_empty())).await;
     }
 
-    /// Waits until a member of a group in `--restart-with` has become ready since `found`. Returns that
-    /// group.
+    /// Waits until a member of a group in `--restart-with` has become ready since `found`. Returns
+    /// that group.
     pub(super) async fn moved(&self, Found(found): &Found) -> &str {
         let moved = |all: &[Seen]| {
             let mut groups = self.groups.iter().zip(found.iter().zip(all));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::clock::{self, Backoff, Instant};
 
-/// The failures in a row of one command: that of a task, or that of a partition.
+/// The consecutive failures of the command of one task or partition.
 #[derive(Debug, Default)]
 pub(super) struct Failures {
     count: Cell<u32>,
@@ -13,14 +13,14 @@ pub(super) struct Failures {
 }
 
 impl Failures {
-    /// A command that has served for a minute ends the row.
+    /// Resets the count if the command has served for a minute.
     pub(super) fn served(&self, span: Duration) {
         if span >= Backoff::LONGEST {
             self.count.set(0);
         }
     }
 
-    /// Counts a failure. From the `limit` on, each one holds the node back, and returns true.
+    /// Counts a failure. From `limit` on, each failure holds the node back and returns true.
     pub(super) fn add(&self, limit: u32, hold_back: Duration) -> bool {
         self.count.set(self.count.get().saturating_add(1));
         let gives_way = limit > 0 && self.count.get() >= limit;

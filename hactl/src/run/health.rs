@@ -19,26 +19,26 @@ use crate::guard::{Deadlines, Start};
 use crate::systemd;
 use crate::vip::Address;
 
-/// A starting command is probed this often, so that it is ready soon after it can serve.
+/// The probe interval during startup. It is short, so that readiness is detected quickly.
 const WHILE_STARTING: Duration = Duration::from_millis(250);
 
-/// How much of the end of a check's output is kept.
+/// How many trailing bytes of a check's output are kept.
 const OUTPUT_BYTES: usize = 2 * 1024;
 
-/// So many of its last lines go to the log when a failure counts.
+/// How many trailing lines of that output are logged when a failure counts.
 const LOGGED_LINES: usize = 10;
 
 /// A check or a probe.
 struct Check<'a> {
     unit: &'a Unit<'a>,
     line: &'a CommandLine,
-    /// What it is told beside the variables of its task.
+    /// Its environment variables, in addition to those of its task.
     told: &'a [(String, OsString)],
 }
 
 /// Why one run of a check has failed.
 struct Complaint {
-    /// How the check has ended, and its last line.
+    /// The check's exit status and last line of output.
     summary: String,
     output: String,
 }
@@ -59,7 +59,7 @@ pub(super) async fn follow(unit: &Unit<'_>) {
     };
     let check = options.check.iter().map(|line| Check { unit, line, told: &[] });
     let check = check.map(|check| check.follow(|it| note(&check_succeeds, it)));
-    // A link may be away for as long as a check may fail, so a short gap ends no command.
+    // A link may be down for as long as a check may fail, so a brief flap stops no command.
     let patience = options.check_every.saturating_mul(options.check_failures.get());
     let addresses = unit.addresses.iter().zip(&links);
     let addresses = addresses.map(|(address, link)| address.follow_link(patience, |it| note(link, it)));
@@ -71,7 +71,7 @@ pub(super) fn complaint(unit: &Unit<'_>) -> &'static str {
     if unit.addresses.iter().all(Address::has_link) { "the check fails" } else { "an address has no link" }
 }
 
-/// Calls `passed` when the command passes its first probe, which it has to `by` then. Returns why it has failed.
+/// Probes until failure and returns the reason. Calls `passed` on the first success, due at `by`.
 pub(super) async fn probe(
     unit: &Unit<'_>,
     line: &CommandLine,
@@ -120,10 +120,10 @@ impl Check<'_> {
         }
     }
 
-    /// Shows the output of a failure that counts, and returns its summary.
+    /// Logs the output of a failure that counts, and returns its summary.
     fn show(&self, Complaint { summary, output }: Complaint) -> String {
         let lines: Vec<&str> = lines(&output).collect();
-        // The summary has a single line already.
+        // If there is only one line, the summary already shows it.
         for line in lines.iter().skip(lines.len().saturating_sub(LOGGED_LINES)).filter(|_| lines.len() > 1) {
             tracing::warn!("{:?} says: {}", self.line.program, Visible(line));
         }
@@ -155,7 +155,7 @@ impl Check<'_> {
 
     async fn once(&self) -> Result<(), Complaint> {
         let (output, theirs) = capture::open_pipe()?;
-        // In a task of its own, a check that prints without end starves no deadline.
+        // Read in a separate task, so that endless output cannot starve deadline extensions.
         let output = tokio::spawn(tail(output));
         let mut start = Start::captured(self.line, theirs)?.with(&self.unit.options.setup);
         start.environment.extend_from_slice(self.told);
@@ -164,7 +164,7 @@ impl Check<'_> {
         if ended.is_success() {
             return Ok(());
         }
-        // The check may have passed the pipe to a process that lives on, as ssh does to its master.
+        // A longer-lived process may have inherited the pipe, as ssh's control master does.
         let output = tokio::time::timeout(Duration::from_millis(250), output).await;
         let output = output.ok().and_then(Result::ok).unwrap_or_default();
         for line in lines(&output) {

@@ -1,4 +1,4 @@
-//! Getting what the options name, and giving it back.
+//! Acquires and releases the grant that the options name.
 
 use std::time::Duration;
 
@@ -15,12 +15,12 @@ use crate::failure::{Cause, Failure, Result};
 use crate::guard::Reason;
 use crate::output;
 
-/// The most that the store keeps of a note, less room for user and host.
+/// The maximum length of a stored note, minus room for the user and host.
 const NOTE_BYTES: usize = 700;
-/// A run that is recorded further ahead than this shows a wrong clock.
+/// A run recorded further in the future than this indicates a wrong clock.
 const CLOCKS_DIFFER: Duration = Duration::from_secs(30);
 
-/// Dropping it releases, so it has to outlive the command.
+/// Dropping it releases the grant, so it must outlive the command.
 #[derive(Debug)]
 pub(super) struct Held {
     run: Option<Run>,
@@ -38,22 +38,22 @@ enum Thing {
     Slot(Slot),
 }
 
-/// What came of asking.
+/// The result of an attempt to acquire.
 #[derive(Debug)]
 pub(super) enum Answer {
     Granted(Box<Held>),
     Busy,
-    /// Another node has begun the run of this interval, the job is paused, or this node is drained.
+    /// Another node has started this interval's run, the job is paused, or this node is drained.
     Done,
 }
 
 impl Held {
-    /// A candidate stands with `priority`. Dropping the future leaves no place in a queue behind.
+    /// A candidate campaigns with `priority`. Dropping the future leaves no queue entry behind.
     pub(super) async fn acquire(node: &Coordinator, options: &Options, priority: i32) -> Result<Answer> {
         let job =
             options.schedule()?.zip(options.job_name()).map(|(schedule, name)| node.job(name, schedule));
         let (job, mut run) = (job.transpose()?, None);
-        // A service must not keep the lock while it waits for its time.
+        // A service must not hold the lock while it waits for its next run.
         if let Some(job) = job.as_ref().filter(|_| options.is_recurring()) {
             options.next_run().into_iter().for_each(|next| tracing::info!("{next}"));
             run = Some(job.next().await?);
@@ -63,7 +63,7 @@ impl Held {
             Asked::Busy => return Ok(Answer::Busy),
             Asked::Granted(thing) => Some(thing),
         };
-        // A single run is recorded last, so that giving up on the lock does not use up the interval.
+        // Record a one-off run last, so that giving up on the lock does not use up the interval.
         if let Some(job) = job.filter(|_| !options.is_recurring()) {
             run = job.begin_if_due().await?;
             if run.is_none() {
@@ -96,7 +96,7 @@ impl Held {
         supervision
     }
 
-    /// The run of a job counts as cut short unless its command has finished or timed out.
+    /// A job run counts as interrupted unless its command has finished or timed out.
     pub(super) async fn release(self, outcome: &Outcome) {
         let Outcome { end, ended, reason } = outcome;
         let mut released = Ok(());
@@ -117,7 +117,7 @@ impl Held {
     }
 }
 
-/// A crontab would take the silence for a run on another node, until the future is here.
+/// Fails if a run is recorded in the future. A silent skip would look like a run on another node.
 async fn refuse_future_run(node: &Coordinator, job: &str) -> Result<()> {
     let Some(info) = node.inspect().job(job).await.ok().and_then(|report| report.found) else {
         return Ok(());
@@ -204,7 +204,7 @@ impl Thing {
     }
 }
 
-/// Tells the history of the election how the term has ended.
+/// Resigns, and records the outcome of the term in the election's history.
 async fn resign(
     held: Leadership,
     Outcome { end, ended, reason }: &Outcome,
@@ -218,7 +218,7 @@ async fn resign(
             held.fail(reason).await
         }
         End::Stopped | End::Revoked => held.resign_because(reason).await,
-        // The library knows why it has ended the grant.
+        // The library already knows why it ended the grant.
         End::Lost(_) => held.resign().await,
     }
 }

@@ -1,4 +1,4 @@
-//! Commands that run when something happens to a grant, one after the other.
+//! Commands that run sequentially when the state of a grant changes.
 
 use std::fmt::{self, Display};
 use std::str::FromStr;
@@ -60,7 +60,7 @@ impl<'a> Hooks<'a> {
         Self { unit, supervision, partition, turn: Mutex::new(()) }
     }
 
-    /// Reports `event` and runs its hooks. False if one of them fails.
+    /// Reports `event` and runs its hooks. Returns false if one of them fails.
     pub(super) async fn fire(&self, event: Event, reason: impl Display) -> bool {
         let _turn = self.turn.lock().await;
         let reason = reason.to_string();
@@ -72,7 +72,7 @@ impl<'a> Hooks<'a> {
             "HA_REMAINING_MS",
             supervision.grants.iter().map(Grant::remaining).min().unwrap_or_default().as_millis(),
         );
-        // The hooks of the other events only tell, so they need no grant.
+        // Hooks for the other events are only notifications, so they need no grant.
         if !matches!(event, Event::Granted | Event::Released) {
             supervision.grants.clear();
         }
@@ -95,7 +95,7 @@ impl<'a> Hooks<'a> {
         all_succeeded
     }
 
-    /// Fires `suspect` and `recovered` until the term `is_over`. A slow hook skips states; the latest one wins.
+    /// Fires `suspect` and `recovered` until `is_over`. A slow hook skips to the latest state.
     pub(super) async fn follow_standing(&self, is_over: &watch::Sender<bool>) {
         let Some(grant) = self.supervision.grants.first() else { return };
         let mut was_suspect = false;

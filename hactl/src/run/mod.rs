@@ -39,7 +39,7 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
     if options.has_address() {
         require_hosts(&mut settings);
     }
-    // Under the same name a restart takes over at once. Single runs may overlap, so they need their own.
+    // A stable name lets a restart take over at once. One-off runs may overlap, so they add a PID.
     let name = options.name().unwrap_or_default();
     let is_lasting = options.is_service() && !options.tries() && options.wait.is_none();
     let task = if is_lasting { name.to_owned() } else { format!("{name:.40}/{}", std::process::id()) };
@@ -56,7 +56,7 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
     .await
 }
 
-/// What a task remembers while `serve` starts it again and again.
+/// The state of a task that persists across restarts by `serve`.
 #[derive(Debug)]
 pub(crate) struct Record {
     failures: Failures,
@@ -76,12 +76,12 @@ impl Record {
     }
 }
 
-/// With a file on each host, every host would hold the address.
+/// With a separate store file on each host, every host would hold the address.
 pub(crate) fn require_hosts(settings: &mut Settings) {
     settings.config.require.get_or_insert(Scope::Hosts);
 }
 
-/// Does what `options` say in the session of `daemon`.
+/// Runs the task described by `options` in the session of `daemon`.
 pub(crate) async fn unit(
     daemon: &Daemon,
     options: &Options,
@@ -132,10 +132,10 @@ struct Unit<'a> {
     timing: Timing,
     addresses: Vec<Address>,
     dependencies: Dependencies,
-    /// What the check and the links of the addresses say.
+    /// The combined result of the check and of the link state of the addresses.
     is_healthy: watch::Sender<bool>,
-    /// Whether a term is under way, and its command has passed the probe. With partitions, whether
-    /// this node takes any.
+    /// Whether a term is in progress and its command has passed the probe. With partitions, whether
+    /// this node accepts any.
     is_serving: watch::Sender<bool>,
     /// Ends the terms of all partitions. Unlike a stop, it lets `serve` start the task again.
     is_ending: watch::Sender<bool>,
@@ -171,7 +171,7 @@ impl Unit<'_> {
         }
     }
 
-    /// How to exit after a term; `None` to go on.
+    /// How to exit after a term, or `None` to continue.
     fn exit(&self, end: &End, ended: Option<Ended>) -> Result<Option<Exit>> {
         let options = self.options;
         match end {
@@ -225,7 +225,7 @@ impl Unit<'_> {
         self.options.busy_code.map(Exit::Code).ok_or_else(failure)
     }
 
-    /// Stands for as long as the check succeeds.
+    /// Tries to acquire the grant for as long as the check succeeds.
     async fn acquire(&self) -> Result<Answer> {
         let (options, node) = (self.options, &self.daemon.node);
         if !options.holds_something() {
@@ -234,7 +234,7 @@ impl Unit<'_> {
         let stand = async || loop {
             until(&self.is_healthy, |healthy| *healthy).await;
             systemd::status(format_args!("waiting for {:?}", self.name()));
-            // A candidate that is held back still leads if no other one stands.
+            // A held-back candidate still leads if there is no other candidate.
             let held_back = self.record.failures.held_back_until().filter(|_| options.lead.is_some());
             let priority = if held_back.is_some() { i32::MIN } else { options.priority };
             tokio::select! {
@@ -244,8 +244,8 @@ impl Unit<'_> {
                 () = first(held_back.map(clock::sleep_until)) => {}
             }
         };
-        // On Kubernetes the holder may be long dead. If each run gave up within the ttl, none would end
-        // its session. So a refusal counts, and the time runs, only once this node has caught up.
+        // On Kubernetes the holder may be long dead. If every run gave up within the ttl, none
+        // would expire its session. So refusals and the timeout count only after catching up.
         let stand = async {
             let answer = stand().await;
             let may_change = matches!(answer, Ok(Answer::Busy)) && node.capabilities().expiry_needs_session;
@@ -262,7 +262,7 @@ impl Unit<'_> {
             answer = Box::pin(stand) => return answer,
             () = give_up => {}
         }
-        // Only a store that answers can say that another process holds it.
+        // Report the grant as busy only if the store is responding.
         let has_session = node.health().session == Some(ha::Standing::Healthy);
         let is_kept_out = has_session && (!options.tries() || options.once_per.is_some());
         if is_kept_out || !*self.is_healthy.borrow() || node.health().drained {
@@ -278,7 +278,7 @@ impl Unit<'_> {
         ))
     }
 
-    /// How this node describes itself as a member, before it is ready.
+    /// This node's member profile before it is ready.
     fn profile(&self) -> Profile {
         let options = self.options;
         let mut profile = Profile::new().ready(false);

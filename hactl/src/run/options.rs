@@ -20,7 +20,7 @@ use crate::settings::{duration, name, named_number};
 use crate::setup::Setup;
 use crate::vip::{self, Vip};
 
-/// One node may have to run all partitions. So many fit the usual limit of 1,024 open files.
+/// One node may have to run all partitions. This many fit the usual limit of 1,024 open files.
 const MOST_PARTITIONS: u32 = 128;
 
 #[derive(Clone, Debug, clap::Args)]
@@ -227,7 +227,7 @@ impl FromStr for Permit {
 }
 
 impl Options {
-    /// Finds what is wrong before anything is held.
+    /// Validates the options before anything is acquired.
     pub(crate) fn check(&self) -> Result<()> {
         if self.schedule()?.is_some() && self.job_name().is_none() {
             return Err(Failure::usage("a job needs a name that all nodes share; add --job NAME"));
@@ -254,7 +254,7 @@ impl Options {
         self.vip.iter().try_for_each(Vip::check)
     }
 
-    /// Fails unless a renewal, which counts for `per_mille` of the `ttl`, leaves enough time.
+    /// Fails unless a renewal, which is valid for `per_mille` of the `ttl`, leaves enough time.
     pub(crate) fn check_timing(&self, ttl: Duration, per_mille: u32) -> Result<()> {
         Timing::new(ttl * per_mille / 1_000, &self.stopping)?;
         if self.has_address() { vip::check_ttl(ttl, per_mille) } else { Ok(()) }
@@ -264,7 +264,7 @@ impl Options {
         self.at_once || self.wait == Some(Duration::ZERO)
     }
 
-    /// The groups that have to have a ready member.
+    /// The groups that must have a ready member.
     pub(super) fn dependencies(&self) -> impl Iterator<Item = &String> {
         self.after.iter().chain(&self.restart_with)
     }
@@ -277,7 +277,7 @@ impl Options {
         !self.vip.is_empty()
     }
 
-    /// What it holds, or else its first group.
+    /// The name of what the task holds, or else of its first group.
     pub(crate) fn name(&self) -> Option<&str> {
         let lasting = self.lead.as_ref().or(self.slot.as_ref().or(self.partitions.as_ref()).map(|it| &it.0));
         lasting.map(String::as_str).or(self.job_name()).or(self.join.first().map(String::as_str))
@@ -292,12 +292,12 @@ impl Options {
         self.is_lasting() || self.job_name().is_some()
     }
 
-    /// Whether it holds something that has no end of its own, and that a drain takes away.
+    /// Whether the task holds a grant that lasts indefinitely, and that a drain revokes.
     pub(super) fn is_lasting(&self) -> bool {
         self.lead.is_some() || self.slot.is_some() || self.partitions.is_some()
     }
 
-    /// One partition whose command ends is no reason to give up the others.
+    /// With partitions, one command's exit is no reason to give up the other partitions.
     pub(super) fn restarts(&self) -> bool {
         self.restart || self.partitions.is_some()
     }
@@ -311,7 +311,7 @@ impl Options {
         Ok(self.once_per.or(self.every).map(Schedule::every).or(cron).transpose()?)
     }
 
-    /// When a job that keeps running is due next, as a sentence. It shows a wrong zone before the night.
+    /// Describes when a recurring job is next due, so that a wrong time zone is noticed early.
     pub(crate) fn next_run(&self) -> Option<String> {
         let (schedule, job) = self.schedule().ok()?.zip(self.job_name()).filter(|_| self.is_recurring())?;
         let now = Timestamp::from_millis(jiff::Timestamp::now().as_millisecond().try_into().ok()?);
@@ -325,12 +325,12 @@ impl Options {
         self.every.is_some() || self.cron.is_some()
     }
 
-    /// Whether it is a service that stays. The others are one run each, and may overlap on a machine.
+    /// Whether the task is a long-running service. Others run once, and may overlap on a machine.
     pub(crate) fn is_service(&self) -> bool {
         self.is_lasting() || self.is_recurring() || self.restart || !self.holds_something()
     }
 
-    /// The form for `serve`, which no crontab starts.
+    /// Adapts the options for `serve`, where no crontab starts a job.
     pub(crate) fn recurring(self) -> Self {
         Self { every: self.every.or(self.once_per), once_per: None, ..self }
     }
@@ -361,7 +361,7 @@ fn label(text: &str) -> std::result::Result<(String, String), String> {
     Ok((name(label)?, trimmed(value)?))
 }
 
-/// Templates put an address into the files of other machines, where it must not end its directive.
+/// Templates insert an address into files on other machines, so it must not inject syntax.
 fn address(text: &str) -> std::result::Result<String, String> {
     let address = ha::setting::trimmed(text);
     let may_have_delimiters = address.contains("://") && !address.contains(char::is_whitespace);
@@ -379,7 +379,7 @@ fn address(text: &str) -> std::result::Result<String, String> {
     }
 }
 
-/// What is wrong with an address for most of its readers. Some templates may expect it so.
+/// Why most consumers would reject this address. Some templates may still expect this form.
 fn doubt_about_address(address: &str) -> Option<String> {
     let is_special = |character: &char| character.is_whitespace() || ";{}'\"`$\\".contains(*character);
     if let Some(character) = address.chars().find(is_special) {

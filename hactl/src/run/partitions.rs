@@ -1,11 +1,11 @@
 //! `hactl run --partitions`: a term for each partition that this node owns.
 //!
-//! The library moves a partition only when its owner has dropped it, or has lost its session. A
-//! term ends only when its command is dead, and the keeper kills that before the session can end.
+//! The library moves a partition only when its owner has dropped it or lost its session. A term
+//! ends only when its command is dead, and the keeper kills it before the session can expire.
 //!
-//! Commands derive their work from `HA_PARTITION` and `HA_PARTITIONS`. Partition 0 of 2 and
-//! partition 1 of 4 may then be the same work. So a node runs nothing while a node with another
-//! count has been a member for longer.
+//! Commands derive their work from `HA_PARTITION` and `HA_PARTITIONS`, so partition 0 of 2 and
+//! partition 1 of 4 may cover the same work. A node therefore runs nothing while an older member
+//! has a different partition count.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -27,19 +27,19 @@ use crate::daemon::{Exit, beside, first, until};
 use crate::failure::{Cause, Failure, Result};
 use crate::systemd;
 
-/// The label by which a member tells its count.
+/// The label in which a member publishes its partition count.
 const COUNT: &str = "hactl.count";
 
-/// How long the end of a task waits for the store. Leaving goes on in the background after that.
+/// How long an ending task waits for the store. After that, it leaves in the background.
 const LEAVING: Duration = Duration::from_secs(3);
 
 struct Owner<'a> {
     unit: &'a Unit<'a>,
     group: &'a Group,
     count: u32,
-    /// What this node remembers of each partition, also while another node has it.
+    /// This node's history of each partition, kept even while another node owns it.
     histories: Vec<History>,
-    /// Rings when a command may have failed for the last time.
+    /// Notified when a command may have reached its failure limit.
     term_has_ended: Notify,
 }
 
@@ -52,7 +52,7 @@ struct History {
 pub(super) async fn run(unit: &Unit<'_>, name: &str, count: u32) -> Result<Exit> {
     let options = unit.options;
     let drain = options.stopping.stop.saturating_add(options.hook_timeout);
-    // The rule of the older count makes a smaller one as safe as a larger one.
+    // The oldest member's count wins, so shrinking is as safe as growing.
     let partitions = unit.daemon.node.partitions(name, count)?.shrinking();
     let partitions = partitions.planner(placement::plan).drain(drain, DrainPolicy::Wait);
     let owner = Owner {
@@ -68,19 +68,19 @@ pub(super) async fn run(unit: &Unit<'_>, name: &str, count: u32) -> Result<Exit>
         return Ok(Exit::SUCCESS);
     };
     let exit = beside(owner.own(&mut ownership), owner.follow_counts()).await;
-    // The member stays until here, because the fences of the commands depend on it.
+    // Leave only now, because the commands' fences depend on the membership.
     drop(tokio::time::timeout(LEAVING, ownership.leave()).await);
     exit
 }
 
 impl Owner<'_> {
-    /// Returns when it is told to stop and all commands are dead.
+    /// Returns once a stop is requested and all commands are dead.
     async fn own(&self, ownership: &mut Ownership) -> Result<Exit> {
         let (control, ending, mut terms) = (self.unit.control, &self.unit.is_ending, FuturesUnordered::new());
         let (mut healthy, mut serving) = (self.unit.is_healthy.subscribe(), self.unit.is_serving.subscribe());
         let (mut published, mut exit) = (None, Ok(Exit::SUCCESS));
         while !*ending.borrow() || !terms.is_empty() {
-            // The time is read first, so a refusal that ends in between is not published for good.
+            // Read the time first, so a refusal that expires in between is not published forever.
             let (next_change, profile) = (self.next_end_of_holding_back(), self.profile());
             if published.replace(profile.clone()).as_ref() != Some(&profile) {
                 publish(ownership, profile);
@@ -117,10 +117,10 @@ impl Owner<'_> {
 
     /// Runs the command of one grant. The partition is dropped only after its command is dead.
     async fn serve(&self, owned: OwnedPartition, incarnation: Option<Token>) -> Result<()> {
-        // A service in Rust can raise the count for all members.
+        // A Rust service can raise the partition count for all members.
         let Some(history) = self.histories.get(owned.id() as usize) else { return Ok(()) };
         let may_begin = async {
-            // A node that has joined again may be the younger member now. The grant can come before
+            // A node that has rejoined may now be the younger member. The grant can arrive before
             // the view that shows this.
             let own = |view: &View| view.get(self.unit.daemon.node.node()).map(|member| member.incarnation);
             drop(
@@ -156,7 +156,7 @@ impl Owner<'_> {
         entry.update(|task| _ = task.troubles.resting.insert(owned.id()));
         let has_rested = self.while_owned(&owned, tokio::time::sleep(pause)).await.is_some();
         entry.update(|task| _ = task.troubles.resting.remove(&owned.id()));
-        // A partition that is only dropped would stay with this node, and not run.
+        // If the partition were only dropped, it would stay on this node without running.
         if has_rested {
             owned.restart();
         }
@@ -175,7 +175,7 @@ impl Owner<'_> {
         }
     }
 
-    /// Lets this node take partitions while no older member has another count.
+    /// Lets this node accept partitions while no older member has a different count.
     async fn follow_counts(&self) {
         let (name, count, mut was_first) = (self.unit.name(), self.count, None);
         loop {
@@ -223,8 +223,8 @@ impl Owner<'_> {
     }
 }
 
-/// The library repeats the write until it succeeds. A wait for it would hold up the terms, which
-/// have to extend their deadlines.
+/// Does not wait, because the library retries the write until it succeeds. Waiting would block the
+/// terms, which have to extend their deadlines.
 fn publish(ownership: &Ownership, profile: Profile) {
     let stored = ownership.membership().and_then(|member| member.update(|_| profile).now_or_never());
     if let Some(Err(error)) = stored {

@@ -1,18 +1,18 @@
-//! Which node gets a partition: even shares by weight, but not a node on which its command keeps
-//! failing.
+//! Assigns partitions to nodes in proportion to their weights, avoiding nodes on which a
+//! partition's command keeps failing.
 //!
-//! A member names the partitions that it refuses among its roles. If all members refuse one, it is
-//! placed as usual. So a command that fails everywhere is still tried, and moves no other one.
+//! A member lists the partitions that it refuses in its roles. If all members refuse one, it is
+//! placed as usual: a command that fails everywhere is still tried, and moves no other partition.
 
 use std::collections::BTreeSet;
 
 use ha::group::Profile;
 use ha::partition::planner::{Plan, Planner, Problem, Requirement, Seat, Sticky};
 
-/// The role of a member that refuses more partitions than it can have roles.
+/// The role of a member that refuses more partitions than its roles can list.
 const REFUSES_ALL: &str = "hactl.refuses.all";
 
-/// The same `profile`, of a member that refuses these `partitions`.
+/// Returns `profile` with roles that refuse these `partitions`.
 pub(super) fn refusing(profile: Profile, partitions: &BTreeSet<u32>) -> Profile {
     if partitions.len() > Profile::ROLES {
         return profile.role(REFUSES_ALL);
@@ -31,7 +31,7 @@ pub(super) fn plan(problem: &Problem) -> Plan {
     Plan::new((0..).zip(even.owners()).map(owner).collect())
 }
 
-/// A seat that does not refuse `partition`. Its present owner comes first, so the plan settles.
+/// Picks a seat that accepts `partition`, preferring the current owner so that the plan converges.
 fn substitute(problem: &Problem, partition: u32) -> Option<u32> {
     let at = partition as usize;
     let is_willing = |seat: &u32| !refuses(&problem.seats()[*seat as usize], partition);
@@ -56,7 +56,7 @@ fn role(partition: u32) -> String {
 mod tests {
     use super::*;
 
-    /// Plans until nothing moves any more. Each seat refuses the partitions of its mask.
+    /// Plans until no partition moves. Each seat refuses the partitions in its mask.
     fn settled(masks: &[u32], mut owners: Vec<Option<u32>>) -> Vec<Option<u32>> {
         let seat = |(at, mask): (usize, &u32)| {
             let refused = (0..32).filter(|partition| mask >> partition & 1 == 1);

@@ -1,4 +1,4 @@
-//! The grants that a command runs under, and the deadlines that follow from them.
+//! The grants that a command runs under, and the deadlines derived from them.
 //!
 //! ```text
 //! renewal sent          stop signal    SIGKILL   end of validity   others may hold
@@ -19,10 +19,10 @@ use crate::daemon::{Control, first};
 use crate::failure::{Failure, Result};
 use crate::guard::{Addressee, Child, Deadlines, Ended, Guard, Progress, Reason, Start};
 
-/// When a command is ended, counted back from the end of validity.
+/// When a command is stopped and killed, counted back from the end of validity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Timing {
-    /// The part of the ttl that a renewal proves.
+    /// The part of the ttl that a renewal guarantees.
     pub(crate) proven: Duration,
     pub(crate) stop_before: Duration,
     pub(crate) kill_before: Duration,
@@ -40,7 +40,7 @@ impl Timing {
     pub(super) fn new(proven: Duration, stopping: &Stopping) -> Result<Self> {
         let kill_before = (proven / 20).min(Duration::from_millis(500));
         let stop_before = stopping.stop_lost.unwrap_or((proven / 5).min(Duration::from_secs(2)));
-        // A renewal is sent after a third of the validity, and again after a sixth.
+        // A renewal is sent after a third of the validity, and retried after another sixth.
         let most = proven * 9 / 20;
         if stop_before > most {
             return Err(Failure::usage(format_args!(
@@ -52,7 +52,7 @@ impl Timing {
         Ok(Self { proven, stop_before, kill_before, grace: stopping.stop, signal, stopped })
     }
 
-    /// How often a holder looks whether a renewal has moved the end of validity.
+    /// How often a holder checks whether a renewal has extended the validity.
     pub(crate) fn tick(&self) -> Duration {
         (self.proven / 50).min(Duration::from_millis(100))
     }
@@ -68,7 +68,7 @@ impl fmt::Display for Timing {
     }
 }
 
-/// Without grants it never ends.
+/// Supervises commands under a set of grants. Without grants, there is no deadline.
 #[derive(Clone, Debug)]
 pub(crate) struct Supervision {
     pub(crate) grants: Vec<Grant>,
@@ -78,7 +78,7 @@ pub(crate) struct Supervision {
 }
 
 impl Supervision {
-    /// The first grant gives name and token.
+    /// The first grant supplies the name and token.
     pub(crate) fn new(kind: &str, grants: Vec<Grant>, timing: Timing) -> Self {
         let mut supervision = Self { grants, timing, environment: Vec::new() };
         if let (Some(grant), Some(fence)) = (supervision.grants.first().cloned(), supervision.fence()) {
@@ -91,7 +91,7 @@ impl Supervision {
     }
 
     pub(crate) fn set_env(&mut self, variable: &str, value: impl ToString) {
-        // A variable cannot hold a zero byte, but a name in the store can.
+        // A variable cannot contain a NUL byte, but a name in the store can.
         self.environment.push((variable.to_owned(), value.to_string().replace('\0', "\\0").into()));
     }
 
@@ -99,7 +99,7 @@ impl Supervision {
         self.grants.iter().map(Grant::to_fence).reduce(Fence::and)
     }
 
-    /// Until when no other process can hold the same. `None` if one may hold it now.
+    /// Until when no other process can hold these grants. `None` if one may already hold them.
     pub(crate) fn reserved_until(&self) -> Option<Instant> {
         self.grants.iter().try_fold(clock::never(), |until, grant| Some(until.min(grant.reserved_until()?)))
     }
@@ -108,7 +108,7 @@ impl Supervision {
         first(self.grants.iter().map(Grant::lost)).await
     }
 
-    /// Whether the grant is that of an item which was cancelled.
+    /// Whether the grant is a claim on a cancelled item.
     pub(crate) fn is_cancelled(&self) -> bool {
         self.grants.iter().any(|grant| grant.standing() == Standing::Lost(LossReason::Cancelled))
     }
@@ -128,10 +128,10 @@ impl Supervision {
         self.reserved_until().map(|until| Deadlines::new(signal, until - stop_before, until - kill_before))
     }
 
-    /// Runs a command to its end, which comes before that of the grants.
+    /// Runs a command until it exits, which is always before the grants expire.
     ///
-    /// When `stop` ends, the command gets the stop signal and its time to stop. Signals of `control` go
-    /// to the command that has the terminal's streams, and not to hooks.
+    /// When `stop` completes, the command gets the stop signal and its grace period. Signals from
+    /// `control` go to the command that has the terminal's streams, not to hooks.
     pub(crate) async fn run(
         &self,
         guard: &Guard,
@@ -142,8 +142,8 @@ impl Supervision {
         self.run_and_notify(guard, start, control, stop, || {}).await
     }
 
-    /// As [`run`](Self::run). Calls `finished` as soon as the command has ended by itself, while the
-    /// rest of its process group may still run.
+    /// Like [`run`](Self::run), but calls `finished` as soon as the command exits on its own, while
+    /// the rest of its process group may still be running.
     pub(super) async fn run_and_notify(
         &self,
         guard: &Guard,
@@ -172,14 +172,14 @@ impl Supervision {
     ) -> Ended {
         let mut stop = std::pin::pin!(stop);
         let (mut is_lost, mut is_stopping) = (false, false);
-        // A loss is looked at before a stop: after a sudden one the command gets no time.
+        // Check for a loss before a stop: after a sudden loss, there is no grace period.
         while let Some(deadlines) = self.deadlines() {
             child.extend(deadlines);
             tokio::select! {
                 biased;
                 progress = child.progress() => match progress {
                     Progress::Ended(ended) => return ended,
-                    // The command has ended in time, so there is nothing left to stop.
+                    // The command exited in time, so there is nothing left to stop.
                     Progress::Finished => {
                         is_stopping = true;
                         finished();
@@ -196,8 +196,8 @@ impl Supervision {
                 () = tokio::time::sleep(self.timing.tick()), if !self.grants.is_empty() => {}
             }
         }
-        // No other worker takes a cancelled item over, so its command may clean up. The last
-        // deadlines still hold.
+        // No other worker takes over a cancelled item, so its command may clean up. The last
+        // deadlines still apply.
         if self.is_cancelled() {
             child.stop(self.timing.signal, self.timing.grace);
             tokio::select! {

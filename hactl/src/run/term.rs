@@ -1,7 +1,7 @@
-//! One term: from a grant to the moment at which it can be released.
+//! One term: from acquiring a grant until it can be released.
 //!
-//! The order is: take the addresses, run the `granted` hooks, run the command. It is undone from the
-//! end: the command dies, the addresses go, the last hook runs. Only then does the caller release.
+//! A term takes the addresses, runs the `granted` hooks, then runs the command. Teardown stops the
+//! command, removes the addresses, then runs the last hook. Only then does the caller release.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -28,13 +28,13 @@ use crate::guard::{Ended, Reason, Start};
 /// Why a term has ended.
 #[derive(Clone, Debug)]
 pub(super) enum End {
-    /// The command has ended by itself.
+    /// The command exited on its own.
     Finished,
     /// `hactl` was asked to stop.
     Stopped,
-    /// The run of a job has taken longer than this.
+    /// The job run exceeded this timeout.
     Overdue(Duration),
-    /// The partition is to move.
+    /// The partition is moving to another node.
     Revoked,
     Lost(LossReason),
     /// A check, a probe, a link or a hook has failed, or the command keeps failing.
@@ -56,13 +56,13 @@ impl fmt::Display for End {
     }
 }
 
-/// What has become of a term.
+/// The outcome of a term.
 #[derive(Debug)]
 pub(super) struct Outcome {
     pub(super) end: End,
-    /// How its last command has ended.
+    /// How its last command exited.
     pub(super) ended: Option<Ended>,
-    /// The reason for the store, with the last line of a job or a check that has failed.
+    /// The reason to record in the store, with the last output line of a failed job or check.
     pub(super) reason: String,
 }
 
@@ -73,13 +73,13 @@ struct Term<'a> {
     partition: Option<&'a Partition>,
     failures: &'a Failures,
     hooks: Hooks<'a>,
-    /// The first cause counts.
+    /// The first cause wins.
     end: watch::Sender<Option<End>>,
-    /// When a probe has to have passed. Restarts do not move it, so a crash loop gives way too.
+    /// The deadline for passing a probe. Restarts do not extend it, so a crash loop also gives way.
     passed_by: Cell<Option<Instant>>,
-    /// Since when the command runs and has passed its probe.
+    /// Since when the command has been running with a passed probe.
     serves_since: Cell<Option<Instant>>,
-    /// The end of what the last command of a job has written to standard error.
+    /// The tail of the standard error of a job's last command.
     errors: RefCell<Vec<u8>>,
 }
 
@@ -131,7 +131,7 @@ impl Term<'_> {
         self.end.send_modify(|first| *first = first.take().or(Some(end)));
     }
 
-    /// Ends the term for a probe or a hook. That counts as a failure of the command.
+    /// Ends the term because a probe or hook failed. This counts as a failure of the command.
     fn fail(&self, reason: String) {
         if self.end.borrow().is_none() {
             self.end(End::Unfit(reason.clone()));
@@ -145,10 +145,10 @@ impl Term<'_> {
         self.unit.record.entry.update(|task| task.troubles.command = Some((clock::now(), part + reason)));
     }
 
-    /// True if the command has failed so often that this node has to give way.
+    /// Returns true if the command has failed so often that this node must give way.
     fn count_failure(&self, reason: String) -> bool {
         let options = self.unit.options;
-        // A mere member keeps no other node out, and the runs of a job stand alone.
+        // A plain group member blocks no other node, and job runs are independent of each other.
         let can_give_way = options.is_lasting() || (options.restart && options.holds_something());
         let gives_way = can_give_way && self.failures.add(options.give_way_after, options.hold_back);
         self.unit.record.entry.update(|task| {
@@ -182,7 +182,7 @@ impl Term<'_> {
         }
     }
 
-    /// Ends the term for the causes that lie outside of its command.
+    /// Ends the term on causes external to its command.
     async fn await_end(&self) {
         let options = self.unit.options;
         let limit = options.timeout.unwrap_or(Duration::MAX);
@@ -224,7 +224,7 @@ impl Term<'_> {
             }
             let failed = last.filter(|ended| self.has_failed(*ended));
             let failure = failed.map(|it| format!("the command has ended ({it})"));
-            // The record of a job has the failures of its runs.
+            // Failed job runs are already reported in the job's record.
             failure.iter().filter(|_| !self.unit.options.is_job()).for_each(|it| self.report_failure(it));
             let gives_way = failure.is_some_and(|reason| self.count_failure(reason));
             let Some(ended) = last.filter(|_| self.end.borrow().is_none()) else { break };
@@ -273,8 +273,8 @@ impl Term<'_> {
 
     /// Probes the command until it fails, and then ends the term.
     ///
-    /// A restart cannot help while the check fails or a dependency is away. So the probe pauses then,
-    /// and afterwards the command has as much time to pass it as at its start.
+    /// A restart cannot help while the check fails or a dependency is down, so the probe pauses.
+    /// Afterwards the command gets as much time to pass it as at startup.
     async fn probe(&self) {
         let Unit { options, dependencies, is_healthy, .. } = self.unit;
         let Some(probe) = &options.probe else { return self.start_serving() };
@@ -300,7 +300,7 @@ impl Term<'_> {
 
     /// Runs the command until it ends, the term ends, or it has to `restart`.
     async fn run(&self, line: &CommandLine, restart: impl Future<Output = ()>) -> Result<Ended> {
-        // What happens during the grace for a logger does not change how the command has ended.
+        // Events during the logger's grace period do not change the command's result.
         let has_finished = watch::Sender::new(false);
         let finished = || {
             has_finished.send_replace(true);
@@ -323,7 +323,7 @@ impl Term<'_> {
         let (guard, control) = (&self.unit.daemon.guard, self.unit.control);
         let start = if self.partition.is_some() { Start::one_of_many(line) } else { Start::main(line) };
         let mut start = start?.with(&self.unit.options.setup);
-        // A person at a terminal sees the errors, and the command may need that terminal.
+        // On a terminal the user sees the errors anyway, and the command may need the terminal.
         let needs_reason = self.unit.options.is_job() && !io::stderr().is_terminal();
         let errors = needs_reason.then(|| start.capture_errors()).transpose()?;
         self.unit.record.entry.update(|task| task.starts += 1);

@@ -1,5 +1,5 @@
-//! Telling the neighbours that an address has moved here. Without it they send to the old host for
-//! tens of seconds.
+//! Announces to neighbours that an address has moved here. Otherwise they keep sending to the old
+//! host for tens of seconds.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -19,7 +19,7 @@ const FLAG_OVERRIDE: u8 = 0x20;
 const ICMP_V6: u8 = 58;
 const ALL_NODES: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 
-/// A packet socket that only sends. It stays open, because closing one takes milliseconds.
+/// A send-only packet socket. It stays open, because closing one takes milliseconds.
 #[derive(Debug)]
 pub(super) struct Announcer(OwnedFd);
 
@@ -31,11 +31,11 @@ impl Announcer {
 
     pub(super) fn announce(&self, vip: &Vip) -> io::Result<()> {
         let link = Link::find(&vip.interface)?;
-        // A tunnel has no neighbours to tell.
+        // A tunnel has no neighbours to notify.
         let Some((device, mac)) = link.address().and_then(|it| Some((it, it.addr()?))) else { return Ok(()) };
         let forwards = || setting(&vip.interface, "ipv6", "forwarding") == Some(true);
         let frames = match vip.ip {
-            // Some devices heed only requests, and others only replies.
+            // Some devices accept only requests, and others only replies.
             IpAddr::V4(ip) => vec![arp(ARP_REQUEST, mac, ip), arp(ARP_REPLY, mac, ip)],
             IpAddr::V6(ip) => vec![advertisement(mac, ip, forwards())],
         };
@@ -46,7 +46,7 @@ impl Announcer {
     }
 }
 
-/// A gratuitous ARP packet to all (RFC 5227).
+/// Builds a gratuitous ARP broadcast (RFC 5227).
 fn arp(operation: u8, mac: Mac, ip: Ipv4Addr) -> Vec<u8> {
     let ethernet = [&[0xff; 6][..], &mac, &[0x08, 0x06]].concat();
     let ipv4_over_ethernet = [0, 1, 0x08, 0x00, 6, 4];
@@ -54,9 +54,9 @@ fn arp(operation: u8, mac: Mac, ip: Ipv4Addr) -> Vec<u8> {
     [&ethernet[..], &ipv4_over_ethernet, &[0, operation], &mac, &ip.octets(), &target, &ip.octets()].concat()
 }
 
-/// An unsolicited neighbour advertisement that overrides what caches hold (RFC 4861).
+/// Builds an unsolicited neighbour advertisement that overrides cached entries (RFC 4861).
 ///
-/// A host drops its default route through a router that does not say that it is one (section 7.2.5).
+/// Hosts drop their default route via a router that omits the router flag (section 7.2.5).
 fn advertisement(mac: Mac, ip: Ipv6Addr, is_router: bool) -> Vec<u8> {
     let flags = [if is_router { FLAG_ROUTER | FLAG_OVERRIDE } else { FLAG_OVERRIDE }, 0, 0, 0];
     let (kind, target_link_address) = ([136, 0, 0, 0], [2, 1]);

@@ -1,10 +1,10 @@
-//! Addresses in the kernel, by netlink. The calls block, because the kernel answers at once.
+//! Manages addresses over netlink. The calls block, because the kernel responds immediately.
 //!
-//! An address with a length shares its network with the host's own addresses, and must not harm them:
+//! An address with a prefix length shares a subnet with the host's own, and must not disturb them:
 //!
-//! * The first IPv4 address of a network is its *primary* one. It is the source of new connections,
-//!   and by default its removal takes all *secondary* ones along.
-//! * IPv6 addresses share one route to their network, and the latest lifetime becomes that of the route.
+//! * The first IPv4 address in a subnet is the *primary* one. It is the source of new connections,
+//!   and by default removing it also removes all *secondary* ones.
+//! * IPv6 addresses share one route to their subnet, which takes the most recently set lifetime.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -26,7 +26,7 @@ use rustix::thread::CapabilitySet;
 
 use super::Vip;
 
-/// The route to the network of a virtual address loses against the routes of the host.
+/// A high metric, so that the host's routes win over the route of a virtual address.
 const ROUTE_METRIC: u32 = 1 << 20;
 
 #[derive(Debug)]
@@ -47,7 +47,7 @@ impl Kernel {
         Ok(Self(rustix::net::socket_with(family, SocketType::RAW, SocketFlags::CLOEXEC, None)?))
     }
 
-    /// False if it is there already. Its lifetime then stays as it is.
+    /// Returns false if the address already exists. Its lifetime is then unchanged.
     pub(super) fn add(&self, vip: &Vip, seconds: u32) -> io::Result<bool> {
         match self.set(vip, seconds, NLM_F_EXCL) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(false),
@@ -70,12 +70,12 @@ impl Kernel {
         }
     }
 
-    /// Whether an interface has `ip` as an address of the host itself.
+    /// Whether `ip` is one of the host's own addresses on any interface.
     pub(super) fn is_configured(&self, ip: IpAddr) -> io::Result<bool> {
         Ok(self.list(AddressFamily::Unspec)?.iter().any(|it| is_of_host(it) && ip_of(it) == Some(ip)))
     }
 
-    /// Lets the other addresses of the interface survive the removal of `vip`, also by its lifetime.
+    /// Lets the interface's other addresses survive the removal or expiry of `vip`.
     ///
     /// It uses netlink, because `/proc/sys` is read-only in containers and in hardened units.
     pub(super) fn promote_secondaries(&self, vip: &Vip) -> io::Result<()> {
@@ -88,7 +88,7 @@ impl Kernel {
         self.ask(RouteNetlinkMessage::SetLink(link), NLM_F_ACK).map(drop)
     }
 
-    /// Whether `vip` is the primary address of a network in which the host has an address too.
+    /// Whether `vip` is the primary address of a subnet in which the host also has an address.
     pub(super) fn displaces_host(&self, vip: &Vip) -> io::Result<bool> {
         let (index, mut all) = (index(&vip.interface)?, self.list(AddressFamily::Inet)?);
         all.retain(|it| {
@@ -108,13 +108,13 @@ impl Kernel {
 
     fn set(&self, vip: &Vip, seconds: u32, how: u16) -> io::Result<()> {
         let mut message = message(vip)?;
-        // It is never preferred, so the IPv6 connections that this host opens do not move with it.
+        // The address is never preferred, so outgoing IPv6 connections do not move with it.
         let mut lifetime = CacheInfo::default();
         lifetime.ifa_valid = seconds;
         message.attributes.push(AddressAttribute::CacheInfo(lifetime));
         let needs_route = vip.ip.is_ipv6() && vip.has_network();
         if vip.ip.is_ipv6() {
-            // Duplicate detection takes over a second, and one failure of it stays for ever.
+            // Duplicate address detection takes over a second, and a failure is permanent.
             let mut flags = AddressFlags::Nodad;
             flags.set(AddressFlags::Noprefixroute, needs_route);
             message.attributes.push(AddressAttribute::Flags(flags));
@@ -125,7 +125,7 @@ impl Kernel {
         if needs_route { self.set_route(vip, seconds) } else { Ok(()) }
     }
 
-    /// Gives an IPv6 address a route of its own to its network, with the same lifetime.
+    /// Gives an IPv6 address its own route to its subnet, with the same lifetime.
     fn set_route(&self, vip: &Vip, seconds: u32) -> io::Result<()> {
         let mut route = RouteMessage::default();
         route.header.address_family = AddressFamily::Inet6;
@@ -140,7 +140,7 @@ impl Kernel {
             RouteAttribute::Expires(seconds),
         ];
         match self.ask(RouteNetlinkMessage::NewRoute(route), NLM_F_ACK | NLM_F_CREATE) {
-            // The kernel has extended a route that exists. An interface that is down takes none.
+            // The kernel extended an existing route, or the interface is down and accepts none.
             Err(error) if matches!(Errno::from_io_error(&error), Some(Errno::EXIST | Errno::NETDOWN)) => {
                 Ok(())
             }
@@ -148,7 +148,7 @@ impl Kernel {
         }
     }
 
-    /// Returns the addresses that the answer lists.
+    /// Sends a request, and returns the addresses in the response.
     fn ask(&self, request: RouteNetlinkMessage, flags: u16) -> io::Result<Vec<AddressMessage>> {
         let mut request = NetlinkMessage::from(request);
         request.header.flags = NLM_F_REQUEST | flags;
@@ -194,13 +194,13 @@ fn ip_of(address: &AddressMessage) -> Option<IpAddr> {
     })
 }
 
-/// A virtual address has a lifetime and is never preferred. One from DHCP has a lifetime too.
+/// A virtual address has a lifetime and is never preferred. A DHCP address has a lifetime too.
 fn is_of_host(address: &AddressMessage) -> bool {
     let flags = address.header.flags;
     flags.contains(AddressHeaderFlags::Permanent) || !flags.contains(AddressHeaderFlags::Deprecated)
 }
 
-/// `prefix` is at least 1, and fits the family of `ip`.
+/// `prefix` must be at least 1, and valid for the family of `ip`.
 fn network(ip: IpAddr, prefix: u8) -> IpAddr {
     match ip {
         IpAddr::V4(ip) => Ipv4Addr::from_bits(ip.to_bits() & (u32::MAX << (32 - prefix))).into(),

@@ -12,7 +12,7 @@ use tokio::net::UnixDatagram;
 
 use super::kernel;
 
-/// An interface at one moment.
+/// A snapshot of an interface's state.
 #[derive(Debug)]
 pub(super) struct Link {
     flags: InterfaceFlags,
@@ -38,20 +38,20 @@ impl Link {
     }
 }
 
-/// A switch of the interface, such as `forwarding` of `ipv6`. `None` if it cannot be read.
+/// Reads an interface flag, such as `forwarding` of `ipv6`. `None` if it cannot be read.
 pub(super) fn setting(interface: &str, family: &str, name: &str) -> Option<bool> {
     let path = format!("/proc/sys/net/{family}/conf/{}/{name}", first_name(interface).ok()?);
     Some(std::fs::read_to_string(path).ok()?.trim() != "0")
 }
 
-/// Users may give an alias or an alternative name, but lists have only the first name.
+/// Users may give an alias or an alternative name, but listings use only the primary name.
 fn first_name(interface: &str) -> io::Result<String> {
     Ok(nix::net::if_::if_indextoname(kernel::index(interface)?)?.to_string_lossy().into_owned())
 }
 
 /// The kernel's notifications about links and IPv4 addresses.
 ///
-/// The runtime has no type for a netlink socket, but it reads like any other datagram socket.
+/// The runtime has no netlink socket type, but one can be read like any datagram socket.
 #[derive(Debug)]
 pub(super) struct Changes(UnixDatagram);
 
@@ -64,7 +64,7 @@ impl Changes {
         UnixDatagram::from_std(socket.into()).map(Self)
     }
 
-    /// Waits for a change. The caller reads the state itself, so a lost notification does no harm.
+    /// Waits for a change. The caller rereads the state, so a lost notification is harmless.
     pub(super) async fn next(&self) {
         self.0.recv(&mut [0; 1]).await.ok();
         while matches!(rustix::io::read(&self.0, &mut [0; 1]), Ok(_) | Err(Errno::NOBUFS)) {}

@@ -1,12 +1,12 @@
 //! A virtual address that is never on two hosts.
 //!
-//! The kernel removes the address by itself, because it has a lifetime that ends before the grant
-//! does. That covers a frozen or killed `hactl`. But a grant can also be freed early, by a quick
-//! restart or by an operator. So the holder first records each lifetime in the store, and only then
-//! gives it to the kernel. It deletes the record after it has removed the address.
+//! The address has a lifetime that ends before the grant does, so the kernel removes it even if
+//! `hactl` is frozen or killed. But a quick restart or an operator can also free a grant early. So
+//! the holder records each lifetime in the store before it passes it to the kernel. It deletes the
+//! record after it has removed the address.
 //!
-//! A successor that finds a record waits out its lifetime, counted from when it first saw that
-//! record. A standby watches the record, so after a crash that wait is over when its grant comes.
+//! A successor that finds a record waits out its lifetime, counted from when it first saw the
+//! record. A standby watches the record, so after a crash that wait is over when it gets the grant.
 
 mod announce;
 mod kernel;
@@ -34,10 +34,10 @@ use announce::Announcer;
 use kernel::Kernel;
 use link::{Changes, Link};
 
-/// The collection of the store with one record for each address that may be on a host.
+/// The store collection that has one record for each address that may be on a host.
 const COLLECTION: &str = "hactl-addresses";
 
-/// The kernel looks at lifetimes at most once a second. See [`lifetime`] for long ones.
+/// The kernel checks lifetimes at most once a second. See [`lifetime`] for long ones.
 const KERNEL_LATENESS: Duration = Duration::from_millis(1_100);
 
 /// Below this, a lifetime of whole seconds would run out between two renewals.
@@ -46,7 +46,7 @@ const SHORTEST_VALIDITY: Duration = Duration::from_secs(5);
 /// The pauses between announcements. The last one repeats.
 const ANNOUNCEMENTS: [u64; 3] = [1, 4, 60];
 
-/// An address on an interface, as users name it.
+/// An address on an interface, as specified by the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Vip {
     ip: IpAddr,
@@ -55,7 +55,7 @@ pub(crate) struct Vip {
 }
 
 impl Vip {
-    /// Whether its length leaves room for other addresses.
+    /// Whether its prefix length leaves room for other addresses.
     fn has_network(&self) -> bool {
         self.prefix < if self.ip.is_ipv4() { 32 } else { 128 }
     }
@@ -114,11 +114,11 @@ impl fmt::Display for Vip {
 struct Record {
     node: String,
     token: Token,
-    /// How long after this was written the address may still be on that host.
+    /// How long after this write the address may still be on that host.
     lifetime_ms: u64,
 }
 
-/// One virtual address, through all terms of a process.
+/// The state of one virtual address, across all terms of a process.
 #[derive(Debug)]
 pub(crate) struct Address {
     vip: Vip,
@@ -127,19 +127,19 @@ pub(crate) struct Address {
     kernel: Kernel,
     announcer: Announcer,
     changes: Changes,
-    /// Whether the interface is there, is up, and has a carrier.
+    /// Whether the interface exists, is up, and has a carrier.
     has_link: watch::Sender<bool>,
-    /// Whether the link has returned since the last look. A gap can be shorter than a tick.
+    /// Whether the link has come back since the last check. A flap can be shorter than a tick.
     link_is_back: Cell<bool>,
-    /// Whether an address of the host may have come or gone since the last look.
+    /// Whether the host's addresses may have changed since the last check.
     has_changes: Cell<bool>,
     /// When the lifetime in the kernel ends.
     expires: Cell<Instant>,
     /// The latest record that this process knows, and when it first saw it.
     seen: RefCell<Option<(Stamp, Instant)>>,
-    /// Until when our record lets the address be here.
+    /// Until when our record allows the address on this host.
     recorded_until: watch::Sender<Option<Instant>>,
-    /// Whether this term has given it to the kernel.
+    /// Whether this term has added the address in the kernel.
     is_set: watch::Sender<bool>,
     has_warned: Cell<bool>,
 }
@@ -165,12 +165,12 @@ impl Address {
         })
     }
 
-    /// Follows the record and the interface, also between terms.
+    /// Watches the record and the interface, including between terms.
     pub(crate) async fn observe(&self) {
         tokio::join!(self.observe_record(), self.observe_interface());
     }
 
-    /// Keeps `is_usable` true while the interface has a link, or lacks it for less than `patience`.
+    /// Keeps `is_usable` true while the link is up, or has been down for less than `patience`.
     pub(crate) async fn follow_link(&self, patience: Duration, is_usable: impl Fn(bool)) {
         let (interface, mut has_link) = (&self.vip.interface, *self.has_link.borrow());
         let returns = || until(&self.has_link, |has_link| *has_link);
@@ -203,12 +203,12 @@ impl Address {
             if !had_link && self.has_link() {
                 self.link_is_back.set(true);
             }
-            // A host that starts many containers has many changes.
+            // Debounce: a host that starts many containers produces many changes.
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
 
-    /// Notes when each record appears.
+    /// Records when each record first appears.
     async fn observe_record(&self) {
         let Ok(mut watch) = self.records.watch_entry(&self.vip.ip.to_string()) else { return };
         while let Some(event) = watch.next().await {
@@ -218,7 +218,7 @@ impl Address {
                     Some(Change::Put(entry)) => Some(entry),
                     _ => None,
                 },
-                // Another history may use the same revision for another record.
+                // After a rollback, the same revision may denote a different record.
                 WatchEvent::Discontinuity(_) => self.seen.take().and(None),
                 _ => None,
             };
@@ -232,7 +232,7 @@ impl Address {
         until(&self.is_set, |is_set| *is_set).await;
     }
 
-    /// Takes the address and keeps it. Returns only if that cannot be done.
+    /// Takes the address and keeps it. Returns only on failure.
     pub(crate) async fn hold(&self, supervision: &Supervision) -> Failure {
         tokio::select! {
             biased;
@@ -241,7 +241,7 @@ impl Address {
         }
     }
 
-    /// Removes the address, and then tells the successor so. If either fails, the successor waits.
+    /// Removes the address, then notifies the successor. If either fails, the successor waits.
     pub(crate) async fn give_up(&self, supervision: &Supervision) {
         self.recorded_until.send_replace(None);
         if let Err(error) = self.remove() {
@@ -280,7 +280,7 @@ impl Address {
         }
     }
 
-    /// Records the present end of the grant, and returns the stamp. `None` if it has to be tried again.
+    /// Records the grant's current expiry, and returns the stamp. `None` means retry.
     async fn record(
         &self,
         supervision: &Supervision,
@@ -308,7 +308,7 @@ impl Address {
             Some(stamp) => Txn::new().update(stamp, value),
             None => Txn::new().create(self.records.key(&name)?, value),
         };
-        // A write that lands after all is found by the next attempt, and only makes a successor wait.
+        // The next attempt finds a write that succeeds late. It only delays a successor.
         let commit = self.records.store().commit(fence.guard(write));
         let Ok(outcome) = tokio::time::timeout(supervision.timing.proven / 3, commit).await else {
             return Ok(None);
@@ -321,7 +321,7 @@ impl Address {
         Ok(stamp)
     }
 
-    /// Waits until the address of `entry` is surely gone from its host.
+    /// Waits until the address of `entry` is certain to be gone from its host.
     async fn wait_out(&self, entry: &Entry, supervision: &Supervision) {
         let record: Option<Record> = serde_json::from_slice(entry.value()).ok();
         let lifetime =
@@ -351,7 +351,7 @@ impl Address {
             .is_ok_and(|it| it.node == self.node && Some(it.token) == token)
     }
 
-    /// Extends the lifetime, puts the address back when it is missing, and announces it.
+    /// Extends the lifetime, restores the address when it is missing, and announces it.
     async fn keep_set(&self, supervision: &Supervision) -> Failure {
         let mut recorded = self.recorded_until.subscribe();
         let (mut set_until, mut announced, mut next_announcement) = (None, 0, clock::never());
@@ -365,7 +365,7 @@ impl Address {
                     (announced, next_announcement) = (0, clock::now());
                 }
                 Ok(false) => {}
-                // An interface that is gone counts as a dead link. It may be made anew.
+                // A missing interface counts as a dead link. It may be recreated.
                 Err(error) if Errno::from_io_error(&error) == Some(Errno::NODEV) => {}
                 Err(error) => return Failure::own(format_args!("set {}", self.vip))(error),
             }
@@ -384,11 +384,11 @@ impl Address {
         }
     }
 
-    /// Lets the address be here until `until` at most. True if it was not here.
+    /// Keeps the address on this host until `until` at the latest. Returns true if it was absent.
     fn set(&self, until: Option<Instant>, has_moved: bool) -> std::io::Result<bool> {
         let seconds = until.map_or(0, lifetime);
         let Some(until) = until.filter(|_| seconds > 0) else {
-            // The kernel's lifetime does not count the time in which the machine was suspended.
+            // The kernel's lifetime excludes the time that the machine was suspended.
             if has_moved || until.is_none_or(|until| clock::now() + KERNEL_LATENESS >= until) {
                 if until.is_some() && *self.is_set.borrow() {
                     tracing::warn!(
@@ -404,7 +404,7 @@ impl Address {
         kernel::index(&self.vip.interface)?;
         let was_set = self.is_set.send_replace(true);
         self.protect_host(was_set)?;
-        // A long lifetime ends well before `until`. During an outage, shorter ones fill the rest.
+        // A long lifetime ends well before `until`. During an outage, shorter ones cover the rest.
         let runs_out = self.expires.get() < clock::now() + Duration::from_secs(1);
         let is_new = self.kernel.add(&self.vip, seconds)?;
         if !is_new && (has_moved || runs_out) {
@@ -424,10 +424,10 @@ impl Address {
         Ok(is_new || !was_set)
     }
 
-    /// Keeps the host's own IPv4 address alive and primary. The caller adds the virtual one afterwards.
+    /// Keeps the host's IPv4 address alive and primary. The caller then adds the virtual one.
     fn protect_host(&self, was_set: bool) -> std::io::Result<()> {
         if self.vip.ip.is_ipv4() && self.vip.has_network() && (self.has_changes.take() || !was_set) {
-            // Setting it counts as a change, so it must not be set after each one.
+            // Setting it triggers a change notification, so setting it every time would loop.
             if !link::setting(&self.vip.interface, "ipv4", "promote_secondaries").unwrap_or(was_set) {
                 self.kernel.promote_secondaries(&self.vip)?;
             }
@@ -439,7 +439,7 @@ impl Address {
     }
 }
 
-/// Only the kernel's answer counts. A failure to ask, as without free descriptors, moves no address.
+/// Only a kernel reply counts. A failed query, as when descriptors run out, moves no address.
 pub(crate) fn has_link(vip: &Vip) -> bool {
     Link::find(&vip.interface)
         .map_or_else(|error| Errno::from_io_error(&error) != Some(Errno::NODEV), |link| link.is_running())
@@ -454,13 +454,13 @@ pub(crate) fn check_ttl(ttl: Duration, per_mille: u32) -> Result<()> {
     Ok(())
 }
 
-/// The whole seconds that the kernel may be told, for an address that has to be gone at `until`.
+/// The lifetime in whole seconds to give the kernel, so that the address is gone by `until`.
 ///
-/// The kernel's timers get coarser with their delay. At every tick rate, one fires up to an eighth of
-/// its delay late (see the tables in `kernel/time/timer.c`). So a ninth of the time stays in reserve.
+/// Kernel timers get coarser as their delay grows. At any tick rate, a timer fires up to an eighth
+/// of its delay late (see the tables in `kernel/time/timer.c`). So a ninth of the time is reserved.
 fn lifetime(until: Instant) -> u32 {
     let seconds = ((until - KERNEL_LATENESS).saturating_since(clock::now()) / 9 * 8).as_secs();
-    // The largest number would mean "for ever".
+    // The largest number would mean "forever".
     u32::try_from(seconds).unwrap_or(u32::MAX).min(u32::MAX - 1)
 }
 
@@ -488,7 +488,7 @@ mod tests {
 
     /// The latest removal after `lifetime`, in seconds, by a kernel with `hertz` ticks a second.
     fn latest_removal(lifetime: f64, hertz: f64) -> f64 {
-        // The kernel rounds up by a quarter of a second, and looks at least every two minutes.
+        // The kernel rounds up by a quarter of a second, and checks at least every two minutes.
         let delay = (lifetime + 0.25).min(121.0);
         let mut steps = (0..).map(|level| 8_f64.powi(level) / hertz);
         let step = steps.find(|step| delay < 63.0 * step).unwrap();

@@ -1,4 +1,4 @@
-//! A virtual address on two hosts and a client, each in a network namespace of its own.
+//! A virtual address with two hosts and a client, each in its own network namespace.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -47,7 +47,7 @@ impl Host {
         host
     }
 
-    /// What `ip` takes behind `netns`.
+    /// The argument that follows `netns` in an `ip` command.
     pub(crate) fn id(&self) -> u32 {
         self.0.0.id()
     }
@@ -70,7 +70,7 @@ impl Host {
         self.ip(site, "-batch steps");
     }
 
-    /// A host whose `eth0` has a cable to its own `port0`.
+    /// A host whose `eth0` is connected to its own `port0`.
     fn alone(site: &Site) -> Self {
         let host = Self::new(site, "a");
         host.set_up(
@@ -121,7 +121,7 @@ impl Host {
     }
 }
 
-/// Hears the frames that the interfaces of a host send from now on.
+/// Captures the frames that a host's interfaces send from now on.
 struct Listener(OwnedFd);
 
 impl Listener {
@@ -158,7 +158,7 @@ struct Network {
     switch: Host,
     hosts: [Host; 2],
     client: Host,
-    /// The flags that lead to the store.
+    /// The flags for connecting to the store.
     store: String,
     _etcd: Option<Running>,
 }
@@ -182,7 +182,7 @@ impl Network {
             });
             host
         });
-        // The client never asks again by itself, so only an announcement leads it to another host.
+        // The client never refreshes its cache, so only an announcement can redirect it.
         for table in ["arp_cache", "ndisc_cache"] {
             client.ip(
                 site,
@@ -205,7 +205,7 @@ impl Network {
         site.start(HOSTS[at], &format!("HA_CRASH_DETECTION={} {}", at == 0, self.hosts[at].line(&line)))
     }
 
-    /// The leader and the number of candidates behind it.
+    /// The leader, and the number of waiting candidates.
     fn election(&self, site: &Site) -> (Option<usize>, usize) {
         let status = site.ok(&self.switch.line(&format!("hactl {} status elections", self.store)));
         let leader =
@@ -213,7 +213,7 @@ impl Network {
         (leader, status.matches(" stands ").count())
     }
 
-    /// Looks at one host before and after the other, so that a move between two looks is no alarm.
+    /// Checks one host before and after the other, so that a move in between is not a false alarm.
     fn doubled(&self) -> Option<IpAddr> {
         let [a, b] = &self.hosts;
         BOTH_FAMILIES.into_iter().find(|ip| a.has(*ip) && b.has(*ip) && a.has(*ip))
@@ -253,7 +253,7 @@ pub(crate) fn an_address_is_never_on_two_hosts_and_the_client_follows(site: &Sit
 
 fn fail_overs(site: &Site, network: &Network) {
     let all = [Blow::Kill, Blow::Freeze, Blow::KillAndRestart, Blow::Transfer, Blow::CutCable];
-    // No cable leads to a file.
+    // A file store has no network link to cut.
     let blows = &all[..if site.store == Store::Etcd { 5 } else { 4 }];
     let (mut nodes, mut times) = ([0, 1].map(|at| network.start(site, at)), Vec::new());
     for blow in blows.iter().copied().cycle().take(rounds(blows.len(), 50)) {

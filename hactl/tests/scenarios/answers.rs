@@ -1,4 +1,4 @@
-//! What `hactl` tells an operator is true.
+//! The messages that `hactl` shows to operators are accurate.
 
 use crate::site::{Site, text};
 
@@ -17,7 +17,7 @@ crate::scenarios! {
     json_that_a_worker_cannot_read_is_not_stored on FILE,
 }
 
-/// What `line` says on standard error; it has to succeed.
+/// Runs `line`, which must succeed, and returns its standard error.
 #[track_caller]
 pub(crate) fn warning(site: &Site, line: &str) -> String {
     site.fails(line, 0, "WARN")
@@ -118,7 +118,7 @@ fn doctor_tells_one_reader_of_a_failure_once(site: &Site) {
 }
 
 fn the_first_wait_of_redis_is_explained_and_doctor_does_not_lengthen_it(site: &Site) {
-    // The scenario is over long before the wait.
+    // The scenario ends long before the hold period does.
     let store = format!("--ttl 25s --url {}", site.url.replace("?first_use=grant", ""));
     let row = site.json(&format!("{store} doctor"))["checks"][2].clone();
     assert_eq!((&row["check"], &row["warning"]), (&"grants".into(), &true.into()));

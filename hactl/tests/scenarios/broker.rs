@@ -1,5 +1,5 @@
 //! A real RabbitMQ, active-passive on two nodes with the shipped settings, while clients publish
-//! with confirms. `cargo xtask soak broker` fetches the broker and the library of the clients.
+//! with confirms. `cargo xtask soak broker` fetches the broker and the client library.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -11,13 +11,13 @@ use rustix::process::Signal;
 
 use crate::site::{Running, Site, Store, child_named, figure, now, rounds, send};
 
-/// The variable that names the folder with `pika`.
+/// The variable that names the directory containing `pika`.
 const PIKA: &str = "HA_TEST_PIKA";
 
 const NODES: [&str; 2] = ["a", "b"];
 const CLIENTS: [&str; 2] = ["first", "second"];
 
-/// The broker inherits a `flock`, so the kernel tells the next one whether it still runs.
+/// The broker inherits a `flock`, so the next one can detect whether it is still running.
 const BROKER: &str = r#"
 exec 9>>"$SITE/flock"
 flock -n 9 || echo "overlap $1" >>"$SITE/journal"
@@ -30,7 +30,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         let why = "needs RabbitMQ, which `cargo xtask soak broker` fetches";
         return vec![trial("broker::all", &[], || ()).with_ignored_flag(true).with_kind(why)];
     }
-    // The rounds take longer than a `trial` may. Each wait in them has its own bound.
+    // The rounds exceed the time limit of a `trial`. Each wait has its own timeout instead.
     let test = |name: &str, run: fn(&Site)| {
         Trial::test(format!("broker::{name}"), move || {
             run(&Site::new(Store::Etcd));
@@ -63,7 +63,7 @@ fn separate_disks_lose_messages(site: &Site) {
     assert_ne!(lost_messages(site, NODES, &[Fault::Transfer]), [""; 0]);
 }
 
-/// Publishes through `faults`, and returns the confirmed messages that the last broker lacks.
+/// Publishes during `faults`, and returns the confirmed messages that the last broker lacks.
 fn lost_messages(site: &Site, disks: [&str; 2], faults: &[Fault]) -> Vec<String> {
     site.write("broker", BROKER);
     site.write("client.py", include_str!("broker_client.py"));
@@ -103,14 +103,14 @@ fn lost_messages(site: &Site, disks: [&str; 2], faults: &[Fault]) -> Vec<String>
     confirmed.into_iter().filter(|message| !distinct.contains(message)).collect()
 }
 
-/// Waits until each client has `more` confirms than it has now.
+/// Waits until each client has received `more` additional confirms.
 fn wait_for_confirms(site: &Site, more: usize) {
     let counts = || CLIENTS.map(|name| site.read("confirmed").matches(name).count());
     let before = counts();
     site.wait("confirms", || counts().iter().zip(before).all(|(now, before)| *now >= before + more));
 }
 
-/// A box: its `hactl`, its address, and its way to the store.
+/// A host: its `hactl`, its address, and its connection to the store.
 struct Node {
     name: &'static str,
     host: Address,
@@ -156,10 +156,10 @@ impl Node {
     }
 }
 
-/// Keeps a node on loopback and in the folder. With its own `epmd` and ports, it cannot notice the
-/// other node, so only `hactl` keeps the two apart.
+/// Confines a node to loopback and the test directory. With its own `epmd` and ports, it cannot
+/// detect the other node, so only `hactl` provides mutual exclusion.
 fn own_variables(name: &str, host: Address) -> String {
-    // `epmd` also listens on 127.0.0.1, where ports below 32768 are never taken as source ports.
+    // `epmd` also listens on 127.0.0.1, where ports below 32768 are never used as source ports.
     let first = 10_000 + 2 * u16::from_be_bytes([host.ip().octets()[2] % 32, host.ip().octets()[3]]);
     let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
     let mut ports = (first..32_768).filter(is_free);

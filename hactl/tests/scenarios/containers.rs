@@ -1,4 +1,4 @@
-//! Process 1 of a PID namespace, and its restart in a new one.
+//! `hactl` as PID 1 of a PID namespace, and its restart in a new namespace.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -16,8 +16,8 @@ crate::scenarios! {
 
 pub(crate) const CONTAINER: &str = "unshare --pid --fork --kill-child --mount-proc";
 
-/// With this variable the test program is a service of the library. It names the file that the
-/// service waits for after each attempt to connect.
+/// If this variable is set, the test program acts as a service that uses the library. The value
+/// names the file that the service waits for after each connection attempt.
 const SERVICE: &str = "HA_TEST_SERVICE";
 
 pub(crate) fn play_service() -> Option<ExitCode> {
@@ -73,7 +73,7 @@ fn a_restarted_container_takes_its_name_over_only_if_it_is_told_to(site: &Site) 
     let start = |before: &str, flag: &str| {
         site.start("a", &format!("{before} {CONTAINER} hactl --ttl 5m {flag} run --lead e -- sh service a"))
     };
-    // While a namespace is open, no later one gets its id. That would prove the death.
+    // Keep each namespace open, because reuse of its id would prove the process dead.
     let mut namespaces = Vec::new();
     let mut kill = |mut container: Running| {
         namespaces.push(std::fs::File::open(format!("/proc/{}/ns/pid", first_process(&container))).unwrap());
@@ -96,7 +96,7 @@ fn a_restarted_container_takes_its_name_over_only_if_it_is_told_to(site: &Site) 
     assert!(site.ok("hactl run --help").contains("both run their commands"));
 }
 
-/// As with `shareProcessNamespace`: process 1 only reaps, and each container has its own `/proc`.
+/// As with `shareProcessNamespace`: PID 1 only reaps, and each container has its own `/proc`.
 fn in_a_shared_pid_namespace_a_restart_needs_no_flag(site: &Site) {
     let pod = site.start("pod", &format!("{CONTAINER} sh -c 'echo >paused; sleep 3600 & wait'"));
     site.wait_for_text("paused", "\n");

@@ -23,14 +23,14 @@ crate::scenarios! {
 
 const DETECTS: &str = "HA_CRASH_DETECTION=true HA_TTL=5m";
 
-/// The time in which a report that must not come would have come.
+/// How long to wait to be sure that no report arrives.
 const QUIET: Duration = Duration::from_secs(1);
 
 fn candidate(site: &Site, node: &str, before: &str) -> Running {
     site.start(node, &format!("{DETECTS} {before} hactl run --lead e -- sh service {node}"))
 }
 
-/// Starts a watcher, and waits until it takes part.
+/// Starts a watcher, and waits until it is active.
 fn watcher(site: &Site, node: &str, before: &str) -> Running {
     let watcher = site.start(node, &format!("{DETECTS} {before} hactl --verbose crashes watch"));
     site.wait_for_text(&format!("{node}.log"), "crash detection is on");
@@ -71,7 +71,7 @@ fn the_guard_of_a_killed_hactl_has_its_session_ended_once_the_commands_are_dead(
     assert_eq!(crashed(site), ["a/e"]);
 }
 
-/// A control group that stands for a unit of systemd.
+/// A cgroup that simulates a systemd unit.
 struct Unit(PathBuf);
 
 impl Unit {
@@ -85,7 +85,7 @@ impl Unit {
         unit
     }
 
-    /// The words that run a program in a `subgroup`.
+    /// The command prefix that runs a program in `subgroup`.
     fn enter(&self, subgroup: &str) -> String {
         format!("sh -c 'echo 0 >$0/cgroup.procs && exec \"$@\"' {}", self.0.join(subgroup).display())
     }
@@ -111,7 +111,7 @@ fn a_hactl_that_dies_with_its_helpers_waits_for_an_empty_control_group(site: &Si
     let _b = candidate(site, "b", "");
     site.wait_until_standing("b");
     wait_until_watched(site, neighbour.0.id(), a.0.id());
-    // Each of the three would clean up after the others, and continue its stopped child.
+    // Freeze all three first: each would clean up after the others, and resume a stopped child.
     let (guard, keeper) = (a.guard(), a.keeper());
     a.0.stop();
     for pid in [guard, keeper] {
@@ -157,7 +157,7 @@ fn a_crash_among_many_costs_two_reports_at_most_and_one_survivor_is_enough(site:
     let nodes = Vec::from_iter((0..rounds(6, 200)).map(|number| format!("n{number}")));
     let mut processes = Vec::from_iter(nodes.iter().map(|node| watcher(site, node, "")));
     let pids = Vec::from_iter(processes.iter().map(|process| process.0.id()));
-    // Each process notices the others in the order in which they have started.
+    // Each process discovers the others in the order in which they started.
     for watcher in [pids[0], pids[pids.len() / 2]] {
         wait_until_watched(site, watcher, *pids.last().unwrap());
     }
@@ -192,7 +192,7 @@ fn doctor_says_whether_it_works_and_no_command_inherits_it(site: &Site) {
     assert!(crashed(site).is_empty());
 }
 
-/// `a` runs a release without crash detection. `w` and the operator run today's program.
+/// `a` runs a release without crash detection. `w` and the operator run the current build.
 pub(crate) fn a_release_without_crash_detection_keeps_its_ttl(site: &Site) {
     let (_watcher, mut new) = (watcher(site, "watcher", ""), candidate(site, "b", ""));
     site.wait_for_start(0);

@@ -1,4 +1,4 @@
-//! A failed item is understood and mended: its attempts, and filters for dead letters.
+//! Diagnosing and fixing failed items: attempt history, and dead-letter filters.
 
 use std::time::Duration;
 
@@ -85,7 +85,7 @@ fn workers_go_on_while_many_dead_letters_are_filtered(site: &Site) {
     assert_eq!(site.json("work-set remove w --reason '*7'")["removed"], count / 10);
 }
 
-/// Makes `count` dead letters. Each reason ends with the number of its item.
+/// Creates `count` dead letters. Each reason ends with the number of its item.
 async fn bury(work: &WorkSet<usize>, count: usize) {
     for first in (0..count).step_by(500) {
         work.add_all((first..first + 500).map(|it| Item::new(it.to_string(), it))).await.unwrap();

@@ -15,7 +15,7 @@ fn source(site: &Site, node: &str) -> Running {
     site.start(node, "hactl run --lead source --join source --restart --probe 'test -e up' -- sleep 3600")
 }
 
-/// A member that notes each of its starts in the file `name`.
+/// A member that logs each of its starts to the file `name`.
 fn dependent(site: &Site, name: &str, flags: &str) -> Running {
     site.start(name, &format!("hactl run --join {name} {flags} -- sh -c 'echo $$ >>{name}; exec sleep 3600'"))
 }
@@ -34,13 +34,13 @@ fn a_command_starts_after_a_ready_member_and_restarts_when_that_moves(site: &Sit
     site.write("up", "");
     site.wait("both run", || starts() == [1, 1] && status(site).contains("all is well"));
 
-    // Nothing is stopped while the source is away.
+    // Nothing is stopped while the source is down.
     first.signal(Signal::TERM);
     first.code(site);
     site.wait("both notice", || status(site).matches("has no ready member").count() == 2);
     assert_eq!(starts(), [1, 1]);
     let _second = source(site, "second");
-    // The restart is no failure.
+    // The restart does not count as a failure.
     site.wait("one restarts", || starts() == [1, 2] && status(site).contains("all is well"));
 }
 

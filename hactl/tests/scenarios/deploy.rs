@@ -1,4 +1,4 @@
-//! The ready configurations, with stand-ins for the programs of the platforms.
+//! The shipped configurations, with stubs in place of the platforms' programs.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -22,10 +22,10 @@ crate::scenarios! {
 const STACKSTORM: &str = include_str!("../../../examples/deploy/stackstorm/st2.toml");
 const CONGRESS: &str = include_str!("../../../examples/deploy/congress/congress.toml");
 
-/// Notes its id, its name, and what tells it its work.
+/// A stub that logs its PID, its name, and the settings that assign its work.
 const STAND_IN: &str = "#!/bin/sh\necho \"$$ ${0##*/} $ST2_SENSORCONTAINER__PARTITION_PROVIDER $*\" >>$SITE/runs\nexec sleep 3600\n";
 
-/// Stands in for each check and probe. It fails while a file such as `no-servers` names its command.
+/// A stub for every check and probe. It fails while a file such as `no-servers` names its command.
 const PROBE: &str = "#!/bin/sh\n! test -e $SITE/no-$1\n";
 
 fn write_program(site: &Site, path: &str, script: &str) {
@@ -34,7 +34,7 @@ fn write_program(site: &Site, path: &str, script: &str) {
     site.ok(&format!("chmod +x {path}"));
 }
 
-/// Installs `file` without the lines that need the real machine, and a stand-in for each program.
+/// Installs `file` without the lines that need a real machine, and a stub for each program.
 fn install(site: &Site, file: &str, programs: &[&str]) {
     programs.iter().for_each(|program| write_program(site, program, STAND_IN));
     write_program(site, "probe", PROBE);
@@ -51,7 +51,7 @@ fn install(site: &Site, file: &str, programs: &[&str]) {
     site.write("hactl.toml", &file.replace("/opt/", "$SITE/opt/").replace("/usr/local/", "$SITE/"));
 }
 
-/// How many stand-ins with `word` in their command line have started, and how many still run.
+/// How many stubs with `word` in their command line have started, and how many are still running.
 fn count(site: &Site, word: &str) -> (usize, usize) {
     let of_word = |runs: Vec<String>| runs.iter().filter(|run| run.contains(word)).count();
     (of_word(site.lines("runs")), of_word(running(site)))
@@ -61,7 +61,7 @@ fn is_well(site: &Site) -> bool {
     site.run("hactl status --check").status.success()
 }
 
-/// The stand-ins that run, without their ids.
+/// The running stubs, without their PIDs.
 fn running(site: &Site) -> Vec<String> {
     let runs = |line: &String| {
         let (pid, rest) = line.split_once(' ')?;
@@ -103,7 +103,7 @@ fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
     site.wait("the take-over", is_whole);
 }
 
-/// The real timers engine lives on after an outage of the broker, but never fires again.
+/// The real timers engine survives a broker outage, but never fires again.
 fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Site) {
     install_stackstorm(site);
     site.write("no-check", "");
@@ -123,8 +123,8 @@ fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Si
     site.wait("the probe replaces a silent engine", || count(site, "timersengine").0 == 3);
 }
 
-/// Registers as the real `st2ctl` does: it starts a sensor only if the virtualenv exists, adds rules
-/// until it meets a broken file, and deletes none. It waits while the host has a file `slow`.
+/// Registers as the real `st2ctl` does: it starts a sensor only if the virtualenv exists, adds
+/// rules until it meets a broken file, and deletes none. It waits while the host has a file `slow`.
 const ST2CTL: &str = r#"#!/bin/sh
 cd "${0%/*}"; mkdir -p ../rules
 while [ -e slow ]; do sleep 0.1; done
@@ -141,7 +141,7 @@ cd "${0%/*}"
 for rule in $(ls ../rules); do [ -e packs/$rule ] || rm -f ../rules/$rule; done
 "#;
 
-/// Starts the roll-out of the recipe on a box, whose paths all lie in the folder `name`.
+/// Starts the recipe's rollout on a host whose paths are all under the directory `name`.
 fn start_packs(site: &Site, name: &str) -> Running {
     let place = |text: &str| {
         let text = text.replace("{host}:/var/lib/st2-packs", "$SITE/{host}/archives");
@@ -221,7 +221,7 @@ fn a_failed_version_of_the_packs_leaves_no_rule_and_names_its_reason(site: &Site
 fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site) {
     let haproxy = Program::find("haproxy").unwrap().to_string();
     let file = CONGRESS.replace("/usr/sbin/haproxy", &haproxy).replace("/etc/hactl/", "$SITE/");
-    // The stand-in answers no request, and HAProxy must check no address outside of this machine.
+    // The stub serves no requests, and HAProxy must not check addresses outside this machine.
     let file = file.replace("curl -fsS", "true").replace("192.0.2.1:1790", "127.0.0.1:1");
     install(site, &file, &["bin/congress-server"]);
     let (template, front) =
@@ -261,7 +261,7 @@ fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move
     site.wait("new engines", || count(site, "--policy-engine") == (4, 2));
 }
 
-/// The real services can hang after an outage of the broker.
+/// The real services can hang after a broker outage.
 fn cloudify_stops_during_a_broker_outage_and_nginx_accepts_its_rest_service(site: &Site) {
     let file = include_str!("../../../examples/deploy/cloudify/cloudify.toml");
     let file = file.split_once("# Clients and agents").unwrap().0.replace("192.0.2.1:8100", "127.0.0.1:1");

@@ -31,7 +31,7 @@ fn a_leader_that_is_cut_off_is_dead_before_the_next_one_starts(site: &Site) {
         let leader = usize::from(site.wait_for_start(round).node == "b");
         site.wait_until_standing(NODES[1 - leader]);
         let (proxy, began) = (&ways[leader].0, now());
-        // A refused connection is noticed at once, and a silent one never.
+        // A refused connection is noticed immediately; a silent one never is.
         if round % 2 == 0 {
             proxy.cut()
         } else {
@@ -74,7 +74,7 @@ fn a_short_outage_changes_nothing(site: &Site) {
     );
 }
 
-/// Whom a round hits, and how. Each ends the command of the leader.
+/// The fault that each round injects. Each one ends the leader's command.
 const BLOWS: [fn(&mut Running); 6] = [
     |hactl| hactl.signal(Signal::KILL),
     |hactl| send(hactl.guard(), Signal::KILL),
@@ -108,7 +108,7 @@ fn no_descendant_survives_a_killed_or_frozen_supervisor(site: &Site) {
         let began = now();
         let code = nodes[leader].code(site);
         assert!(code == 137 || code == 125, "round {round}: exit code {code}");
-        // As a supervisor does it: at once, and under the same name.
+        // Restart as a supervisor would: immediately, and under the same name.
         nodes[leader] = site.candidate(NODES[leader], "");
         site.wait("the end of the tree", || !is_running(start.pid) && !is_running(start.grandchild));
         times.push(began.elapsed());
@@ -137,7 +137,7 @@ fn a_frozen_hactl_loses_its_command_and_stands_again(site: &Site) {
 
 /// The guard and the keeper are frozen, so the command outlives `hactl`.
 fn a_restart_waits_for_the_commands_of_its_predecessor(site: &Site) {
-    // A parent that adopts the guard in the same session. Otherwise the kernel would wake it.
+    // This parent adopts the guard within the same session. Otherwise the kernel would resume it.
     site.write("inner", "echo $$ >pid; exec hactl --ttl 60s run --lead e -- sh service a\n");
     let outer = site.start("outer", "hactl run --join g -- sh -c 'HA_NODE=a sh inner; sleep 3600'");
     let start = site.wait_for_start(0);
@@ -160,7 +160,7 @@ fn a_restart_waits_for_the_commands_of_its_predecessor(site: &Site) {
 }
 
 fn a_command_that_forks_without_end_is_killed(site: &Site) {
-    // Each process starts the next in a new session, and ends. The file bounds the chain if the test fails.
+    // Each process starts the next in a new session and exits. The file ends a runaway chain.
     site.write("hop", "[ -e $SITE/hop ] && [ $1 -gt 0 ] && setsid sh $SITE/hop $(($1 - 1)) &\n");
     site.write(
         "chain",
@@ -174,7 +174,7 @@ fn a_command_that_forks_without_end_is_killed(site: &Site) {
     site.wait_for_start(0);
 }
 
-/// The broken variant: an operator frees the grant too early, and the judge has to notice.
+/// Negative control: an operator frees the grant too early, and the checker must detect it.
 fn the_judge_sees_two_services_when_a_frozen_node_is_declared_dead(site: &Site) {
     let mut frozen = site.candidate("a", "--ttl 60s");
     site.wait_for_start(0);
@@ -233,9 +233,9 @@ fn a_standby_only_renews_its_session(site: &Site) {
     let processes = [standby.0.id(), standby.guard()];
     let activity =
         || (proxy.passed(Direction::ToServer), processes.map(|pid| status(pid, "voluntary_ctxt_switches:")));
-    // The client of ZooKeeper pings an idle server, and a watch on PostgreSQL asks once a second.
+    // The ZooKeeper client pings an idle server, and a PostgreSQL watch polls once a second.
     if !matches!(site.store, Store::ZooKeeper | Store::Postgres) {
-        // A watch on Redis asks again after three seconds.
+        // A Redis watch polls again after three seconds.
         let quiet = Duration::from_secs(if matches!(site.store, Store::Redis) { 2 } else { 3 });
         site.wait(&format!("{quiet:?} in which it neither sends nor wakes"), || {
             let before = activity();

@@ -14,7 +14,7 @@ crate::scenarios! {
     the_stop_signal_can_go_to_the_command_alone on FILE,
 }
 
-/// The service, unless the file `broken` is there.
+/// Runs the service, unless the file `broken` exists.
 const FRAGILE: &str = "[ -e broken ] && { echo >>crashes; exit 1; }\nexec sh service a\n";
 
 fn break_a(site: &Site) {
@@ -22,7 +22,7 @@ fn break_a(site: &Site) {
     site.write("broken", "");
 }
 
-/// Waits until `b` leads for good, and `a` stands behind it with the lowest priority.
+/// Waits until `b` is the stable leader, and `a` is a candidate with the lowest priority.
 fn wait_until_a_is_last(site: &Site) {
     site.wait("that a is held back", || {
         let election = site.json("status elections")["elections"][0].clone();
@@ -73,7 +73,7 @@ fn a_failing_command_leaves_its_slot_to_a_waiter(site: &Site) {
 }
 
 fn the_stop_signal_can_go_to_the_command_alone(site: &Site) {
-    // The child ends when its parent has been asked to stop. Another one is left behind.
+    // The child exits once its parent is asked to stop. A second child is left behind.
     let child = "sh -c 'echo >began; until [ -e asked ]; do sleep 0.05; done' &";
     let daemon = "trap 'touch asked' TERM\nsleep 3600 & echo $! >left\n";
     let wait = "until [ -e asked ]; do sleep 0.05; done; wait $child; echo $? >result";

@@ -43,11 +43,11 @@ fn command(site: &Site, line: &str) -> Command {
     command
 }
 
-/// A pipe whose reader has gone.
+/// A pipe whose read end is closed.
 fn closed_pipe() -> std::io::PipeWriter {
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    // A process that another scenario is just starting has a copy of the reader for a moment.
+    // A process that another scenario is spawning may briefly hold a copy of the read end.
     while (&writer).write(b"\n").is_ok() {
         std::thread::sleep(std::time::Duration::from_millis(1));
     }
@@ -69,7 +69,7 @@ fn a_stop_arrives_although_all_signals_were_blocked(site: &Site) {
 }
 
 fn every_kind_of_command_starts_with_clean_signals(site: &Site) {
-    // No shell stands between, because a shell changes its signals.
+    // Run without a shell, because a shell changes the signal state.
     let note = |name: &str| format!("sed -n '/^Sig[BI]/w {name}' /proc/self/status");
     let hactl = format!("env --ignore-signal={SOME_SIGNALS} --block-signal hactl");
     site.write("t", "text");
@@ -183,7 +183,7 @@ fn an_output_that_does_not_block_gets_all(site: &Site) {
     assert!(script.trim_start() == site.ok("hactl completions bash"));
 }
 
-/// Makes the full pipe `log`, and returns the end that reads it.
+/// Creates the pipe `log`, fills it, and returns its read end.
 fn full_log(site: &Site) -> File {
     site.ok("mkfifo log");
     let flags = OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC;

@@ -1,4 +1,4 @@
-//! Input that is wrong, or only looks so: each refusal names its remedy and changes nothing.
+//! Invalid or suspicious input: each rejection suggests a fix and changes nothing.
 
 use crate::answers::warning;
 use crate::site::Site;
@@ -80,7 +80,7 @@ fn a_slip_in_the_file_of_settings_is_named(site: &Site) {
         site.write("hactl.toml", text);
         site.fails("hactl serve --check", 2, remedy);
     }
-    // Without the limit on memory, a defect would take all of the machine's.
+    // Without the memory limit, a bug could exhaust the machine's memory.
     site.fails("sh -c 'ulimit -d 1000000; hactl status -c /dev/zero'", 2, "more than 16777216 bytes");
 }
 

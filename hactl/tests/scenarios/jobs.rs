@@ -1,4 +1,4 @@
-//! Jobs as they are lived with: runs fail, schedules are edited, clocks go wrong, nodes are drained.
+//! Jobs in daily operation: runs fail, schedules are edited, clocks go wrong, nodes are drained.
 
 use rustix::process::Signal;
 
@@ -40,7 +40,7 @@ fn an_edited_schedule_waits_and_says_until_when(site: &Site) {
 fn a_run_in_the_future_fails_loudly_until_it_is_forgotten(site: &Site) {
     let job = "hactl run --job backup --once-per 3650d -- echo ran";
     site.ok(job);
-    // As a node records it whose clock is a century ahead.
+    // Simulate a run recorded by a node whose clock is a century ahead.
     let store = rusqlite::Connection::open(site.path("store.db")).unwrap();
     let ahead = r#"{"due":4900000000000,"node":"wrong","token":1,"began":1,"finished":2}"#;
     let update = r#"UPDATE entries SET value = ?1 WHERE CAST(value AS TEXT) LIKE '{"due":%'"#;

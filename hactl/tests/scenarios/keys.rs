@@ -87,7 +87,7 @@ fn lines_of_an_open_pipe_are_added_as_they_come(site: &Site) {
     assert_eq!(site.json("work-set stats w")["ready"], 2);
 }
 
-/// `a` runs a release without keys. `b` and the operator run today's program.
+/// `a` runs a release without keys. `b` and the operator run the current build.
 pub(crate) fn a_release_without_keys_neither_breaks_the_order_nor_loses_an_item(site: &Site) {
     let of_release = |line: &str| site.start("a", &format!("hactl work-set {line}")).code(site);
     site.write("work", "echo $1 $HA_ITEM $(cat) >>journal; [ $HA_ITEM != dead ]");
@@ -106,7 +106,7 @@ pub(crate) fn a_release_without_keys_neither_breaks_the_order_nor_loses_an_item(
     assert_ne!(of_release("redrive w dead"), 0);
     assert_eq!(of_release("add w stray 2"), 0);
     site.wait_for_text("journal", "b stray 2");
-    // The oldest release cannot replace.
+    // The oldest release does not support `--replace`.
     if of_release("add w next 3 --replace") == 0 {
         site.wait("a dead letter", || {
             site.json("work-set dead-letters w --reason *upgrade*")["matching"] == 1

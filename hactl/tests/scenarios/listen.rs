@@ -1,4 +1,4 @@
-//! `--listen`: what probes, load balancers and Prometheus are told.
+//! `--listen`: the responses to probes, load balancers and Prometheus.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -45,7 +45,7 @@ impl<'a> Port<'a> {
         self.send(&format!("GET {path} HTTP/1.1\r\nHost: hactl\r\n\r\n"))
     }
 
-    /// Waits for an answer with this status and these words.
+    /// Waits for a response that has this status and contains `words`.
     #[track_caller]
     fn wait_for(&self, path: &str, status: u16, words: &str) -> String {
         let mut answer = Default::default();

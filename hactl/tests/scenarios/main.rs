@@ -1,8 +1,8 @@
 //! `hactl` as operators use it: real processes, on a file and on etcd, with nginx and HAProxy.
 //!
-//! By default only the scenarios of [`SHORT`] run; `HA_TEST_ALL=1` or a filter chooses among all.
-//! With `HA_SOAK=1` the scenarios run their full counts and print their figures. With
-//! `HA_TEST_STORE=zk`, `redis` or `postgres`, those of etcd run on that store instead.
+//! By default only the scenarios in [`SHORT`] run; `HA_TEST_ALL=1` or a filter selects from all.
+//! With `HA_SOAK=1` the scenarios run all their rounds and print their measurements. With
+//! `HA_TEST_STORE=zk`, `redis` or `postgres`, the etcd scenarios run on that store instead.
 #![expect(clippy::unwrap_used, reason = "a scenario fails by panicking")]
 #![expect(clippy::print_stdout, reason = "a soak prints its figures")]
 
@@ -47,7 +47,7 @@ use libtest_mimic::Trial;
 
 use site::{Site, Store};
 
-/// Each scenario brings several processes.
+/// Each scenario starts several processes.
 const THREADS: usize = 8;
 
 /// The short selection. It needs no server and no root.
@@ -77,7 +77,7 @@ struct Scenario {
     name: &'static str,
     run: fn(&Site),
     stores: &'static [Store],
-    /// Programs, and `root`.
+    /// The required programs, and `root` if the scenario needs it.
     needs: &'static [&'static str],
 }
 
@@ -144,7 +144,7 @@ fn main() -> ExitCode {
     run_trials(THREADS, trials)
 }
 
-/// The store that takes the place of etcd.
+/// The store to use instead of etcd.
 fn other_store() -> Option<Store> {
     let name = std::env::var("HA_TEST_STORE").ok()?;
     let store =
@@ -168,14 +168,14 @@ impl Scenario {
         if !site::is_soak() {
             return trial(name, &[], run);
         }
-        // A hundred rounds take longer than a `trial` may. Each wait in them has its own bound.
+        // A hundred rounds exceed the time limit of a `trial`. Each wait has its own timeout.
         Trial::test(name, move || {
             run();
             Ok(())
         })
     }
 
-    /// Ends the trial as ignored if the machine lacks something.
+    /// Marks the trial as ignored if the machine lacks a requirement.
     fn check_needs(&self) {
         for name in self.needs {
             need(if *name == "root" { root() } else { Program::find(name).map(drop) });

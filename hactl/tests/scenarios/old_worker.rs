@@ -1,7 +1,7 @@
-//! A worker of a release shares a work-set with today's workers, and nothing is lost.
+//! A worker of an earlier release shares a work-set with current workers, and nothing is lost.
 //!
-//! That worker knows no headers, no cancellation and no limits. Only the nodes of the odd half run
-//! it, so the operator is new. `upgrade.rs` makes the trials.
+//! The old worker does not support headers, cancellation or limits. Only the odd half of the nodes
+//! runs it, so the operator uses the current build. `upgrade.rs` creates the trials.
 
 use std::collections::BTreeSet;
 use std::thread::sleep;
@@ -15,7 +15,7 @@ use crate::site::{Running, Site};
 const OLD: &str = "old1";
 const NEW: &str = "new2";
 
-/// Notes each attempt. On the old node, the id says how the attempt ends.
+/// Logs each attempt. On the old node, the item id determines the outcome.
 const WORK: &str = r#"
 echo "$1 $HA_ITEM $(cat) ${HA_HEADER_TRACE:-none}" >>journal
 case $1:$HA_ITEM in
@@ -34,7 +34,7 @@ pub(crate) fn a_released_worker_beside_new_ones_loses_nothing(site: &Site) {
     let mut new = its_items_count_as_running_and_can_be_cancelled(site);
     stop(site, &mut new);
 
-    // A new worker rescues the item of a dead one, which fills the limit until then.
+    // A new worker rescues a dead worker's item, which counts against the limit until then.
     add(site, "held-3 3");
     site.wait_for_text("journal", "old1 held-3");
     old.signal(Signal::KILL);
@@ -72,7 +72,7 @@ fn it_gets_changed_items_and_keeps_their_headers(site: &Site) {
 
 /// Returns the new worker that it starts.
 fn its_items_count_as_running_and_can_be_cancelled(site: &Site) -> Running {
-    // The old worker ignores the limit, so both of its lanes are busy from here on.
+    // The old worker ignores the limit, so it runs two items at once from here on.
     for id in ["held-1", "held-2"] {
         add(site, id);
         site.wait_for_text("journal", &format!("old1 {id}"));
@@ -87,7 +87,7 @@ fn its_items_count_as_running_and_can_be_cancelled(site: &Site) -> Running {
     assert_eq!(site.ok("hactl work-set wait w fails --timeout 90s"), "\"new2\"\n");
     assert_eq!(attempts(site, "fails"), ["old1 fails 1 none", "new2 fails 1 t"]);
 
-    // Its late completions change neither a cancelled item, nor one that has begun again.
+    // Its late completions affect neither a cancelled item nor one that has been restarted.
     add(site, "held-2 2 --replace --after 1h");
     site.write("go-held-1", "");
     site.write("go-held-2", "");

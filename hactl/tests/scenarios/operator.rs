@@ -144,7 +144,7 @@ pub(crate) fn each_item_is_done_once_or_a_dead_letter(site: &Site) {
     site.fails("hactl work-set wait w --timeout 20m", 1, "dead letters");
     let stats = site.json("work-set stats w");
     assert_eq!((&stats["done"], &stats["dead"]), (&json!(count / 10 * 9), &json!(count / 10)));
-    // Only a killed worker can have done an item without completing it.
+    // Only a killed worker can have processed an item without completing it.
     let sent = site.lines("sent");
     assert!(sent.iter().collect::<BTreeSet<_>>().len() == count / 10 * 9 && sent.len() <= count / 10 * 9 + 9);
     assert_eq!(site.json("work-set show w i7")["result"], json!({ "sent": 7 }));

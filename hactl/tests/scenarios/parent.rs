@@ -125,7 +125,7 @@ fn an_editor_and_ctrl_c_work_under_a_lock(site: &Site) {
     let name = ptsname(&master, Vec::new()).unwrap().into_string().unwrap();
     let mut shell = site.start("shell", &format!("setsid sh -c 'exec sh script <{name} >{name} 2>&1'"));
     let (mut keyboard, screen) = (File::from(master), Arc::new(Mutex::new(String::new())));
-    // An open end of our own keeps the reader from seeing a hang-up before the shell has started.
+    // Hold one end open, so that the reader sees no hang-up before the shell has started.
     let flags = rustix::fs::OFlags::RDWR | rustix::fs::OFlags::NOCTTY | rustix::fs::OFlags::CLOEXEC;
     let _line = rustix::fs::open(&name, flags, rustix::fs::Mode::empty()).unwrap();
     let (mut output, shown) = (keyboard.try_clone().unwrap(), Arc::clone(&screen));
@@ -248,7 +248,7 @@ fn systemd_hears_of_a_standby_and_the_command_does_not(site: &Site) {
     assert!(!site.ok("NOTIFY_SOCKET=notify hactl run --lock l -- env").contains("NOTIFY_SOCKET"));
 }
 
-/// As under `User=` and `Delegate=yes`. The right to change users stands in for `sudo`.
+/// As under `User=` and `Delegate=yes`. The capability to switch user simulates `sudo`.
 fn a_descendant_that_became_root_dies_with_its_cgroup(site: &Site) {
     let mount = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"]
         .into_iter()
@@ -288,7 +288,7 @@ fn a_hactl_that_hangs_does_not_lead_for_good(site: &Site) {
     site.write("a.toml", "[[run]]\nlead = 'e'\ncommand = 'sh service a'\n");
     let mut hung = site.start("a", "hactl serve -c a.toml");
     site.wait_for_start(0);
-    // Opening a pipe that has no writer never ends, as on a dead network disk.
+    // Opening a FIFO that has no writer blocks forever, like I/O on a dead network disk.
     site.ok("sh -c 'rm a.toml; mkfifo a.toml'");
     hung.signal(Signal::HUP);
     let _b = site.candidate("b", "");
@@ -297,7 +297,7 @@ fn a_hactl_that_hangs_does_not_lead_for_good(site: &Site) {
 }
 
 fn a_logger_gets_its_last_line_out(site: &Site) {
-    // The logger starts no program after the command has ended, so a busy machine hardly delays it.
+    // The logger spawns nothing after the command exits, so a busy machine hardly delays it.
     let logger = "sleep 0.2 | { read line <pipe; read nothing; echo $line; } >log &";
     site.write("script", &format!("mkfifo pipe\n{logger}\necho failed >pipe\nexit 3\n"));
     site.fails("hactl run --lock l -- sh script", 3, "");
@@ -306,7 +306,7 @@ fn a_logger_gets_its_last_line_out(site: &Site) {
 
 fn what_a_command_leaves_behind_dies_and_does_not_count_as_its_time(site: &Site) {
     site.ok("hactl work-set add w item");
-    // If the grace counted, each attempt would fail. A busy machine fails only some.
+    // If the grace period counted, every attempt would time out. A busy machine fails only some.
     let flags = "--until-drained --max-failures 8 --backoff 10ms --timeout 900ms";
     site.ok(&format!("hactl work-set run w {flags} -- sh -c 'sleep 3600 & echo $! >left'"));
     assert!(!is_running(site.read("left").trim().parse().unwrap()));

@@ -23,7 +23,7 @@ crate::scenarios! {
     the_judge_sees_a_partition_that_runs_twice on FILE,
 }
 
-/// The tree of a partition shares one `flock`, so the kernel tells whether an earlier one runs.
+/// A partition's process tree shares one `flock`, which reveals whether an earlier tree still runs.
 /// A file `crash-NODE-PARTITION` makes it fail. `$2` is the time that it takes to stop.
 const PART: &str = r#"
 exec 9>>"$SITE/flock-$HA_PARTITION"
@@ -37,7 +37,7 @@ while :; do sleep 3600 & wait $!; done
 
 const NODES: [&str; 3] = ["a", "b", "c"];
 
-/// What a move may take beyond the ttl: the store's delay of an expiry, a plan, and the start.
+/// The time a move may take beyond the ttl: the store's expiry delay, planning and startup.
 const MARGIN: Duration = Duration::from_secs(4);
 
 #[derive(Debug)]
@@ -47,7 +47,7 @@ struct Run {
     pid: u32,
 }
 
-/// The commands that run now, by their partitions.
+/// The running commands, keyed by partition.
 fn running(site: &Site) -> BTreeMap<u32, Run> {
     let journal = site.read("journal");
     assert!(!journal.contains("overlap"), "unsafe: a partition ran twice:\n{journal}");
@@ -55,7 +55,7 @@ fn running(site: &Site) -> BTreeMap<u32, Run> {
     for line in journal.lines().filter_map(|line| line.strip_prefix("runs ")) {
         let [node, partition, count, token, pid] = line.split(' ').collect::<Vec<_>>()[..] else { continue };
         let (partition, token): (u32, u64) = (partition.parse().unwrap(), token.parse().unwrap());
-        // A command that starts again on its node may keep its token.
+        // A command that restarts on the same node may keep its token.
         if let Some((before, its_token)) = tokens.insert(partition, (node, token)) {
             assert!(its_token < token || (before, its_token) == (node, token), "unsafe: tokens:\n{journal}");
         }
@@ -66,7 +66,7 @@ fn running(site: &Site) -> BTreeMap<u32, Run> {
     runs
 }
 
-/// Waits until `a`, `b` and `c` run so many partitions.
+/// Waits until `a`, `b` and `c` run the given numbers of partitions.
 #[track_caller]
 fn wait_for_shares(site: &Site, shares: [usize; 3]) {
     site.wait(&format!("the shares {shares:?}"), || {
@@ -85,11 +85,11 @@ enum Blow {
     Kill,
     Cut,
     Freeze,
-    /// The node leaves in good order, and joins again.
+    /// The node leaves gracefully, and rejoins.
     Leave,
 }
 
-/// Strikes each node with each blow. `connect` plugs a node in or out.
+/// Injects each fault into each node. `connect` connects or disconnects a node.
 fn strike(site: &Site, count: usize, line: impl Fn(usize) -> String, connect: impl Fn(usize, bool)) {
     site.write("part", PART);
     let start =
@@ -108,7 +108,7 @@ fn strike(site: &Site, count: usize, line: impl Fn(usize) -> String, connect: im
         }
         wait_for_shares(site, [0, 1, 2].map(|at| if at == victim { 0 } else { 3 }));
         times.push(began.elapsed());
-        // Only a soak has the machine for itself.
+        // Check timing only in a soak run, which has the machine to itself.
         assert!(!is_soak() || times[round] < site.ttl() + MARGIN, "{blow:?} in round {round}: {times:.1?}");
         match blow {
             Blow::Cut => connect(victim, true),
@@ -193,7 +193,7 @@ pub(crate) fn weights_checks_and_drains_apply(site: &Site) {
 }
 
 fn a_partition_that_keeps_failing_moves_alone(site: &Site) {
-    // With this weight, `a` would keep all. One partition crashes, and one fails the probe.
+    // With this weight, `a` would keep every partition. One crashes, and one fails the probe.
     site.write("crash-a-0", "");
     site.write("probe", "[ $HA_PARTITION != 1 ] || [ ! -e crash-a-0 ]\n");
     let flags = "--weight 100 --give-way-after 2 --hold-back 8s --probe 'sh probe' --probe-start 2s";
@@ -203,7 +203,7 @@ fn a_partition_that_keeps_failing_moves_alone(site: &Site) {
     let _b = member(site, "b", "--partitions p/3");
     site.wait("the moves", || running(site).values().map(|run| &run.node).eq(["b", "b", "a"]));
     fs::remove_file(site.path("crash-a-0")).unwrap();
-    // The share of `b` is more than nothing, so it may keep one.
+    // `b` has a nonzero share, so it may keep one partition.
     wait_for_shares(site, [2, 1, 0]);
 }
 
@@ -262,7 +262,7 @@ fn serve_follows_an_edited_count(site: &Site) {
     assert_eq!((serve.code(site), running(site).len()), (0, 0));
 }
 
-/// The broken variant: two nodes that share no store.
+/// Negative control: two nodes that do not share a store.
 fn the_judge_sees_a_partition_that_runs_twice(site: &Site) {
     let _nodes = ["a", "b"].map(|node| member(site, node, &format!("--namespace {node} --partitions p/1")));
     site.wait_for_text("journal", "overlap");

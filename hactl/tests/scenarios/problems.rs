@@ -1,4 +1,4 @@
-//! One verdict: `status --check` and the metrics name each way in which a task fails, and its cause.
+//! `status --check` and the metrics agree on each kind of task failure, and on its cause.
 
 use std::fs;
 
@@ -20,7 +20,7 @@ crate::scenarios! {
     status_says_who_has_led_and_why_that_ended on FILE,
 }
 
-/// Waits for a problem with this cause whose name or message has `words`. The check has to fail.
+/// Waits for a problem with this cause and `words` in its name or message. The check must fail.
 #[track_caller]
 pub(crate) fn wait_for_problem(site: &Site, cause: &str, words: &str) {
     let began = now();
@@ -163,7 +163,7 @@ fn status_says_who_has_led_and_why_that_ended(site: &Site) {
     assert_eq!(ends, ["vanished", "resigned", "failed", "resigned"]);
     assert_eq!(terms[0]["token"], site.starts()[1].token);
     assert!(site.ok("hactl status elections e").contains("the command has ended: exit code 3"));
-    // The remedy of the guide, for an election that is no longer used.
+    // The fix that the guide recommends for an election that is no longer used.
     site.ok("hactl run --lead e -- true");
     site.ok("hactl status --check");
 }

@@ -1,4 +1,4 @@
-//! What `doctor` says of the promises that depend on the settings of a store.
+//! What `doctor` reports about the promises that depend on a store's settings.
 
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ fn doctor_says_which_promises_the_store_meets(site: &Site) {
     match site.store {
         Store::File => expect("", json!([true, true])),
         Store::Etcd => expect("", json!([true, false])),
-        // The tests run 3.8.
+        // The tests run ZooKeeper 3.8.
         Store::ZooKeeper => expect("", json!([false, false])),
         Store::Redis => {
             expect("?first_use=grant", json!([false, false]));

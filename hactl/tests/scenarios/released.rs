@@ -1,9 +1,9 @@
-//! What scripts of a release read from `hactl`: its JSON, its exit codes and its variables.
+//! The interface that scripts for a release rely on: JSON, exit codes and environment variables.
 //!
-//! `commands.txt` has commands, each behind `$ `, with what the release printed on standard output.
-//! `? N` gives an exit code other than 0. The commands run in their order on the dump of that
-//! release. JSON may gain fields. In it `"<text>"` and `"<number>"` stand for values that differ
-//! between runs, and `"<more>"` ends a list that may grow. A line that ends with `…` may go on.
+//! `commands.txt` lists commands, each after `$ `, with the standard output of the release. `? N`
+//! gives a nonzero exit code. The commands run in order on the dump of that release. JSON may gain
+//! fields. In JSON, `"<text>"` and `"<number>"` match values that differ between runs, and
+//! `"<more>"` ends a list that may grow. A line that ends with `…` matches as a prefix.
 
 use ha::runtime::{LocalProcesses, Processes};
 use ha_conformance::released::{BOOT, NAMESPACE};
@@ -18,7 +18,7 @@ crate::scenarios! {
     json_may_gain_fields_and_may_lose_or_change_none on FILE,
 }
 
-/// What one release is pinned by.
+/// The fixtures that pin the behaviour of one release.
 pub(crate) struct Pin {
     dump: &'static str,
     commands: &'static str,
@@ -51,7 +51,7 @@ pub(crate) const OF_7421D15F: Pin = Pin {
     files: &[("all.toml", include_str!("../released/7421d15f/hactl.toml"))],
 };
 
-/// Fills the file of `site` with what processes of 2ca5d23 left, while they were running.
+/// Loads the store file of `site` with a dump taken while processes of 2ca5d23 were running.
 pub(crate) fn load_dump(site: &Site) {
     OF_2CA5D23.load(site);
 }
@@ -100,7 +100,7 @@ pub(crate) fn pinned_lines(text: &str) -> Vec<&str> {
     text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect()
 }
 
-/// As [`keeps`], for a line of JSON or of text.
+/// Like [`keeps`], for a line of JSON or text.
 pub(crate) fn keeps_line(released: &str, today: &str) -> bool {
     let read = |line: &str| serde_json::from_str(line).unwrap_or_else(|_| Value::from(line));
     released

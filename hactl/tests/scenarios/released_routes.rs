@@ -1,13 +1,13 @@
-//! What clients of a release get over HTTP: the routes of the console, and those of `--listen`.
+//! The HTTP interface that clients of a release rely on: the console routes and `--listen`.
 //!
-//! `routes.txt` has servers, each behind `$ ` and followed by its requests. They run in their order
-//! on the dump of that release.
+//! `routes.txt` lists servers, each after `$ ` and followed by its requests. They run in order on
+//! the dump of that release.
 //!
 //! | line | meaning |
 //! |---|---|
 //! | `> METHOD PATH BODY` | a request; the body is JSON, or is left out |
 //! | `+ NAME: VALUE` | a header of that request |
-//! | `< STATUS TYPE` | the status of the answer, and its content type where that counts |
+//! | `< STATUS TYPE` | the response status, and its content type where that matters |
 //! | any other | a line of the body, compared as in `commands.txt` |
 
 use std::io::{BufRead, BufReader, Write};
@@ -22,7 +22,7 @@ crate::scenarios! {
     each_route_of_7421d15f_answers_as_it_did on FILE,
 }
 
-/// A stream of events has no end. No pinned line comes later than this.
+/// An event stream never ends. Every pinned line appears within this many lines.
 const LINES_MAX: usize = 2_000;
 const SILENCE_MAX: Duration = Duration::from_secs(90);
 
@@ -39,7 +39,7 @@ fn check_routes(site: &Site, pin: &Pin, routes: &str) {
     site.write("token", "0123456789abcdef");
     assert!(routes.matches("\n> ").count() > 10, "requests are missing");
     for (number, server) in routes.split("\n$ ").skip(1).enumerate() {
-        // The name is in the even half, as that of the operator.
+        // The name is in the even half, like the operator's.
         let (node, mut exchanges) = (format!("server{number}0"), server.split("\n> "));
         let _server = site.start(&node, pinned_lines(exchanges.next().unwrap())[0]);
         let address = address_of(site, &node);
@@ -66,7 +66,7 @@ fn address_of(site: &Site, node: &str) -> String {
     find().unwrap()
 }
 
-/// Sends the request of `exchange`, and says what its answer lacks.
+/// Sends the request of `exchange`, and reports what is missing from the response.
 fn compare(address: &str, exchange: &[&str]) -> Result<(), String> {
     let (request, answer) = exchange.split_at(exchange.iter().position(|it| it.starts_with("< ")).unwrap());
     let mut lines = send(address, request).lines().map(Result::unwrap);
@@ -85,7 +85,7 @@ fn compare(address: &str, exchange: &[&str]) -> Result<(), String> {
     Ok(())
 }
 
-/// With HTTP/1.0 the body comes as it is, and not in chunks.
+/// HTTP/1.0 avoids chunked encoding.
 fn send(address: &str, request: &[&str]) -> BufReader<TcpStream> {
     let mut words = request[0].splitn(3, ' ');
     let [method, path, body] = [(); 3].map(|()| words.next().unwrap_or_default());

@@ -315,7 +315,7 @@ fn a_current_file_gets_its_owner_or_the_refusal_names_a_remedy(site: &Site) {
 
 fn a_file_keeps_its_access_list_and_attributes_and_inherits_none(site: &Site) {
     const ACCESS: &str = "system.posix_acl_access";
-    // The kernel's form of `user::rw-, user:ID:r--, group::---, mask::r--, other::---`.
+    // The kernel's encoding of `user::rw-, user:ID:r--, group::---, mask::r--, other::---`.
     let list = |user: u32| {
         let entries = [(0x01, 6, !0), (0x02, 4, user), (0x04, 0, !0), (0x10, 4, !0), (0x20, 0, !0)];
         let words =
@@ -410,7 +410,7 @@ fn an_edited_template_and_an_edited_file_are_reported(site: &Site) {
     site.wait_for_text("out", "two");
 }
 
-/// A library whose `fsync` of a file below `slow` lasts until the file `hangs` is removed.
+/// A preload library that blocks `fsync` of files under `slow` until the file `hangs` is removed.
 const SLOW_DISK: &str = r#"
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -443,7 +443,7 @@ fn a_disk_that_hangs_does_not_starve_the_watchdog(site: &Site) {
         let receive = || systemd.recv(&mut message).ok().map(|length| &message[..length] == b"WATCHDOG=1");
         std::iter::from_fn(receive).filter(|is_food| *is_food).count() > 0
     };
-    // The first signs of life can be from before the disk hung.
+    // The first watchdog pings may predate the disk hang.
     let lives = || (0..3).for_each(|_| site.wait("a sign of life", is_fed));
     let variables =
         format!("LD_PRELOAD=./disk.so WATCHDOG_USEC=60000 NOTIFY_SOCKET={}", site.path("notify").display());
@@ -459,7 +459,7 @@ fn a_disk_that_hangs_does_not_starve_the_watchdog(site: &Site) {
     });
     assert!(hangs >= 5 && site.read("slow/out") == "old", "{hangs}");
 
-    // The file of settings hangs when it is read again.
+    // Make the next read of the settings file hang.
     fs::rename(site.path("pipe"), site.path("hactl.toml")).unwrap();
     hactl.signal(Signal::HUP);
     let mut writer = None;

@@ -1,4 +1,4 @@
-//! Roll-outs of content that a command installs, and of a value that is rendered.
+//! Rollouts of content that a command installs, and of a value that is rendered.
 
 use std::fs;
 
@@ -22,7 +22,7 @@ crate::scenarios! {
     a_node_that_never_reports_and_bad_input_are_said_clearly on FILE,
 }
 
-/// Waits while the file `NODE.hold` is there. The kernel tells whether two of them run at once.
+/// Waits while the file `NODE.hold` exists. A kernel lock detects two concurrent installs.
 const INSTALL: &str = r#"
 exec 9>>flock
 flock -n 9 || echo "$1 $HA_ROLLOUT_VALUE" >>overlaps
@@ -52,7 +52,7 @@ fn start(site: &Site, node: &str, flags: &str) -> Running {
     )
 }
 
-/// Three nodes that have version 1, and an empty journal. They go one at a time.
+/// Starts three nodes at version 1, with an empty journal. They update one at a time.
 fn three_nodes(site: &Site) -> [Running; 3] {
     let nodes = NODES.map(|node| start(site, node, ""));
     site.ok("hactl rollout publish packs v1 --one-at-a-time --min 3 --timeout 80s");
@@ -62,7 +62,7 @@ fn three_nodes(site: &Site) -> [Running; 3] {
     nodes
 }
 
-/// The installs that have begun, in their order, such as `a v2, b v2`.
+/// The installs that have started, in order, such as `a v2, b v2`.
 fn begun(site: &Site) -> String {
     site.lines("journal").iter().filter_map(|line| line.strip_prefix("begin ")).collect::<Vec<_>>().join(", ")
 }
@@ -84,7 +84,7 @@ fn wait_for_states(site: &Site, name: &str, wanted: &str) {
     });
 }
 
-/// The JSON of a `rollout` command that exits with `code` and says `words`.
+/// The JSON of a `rollout` command that must exit with `code` and print `words`.
 #[track_caller]
 fn failure(site: &Site, line: &str, code: i32, words: &str) -> Value {
     let output = site.run(&format!("hactl --json rollout {line}"));
@@ -97,8 +97,8 @@ fn release(site: &Site, node: &str) {
     fs::remove_file(site.path(&format!("{node}.hold"))).unwrap();
 }
 
-/// Publishes `v2` while `c` is slow, and names the nodes that lacked it when the publisher
-/// succeeded. It trusts only the journal, and no report of `hactl`.
+/// Publishes `v2` while `c` is slow, and returns the nodes that lacked it when the publisher
+/// succeeded. It relies only on the journal, not on reports from `hactl`.
 fn judge(site: &Site, flags: &str) -> Vec<&'static str> {
     site.write("c.hold", "");
     let line = format!("sh -c 'hactl rollout publish packs v2 {flags} && echo published >>journal'");
@@ -107,7 +107,7 @@ fn judge(site: &Site, flags: &str) -> Vec<&'static str> {
         !publisher.0.is_running()
             || site.read("publisher.log").contains("c/rollout/packs: it applies version 2")
     });
-    // A second wait gives a hasty publisher the time to show itself.
+    // A second wait gives a publisher that returns too early the time to do so.
     failure(site, "wait packs --timeout 300ms", 6, "has not arrived");
     release(site, "c");
     assert_eq!(publisher.code(site), 0);
@@ -167,7 +167,7 @@ pub(crate) fn a_failed_check_stops_all_later_nodes_though_the_node_and_the_publi
     wait_for_states(site, "packs", "a current 2, b failed 1, c waiting 1, d waiting 1");
     assert_eq!(begun(site), "a v2, b v2, b v1, d v1");
 
-    // The node that has failed goes first, with a newer version and on the way back.
+    // The failed node goes first, both for a newer version and for a rollback.
     site.write("journal", "");
     site.write("b.refuses", "v3");
     failure(site, "publish packs v3", 1, "cannot load v3");
@@ -225,7 +225,7 @@ fn a_node_that_is_cut_off_in_its_turn_repeats_it(site: &Site) {
     assert_eq!((begun(site), site.read("overlaps")), ("a v1, a v1, b v1".to_owned(), String::new()));
 }
 
-/// The first node is a `hactl render`, and the second one a `hactl serve` with both kinds of tables.
+/// The first node is a `hactl render`; the second is a `hactl serve` with both kinds of tables.
 fn a_rendered_value_is_checked_on_each_node_and_taken_back(site: &Site) {
     site.write("conf.j2", "{{ (rollout() | from_json).mode }} {{ get('site', 'name') | default('-') }}");
     site.write("reload.sh", r#"cp "$1.conf" "$1.loaded"; echo "begin $1 $(cat "$1.conf")" >>journal"#);
@@ -389,7 +389,7 @@ fn a_node_that_never_reports_and_bad_input_are_said_clearly(site: &Site) {
         site.fails(&format!("hactl {line}"), code, words);
     }
 
-    // After a deletion the number 1 comes again, and the node does not take it for its own.
+    // After a deletion the number 1 is reused, and the node must not mistake it for its version.
     a.signal(Signal::TERM);
     assert_eq!(a.code(site), 0);
     site.ok("hactl rollout delete packs");

@@ -1,4 +1,4 @@
-//! The user, group, variables and folder of a task.
+//! The user, group, environment and working directory of a task.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -19,7 +19,7 @@ crate::scenarios! {
     bad_input_names_its_remedy_and_starts_nothing on FILE,
 }
 
-/// Makes the folder `open`, in which each user may write.
+/// Creates the world-writable directory `open`.
 fn open_folder(site: &Site) -> String {
     fs::create_dir(site.path("open")).unwrap();
     for (name, mode) in [("", 0o755), ("open", 0o777)] {
@@ -100,7 +100,7 @@ fn a_file_beyond_a_limit_is_refused_by_its_check(site: &Site) {
     }
 }
 
-/// The loader of each program that gets `LD_PRELOAD` complains of the missing library.
+/// In each program that gets `LD_PRELOAD`, the loader complains about the missing library.
 fn the_variables_of_another_user_reach_no_process_of_root(site: &Site) {
     let setup = "--user nobody --folder / --env LD_PRELOAD=/no/such.so";
     site.write("t", "text");
@@ -113,7 +113,7 @@ fn the_variables_of_another_user_reach_no_process_of_root(site: &Site) {
     }
 }
 
-/// A change of the user clears the signal that a process gets at the death of its parent.
+/// Switching user clears the parent-death signal.
 fn a_command_of_another_user_dies_with_its_keeper(site: &Site) {
     open_folder(site);
     let line = "hactl run --lead e --user nobody --folder open -- sh -c 'echo $$ >pid; exec sleep 300'";

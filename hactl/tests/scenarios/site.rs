@@ -1,4 +1,4 @@
-//! A store, a folder, and the processes of `hactl` that use both.
+//! The test fixture: a store, a directory, and the `hactl` processes that use them.
 
 use std::any::Any;
 use std::fmt;
@@ -21,7 +21,7 @@ use serde_json::Value;
 pub(crate) const HACTL: &str = env!("CARGO_BIN_EXE_hactl");
 const TTL: Duration = Duration::from_secs(4);
 
-/// How long anything may take. Scenarios check order and outcome, not speed.
+/// The timeout of every wait. Scenarios check order and outcome, not speed.
 const PATIENCE: Duration = Duration::from_secs(90);
 
 pub(crate) const FILE: &[Store] = &[Store::File];
@@ -34,7 +34,7 @@ pub(crate) const ALL_AND_POSTGRES: &[Store] =
     &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres];
 
 /// A service with a grandchild that has left its session. The whole tree shares one `flock`, so the
-/// kernel itself tells the next service whether any part of it still runs.
+/// next service can ask the kernel whether any part of it is still running.
 const SERVICE: &str = r#"
 exec 9>>"$SITE/flock"
 flock -n 9 || echo "overlap $1" >>"$SITE/journal"
@@ -97,7 +97,7 @@ pub(crate) struct Site {
     server: Option<SocketAddr>,
     /// The `hactl` of a release, and the nodes that run it.
     release: Option<(PathBuf, Half)>,
-    /// For each half, whether one of its nodes has run a command.
+    /// For each half, whether any of its nodes has run a command.
     has_run: [AtomicBool; 2],
     _other_server: Option<Box<dyn Any + Send + Sync>>,
     folder: Folder,
@@ -148,7 +148,7 @@ impl Site {
         site
     }
 
-    /// Lets one `half` of the nodes run `program` in place of today's `hactl`.
+    /// Makes one `half` of the nodes run `program` instead of the current `hactl`.
     pub(crate) fn with_release(self, program: PathBuf, half: Half) -> Self {
         assert!(program.is_file() && program != Path::new(HACTL), "{} is no other hactl", program.display());
         Self { release: Some((program, half)), ..self }
@@ -166,7 +166,7 @@ impl Site {
         }
     }
 
-    /// On ZooKeeper a renewal counts for half of the ttl.
+    /// On ZooKeeper a renewal is valid for half of the ttl.
     pub(crate) fn ttl(&self) -> Duration {
         if self.store == Store::ZooKeeper { 2 * TTL } else { TTL }
     }
@@ -175,7 +175,7 @@ impl Site {
         self.folder.path().join(name)
     }
 
-    /// Fills in `$SITE`, and replaces the file in one step.
+    /// Expands `$SITE`, and replaces the file atomically.
     pub(crate) fn write(&self, name: &str, text: &str) {
         fs::write(self.path(".part"), text.replace("$SITE", self.folder.path().to_str().unwrap())).unwrap();
         fs::rename(self.path(".part"), self.path(name)).unwrap();
@@ -193,14 +193,14 @@ impl Site {
         self.wait(&format!("{text:?} in {name}"), || self.read(name).contains(text));
     }
 
-    /// A way to the server that can be cut, and its URL.
+    /// Returns a proxy to the server that can be cut off, and its URL.
     pub(crate) fn proxy(&self) -> (Proxy, String) {
         let proxy = Proxy::start(self.server.unwrap());
         let url = self.store.url(proxy.address());
         (proxy, url)
     }
 
-    /// The arguments of `env` that run `line` in the folder. `hactl` in it stands for the program.
+    /// The `env` arguments that run `line` in the directory, with `hactl` resolved to the program.
     pub(crate) fn words(&self, node: &str, line: &str) -> Vec<String> {
         let (folder, programs) =
             (self.folder.path().display(), self.program_of(node).parent().unwrap().display());
@@ -219,7 +219,7 @@ impl Site {
         words
     }
 
-    /// Starts `line` in the background. What it prints goes to `<node>.log`.
+    /// Starts `line` in the background. Its output goes to `<node>.log`.
     pub(crate) fn start(&self, node: &str, line: &str) -> Running {
         let log = self.path(&format!("{node}.log"));
         Running(Process::start(node, Path::new("/usr/bin/env"), self.words(node, line), log))
@@ -230,7 +230,7 @@ impl Site {
         Command::new("/usr/bin/env").args(words).stdin(Stdio::null()).output().unwrap()
     }
 
-    /// What `line` prints; it has to succeed.
+    /// Runs `line`, which must succeed, and returns its output.
     #[track_caller]
     pub(crate) fn ok(&self, line: &str) -> String {
         let output = self.run(line);
@@ -245,7 +245,7 @@ impl Site {
         document
     }
 
-    /// `line` has to exit with `code`, and to say `words`.
+    /// Runs `line`, which must exit with `code` and print `words`.
     #[track_caller]
     pub(crate) fn fails(&self, line: &str, code: i32, words: &str) -> String {
         let output = self.run(line);
@@ -263,7 +263,7 @@ impl Site {
         self.start(node, &format!("hactl run --lead e {flags} -- sh service {node}"))
     }
 
-    /// Waits until `node` stands behind a leader.
+    /// Waits until `node` is a candidate behind a leader.
     pub(crate) fn wait_until_standing(&self, node: &str) {
         self.wait(&format!("{node} stands"), || {
             self.json("status elections")["elections"][0]["candidates"]
@@ -285,7 +285,7 @@ impl Site {
         journal.lines().filter_map(start).collect()
     }
 
-    /// Waits for the start with this number, counted from 0. All earlier services have to be dead.
+    /// Waits for the start with this zero-based index. All earlier services must be dead.
     pub(crate) fn wait_for_start(&self, number: usize) -> Start {
         self.wait(&format!("start {number}"), || self.starts().len() > number);
         let starts = self.starts();
@@ -331,7 +331,7 @@ impl Running {
         send(self.0.id(), signal);
     }
 
-    /// Waits for its end, and returns the code as a shell shows it.
+    /// Waits for the process to exit, and returns the code as a shell shows it.
     #[track_caller]
     pub(crate) fn code(&mut self, site: &Site) -> i32 {
         let status = self.status(site);
@@ -360,7 +360,7 @@ pub(crate) fn child_named(parent: u32, name: &str) -> u32 {
     children.split_whitespace().find(is_it).unwrap().parse().unwrap()
 }
 
-/// `pid` is a process that this scenario has started, directly or through `hactl`.
+/// `pid` must be a process that this scenario started, directly or through `hactl`.
 pub(crate) fn send(pid: u32, signal: Signal) {
     rustix::process::kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
@@ -381,7 +381,7 @@ pub(crate) fn rounds(few: usize, full: usize) -> usize {
     if is_soak() { full } else { few }
 }
 
-/// Prints the median and the longest of `times`, in a soak.
+/// In a soak run, prints the median and maximum of `times`.
 pub(crate) fn figure(what: impl fmt::Display, mut times: Vec<Duration>) {
     times.sort();
     if let Some(longest) = times.last().filter(|_| is_soak()) {

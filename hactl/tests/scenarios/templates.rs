@@ -1,4 +1,4 @@
-//! The language of templates.
+//! The template language.
 
 use ha::group::Profile;
 

@@ -1,7 +1,7 @@
-//! Nodes of two releases take turns, so that each goes on from what the other has stored.
+//! Nodes of two releases take turns, so that each continues from the state that the other stored.
 //!
-//! Node `a` runs one release and node `b` the other. `upgrade.rs` makes the trials, for the releases
-//! that have limits.
+//! Node `a` runs one release and node `b` the other. `upgrade.rs` creates the trials, for the
+//! releases that support limits.
 
 use std::thread::sleep;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use crate::problems::wait_for_problem;
 use crate::site::{Running, Site};
 
-/// How long a worker gets to exceed a limit.
+/// How long to watch for a worker exceeding a limit.
 const CHANCE: Duration = Duration::from_secs(1);
 
 /// `a` is the first process in the store, so its release writes the layout that `b` finds.
@@ -20,7 +20,7 @@ pub(crate) fn a_leader_stays_while_the_other_release_arrives(site: &Site) {
     site.wait_for_start(0);
     let mut b = site.candidate("b", "");
     site.wait_until_standing("b");
-    // In this time `a` has to renew its session, on the layout that `b` has left.
+    // During this time `a` must renew its session, on the layout that `b` has left.
     sleep(site.ttl());
     assert_eq!(site.lines("journal").len(), 1, "the leader was disturbed:\n{}", site.read("a.log"));
     a.signal(Signal::TERM);
@@ -31,7 +31,7 @@ pub(crate) fn a_leader_stays_while_the_other_release_arrives(site: &Site) {
     assert_eq!(site.wait_for_start(2).node, "a");
 }
 
-/// `a` runs the release. `b` and the operator run today's program.
+/// `a` runs the release. `b` and the operator run the current build.
 pub(crate) fn a_released_node_is_named_and_harms_no_history(site: &Site) {
     both_write_histories(site, || wait_for_problem(site, "not-reporting", "a/e"));
 }
@@ -59,7 +59,7 @@ fn both_write_histories(site: &Site, while_a_leads: impl FnOnce()) {
     let nodes = terms.as_array().unwrap().iter().map(|term| &term["node"].as_str().unwrap()[..1]);
     assert_eq!(Vec::from_iter(nodes), ["b", "a", "o"]);
 
-    // The release takes over an item that has a history, and buries it.
+    // The release takes over an item that has a history, and dead-letters it.
     site.ok("hactl work-set add w item");
     let line = "hactl work-set run w --max-failures 2 --backoff 3s -- sh -c 'echo $0 >&2; exit 75'";
     let mut worker = site.start("b", &format!("{line} first"));
@@ -95,7 +95,7 @@ pub(crate) fn workers_of_both_keep_the_limits_and_the_headers(site: &Site) {
     sleep(CHANCE);
     assert_eq!(site.lines("journal"), ["a 1 t1"], "unsafe: two items run");
 
-    // `b` rescues the item of `a`, and uses up the rate.
+    // `b` rescues the item of `a`, and exhausts the rate limit.
     site.write("go-b", "");
     a.signal(Signal::KILL);
     site.ok("hactl work-set wait w --timeout 80s");

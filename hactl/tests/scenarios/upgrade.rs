@@ -46,7 +46,7 @@ crate::scenarios! {
     status_shows_the_holder_and_the_waiters_in_their_order on ALL_AND_POSTGRES,
 }
 
-/// The scenarios for what 2ca5d23 does not have.
+/// The scenarios for features that 2ca5d23 lacks.
 mod from_a4be32a {
     use crate::jobs::an_operator_runs_pauses_resumes_and_deletes_a_job;
     use crate::partitions::weights_checks_and_drains_apply;

@@ -1,4 +1,4 @@
-//! Work-sets as they are lived with: items are changed and awaited, limits are set, and things end.
+//! Work-sets in daily operation: changing and awaiting items, setting limits, and cleaning up.
 
 use std::thread::sleep;
 use std::time::Duration;
@@ -21,7 +21,7 @@ crate::scenarios! {
     scripts_share_a_rate_until_it_is_reset on FILE,
 }
 
-/// A command that notes its start, and waits for the file `go`.
+/// A command that logs its start, and waits for the file `go`.
 const WAITING: &str = "echo $HA_ITEM >>begun; until [ -e go ]; do sleep 0.05; done; cat";
 
 /// The JSON that `line` prints before it exits with 1.
@@ -61,7 +61,7 @@ fn a_cancellation_stops_the_command_and_the_worker_goes_on(site: &Site) {
     let clean_up = "hactl store put c k v --fence \"$HA_FENCE\"; echo $? >cleaned; exit 0";
     site.write("work", &format!("trap '{clean_up}' TERM; [ $HA_ITEM = next ] || {{ {WAITING}; }}"));
     site.ok("hactl work-set add w long 1");
-    // The time to clean up ends with the validity that the claim had.
+    // The cleanup time is limited by the claim's remaining validity.
     let _worker = site.start("a", "hactl --verbose --ttl 60s work-set run w --stop 30s -- sh work");
     site.wait_for_text("begun", "long");
     site.fails("hactl work-set add w long 2 --replace", 1, "an item that runs is not replaced");
@@ -212,7 +212,7 @@ fn scripts_share_a_rate_until_it_is_reset(site: &Site) {
     site.ok("hactl rate reset mails");
     site.ok("hactl rate acquire mails 3/1h --uses 3 --timeout 0s");
     site.fails("hactl rate acquire mails 3/1h --timeout 0s", 1, "has room again in");
-    // The second call waits for the span.
+    // The second call waits for the next window.
     site.ok("hactl rate acquire quick 1/200ms");
     site.ok("hactl rate acquire quick 1/200ms");
 }

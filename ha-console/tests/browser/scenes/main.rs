@@ -1,7 +1,7 @@
-//! Platforms for the tests in `tests/browser`, which tell this program over HTTP what happens.
+//! Runs test platforms for `tests/browser`. The tests control this program over HTTP.
 //!
-//! It prints its address, and ends when its standard input is closed. `POST /` starts a [`Scene`]
-//! with a store and a console of its own. `POST /<number>` plays one of its [`Step`]s.
+//! It prints its address, and exits when its standard input is closed. `POST /` starts a [`Scene`]
+//! with its own store and console. `POST /<number>` runs one of the scene's [`Step`]s.
 #![expect(clippy::print_stdout, reason = "the tests read the address from there")]
 
 mod scene;

@@ -1,4 +1,4 @@
-//! One platform with its console, and what its nodes can be told to do.
+//! One test platform with its console, and the steps that its nodes can run.
 
 use std::collections::BTreeMap;
 use std::future::pending;
@@ -24,7 +24,7 @@ use crate::store::Store;
 
 /// The name of the console's observer.
 const CONSOLE: &str = "console";
-/// No node of a scene expires by itself, however busy the machine is.
+/// Long enough that no session expires on its own, however busy the machine is.
 const TTL: Duration = Duration::from_secs(40);
 
 #[derive(Debug, Default, Deserialize)]
@@ -43,35 +43,35 @@ pub(crate) struct Setup {
 #[derive(Debug, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Step {
-    /// The node begins a task, and connects first if it has to.
+    /// The node starts a task, connecting first if necessary.
     Begin {
         node: String,
         name: String,
         task: Task,
     },
-    /// The node takes these locks, and answers when it has them all.
+    /// The node acquires these locks, and responds once it holds them all.
     Hold {
         node: String,
         names: Vec<String>,
     },
-    /// The node ends its tasks of this name in good order.
+    /// The node gracefully stops its tasks with this name.
     Stop {
         node: String,
         name: String,
     },
-    /// The node adds items. Each is a `payload`, a delay in seconds and headers.
+    /// The node adds items, each given as a `payload`, a delay in seconds and headers.
     Add {
         node: String,
         name: String,
         items: BTreeMap<String, (Value, u64, BTreeMap<String, String>)>,
-        /// The key of all those items.
+        /// The key shared by all these items.
         key: Option<String>,
     },
     /// The session of the node ends, and the node releases nothing.
     Kill {
         node: String,
     },
-    /// The `reporter` ends the session of the node as that of a crashed process.
+    /// `reporter` reports the node as crashed, which ends its session.
     Crash {
         node: String,
         reporter: String,
@@ -107,7 +107,7 @@ pub(crate) enum Task {
     Own {
         of: u32,
     },
-    /// Buries an item with `fail` in its first attempt, and never ends one with `hang`.
+    /// Dead-letters a `fail` item on its first attempt, and never finishes a `hang` item.
     Work {
         millis: u64,
     },

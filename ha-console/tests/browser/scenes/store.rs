@@ -15,7 +15,7 @@ use ha_conformance::servers::zookeeper::ZooKeeper;
 
 pub(crate) enum Store {
     Memory(MemoryBackend),
-    /// The server or the folder lasts until this is dropped.
+    /// The server or directory exists until this is dropped.
     Shared {
         url: String,
         _server: Box<dyn Any + Send + Sync>,

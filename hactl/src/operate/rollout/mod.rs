@@ -1,4 +1,4 @@
-//! `hactl rollout`: publishes versions, waits for the nodes, and steers.
+//! `hactl rollout`: publishes versions, waits for the nodes, and controls a rollout.
 
 mod report;
 mod wait;
@@ -17,7 +17,7 @@ use crate::rollout::{MOST_AT_A_TIME, Record, Rollout, Situation, Version, name};
 use crate::settings::Settings;
 use wait::Goal;
 
-/// What every backend takes.
+/// The largest value that every backend accepts.
 const VALUE_BYTES: usize = 64 * 1024;
 const NOTE_BYTES: usize = 200;
 
@@ -112,7 +112,7 @@ pub(crate) struct Publishing {
     goal: Goal,
 }
 
-/// `None` for all nodes at once.
+/// How many nodes update at a time. `None` means all at once.
 #[derive(Clone, Copy, Debug)]
 struct Pace(Option<u32>);
 
@@ -228,7 +228,7 @@ async fn back(operator: &Operator, name: &str, to: Option<u64>, publishing: Publ
     })?;
     let publishing = Publishing {
         note: publishing.note.or_else(|| Some(format!("back to version {number}"))),
-        // "Back" must not undo a version that the operator has not seen.
+        // A rollback must not undo a version that the operator has not seen.
         if_version: publishing.if_version.or(Some(latest)),
         ..publishing
     };
@@ -309,7 +309,7 @@ fn read_value(argument: Option<String>, file: Option<PathBuf>) -> Result<String>
     text(&bytes).map_err(|reason| Failure::usage(format_args!("nothing was published: {reason}")))
 }
 
-/// The value without the mark that some editors put at the start of a file.
+/// Decodes the value, without the byte order mark that some editors add.
 fn text(bytes: &[u8]) -> std::result::Result<String, &'static str> {
     if bytes.len() > VALUE_BYTES {
         return Err("the value has more than 64 KiB; publish a reference instead, such as a URL or a commit");

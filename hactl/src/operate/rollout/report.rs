@@ -1,4 +1,4 @@
-//! Shows roll-outs, as tables or as JSON.
+//! Prints rollouts as tables or as JSON.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +39,7 @@ impl<'a> Report<'a> {
         Self { name, version: situation.record.number(), state, reason, nodes: situation.standings() }
     }
 
-    /// Prints the end of a wait.
+    /// Prints the outcome of a wait.
     pub(super) fn show_outcome(&self, operator: &Operator, outcome: &str) -> Result<()> {
         let object =
             json!({ "name": self.name, "version": self.version, "outcome": outcome, "nodes": self.nodes });
@@ -81,7 +81,7 @@ pub(super) async fn status(operator: &Operator, name: &str) -> Result<()> {
     operator.show(object, text)
 }
 
-/// Also lists a roll-out that nodes follow and that has no version, which shows a misspelt name.
+/// Includes rollouts that have followers but no version, which reveals a misspelt name.
 pub(super) async fn list(operator: &Operator) -> Result<()> {
     let records = operator.settings.read(Source::Collection(RECORDS.to_owned()).read(&operator.node)).await?;
     let groups = status::names(operator, Kind::Group).await?;

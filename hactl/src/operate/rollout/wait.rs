@@ -1,7 +1,7 @@
-//! Waits until enough nodes have a version, and says why the others lag.
+//! Waits until enough nodes have a version, and explains why the others lag.
 //!
-//! A barrier of the library compares numbers only. This wait also ends at a stop and at a newer
-//! version, counts open turns, and tells two versions of one number apart.
+//! The library's barrier compares only numbers. This wait also ends on a stop or a newer version,
+//! counts open turns, and distinguishes two versions with the same number.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::operate::{Operator, is_of};
 use crate::rollout::{Rollout, Situation, Standing, Version};
 use crate::settings::{duration, name};
 
-/// The pause after a read that has failed.
+/// The delay before retrying a failed read.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// What a publisher waits for.
@@ -42,7 +42,7 @@ pub(crate) struct Goal {
     no_wait: bool,
 }
 
-/// How a wait has ended.
+/// The outcome of a wait.
 #[derive(Debug)]
 enum End {
     Done,
@@ -57,16 +57,16 @@ struct Wait<'a> {
     goal: &'a Goal,
     name: &'a str,
     version: &'a Version,
-    /// As it was last read.
+    /// The result of the last read.
     situation: Situation,
-    /// All nodes that have lived during the wait.
+    /// All nodes that were alive at some point during the wait.
     seen: BTreeSet<String>,
-    /// What the log has said of the last situation.
+    /// The messages logged for the previous situation.
     told: BTreeSet<String>,
 }
 
 impl Goal {
-    /// Waits for `version`, and prints where the nodes stand.
+    /// Waits for `version`, and prints the status of each node.
     pub(super) async fn wait(
         &self,
         operator: &Operator,
@@ -121,12 +121,12 @@ impl Wait<'_> {
         if is_reached {
             return Some(End::Done);
         }
-        // The nodes that have begun may still make up a quorum.
+        // The nodes that have already started may still form a quorum.
         let has_hope = self.goal.quorum.is_some() && self.situation.has_running_turns();
         self.situation.stop().filter(|_| !has_hope).map(End::Stopped)
     }
 
-    /// Whether the store has forgotten the version, by a deletion or a rollback.
+    /// Whether the store has lost the version through a deletion or a rollback.
     fn is_lost(&self) -> bool {
         let (record, own) = (&self.situation.record, self.version);
         record.number() < own.number
@@ -146,7 +146,7 @@ impl Wait<'_> {
         let standings = self.standings();
         let lagging: Vec<&Standing> =
             standings.iter().filter(|it| is_needed(it) && !self.has_it(&it.node)).collect();
-        // A node that waits is never the cause, unless all do.
+        // Blame a waiting node only if all lagging nodes are waiting.
         if let Some(worst) = lagging.iter().min_by_key(|it| it.state == "waiting") {
             let others =
                 if lagging.len() > 1 { format!(" ({} nodes lag)", lagging.len()) } else { String::new() };
@@ -171,7 +171,7 @@ impl Wait<'_> {
         self.situation.version_of(node).is_some_and(|has| has == wanted || self.goal.or_later && has > wanted)
     }
 
-    /// The nodes of the situation, those that have left during the wait, and the expected ones.
+    /// The status of the current nodes, those that left during the wait, and the expected ones.
     fn standings(&self) -> Vec<Standing> {
         let mut standings = self.situation.standings();
         let missing = |node: &String, state, reason: &str| Standing {

@@ -14,12 +14,12 @@ use crate::operate::json_text::{self, JsonText};
 use crate::operate::{Operator, read_input};
 use crate::settings::duration;
 
-/// How long a line waits for others to share its request. An open pipe may bring no more for hours.
+/// How long a line waits to be batched with others. An open pipe may stay idle for hours.
 const LINGER: Duration = Duration::from_millis(200);
 
 type Lines = mpsc::Receiver<Result<Line>>;
 
-/// A line that is longer holds no payload that can be stored, even with every letter escaped.
+/// A longer line cannot hold a storable payload, even with every character escaped.
 const LINE_BYTES: usize = 256 * 1024;
 
 #[derive(Debug, clap::Args)]
@@ -61,7 +61,7 @@ struct Line {
     headers: Headers,
 }
 
-/// An id or a key. A whole number stands for its digits, as in Python.
+/// An id or a key. An integer is converted to its decimal digits, as in Python.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "JsonText")]
 struct Text(String);
@@ -103,7 +103,7 @@ impl Add {
             drop(sender.try_send(Ok(line)));
             drop(sender);
         } else {
-            // A read of standard input cannot be interrupted, so the process does not wait for this thread.
+            // Reading standard input cannot be interrupted, so this thread is never joined.
             std::thread::spawn(move || input_lines().all(|line| sender.blocking_send(line).is_ok()));
         }
         if self.replace {
@@ -127,7 +127,7 @@ impl Add {
         operator.show(json!({ "new": new, "known": known }), format_args!("{new} new, {known} known"))
     }
 
-    /// Replaces one item after the other, so that the last line for an id counts.
+    /// Replaces items sequentially, so that the last line for an id wins.
     async fn replace_each(
         &self,
         operator: &Operator,
@@ -154,7 +154,7 @@ impl Add {
         Ok(())
     }
 
-    /// For `map_err`: says how far the lines of standard input have got.
+    /// For `map_err`: reports how many lines of standard input were processed.
     fn stopped(&self, count: usize, kind: &str) -> impl FnOnce(Failure) -> Failure {
         move |failure| match self.id {
             Some(_) => failure,
@@ -200,7 +200,7 @@ async fn next_page(lines: &mut Lines) -> Option<Vec<Result<Line>>> {
     Some(page)
 }
 
-/// The items on standard input. Empty lines do not count.
+/// Parses the items on standard input, skipping empty lines.
 fn input_lines() -> impl Iterator<Item = Result<Line>> {
     let mut input = std::io::stdin().lock();
     let read = move |number: u64| {

@@ -17,7 +17,7 @@ pub(crate) struct Items {
     ids: Vec<String>,
 }
 
-/// What a change has found.
+/// The state in which a change found the item.
 enum Found {
     Changed,
     TooLate(Status),
@@ -49,7 +49,7 @@ impl Items {
         .await
     }
 
-    /// Changes each item that allows it, and then fails for the others.
+    /// Changes every item that can be changed, and then fails if any could not.
     async fn change(
         &self,
         operator: &Operator,

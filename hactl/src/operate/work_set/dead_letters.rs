@@ -67,7 +67,7 @@ impl List {
     }
 }
 
-/// The last attempts at an item.
+/// Formats the most recent attempts of an item.
 pub(super) fn attempts(history: &[PastAttempt]) -> Table {
     let mut table = Table::new(&["ATTEMPT", "ENDED", "WORKER", "END", "REASON"]);
     for it in history {

@@ -14,7 +14,7 @@ use crate::operate::json_text::JsonText;
 use crate::output::{self, Table};
 use crate::settings::{Settings, duration};
 
-/// The word that lifts a setting.
+/// The keyword that clears a setting.
 const OFF: &str = "off";
 
 #[derive(Debug, clap::Args)]
@@ -43,7 +43,7 @@ enum Keys {
     Skip,
 }
 
-/// The value of a flag. `None` lifts the setting.
+/// The value of a flag. `None` clears the setting.
 #[derive(Clone, Copy, Debug)]
 struct Setting<T>(Option<T>);
 
@@ -112,7 +112,7 @@ fn rate_limit(text: &str) -> std::result::Result<Setting<Rate>, String> {
 }
 
 fn dead_retention(text: &str) -> std::result::Result<Setting<Duration>, String> {
-    // In other tools, zero means "for ever".
+    // In other tools, zero means "forever".
     setting(text, |text| match duration(text)? {
         time if time < Duration::from_secs(1) => {
             Err("each dead letter would be deleted at once; use at least 1s".into())
@@ -165,8 +165,8 @@ fn explain(error: ha::Error) -> Failure {
     error.into()
 }
 
-/// Waits until the counts have stood still for as long as a write may take. The deletion of a large
-/// work-set takes many writes.
+/// Waits until the counts have not changed for one write timeout. Deleting a large work-set takes
+/// many writes.
 async fn stalled(operator: &Operator, work: &WorkSet<JsonText>) -> Failure {
     let mut last = None;
     loop {

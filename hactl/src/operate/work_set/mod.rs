@@ -149,13 +149,13 @@ impl Set {
         Ok(operator.node.work_set(&self.set)?)
     }
 
-    /// Fails if it is not there.
+    /// Fails if the work-set does not exist.
     async fn find(&self, operator: &Operator) -> Result<WorkSetInfo> {
         let found = operator.settings.read(operator.node.inspect().work_set(&self.set)).await?.found;
         found.ok_or_else(|| not_there(&operator.node, &self.set))
     }
 
-    /// Says whether the item `id` is missing, or the whole work-set.
+    /// Builds an error that says whether the item `id` or the whole work-set is missing.
     async fn lacks(&self, operator: &Operator, id: &str) -> Failure {
         let no_item = || Failure::new(Cause::No, format_args!("{id:?} is not in {:?}", self.set));
         self.find(operator).await.err().unwrap_or_else(no_item)
@@ -293,7 +293,7 @@ impl Set {
         let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
         let status = match tokio::time::timeout(timeout, work.wait_for(id)).await {
             Ok(ended) => ended?,
-            // A short timeout can pass before the first answer.
+            // A short timeout can expire before the first response.
             Err(_elapsed) => operator.settings.read(work.get(id)).await?.map(|seen| seen.status()),
         };
         let Some(status) = status else { return Err(self.lacks(operator, id).await) };
@@ -334,7 +334,7 @@ fn result_of(status: &Status) -> Result<Option<JsonText>> {
     Ok(Some(json_text::one_line(&result.decode::<JsonText>()?)))
 }
 
-/// The fields of `object` as texts, so that a payload or a result can join them unchanged.
+/// Serializes each field of `object`, so that a raw payload or result can be added unchanged.
 fn fields_of(object: serde_json::Value) -> BTreeMap<String, JsonText> {
     let fields = object.as_object().into_iter().flatten();
     fields.map(|(field, value)| (field.clone(), json_text::of(value))).collect()
@@ -349,7 +349,7 @@ fn not_there(node: &Coordinator, set: &str) -> Failure {
     Failure::new(Cause::No, format_args!("work-set {set:?} is not there; {advice}"))
 }
 
-/// For commands that a script may run before the first item is added, so that they cannot refuse.
+/// Only warns, because a script may run these commands before the first item is added.
 pub(super) async fn warn_if_absent(settings: &Settings, node: &Coordinator, set: &str) {
     if settings.read(node.inspect().work_set(set)).await.is_ok_and(|report| report.found.is_none()) {
         tracing::warn!("{}", not_there(node, set));

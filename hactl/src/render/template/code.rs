@@ -1,9 +1,9 @@
-//! The text of one template file, made fit for the engine.
+//! The source of one template file, preprocessed for the engine.
 //!
-//! The engine recurses once for each `elif` and each operator, so their numbers are limited before
-//! it sees them. It also lets a missing value through two operators, and has no hook for them:
-//! `missing[1:]` gives `[]`, and `"a" ~ [missing]` gives `a[undefined]`. So each operand of these
-//! gets a call of a check from [`missing`](super::missing) around it. No line moves by that.
+//! The engine recurses once per `elif` and per operator, so their counts are limited beforehand. It
+//! also accepts missing values in two operators, and has no hook for them: `missing[1:]` gives
+//! `[]`, and `"a" ~ [missing]` gives `a[undefined]`. So their operands are wrapped in calls to
+//! checks from [`missing`](super::missing). Line numbers do not change.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -22,10 +22,10 @@ pub(super) const MOST_OPERATORS: usize = 1_000;
 
 /// The function that checks an operand of `~`.
 pub(super) const OPERAND: &str = "__operand";
-/// The method that checks what is sliced.
+/// The method that checks the operand of a slice.
 pub(super) const SLICED: &str = "__sliced";
 
-// The operand is passed in a list, because the engine charges fuel for each text that a call
+// The operand is passed in a list, because the engine charges fuel for each string that a call
 // returns.
 const BEFORE_OPERAND: &str = " __operand([";
 const AFTER_OPERAND: &str = "])[0] ";
@@ -33,14 +33,14 @@ const BEFORE_SLICE: &str = " .__sliced()";
 
 #[derive(Debug)]
 pub(super) struct Code {
-    /// As the user has written it.
+    /// The original source.
     pub(super) text: String,
-    /// What the engine gets in addition, by its offset in `text`.
+    /// The snippets inserted for the engine, with their offsets in `text`.
     insertions: Vec<(usize, &'static str)>,
 }
 
 impl Code {
-    /// The error is a sentence that names the file.
+    /// The error message names the file.
     pub(super) fn read(path: &Path) -> Result<Self, String> {
         let text =
             read(path).map_err(|reason| format!("cannot read the template {}: {reason}", path.display()))?;
@@ -53,7 +53,7 @@ impl Code {
             scan.step(&token, span.start_offset as usize)
                 .map_err(|reason| format!("{}, line {}: {reason}", path.display(), span.start_line))?;
         }
-        // Wrong syntax stays as it is, and the engine reports it.
+        // Leave invalid syntax unchanged for the engine to report.
         let Ok(tree) = parse(text, "", syntax()) else {
             return Ok(Self { text: text.to_owned(), insertions: Vec::new() });
         };
@@ -65,7 +65,7 @@ impl Code {
         Ok(Self { text: text.to_owned(), insertions })
     }
 
-    /// The text with the checks in it.
+    /// The source with the checks inserted.
     pub(super) fn checked(&self) -> String {
         let (mut checked, mut copied) = (String::new(), 0);
         for (offset, insertion) in &self.insertions {
@@ -75,7 +75,7 @@ impl Code {
         checked + &self.text[copied..]
     }
 
-    /// What the user has written in the place of this range of [`checked`](Self::checked).
+    /// The original source for this range of [`checked`](Self::checked).
     pub(super) fn excerpt(&self, range: Range<usize>) -> Option<&str> {
         let original = |place: usize| {
             let mut inserted = 0;
@@ -88,7 +88,7 @@ impl Code {
     }
 }
 
-/// As in Ansible, a line with a block tag alone leaves no empty line.
+/// As in Ansible, a line with only a block tag produces no empty line.
 pub(super) fn syntax() -> SyntaxConfig {
     SyntaxConfig::builder().keep_trailing_newline(true).trim_blocks(true).build().unwrap_or_default()
 }
@@ -111,21 +111,21 @@ fn read(path: &Path) -> Result<String, String> {
     })
 }
 
-/// One walk over the tokens. It enforces the limits, and finds each `~` and each slice.
+/// A single pass over the tokens that enforces the limits, and finds each `~` and each slice.
 #[derive(Debug, Default)]
 struct Scan {
-    /// The present tag, and the brackets that are open in it.
+    /// The current tag, and the brackets that are open in it.
     brackets: Vec<Bracket>,
-    /// For each open `if`, the number of `elif` in it and around it.
+    /// For each open `if`, the number of `elif` branches in it and in the enclosing ones.
     branches: Vec<usize>,
     is_keyword_next: bool,
     insertions: Vec<(usize, &'static str)>,
 }
 
-/// The operators of an item and of its deepest bracket bound the depth of its tree.
+/// An item's depth is bounded by its own operators plus those of its deepest nested bracket.
 #[derive(Debug, Default)]
 struct Bracket {
-    /// Where it begins, while it can still turn out to be a slice.
+    /// The start offset, as long as the bracket may still turn out to be a slice.
     square: Option<usize>,
     operators: usize,
     deepest_inner: usize,
@@ -219,7 +219,7 @@ fn concatenations(tree: &Stmt<'_>) -> BTreeMap<usize, usize> {
         if let Expr::BinOp(operation) = expression
             && matches!(operation.op, BinOpKind::Concat)
         {
-            // All links of a chain have one start, and the walk meets the longest first.
+            // All operations in a chain start at one offset; the longest comes first.
             let span = operation.span();
             chains.entry(span.start_offset as usize).or_insert(span.end_offset as usize);
         }

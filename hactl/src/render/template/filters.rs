@@ -1,5 +1,5 @@
-//! The filters and tests that the engine lacks: those for addresses and shells, and those of
-//! Ansible.
+//! The filters and tests that the engine lacks: for addresses, for shells, and for compatibility
+//! with Ansible.
 
 use std::net::Ipv6Addr;
 
@@ -13,10 +13,10 @@ use super::{json, missing};
 
 type Result<T> = std::result::Result<T, Error>;
 
-/// A text for which `int` and `float` give their default, or fail.
+/// A string for which `int` and `float` return their default, or fail.
 const NO_NUMBER: &str = "?";
 
-/// Names that Ansible or Python knows and a template does not, each with what to write instead.
+/// Ansible and Python names that templates do not support, each with its replacement.
 const SPELLINGS: &[(&[&str], &str)] = &[
     (&["ansible"], "leave out the prefix, such as `ansible.builtin.`"),
     (&["inventory_hostname", "inventory_hostname_short", "ansible_hostname", "ansible_fqdn"], "write `node`"),
@@ -45,7 +45,7 @@ const SPELLINGS: &[(&[&str], &str)] = &[
     (&["json_query"], "write `| selectattr(…)` and `| map(attribute=…)`"),
 ];
 
-/// What to write for the unknown name that `text` mentions.
+/// Suggests a replacement for the unknown name that `text` mentions.
 pub(super) fn spelling(text: &str) -> Option<&'static str> {
     let mut words = text.split(|c: char| !c.is_alphanumeric() && c != '_');
     words
@@ -53,7 +53,7 @@ pub(super) fn spelling(text: &str) -> Option<&'static str> {
         .map(|(_, advice)| *advice)
 }
 
-/// Adds what can meet missing values or bytes, and decides on them itself.
+/// Adds the filters and tests that handle missing values and raw bytes themselves.
 pub(super) fn add(environment: &mut Environment<'static>) {
     environment.add_filter("bool", boolean);
     environment.add_filter("default", default);
@@ -65,7 +65,7 @@ pub(super) fn add(environment: &mut Environment<'static>) {
         None => missing::check(state, value).map(|()| BASE64_STANDARD.encode(value.to_string())),
     });
     environment.add_test("address", |value: &Value| value.as_str().and_then(Address::parse).is_some());
-    // Where Python gives None, as for `.get(…)`, a template gets an undefined value.
+    // Where Python returns None, as `.get(…)` does, a template gets an undefined value.
     environment.add_test("none", |value: &Value| value.is_none() || value.is_undefined());
     for (name, is_anchored) in [("match", true), ("search", false), ("regex", false)] {
         environment.add_test(
@@ -80,7 +80,7 @@ pub(super) fn add(environment: &mut Environment<'static>) {
     }
 }
 
-/// Adds the filters that [`missing`] calls after its check. Each needs its name in the list there.
+/// Adds the filters that [`missing`] calls after its check. Each must be listed there.
 pub(super) fn add_consumers(environment: &mut Environment<'static>) {
     environment.add_filter("address", |text: String| Address::of(&text).map(|it| it.whole.to_owned()));
     environment.add_filter("host", |text: String| Address::of(&text).map(|it| it.host.to_owned()));
@@ -94,8 +94,8 @@ pub(super) fn add_consumers(environment: &mut Environment<'static>) {
     });
     for (name, indent) in [("to_json", None), ("to_nice_json", Some(4))] {
         environment.add_filter(name, move |state: &mut State<'_, '_>, value: Value, named: Kwargs| {
-            // Keys are always sorted, and text is the same to a reader whether it is escaped or
-            // not.
+            // Accept and ignore these options: keys are always sorted, and escaping makes no
+            // difference to a parser.
             named.get::<Option<bool>>("sort_keys").and(named.get::<Option<bool>>("ensure_ascii"))?;
             let indent = named.get::<Option<usize>>("indent")?.or(indent);
             named.assert_all_used()?;
@@ -121,11 +121,11 @@ pub(super) fn text_or_bytes(bytes: Vec<u8>) -> Value {
     String::from_utf8(bytes).map_or_else(|error| Value::from_bytes(error.into_bytes()), Value::from)
 }
 
-/// `HOST` or `HOST:PORT`, of characters that have no meaning in the syntax of any file.
+/// `HOST` or `HOST:PORT`, limited to characters that are not special in any file format.
 #[derive(Debug)]
 struct Address<'a> {
     whole: &'a str,
-    /// Without the brackets of IPv6.
+    /// The host, without IPv6 brackets.
     host: &'a str,
     port: Option<u16>,
 }
@@ -157,13 +157,13 @@ impl<'a> Address<'a> {
     }
 }
 
-/// A host name or an IPv4 address. A command would take a leading `-` for an option.
+/// Accepts a host name or IPv4 address. A command would parse a leading `-` as an option.
 fn is_name(host: &str) -> bool {
     let is_letter = |c: char| c.is_ascii_alphanumeric() || c == '_';
     host.starts_with(is_letter) && host.chars().all(|c| is_letter(c) || c == '.' || c == '-')
 }
 
-/// Each stored value is a text, so `"false"` has to be false.
+/// Stored values are strings, so `"false"` must be false.
 fn boolean(value: &Value) -> bool {
     match value.as_bytes() {
         Some(text) => ["true", "yes", "on", "1"]
@@ -173,7 +173,7 @@ fn boolean(value: &Value) -> bool {
     }
 }
 
-/// The engine's `default`, whose second argument can have its name: `default("a", boolean=true)`.
+/// The engine's `default`, also accepting a named second argument: `default("a", boolean=true)`.
 fn default(state: &State<'_, '_>, value: &Value, arguments: Rest<ValueOrKwargs>) -> Result<Value> {
     let arguments = arguments.into_values();
     let (positional, named): (&[Value], Kwargs) = from_args(&arguments)?;
@@ -182,7 +182,7 @@ fn default(state: &State<'_, '_>, value: &Value, arguments: Rest<ValueOrKwargs>)
     minijinja::filters::default(state, value, Rest(positional))
 }
 
-/// The engine's `int`, which by itself makes 0 of `nan` and its largest number of all beyond that.
+/// Wraps the engine's `int`, which turns `nan` into 0 and saturates on overflow.
 fn int(
     state: &State<'_, '_>,
     value: &Value,
@@ -202,7 +202,7 @@ fn int(
     if !is_exact && text.parse().is_ok_and(is_made_up) { convert(&NO_NUMBER.into()) } else { Ok(number) }
 }
 
-/// The engine's `float`, which by itself takes `nan` and `inf` for numbers.
+/// Wraps the engine's `float`, which accepts `nan` and `inf` as numbers.
 fn float(state: &State<'_, '_>, value: &Value, default: Option<Value>, named: Kwargs) -> Result<Value> {
     let convert = |it: &Value| {
         minijinja::filters::float(state, it, default.clone(), named.clone()).map_err(no_number(value))
@@ -212,7 +212,7 @@ fn float(state: &State<'_, '_>, value: &Value, default: Option<Value>, named: Kw
     if is_endless { convert(&NO_NUMBER.into()) } else { Ok(number) }
 }
 
-/// `echo 7 | hactl store put …` stores a line break too.
+/// Trims the value, because `echo 7 | hactl store put …` also stores a newline.
 fn trimmed(state: &State<'_, '_>, value: &Value) -> Result<Value> {
     missing::check(state, value)?;
     Ok(value.as_str().map_or_else(|| value.clone(), |text| text.trim().into()))
@@ -227,8 +227,8 @@ fn no_number(value: &Value) -> impl FnOnce(Error) -> Error {
     }
 }
 
-/// Returns the expression, and the part of `text` to look at. As in Python, `$` also matches before
-/// a last line break.
+/// Returns the regex, and the part of `text` to match against. As in Python, `$` also matches
+/// before a trailing newline.
 fn compile<'a>(
     state: &State<'_, '_>,
     pattern: &str,
@@ -262,7 +262,7 @@ fn regex_replace(state: &State<'_, '_>, text: String, arguments: Rest<ValueOrKwa
     Ok(replaced + &text[copied..])
 }
 
-/// The first match, or the list of the groups that the further arguments name.
+/// Returns the first match, or a list of the groups named by the remaining arguments.
 fn regex_search(state: &State<'_, '_>, text: String, arguments: Rest<ValueOrKwargs>) -> Result<Value> {
     let arguments = arguments.into_values();
     let (pattern, wanted, named): (&str, &[Value], Kwargs) = from_args(&arguments)?;
@@ -275,7 +275,7 @@ fn regex_search(state: &State<'_, '_>, text: String, arguments: Rest<ValueOrKwar
     Ok(wanted.collect::<Result<Vec<_>>>()?.into())
 }
 
-/// For each match its text, its one group, or the list of its groups.
+/// Returns, for each match, its text, its only group, or a list of its groups.
 fn regex_findall(state: &State<'_, '_>, text: String, pattern: &str, named: Kwargs) -> Result<Vec<Value>> {
     let (regex, subject) = compile(state, pattern, &text, &named)?;
     let describe = |groups: Captures<'_>| {
@@ -285,7 +285,7 @@ fn regex_findall(state: &State<'_, '_>, text: String, pattern: &str, named: Kwar
     Ok(regex.captures_iter(subject).map(describe).collect())
 }
 
-/// Fills in `\1` and `\g<name>`, as Python does.
+/// Expands `\1` and `\g<name>`, as Python does.
 fn expand(regex: &Regex, groups: &Captures<'_>, replacement: &str) -> Result<String> {
     let (mut expanded, mut rest) = (String::new(), replacement);
     while let Some((before, escape)) = rest.split_once('\\') {

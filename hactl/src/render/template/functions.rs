@@ -1,8 +1,8 @@
-//! The functions by which a template reads the store.
+//! The template functions that read the store.
 //!
-//! A template runs without waiting. A function whose source has not been read yet notes that and
-//! fails. The caller reads the source, and runs the template again. So what a template calls is
-//! what is read and watched.
+//! Templates run synchronously. If a function's source has not been read yet, the function records
+//! the source and fails. The caller reads it and runs the template again. So exactly the sources
+//! that a template uses are read and watched.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -16,10 +16,10 @@ use super::Values;
 use super::filters::text_or_bytes;
 use crate::source::{self, Source};
 
-/// How many of the missing values a message names.
+/// The maximum number of missing values listed in a message.
 const NAMED: usize = 3;
 
-/// What the functions of one run share.
+/// The state shared by the functions during one run.
 #[derive(Debug, Default)]
 pub(super) struct Run {
     pub(super) values: Arc<Values>,
@@ -27,9 +27,9 @@ pub(super) struct Run {
     pub(super) unread: Option<Source>,
     /// Why a group is too small.
     pub(super) too_few: Option<String>,
-    /// What the template has asked for in vain, the latest first.
+    /// The missing values that the template requested, latest first.
     pub(super) missed: Vec<String>,
-    /// What the template has got that is no UTF-8.
+    /// The values that the template received and that are not valid UTF-8.
     pub(super) binary: BTreeSet<String>,
 }
 
@@ -118,7 +118,7 @@ impl Functions {
         value
     }
 
-    /// A field that is null is left out, so that the word "None" never ends up in a file.
+    /// Omits null fields, so that the word "None" never ends up in a file.
     fn record(&self, object: &serde_json::Value, name: String) -> Value {
         let convert = |(field, value): (&String, &serde_json::Value)| match value {
             serde_json::Value::Null => None,
@@ -140,7 +140,7 @@ impl Functions {
     }
 }
 
-/// A map that notes each field that it lacks, so that a message can name the member.
+/// A map that records lookups of missing fields, so that an error can name the member.
 #[derive(Debug)]
 struct Record {
     fields: BTreeMap<String, Value>,

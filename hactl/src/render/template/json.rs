@@ -1,4 +1,4 @@
-//! What `from_json` gives. A null is a missing value, except to a filter that writes JSON again.
+//! The values that `from_json` returns. A null counts as missing, except in filters that emit JSON.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use minijinja::value::{Enumerator, Object, ObjectRepr, Serde, Value};
 use minijinja::{Error, ErrorKind};
 
-/// A list or a map of the JSON.
+/// A JSON array or object.
 #[derive(Debug)]
 struct Container {
     with_gaps: Value,
@@ -27,7 +27,7 @@ impl Object for Container {
     }
 }
 
-/// A number that the parser has rounded becomes an error, which shows only if the template uses it.
+/// A number that the parser rounded becomes an error, raised only if the template uses it.
 pub(super) fn to_value(json: serde_json::Value) -> Value {
     let or_null = |it: &Value| if it.is_undefined() { Value::from(()) } else { with_nulls(it) };
     match json {
@@ -51,7 +51,7 @@ pub(super) fn to_value(json: serde_json::Value) -> Value {
     }
 }
 
-/// A list or a map of [`to_value`] gets its nulls back. Any other value stays as it is.
+/// Restores the nulls in a list or map from [`to_value`]. Other values are unchanged.
 pub(super) fn with_nulls(value: &Value) -> Value {
     value.downcast_object_ref::<Container>().map_or(value, |it| &it.with_nulls).clone()
 }

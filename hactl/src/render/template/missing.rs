@@ -1,10 +1,10 @@
-//! Keeps missing values, and bytes that are no UTF-8, out of the text of a file.
+//! Keeps missing values and invalid UTF-8 out of rendered files.
 //!
-//! The engine refuses to print an undefined value, but not one inside a list, and many of its
-//! filters turn one into `null` or into nothing. So each way from a value to text first checks the
-//! whole value: printing, the filters of [`CONSUMERS`], methods, `~` and slices. The other filters
-//! only test, count or rearrange. They pass a missing value on, so that `default` can still replace
-//! it.
+//! The engine refuses to print an undefined value, unless it is inside a list, and many of its
+//! filters turn one into `null` or an empty string. So every conversion to text first checks the
+//! whole value: printing, the filters in [`CONSUMERS`], methods, `~` and slices. The other filters
+//! only test, count or rearrange. They pass a missing value through, so that `default` can still
+//! replace it.
 
 use std::sync::LazyLock;
 
@@ -14,7 +14,7 @@ use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehav
 use super::code::{OPERAND, SLICED};
 use super::{FUEL, filters, json};
 
-/// The filters that make text or a number of all that they get.
+/// The filters that turn their whole input into text or a number.
 #[rustfmt::skip]
 const CONSUMERS: &[&str] = &[
     "abs", "address", "b64decode", "capitalize", "e", "escape", "format", "from_json", "host", "indent",
@@ -23,20 +23,20 @@ const CONSUMERS: &[&str] = &[
     "to_json", "to_nice_json", "tojson", "trim", "upper", "urlencode",
 ];
 
-/// The filters that take a missing list for an empty one.
+/// The filters that treat a missing list as empty.
 const COMBINERS: &[&str] = &["chain", "zip"];
 
-/// The functions that take a missing argument for one that is left out.
+/// The functions that treat a missing value as an omitted argument.
 const BUILDERS: &[&str] = &["dict", "range"];
 
-/// A namespace that holds itself has no end.
+/// The depth limit. A namespace that contains itself is infinitely deep.
 const DEEPEST: usize = 10_000;
 
 pub(super) const NO_TEXT: &str = "a value is not UTF-8";
 
-/// The filters behind the checks. The engine gives no other access to a filter that is replaced.
+/// The original, unchecked filters. The engine offers no other access to a replaced filter.
 ///
-/// A filter learns from its template how to escape, so there is an empty one for each way.
+/// A filter takes its escaping mode from its template, so each mode has an empty template.
 static UNCHECKED: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::SemiStrict);
@@ -76,7 +76,7 @@ pub(super) fn add_checks(environment: &mut Environment<'static>) {
     }
 }
 
-/// Fails if the value, or one inside it, is missing or no UTF-8.
+/// Fails if the value, or any value inside it, is missing or not valid UTF-8.
 pub(super) fn check(state: &State<'_, '_>, value: &Value) -> Result<(), Error> {
     let mut unseen = vec![(value.clone(), 0)];
     while let Some((value, depth)) = unseen.pop() {
@@ -88,7 +88,7 @@ pub(super) fn check(state: &State<'_, '_>, value: &Value) -> Result<(), Error> {
             }
             ValueKind::Undefined => check_defined(state, &value)?,
             ValueKind::Bytes => return Err(Error::new(ErrorKind::InvalidOperation, NO_TEXT)),
-            // The engine reports the error that such a value stands for when a filter gets it.
+            // Passing an invalid value to a filter makes the engine report the error inside it.
             ValueKind::Invalid => drop(apply(state, "int", &[value])?),
             ValueKind::Seq | ValueKind::Iterable | ValueKind::Map => {
                 for item in value.try_iter().into_iter().flatten() {
@@ -104,8 +104,8 @@ pub(super) fn check(state: &State<'_, '_>, value: &Value) -> Result<(), Error> {
     Ok(())
 }
 
-/// `a if b` without `else` gives an undefined value that stands for no text. Only the engine can
-/// tell it from a missing one.
+/// `a if b` without `else` yields an undefined value that means empty text. Only the engine can
+/// distinguish it from a missing value.
 fn check_defined(state: &State<'_, '_>, value: &Value) -> Result<(), Error> {
     if value.is_undefined() { minijinja::filters::string(state, value).map(drop) } else { Ok(()) }
 }
@@ -148,12 +148,12 @@ fn apply(state: &State<'_, '_>, filter: &str, arguments: &[Value]) -> Result<Val
     Ok(result)
 }
 
-/// The methods that Python has for texts, maps and lists.
+/// Implements Python's methods for strings, maps and lists.
 fn method(state: &mut State<'_, '_>, value: &Value, name: &str, arguments: &[Value]) -> Result<Value, Error> {
     check_defined(state, value)?;
     match (value.kind(), name) {
         (_, SLICED) => return Ok(value.clone()),
-        // Python's `get` gives None, which would reach the file as that word.
+        // Python's `get` returns None, which would be written to the file as "None".
         (ValueKind::Map, "get") => {
             let (key, _): (&Value, Option<&Value>) = from_args(arguments)?;
             let found = Some(value.get_item(key)?).filter(|found| !found.is_undefined());

@@ -1,4 +1,4 @@
-//! Templates: loading one, running it, and saying why it fails.
+//! Loads and runs templates, and explains their errors.
 //!
 //! | file | what it does |
 //! |---|---|
@@ -8,7 +8,7 @@
 //! | `json` | turns stored JSON into values |
 //! | `missing` | keeps missing values and bytes out of the text |
 //!
-//! Loading and running block, so neither belongs on the thread of the runtime.
+//! Loading and running both block, so neither may happen on the runtime thread.
 
 mod code;
 mod filters;
@@ -33,25 +33,25 @@ use functions::{Functions, Run};
 /// Ends an endless loop within seconds, and is enough for tens of thousands of members.
 const FUEL: u64 = 20_000_000;
 
-/// Holds the deepest template that [`code`] lets pass, whatever `ulimit -s` says. Only the pages
-/// that a template touches take memory.
+/// Large enough for the deepest template that [`code`] accepts, regardless of `ulimit -s`. Only the
+/// pages that a template touches use memory.
 const STACK_BYTES: usize = 128 << 20;
 
 const KNOWN: &str = "a template knows members, available, leader, get, list, rollout, env and node";
 
-/// What has been read in one pass. All templates of the pass see the same.
+/// The values read in one pass. All templates of the pass see the same values.
 pub(super) type Values = BTreeMap<Source, serde_json::Value>;
 
 #[derive(Debug)]
 pub(super) struct Template {
-    /// The name of its file in the folder of `files`.
+    /// The file name within the directory of `files`.
     name: String,
     files: Arc<Files>,
     environment: Environment<'static>,
     functions: Functions,
 }
 
-/// What came of running a template.
+/// The result of running a template.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Text(String),
@@ -66,7 +66,7 @@ struct Files {
 }
 
 impl Template {
-    /// Reads it, and refuses wrong syntax and names that can never have a value.
+    /// Loads the template. Rejects syntax errors, and names that can never be defined.
     pub(super) fn load(path: &Path, machine: &str) -> Result<Self> {
         on_large_stack(|| Self::new(Seen::now(path), Code::read(path).map_err(Failure::usage)?, machine))
     }
@@ -93,7 +93,7 @@ impl Template {
         let mut unknown: BTreeSet<String> =
             parsed.iter().flat_map(|it| it.undeclared_variables(false)).collect();
         unknown.retain(|name| self.environment.globals().all(|(global, _)| global != name));
-        // A macro is declared only behind its own body, and a name can be set in a branch.
+        // A macro is declared only after its own body, and a name can be set in a branch.
         unknown.retain(|name| ["macro", "set"].iter().all(|word| !text.contains(&format!("{word} {name}"))));
         let Some(name) = unknown.first() else { return Ok(()) };
         let (path, advice) = (self.files.folder.join(&self.name), filters::spelling(name).unwrap_or(KNOWN));
@@ -113,7 +113,7 @@ impl Template {
         })
     }
 
-    /// Its own file and those that it has included, as they were when it read them.
+    /// The template's file and its includes, as they were when they were read.
     pub(super) fn files(&self) -> Vec<Seen> {
         self.files.lock().values().map(|(file, _)| file.clone()).collect()
     }
@@ -126,7 +126,7 @@ impl Template {
         }
         let (name, line, kind) = (error.name().unwrap_or(&self.name), error.line().unwrap_or(1), kind(error));
         let (path, files) = (self.files.folder.join(name), self.files.lock());
-        // The engine's own words for a missing operand would name the check around it.
+        // The engine's message for a missing operand would mention the inserted check.
         let detail = error.detail().filter(|detail| !detail.contains(code::OPERAND));
         let detail = detail.map(|detail| format!(": {detail}")).unwrap_or_default();
         let code = error.range().and_then(|range| files.get(name)?.1.excerpt(range));
@@ -139,7 +139,7 @@ impl Template {
 impl Files {
     /// `None` if there is no such file.
     fn include(&self, name: &str) -> std::result::Result<Option<String>, String> {
-        // The name can come from the store, and must not fetch any file of the machine.
+        // The name can come from the store, and must not give access to arbitrary files.
         if !Path::new(name).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
         {
             return Err(format!(
@@ -183,7 +183,7 @@ fn kind(error: &Error) -> ErrorKind {
     inner.filter(|kind| *kind == ErrorKind::UndefinedError).unwrap_or(error.kind())
 }
 
-/// What the user can do about `error`, which has happened in `code`.
+/// Suggests a fix for `error`, which occurred in `code`.
 fn advice(error: &Error, code: &str, run: &Run) -> Option<String> {
     const DEFAULT: &str = "test it with `is defined`, or add `| default(…)`";
     let detail = error.detail().unwrap_or_default();

@@ -32,8 +32,8 @@ fn run(text: &str, minimum: Option<u32>) -> Result<Step> {
     parse(text)?.run(values(), minimum.map(|least| ("g".to_owned(), least)).into_iter().collect())
 }
 
-/// Prints `expression`, in which `gone` is missing, `gaps` is a list with a gap, and `bytes` is no
-/// UTF-8.
+/// Renders `expression`, in which `gone` is missing, `gaps` is a list with a missing element, and
+/// `bytes` is not valid UTF-8.
 fn print(expression: &str) -> Result<Step> {
     let names = "{% set gone = get('c', 'missing') %}{% set bytes = get('c', 'binary') %}\
                  {% set gaps = members('g') | map(attribute='address') | list %}";
