@@ -1,7 +1,7 @@
 //! Services that use the toolkit.
 //!
-//! * **To copy** (the package `daemons`): [`service`] is the skeleton of a daemon, and [`daemons`] has eleven
-//!   daemons built on it.
+//! * **To copy** (the package `daemons`): [`service`] is the skeleton of a daemon, and [`daemons`]
+//!   has eleven daemons that use it.
 //! * **A first look** (`src/first_look`): short programs that show one recipe each. They use
 //!   [`fencing`], [`garbage`], [`policy`], [`rules`] and [`stand_in`].
 

@@ -122,7 +122,7 @@ async fn engines_agree_on_a_database_of_an_older_release() {
     let older = Change::default().then(sql!("DROP FUNCTION raise_rules_version CASCADE"));
     site.database.write(older.then(sql!("DROP TABLE rules_version, files"))).await.unwrap();
 
-    // The first engine feeds the work-set, and its ttl is longer than the test may take.
+    // The first engine feeds the work-set, and its ttl exceeds the test's timeout.
     let (mut first, _api) = (site.launch("box-1", "rules", &["HA_TTL=5m"], &[]), site.start("box-1", "api"));
     let leader = format!("{}/leader", site.address("box-1", "rules").await);
     until("it leads", async || site.client.get(&leader).await.ok().filter(|(status, _)| status.is_success()))

@@ -1,4 +1,4 @@
-//! Each daemon as a process of its own, on files: its work, its faults, and bad input.
+//! Tests each daemon as a separate process with file storage: its work, faults and bad input.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod engines;
@@ -536,8 +536,8 @@ fn sensors(strategy: &str, names: &str) -> String {
     format!("[sensors]\nstrategy = {strategy}\n{}", tables.collect::<String>())
 }
 
-/// Waits until `wanted` accepts the owners. They are a string with the number of each sensor's box,
-/// in the order of the sensors' names.
+/// Waits until `wanted` accepts the owners. They are a string with the number of each sensor's
+/// host, in the order of the sensors' names.
 async fn owners(site: &Site, wanted: impl Fn(&str) -> bool) -> String {
     until("the owners", async || {
         let cursors = site.rows("SELECT node FROM cursors ORDER BY name").await;

@@ -1,4 +1,4 @@
-//! The chaos rig as a newcomer starts it, and runs with a planted defect, which must fail.
+//! Runs the chaos rig as a new user would, and with planted defects, which must fail.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::fs;

@@ -7,8 +7,8 @@ use std::process::{Command, ExitCode};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::{Test, need, run_trials, trials};
 
-/// Each poll is a write, and the writes of all daemons take turns. A busy machine cannot keep up
-/// with the shipped sensors.
+/// Each poll is a write, and the writes of all daemons are serialized. A busy machine cannot keep
+/// up with the shipped sensors.
 const SENSORS: &str = r#"[
   { "name": "orders", "every_ms": 1000, "watch": { "file": "orders.log" } },
   { "name": "invoices", "every_ms": 1000, "watch": { "file": "invoices.log" } },
@@ -29,7 +29,7 @@ fn the_platform_passes_its_verification_on_one_database_and_fails_it_without_fen
     let data = server.folder().path();
     fs::write(data.join("sensors.json"), SENSORS).unwrap();
     fs::write(data.join("timers.json"), TIMERS).unwrap();
-    // `cargo xtask soak upgrade` names the platform of an earlier release.
+    // `cargo xtask soak upgrade` passes the `platform` of an earlier release.
     let beside = std::env::var("HA_TEST_BESIDE").ok();
     for (name, sabotage, code) in [("sound", &[][..], 0), ("broken", &["--sabotage", "open-gate"], 1)] {
         let output = server.folder().path().join(name);
@@ -45,7 +45,7 @@ fn the_platform_passes_its_verification_on_one_database_and_fails_it_without_fen
         let ended = platform.output().unwrap();
         let said = String::from_utf8_lossy(&ended.stdout) + String::from_utf8_lossy(&ended.stderr);
         assert_eq!(ended.status.code(), Some(code), "{said}");
-        // The successor has recorded the late tick already, so it shows only as a missing refusal.
+        // The successor already recorded the late tick, so only the missing refusal shows the bug.
         assert_eq!(said.contains("FAILED  late writes of a frozen node are refused"), code == 1, "{said}");
         assert!(!output.join("records.db").exists());
     }

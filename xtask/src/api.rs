@@ -1,7 +1,7 @@
 //! Checks the public API of the published crates with `cargo-public-api` and `cargo-semver-checks`.
 //!
 //! Both read rustdoc's JSON. They get it from one build of the whole workspace, because each would
-//! otherwise compile the dependencies once per crate, and the first would ask for a nightly Rust.
+//! otherwise compile the dependencies once per crate, and the first would require nightly Rust.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -20,11 +20,11 @@ const HEAD: &str = "\
 # A line that goes or changes may break the programs of users.
 ";
 
-/// The format of the JSON changes with Rust. These versions read that of Rust 1.95.
+/// The JSON format changes between Rust versions. These tool versions read that of Rust 1.95.
 const PUBLIC_API: (&str, &str) = ("cargo-public-api", "0.52.0");
 const SEMVER_CHECKS: (&str, &str) = ("cargo-semver-checks", "0.51.0");
 
-/// Fails if the public API is not the one that is listed.
+/// Fails if the public API differs from the committed listing.
 pub(crate) fn check_listing(workspace: &Workspace) -> Result<Verdict, Failure> {
     let listed = fs::read_to_string(workspace.root().join(LISTING));
     let changes =
@@ -69,7 +69,7 @@ pub(crate) fn check_semver(workspace: &Workspace) -> Result<Verdict, Failure> {
         }
         prepare_for_semver(&today, library)?;
         let mut check = Command::new(&tool);
-        // Without this, a version below 1.0 would be allowed to break.
+        // Without this, a version below 1.0 would be allowed to make breaking changes.
         check.args(["semver-checks", "--release-type", "minor"]);
         check.arg("--baseline-rustdoc").arg(then.join(&file)).arg("--current-rustdoc").arg(today.join(&file));
         command::run(&mut check)?;
@@ -94,7 +94,7 @@ fn libraries(workspace: &Workspace) -> Result<impl Iterator<Item = &String>, Fai
 
 /// Documents the published libraries below `root` as JSON. Returns a folder `name` with the files.
 fn write_json(workspace: &Workspace, root: &Path, name: &str, flags: &str) -> Result<PathBuf, Failure> {
-    // Build scripts watch RUSTC_BOOTSTRAP, so the build of the tests would not survive it.
+    // Build scripts watch RUSTC_BOOTSTRAP, so sharing a directory would invalidate the test build.
     let target = workspace.target().join("api");
     let (written, folder) = (target.join("doc"), target.join("json").join(name));
     [&written, &folder].iter().for_each(|old| drop(fs::remove_dir_all(old)));
@@ -117,7 +117,7 @@ fn write_json(workspace: &Workspace, root: &Path, name: &str, flags: &str) -> Re
     Ok(folder)
 }
 
-/// Builds a tool below `target/tools`, unless it is there.
+/// Builds a tool under `target/tools`, unless it is already there.
 fn install(workspace: &Workspace, (name, version): (&str, &str)) -> Result<PathBuf, Failure> {
     let root = workspace.target().join("tools/cargo");
     let mut install = workspace.cargo(["install", "--locked", "--debug", &format!("{name}@{version}")]);
@@ -126,7 +126,7 @@ fn install(workspace: &Workspace, (name, version): (&str, &str)) -> Result<PathB
     Ok(root.join("bin").join(name))
 }
 
-/// The lines that are gone, behind `-`, and the new ones, behind `+`.
+/// Returns the removed lines prefixed with `-`, and the added lines prefixed with `+`.
 fn differences(listed: &str, today: &str) -> Vec<String> {
     let [listed, today] = [listed, today].map(|text| text.lines().collect::<BTreeSet<_>>());
     let gone = listed.difference(&today).map(|line| format!("- {line}"));

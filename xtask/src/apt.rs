@@ -1,4 +1,4 @@
-//! Debian packages, unpacked by a user without rights: no service is started, and nothing is installed but what cannot be unpacked.
+//! Unpacks Debian packages without root or services. Only what cannot be unpacked is installed.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,24 +12,24 @@ use crate::failure::Failure;
 /// The folders whose package lists this process has updated.
 static UPDATED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
-/// apt, mostly as a user without rights may use it.
+/// A wrapper around apt. Most operations need no root privileges.
 #[derive(Debug)]
 pub(crate) struct Apt {
     options: Vec<String>,
 }
 
 impl Apt {
-    /// With the package lists of this machine, which may be missing or old.
+    /// Uses this machine's package lists, which may be missing or outdated.
     pub(crate) fn of_the_machine() -> Self {
         Self { options: Vec::new() }
     }
 
-    /// With package lists of our own, from the sources that the machine is configured with.
+    /// Uses private package lists, from the sources configured on this machine.
     pub(crate) fn with_own_lists(directory: &Path) -> Result<Self, Failure> {
         Self::with_state(&directory.join("apt"), Vec::new())
     }
 
-    /// With package lists of our own for other releases, such as `trixie`, from where this machine gets its own.
+    /// Uses private package lists for other releases, such as `trixie`, from this machine's mirror.
     pub(crate) fn of_releases(releases: &[&str], directory: &Path) -> Result<Self, Failure> {
         let (repository, _) = debian_of_the_machine()?;
         let state = directory.join(format!("apt-{}", releases.join("-")));
@@ -54,8 +54,8 @@ impl Apt {
         options.extend([
             format!("--option=Dir::State::Lists={}", lists.display()),
             format!("--option=Dir::Cache={}", cache.display()),
-            // Containers turn this cache off. Each call would then read all lists again, for
-            // seconds.
+            // Containers turn this cache off. Each call would then spend seconds rereading all
+            // lists.
             "--option=Dir::Cache::pkgcache=pkgcache.bin".to_owned(),
             "--option=Acquire::Languages=none".to_owned(),
             "--option=Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false".to_owned(),
@@ -69,11 +69,11 @@ impl Apt {
         Ok(apt)
     }
 
-    /// Unpacks `packages` and those of their dependencies whose names start so, into `root`.
+    /// Unpacks `packages` into `root`, with their dependencies that match the given name prefixes.
     pub(crate) fn unpack(&self, root: &Path, packages: &[&str], libraries: &[&str]) -> Result<(), Failure> {
         let archives = root.join("archives");
         if root.exists() {
-            // What an interrupted attempt left, perhaps of another version.
+            // Remove the leftovers of an interrupted attempt, which may be of another version.
             fs::remove_dir_all(root).map_err(Failure::because(format!("remove {}", root.display())))?;
         }
         create_directory(&archives)?;
@@ -89,7 +89,7 @@ impl Apt {
         Ok(())
     }
 
-    /// Installs `package` on this machine, which takes the rights to do so.
+    /// Installs `package` on this machine, which requires root privileges.
     pub(crate) fn install(&self, package: &str) -> Result<(), Failure> {
         let install = ["install", "--yes", "--no-install-recommends", package];
         command::run(self.command("apt-get", &install).env("DEBIAN_FRONTEND", "noninteractive"))
@@ -97,7 +97,7 @@ impl Apt {
 
     fn command(&self, program: &str, arguments: &[&str]) -> Command {
         let mut command = Command::new(program);
-        // The output is read, so it has to be in one language.
+        // The output is parsed, so it must not be localized.
         command.env("LC_ALL", "C").args(&self.options).args(arguments);
         command
     }
@@ -108,7 +108,7 @@ impl Apt {
     }
 }
 
-/// `package` and what it needs, directly or not, among the packages whose names start with one of `prefixes`.
+/// Returns `package` and its transitive dependencies whose names start with one of `prefixes`.
 fn with_dependencies(
     package: &str,
     prefixes: &[&str],
@@ -127,8 +127,8 @@ fn with_dependencies(
     Ok(wanted)
 }
 
-/// The names in the `Depends:` and `Recommends:` lines of `apt-cache depends`: protoc lacks, without what is only recommended,
-/// the definitions that every schema imports.
+/// The names in the `Depends:` and `Recommends:` lines of `apt-cache depends`. Without its
+/// recommended packages, protoc lacks the definitions that every schema imports.
 fn depends_lines(text: &str) -> Vec<String> {
     let name = |line: &str| {
         let line = line.trim();
@@ -137,7 +137,7 @@ fn depends_lines(text: &str) -> Vec<String> {
     text.lines().filter_map(name).collect()
 }
 
-/// Where this machine gets Debian itself from, and which release.
+/// Returns this machine's Debian mirror and release.
 pub(crate) fn debian_of_the_machine() -> Result<(String, String), Failure> {
     let mut targets = Command::new("apt-get");
     targets.env("LC_ALL", "C").args(["indextargets", "--format", "$(REPO_URI) $(CODENAME)"]);
@@ -146,7 +146,7 @@ pub(crate) fn debian_of_the_machine() -> Result<(String, String), Failure> {
     found.ok_or_else(|| Failure::new("the sources of this machine name no Debian release"))
 }
 
-/// Where the machine gets Debian itself from, among lines of a repository and the release that it is asked for.
+/// Finds the Debian mirror in `targets`, whose lines each have a repository and a release.
 fn repository_in(targets: &str) -> Option<(&str, &str)> {
     let mut pairs = targets.lines().filter_map(|line| line.split_once(' '));
     pairs.find(|(repository, _)| repository.trim_end_matches('/').ends_with("/debian"))

@@ -1,7 +1,7 @@
-//! Runs the benchmarks and compares what they measured with the targets that they state.
+//! Runs the benchmarks, and compares their results with their stated targets.
 //!
-//! A benchmark prints one line per figure: `figure <name> <value> <unit> target <op> <target>`, where the operator
-//! is one of `<=`, `<`, `>=`, `>`. Every other line is for people.
+//! A benchmark prints one line per figure: `figure <name> <value> <unit> target <op> <target>`,
+//! where the operator is one of `<=`, `<`, `>=`, `>`. Other lines are not parsed.
 
 use std::fmt;
 use std::io::{BufRead, BufReader};
@@ -12,10 +12,10 @@ use crate::hatk::Benchmark;
 use crate::workspace::Workspace;
 use crate::{command, console, hatk, peers};
 
-/// What the benchmarks need. `metrics` is left out, as it is by default: it would be measured too.
+/// The features for benchmarks. `metrics` stays off, as by default, because it would add overhead.
 const FEATURES: &str =
     "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
-/// These would turn on more features.
+/// Packages that are excluded because they would enable more features.
 const WITHOUT_BENCHMARKS: [&str; 11] = [
     "*-kubernetes",
     "*-lite",
@@ -33,10 +33,10 @@ const WITHOUT_BENCHMARKS: [&str; 11] = [
 /// The benchmark that is written in Python.
 const PYTHON: &str = "python";
 
-/// The parts of the benchmark `engine`, which can be named without it.
+/// The parts of the benchmark `engine`, which can be selected by their own names.
 const ENGINE_PARTS: [&str; 4] = ["memory", "planner", "simulation", "work_set"];
 
-/// Runs the benchmarks that `arguments` name, or all. Further words go to the benchmark.
+/// Runs the benchmarks named in `arguments`, or all. Further arguments go to the benchmark.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     let (options, words): (Vec<&str>, Vec<&str>) = arguments.iter().partition(|word| word.starts_with('-'));
     if let Some(unknown) = options.iter().find(|option| **option != "--check") {
@@ -86,7 +86,7 @@ fn named(workspace: &Workspace, name: &str) -> Command {
     cargo
 }
 
-/// Runs benchmarks, shows what they print as it comes, and picks the figures out of it.
+/// Runs benchmarks, streams their output, and extracts the figures from it.
 fn measure(cargo: &mut Command) -> Result<Vec<Figure>, Failure> {
     let attempt = command::line(cargo);
     println!("$ {attempt}");
@@ -121,7 +121,7 @@ enum Operator {
 }
 
 impl Figure {
-    /// The figure in a line of output; `None` for a line that is none, a failure for one that is garbled.
+    /// Parses a figure. Returns `None` for any other line, and a failure for a malformed figure.
     fn parse(line: &str) -> Option<Result<Self, Failure>> {
         let words: Vec<&str> = line.split_whitespace().collect();
         if words.first() != Some(&"figure") {
@@ -182,7 +182,7 @@ impl fmt::Display for Operator {
     }
 }
 
-/// A finite number: a comparison with NaN would be false, or worse, true in a negation.
+/// Parses a finite number. A comparison with NaN would be false, and its negation true.
 fn number(text: &str) -> Option<f64> {
     text.parse().ok().filter(|number: &f64| number.is_finite())
 }

@@ -1,4 +1,4 @@
-//! `soak broker`: unpacks RabbitMQ with Erlang and a client, and runs the scenarios that break it.
+//! `soak broker`: unpacks RabbitMQ with Erlang and a client, and runs the fault scenarios on it.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ pub(crate) fn soak(workspace: &Workspace) -> Result<(), Failure> {
     suite::soak(workspace, "hactl_scenarios", &variables, &["--test-threads", "1", "broker::"])
 }
 
-/// Puts `rabbitmq-server` among the tools, and returns the folder of the packages.
+/// Adds `rabbitmq-server` to the tools, and returns the folder of the packages.
 pub(crate) fn unpack(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let root = setup::unpack(workspace, "rabbitmq", &[], &["python3-pika", "rabbitmq-server"], &["erlang-"])?;
     setup::write_script(&root.join("launchers/erl"), &erl(&root))?;
@@ -31,7 +31,7 @@ fn erl(root: &Path) -> String {
     )
 }
 
-/// The broker would start `epmd` by Debian's `erl`, so its launcher does that.
+/// The broker would start `epmd` through Debian's `erl`, so the launcher starts it instead.
 fn server(root: &Path) -> String {
     let root = root.display();
     format!(

@@ -1,4 +1,4 @@
-//! Which files were changed, and which checks that can break.
+//! Maps the changed files to the checks that they can break.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,12 +22,12 @@ pub(crate) struct Changes<'a> {
     pub(crate) programs: BTreeSet<&'a Program>,
     /// The folders of the packages whose docs have examples to run.
     pub(crate) docs: BTreeSet<&'a Path>,
-    /// The stages of `ci` with slower tests that use the changed code.
+    /// The `ci` stages whose slower tests use the changed code.
     pub(crate) beyond: BTreeSet<&'static str>,
 }
 
 impl<'a> Changes<'a> {
-    /// What differs from `commit`, with the files that git does not know yet.
+    /// Collects the changes since `commit`, including untracked files.
     pub(crate) fn since(workspace: &'a Workspace, commit: &str) -> Result<Self, Failure> {
         let mut files = Vec::new();
         let changed = ["diff", "--name-only", "--no-renames", "-z", commit, "--"];
@@ -66,7 +66,7 @@ impl<'a> Changes<'a> {
         self.lints.is_empty()
     }
 
-    /// A page has changed that `includer` makes a part of its docs, or that a test in it reads.
+    /// Adds the checks for a changed page that `includer` includes in its docs or reads in a test.
     fn add_page(&mut self, packages: &'a [Package], includer: &Path) {
         let Some(package) = package_of(packages, includer) else { return };
         if includer.starts_with(package.folder.join("tests")) {
@@ -98,7 +98,7 @@ impl<'a> Changes<'a> {
         } else if inside.starts_with("src") || is_manifest(file) {
             self.add_library(packages, package);
         } else if !inside.starts_with("benches") {
-            // Such as the settings that the examples ship, which their slower tests read.
+            // For example the settings files of the examples, which their slower tests read.
             self.add_stages(package);
         }
     }
@@ -160,7 +160,7 @@ fn lints_of(file: &Path) -> Vec<&'static str> {
     lints.into_iter().filter_map(|(name, is_needed)| is_needed.then_some(name)).collect()
 }
 
-/// The real path of each file that `include_str!` names, and the source that names it.
+/// The canonical path of each file that `include_str!` includes, and the including source file.
 fn inclusions(workspace: &Workspace) -> Result<Vec<(PathBuf, PathBuf)>, Failure> {
     let mut inclusions = Vec::new();
     for source in workspace.files()?.into_iter().filter(|file| has_extension(file, "rs")) {

@@ -1,4 +1,4 @@
-//! `cargo xtask ci`: the checks of each merge, and with `--full` those on every setup.
+//! `cargo xtask ci`: the checks for each merge. With `--full`, they run on every setup.
 
 use crate::failure::Failure;
 use crate::full::{self, Mode};
@@ -23,7 +23,7 @@ const FIRST: &[Stage] = &[
     Stage::new("setup", |workspace, _| setup::what_can_be_had(workspace)).only_in(Full),
     Stage::new("alerts", |workspace, _| alerts::run(workspace)),
     Stage::new("console-browser", console::stage),
-    // From here on no test waits for cargo, which these stages keep busy.
+    // These stages keep cargo busy, so they start here, where no test needs it any more.
     Stage::new("clippy", |workspace, _| lints::clippy_with_etcd_client(workspace)).beside_others(),
     Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
     Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),
@@ -59,7 +59,7 @@ pub(crate) fn stages() -> Vec<Stage> {
     FIRST.iter().copied().chain(suites).chain(LAST.iter().copied()).collect()
 }
 
-/// Runs the stages that `arguments` choose, and ends with the minutes of each.
+/// Runs the stages that `arguments` select, and then prints the duration of each.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     let Choice { stages, tier, mode } = choose(arguments)?;
     if missing_is_a_failure() {
@@ -83,8 +83,8 @@ struct Choice {
     mode: Mode,
 }
 
-/// Reads `[--full [--again | --table]] [--skip STAGE].. [STAGE]..`. A stage that is named in whole
-/// runs in either tier.
+/// Parses `[--full [--again | --table]] [--skip STAGE].. [STAGE]..`. A stage selected by its full
+/// name runs in either tier.
 fn choose(arguments: &[&str]) -> Result<Choice, Failure> {
     let (mut tier, mut mode, mut names, mut skipped) = (Ci, Mode::Resume, Vec::new(), Vec::new());
     let mut arguments = arguments.iter().copied();

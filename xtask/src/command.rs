@@ -3,14 +3,14 @@ use std::process::{Command, ExitStatus, Stdio};
 
 use crate::failure::Failure;
 
-/// Runs `command` with its output going where ours goes, after a line that shows what is run.
+/// Prints the command line, and then runs `command` with inherited output.
 pub(crate) fn run(command: &mut Command) -> Result<(), Failure> {
     println!("$ {}", line(command));
     let status = command.status().map_err(Failure::because(format!("start `{}`", line(command))))?;
     check(command, status)
 }
 
-/// Runs `command` and returns its standard output; its standard error goes where ours goes.
+/// Runs `command` and returns its standard output. Standard error is inherited.
 pub(crate) fn capture(command: &mut Command) -> Result<String, Failure> {
     let output = command
         .stderr(Stdio::inherit())

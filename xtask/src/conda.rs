@@ -40,7 +40,7 @@ pub(crate) fn install_for(
     let mut micromamba = Command::new("micromamba");
     micromamba.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]).arg(folder);
     if let Some(platform) = platform {
-        // It would run the Python of that platform to compile modules.
+        // Otherwise micromamba would run that platform's Python to compile modules.
         micromamba.args(["--no-pyc", "--platform", platform]).env("CONDA_OVERRIDE_GLIBC", "2.28");
     }
     command::run(micromamba.args(packages))?;
@@ -48,7 +48,7 @@ pub(crate) fn install_for(
     Ok(true)
 }
 
-/// The program `name` of the package `name=version`, or that on the `PATH` without `micromamba`.
+/// Returns the program `name` from the package `name=version`, or from `PATH` without `micromamba`.
 pub(crate) fn program(workspace: &Workspace, name: &str, version: &str) -> Result<Command, Failure> {
     if let Some(folder) = environment(workspace, name, &[format!("{name}={version}")])? {
         return Ok(Command::new(folder.join("bin").join(name)));

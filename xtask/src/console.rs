@@ -1,6 +1,6 @@
 //! Tests and measures the page of `ha-console` in headless Chromium.
 //!
-//! The tests are scripts for Node.js. They get Chromium, its fonts and nginx from Debian's packages,
+//! The tests are Node.js scripts. They get Chromium, its fonts and nginx from Debian's packages,
 //! and Playwright from npm. Their screenshots stay in `target/console`.
 
 use std::fs;
@@ -17,9 +17,9 @@ use crate::{command, javascript, setup};
 pub(crate) const FOLDER: &str = "ha-console";
 pub(crate) const PLAYWRIGHT: &str = "playwright-core@1.66.1";
 
-/// With fonts of its own, a page has the same size on every machine.
+/// Includes fonts, so that a page has the same size on every machine.
 const CHROMIUM: &[&str] = &["chromium-headless-shell", "fonts-dejavu-core", "fonts-inter"];
-/// What Chromium links and a bare Debian lacks. Drivers for graphics are large, and not needed.
+/// The libraries that Chromium needs on a minimal Debian, without the large graphics drivers.
 const LIBRARIES: &[&str] = &[
     "chromium-common",
     "liba",
@@ -55,7 +55,7 @@ const LIBRARIES: &[&str] = &[
     "libxr",
 ];
 
-/// The full tier also runs `platform --console` to its end.
+/// The full tier also runs `platform --console` to completion.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     let mut node = node(workspace)?;
     node.env("HA_TEST_NGINX", setup::nginx(workspace)?).args([
@@ -83,7 +83,7 @@ pub(crate) fn benchmark(workspace: &Workspace, stores: &[&str]) -> Result<Comman
 /// Builds the programs and fetches the browser meanwhile. Returns `node` with the variables of
 /// `tests/browser/harness.mjs`.
 fn node(workspace: &Workspace) -> Result<Command, Failure> {
-    // With an example cargo takes the features of the tests, so it compiles nothing a second time.
+    // Building an example makes cargo use the features of the tests, so nothing is recompiled.
     let mut cargo = workspace.cargo_on_all(&["build", "--profile", "test"]);
     cargo.args(["--example", "console_scenes", "--bin", "hactl", "--bin", "platform"]);
     let (built, fetched) = thread::scope(|scope| {

@@ -1,4 +1,4 @@
-//! The Debian package of `hactl`, and its trial under a real systemd.
+//! Builds the Debian package of `hactl`, and tests it under a real systemd.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,14 +11,14 @@ use crate::failure::Failure;
 use crate::workspace::Workspace;
 use crate::{command, manual, setup};
 
-/// The beginnings of the names of the libraries in glibc and libgcc.
+/// The name prefixes of the libraries in glibc and libgcc.
 const LIBRARIES: [&str; 7] =
     ["ld-linux", "libc.so", "libdl.so", "libgcc_s.so", "libm.so", "libpthread.so", "librt.so"];
 
 /// The systemd units in `hactl/systemd`.
 pub(crate) const UNITS: [&str; 3] = ["hactl.service", "hactl@.service", "hactl-crashes.service"];
 
-/// The files and folders of the repository that the package has, and where.
+/// The files and folders of the repository that go into the package, with their destinations.
 const FILES: [(&str, &str); 7] = [
     ("hactl/README.md", "usr/share/doc/hactl/README.md"),
     ("hactl/debian/hactl.toml", "usr/share/doc/hactl/examples/hactl.toml"),
@@ -35,7 +35,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("zsh", "usr/share/zsh/vendor-completions/_hactl"),
 ];
 
-/// Builds the package, and says where it is.
+/// Builds the package, and prints its path.
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     let package = pack_native(workspace, &binary(workspace, arguments)?, 1, &workspace.target().join("deb"))?;
     println!("\nbuilt {}", package.display());
@@ -48,7 +48,7 @@ pub(crate) fn soak(workspace: &Workspace, arguments: &[&str]) -> Result<(), Fail
         return Err(Failure::new("the soak of the package needs root, with the right to make namespaces"));
     }
     let binary = binary(workspace, arguments)?;
-    // In a folder of their own, these packages are not taken for the one to hand out.
+    // A separate folder keeps these test packages from being mistaken for the release package.
     let folder = workspace.target().join("deb/soak");
     let packages =
         [pack_native(workspace, &binary, 1, &folder)?, pack_native(workspace, &binary, 2, &folder)?];
@@ -59,7 +59,7 @@ pub(crate) fn soak(workspace: &Workspace, arguments: &[&str]) -> Result<(), Fail
     command::run(&mut soak)
 }
 
-/// The program that `arguments` ask for: by default a release build.
+/// The binary that `arguments` select: by default a release build.
 fn binary(workspace: &Workspace, arguments: &[&str]) -> Result<PathBuf, Failure> {
     let profile = match arguments {
         [] => "release",
@@ -90,13 +90,13 @@ fn pack_native(
     )
 }
 
-/// The program of a package.
+/// The binary to package.
 #[derive(Debug)]
 pub(crate) struct Contents<'a> {
     pub(crate) program: &'a Path,
-    /// The same program for this machine.
+    /// The same program, built for this machine.
     pub(crate) native: &'a Path,
-    /// Debian's name for the processor of `program`.
+    /// Debian's name for the architecture of `program`.
     pub(crate) architecture: &'a str,
 }
 
@@ -138,7 +138,7 @@ pub(crate) fn pack(
     command::run(&mut install)?;
 
     let package = folder.join(format!("hactl_{version}_{architecture}.deb"));
-    // Each release of dpkg reads gzip.
+    // Every version of dpkg supports gzip.
     command::run(
         Command::new("dpkg-deb").args(["--root-owner-group", "-Zgzip", "--build"]).args([&tree, &package]),
     )?;
@@ -151,7 +151,7 @@ fn fill(workspace: &Workspace, contents: &Contents<'_>, tree: &Path) -> Result<(
     for folder in ["etc/hactl", "usr/bin", "usr/share/doc/hactl/examples"] {
         create_directory(&tree.join(folder))?;
     }
-    // `strip` knows only the programs of this machine.
+    // `strip` supports only this machine's architecture.
     install.args((contents.program == binary).then_some("--strip"));
     command::run(install.arg(contents.program).arg(tree.join("usr/bin/hactl")))?;
     manual::copy_pages(workspace, &tree.join("usr/share/doc/hactl/docs"))?;
@@ -173,7 +173,7 @@ fn fill(workspace: &Workspace, contents: &Contents<'_>, tree: &Path) -> Result<(
     command::run(Command::new("gzip").args(["-9", "--no-name", "--recursive"]).arg(pages))
 }
 
-/// From the output of `hactl --version`. With `~`, a pre-release sorts before its release.
+/// Derives the version from `hactl --version`. With `~`, a pre-release sorts before its release.
 fn debian_version(said: &str, revision: u32) -> String {
     format!("{}-{revision}", said.split_whitespace().last().unwrap_or_default().replace('-', "~"))
 }
@@ -195,7 +195,7 @@ fn dependencies(headers: &str) -> Result<String, Failure> {
     Ok(format!("libc6 (>= {}), libgcc-s1", newest.join(".")))
 }
 
-/// The smallest Debian with systemd, in the release of this machine. It is made once.
+/// A minimal Debian with systemd, in the same release as this machine. It is created only once.
 fn debian(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let (folder, (repository, release)) = (workspace.target().join("deb"), apt::debian_of_the_machine()?);
     let (root, unfinished) = (folder.join(format!("root-{release}")), folder.join("root-unfinished"));
@@ -205,7 +205,7 @@ fn debian(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let tool = folder.join("debootstrap");
     Apt::with_own_lists(&workspace.target().join("tools"))?.unpack(&tool, &["debootstrap"], &[])?;
     remove(&unfinished)?;
-    // In a namespace, no mount outlives an attempt that fails.
+    // The namespace ensures that a failed attempt leaves no mounts behind.
     let mut debootstrap = Command::new("unshare");
     debootstrap.env("DEBOOTSTRAP_DIR", tool.join("usr/share/debootstrap"));
     debootstrap.arg("--mount").arg(tool.join("usr/sbin/debootstrap"));

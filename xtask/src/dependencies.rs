@@ -1,6 +1,5 @@
-//! What may stand in a dependency tree: the core knows no server, the toolkit brings one TLS provider,
-//! a default build needs no further tool, our packages get a fixed SQLite, and every licence is
-//! permissive.
+//! Checks the dependency trees: the core has no client library, the toolkit has one TLS provider, a
+//! default build needs no extra tool, SQLite has the WAL fix, and every licence is permissive.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,7 +9,7 @@ use crate::stage::Verdict;
 use crate::workspace::Workspace;
 use crate::{command, licences, projects};
 
-/// A backend's business; the core is used without any of them.
+/// Only backends may depend on these. The core must work without them.
 const CLIENT_LIBRARIES: &[&str] =
     &["etcd-client", "kube", "prost", "redis", "rusqlite", "tokio-postgres", "tonic", "zookeeper-client"];
 
@@ -24,19 +23,19 @@ const TRANSPORT_FEATURES: &[&str] =
 /// With both in one binary rustls cannot choose, and panics when the first configuration is built.
 const TLS_PROVIDERS: &[&str] = &["aws-lc-rs", "ring"];
 
-/// The minor version of `libsqlite3-sys` that bundles SQLite 3.51.3, the first without the WAL-reset
+/// The `libsqlite3-sys` minor version that bundles SQLite 3.51.3, the first without the WAL-reset
 /// bug.
 const FIXED_SQLITE: u32 = 37;
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
-    // All targets: what only one platform pulls in must not hide from the others.
+    // Check all targets, to include dependencies that only one platform pulls in.
     let core = tree(workspace, &["--package", "ha-core", "--edges", "normal", "--target", "all"])?;
     let core = packages(&core);
     no_client_library(&core)?;
 
     licences::check(&tree(workspace, &["--workspace", "--format", licences::FORMAT])?)?;
 
-    // `hactl` has every backend and transport. Only the feature `tls-ring` brings a second provider.
+    // `hactl` has every backend and transport. Only the feature `tls-ring` adds a second provider.
     let everything = tree(workspace, &["--package", "hactl", "--edges", "no-dev"])?;
     let everything = packages(&everything);
     one_tls_provider(&everything)?;
@@ -59,7 +58,7 @@ fn fixed_sqlite(lock: &str) -> Result<(), Failure> {
     )))
 }
 
-/// The checks build what plain `cargo test` does. So that has every feature, and needs no further tool.
+/// Checks that plain `cargo test`, whose build CI reuses, has all features and needs no extra tool.
 fn one_build(workspace: &Workspace) -> Result<(), Failure> {
     let format = ["--workspace", "--format", "{p} {f}"];
     let plain = command::capture(workspace.cargo(["tree", "--locked", "--prefix", "none"]).args(format))?;

@@ -1,4 +1,4 @@
-//! The docs build without a warning.
+//! Checks that the docs build without warnings.
 
 use crate::command;
 use crate::failure::Failure;
@@ -6,7 +6,7 @@ use crate::packages::Package;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
 
-/// Their builds need `protoc` or Kerberos. They add no public item.
+/// These features need `protoc` or Kerberos to build. They add no public item.
 pub(crate) const FEATURES_WITH_TOOLS: [&str; 2] = ["etcd-client", "kerberos"];
 
 pub(crate) fn build(workspace: &Workspace) -> Result<Verdict, Failure> {

@@ -5,7 +5,7 @@ use crate::workspace::Workspace;
 
 /// The example services, each with the arguments that the README gives it.
 const SERVICES: &[(&str, &[&str])] = &[
-    // The simulator runs beside this stage, and a busy machine is no defect of the platform.
+    // The simulator runs concurrently, and a busy machine must not fail the platform's checks.
     ("platform", &["--json", "--patience", "3"]),
     ("policy", &[]),
     ("sensors", &[]),
@@ -16,9 +16,9 @@ const SERVICES: &[(&str, &[&str])] = &[
     ("runner", &[]),
 ];
 
-/// Starts every example service as the README does; each is to end by itself, with success.
+/// Runs every example service as the README does. Each must exit successfully by itself.
 ///
-/// That also compiles the crates with the features of a user, and not with those that tests add.
+/// This also compiles the crates with a user's features, without those that tests add.
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     for (service, arguments) in SERVICES {
         let mut cargo =

@@ -1,7 +1,7 @@
 //! Builds test programs, and starts them without cargo.
 //!
 //! A program that runs without cargo holds no lock on the target directory, so lints can compile
-//! beside it.
+//! meanwhile.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use crate::packages::{Kind, Program};
 use crate::transport::Transport;
 use crate::workspace::Workspace;
 
-/// The executables that this process has built, by their build and the roots of their crates.
+/// The executables that this process has built, keyed by transport and crate root.
 static BUILT: Mutex<BTreeMap<(Transport, PathBuf), PathBuf>> = Mutex::new(BTreeMap::new());
 
 /// Builds those of `programs` that this process has not built yet, in one call of cargo.
@@ -24,7 +24,7 @@ pub(crate) fn build(workspace: &Workspace, programs: &[&Program]) -> Result<(), 
     build_on(Transport::Default, workspace, programs)
 }
 
-/// The same for any transport.
+/// Like `build`, for any transport.
 pub(crate) fn build_on(
     transport: Transport,
     workspace: &Workspace,
@@ -64,7 +64,7 @@ pub(crate) fn command(workspace: &Workspace, program: &Program) -> Result<Comman
     command_on(Transport::Default, workspace, program)
 }
 
-/// The same for any transport.
+/// Like `command`, for any transport.
 pub(crate) fn command_on(
     transport: Transport,
     workspace: &Workspace,
@@ -80,7 +80,7 @@ pub(crate) fn command_on(
     Ok(command)
 }
 
-/// The root of the crate and the executable, if this message of cargo tells of a test program.
+/// Returns the crate root and the executable, if this cargo message is about a test program.
 fn test_executable(message: &str) -> Option<(PathBuf, PathBuf)> {
     let message: Value = serde_json::from_str(message).ok()?;
     let paths = (message["target"]["src_path"].as_str()?.into(), message["executable"].as_str()?.into());

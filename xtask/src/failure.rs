@@ -1,6 +1,6 @@
 use std::fmt;
 
-/// Why a command of xtask did not succeed, told to the person at the terminal.
+/// Why an xtask command failed, worded for the user.
 #[derive(Debug)]
 pub(crate) struct Failure {
     message: String,
@@ -11,7 +11,7 @@ impl Failure {
         Self { message: message.into() }
     }
 
-    /// For `map_err`: says what was attempted, and on what.
+    /// For `map_err`: adds the operation that was attempted, and its target.
     pub(crate) fn because<E: fmt::Display>(attempt: impl fmt::Display) -> impl FnOnce(E) -> Self {
         move |source| Self::new(format!("{attempt}: {source}"))
     }

@@ -2,7 +2,7 @@ use crate::command;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
-/// Applies what clippy and rustfmt can mend by themselves; run it on work that is committed or that can be lost.
+/// Applies the automatic fixes of clippy and rustfmt. Commit any work that you need first.
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     for targets in crate::lints::all_targets(workspace)? {
         let mut clippy =

@@ -1,6 +1,6 @@
-//! Builds and tests `hatk`, the package for Python in `ha-python/`.
+//! Builds and tests `hatk`, the Python package in `ha-python/`.
 //!
-//! The stage of each landing needs no wheel. It takes the library from the build of the tests, and
+//! The stage that runs for each merge needs no wheel. It takes the library from the test build, and
 //! lays the package out in a folder as an installer would.
 
 use std::collections::BTreeMap;
@@ -17,18 +17,18 @@ use crate::{command, conda, setup};
 
 pub(crate) const FOLDER: &str = "ha-python";
 
-/// The release that StackStorm uses, and the one library of which it needs an older release too.
+/// The tooz release that StackStorm uses, and the one dependency that must be older for it.
 const OLD_TOOZ: [&str; 2] = ["tooz==6.3.0", "oslo.utils==8.2.0"];
-/// The further Pythons that the package is tested on, each with its requirements. The first is
-/// that of `requires-python`, and of the feature of PyO3.
+/// The additional Python versions to test on, each with its requirements. The first is the minimum
+/// set by `requires-python` and by the PyO3 feature.
 const PYTHONS: [(&str, &str); 2] = [("3.9", "requirements-oldest.txt"), ("3.13", "requirements.txt")];
 const SERVERS: [&str; 2] = ["redis-server", "postgres-15"];
 const FURTHER_SERVERS: [&str; 2] = ["etcd", "zookeeper"];
-/// Filters of pytest for two halves of the tests, which take about as long.
+/// Pytest filters that split the tests into two halves of similar duration.
 const HALVES: [&str; 2] = ["tooz", "not tooz"];
 
 /// Runs the tests on a file and on Redis, and a few on PostgreSQL. The full tier runs all of them
-/// on all stores, with the long counts.
+/// on all stores, with the full iteration counts.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
     if tier == Tier::Full {
@@ -46,10 +46,10 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     Ok(Verdict::passed_with(late))
 }
 
-/// Runs the tests of each landing on the oldest Python and on a new one.
+/// Runs the per-merge tests on the oldest supported Python and on a recent one.
 pub(crate) fn pythons_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
-    // It also brings the old tooz.
+    // This also installs the old tooz.
     test_environment(workspace)?;
     build_as_tests(workspace)?;
     let site = lay_out(workspace, "debug")?;
@@ -65,11 +65,11 @@ pub(crate) fn pythons_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     })
 }
 
-/// Builds the code that macOS gets in place of that for Linux, and runs the tests on it.
+/// Builds the code that macOS uses instead of the Linux code, and runs the tests on it.
 pub(crate) fn portable_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &[SERVERS, FURTHER_SERVERS].concat())?;
     let environment = test_environment(workspace)?;
-    // Other flags would have cargo compile the shared target directory again.
+    // Different flags would make cargo rebuild the shared target directory.
     let target = workspace.target().join("portable");
     let mut cargo = workspace.cargo(["build", "--locked", "--package", FOLDER]);
     command::run(cargo.env("CARGO_TARGET_DIR", target).env("RUSTFLAGS", "--cfg ha_portable"))?;
@@ -113,12 +113,12 @@ pub(crate) enum Benchmark {
 fn peers_environment(workspace: &Workspace) -> Result<Environment, Failure> {
     let environment = Environment::create(Path::new("python3"), own(workspace, "peers"))?;
     let requirements = workspace.root().join(FOLDER).join("benches/requirements.txt");
-    // arq asks for an older redis-py than Celery accepts, and works with the newer one.
+    // arq requires an older redis-py than Celery accepts, but works with the newer one.
     command::run(environment.pip().args(["--no-deps", "-r"]).arg(requirements))?;
     Ok(environment)
 }
 
-/// Runs both halves at once. Tests in real time can be late then, so failed ones get a second try.
+/// Runs both halves at once. That can delay real-time tests, so failed tests are retried once.
 /// Returns their names.
 fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Result<Vec<String>, Failure> {
     let cache = |half: usize| own(workspace, &format!("pytest-{half}"));
@@ -148,8 +148,7 @@ fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Resu
 }
 
 fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
-    // With `--examples` cargo takes the features of the tests, so it compiles nothing a second
-    // time.
+    // With `--examples` cargo uses the features of the tests, so nothing is recompiled.
     let mut cargo = workspace.cargo_on_all(&["build", "--profile", "test"]);
     command::run(cargo.args(["--lib", "--examples", "--bin", "hactl"]))
 }
@@ -214,7 +213,7 @@ fn entry_points(project: &str) -> String {
 }
 
 /// Calls `check` with the version, the program and the requirements of each of [`PYTHONS`]. It
-/// returns the tests that needed a second try.
+/// returns the tests that needed a retry.
 pub(crate) fn on_other_pythons(
     workspace: &Workspace,
     check: impl Fn(&str, &Path, &str) -> Result<Vec<String>, Failure>,

@@ -1,4 +1,4 @@
-//! Installs packages of npm below the target directory. Lints all JavaScript, and checks its types.
+//! Installs npm packages under the target directory. Lints and type-checks all JavaScript.
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ use crate::stage::Verdict;
 use crate::workspace::Workspace;
 use crate::{command, console, peers};
 
-/// Pinned, so that a new rule fails no commit that has not changed.
+/// Pinned, so that a new lint rule cannot fail an unchanged commit.
 const TOOLS: [&str; 3] = ["oxlint@1.99.0", "typescript@7.1.2", "@types/node@20.19.43"];
 
 const LINTS: &str = "--deny correctness --deny suspicious --deny-warnings";
@@ -22,7 +22,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     files.retain(|file| file.extension().is_some_and(|extension| extension == "mjs"));
     let tool = |name: &str| Command::new(folder.join("node_modules/.bin").join(name));
     command::run(tool("oxlint").current_dir(workspace.root()).args(LINTS.split(' ')).args(&files))?;
-    // The compiler looks for packages only in the folders above a file.
+    // Copy the files, because the compiler looks for packages only in their parent folders.
     for file in &files {
         let copy = folder.join(file);
         create_directory(copy.parent().unwrap_or(&folder))?;

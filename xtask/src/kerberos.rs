@@ -1,7 +1,7 @@
 //! The stage `kerberos`: builds, lints and tests that feature, which no other stage turns on.
 //!
 //! Its build needs the headers of GSSAPI and libclang, and its test needs a KDC. The stage unpacks
-//! all three below `target/tools`, and shows them only to its own commands.
+//! all three below `target/tools`, and exposes them only to its own commands.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -33,7 +33,7 @@ const KERBEROS_LIBRARIES: &[&str] = &[
 const PROGRAMS: &[&str] =
     &["usr/bin/kinit", "usr/sbin/kadmin.local", "usr/sbin/kdb5_util", "usr/sbin/krb5kdc"];
 
-/// What bindgen needs. The names carry a version, so the packages come from a fixed release.
+/// The packages that bindgen needs. Their names are versioned, so they come from a fixed release.
 const CLANG: &[&str] = &["libclang-common-14-dev", "libclang1-14"];
 const CLANG_LIBRARIES: &[&str] =
     &["libbsd", "libedit", "libffi", "libicu", "libllvm", "libmd", "libxml2", "libz3"];
@@ -80,7 +80,7 @@ pub(crate) fn set_up(workspace: &Workspace) -> Result<Vec<(&'static str, String)
     ])
 }
 
-/// The folder in `parent` whose name contains `part`. The rest names an architecture or a version.
+/// The folder in `parent` whose name contains `part`. The rest is an architecture or a version.
 fn folder_in(parent: &Path, part: &str) -> Result<PathBuf, Failure> {
     let entries = fs::read_dir(parent).map_err(Failure::because(format!("list {}", parent.display())))?;
     let found = entries.flatten().find(|entry| entry.file_name().to_string_lossy().contains(part));

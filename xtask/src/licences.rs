@@ -1,13 +1,13 @@
-//! Every dependency has a licence that lets users ship their services under terms of their own.
+//! Checks that every dependency's licence lets users ship their services under their own terms.
 
 use std::collections::BTreeSet;
 
 use crate::failure::Failure;
 
-/// What `cargo tree` has to print for each package.
+/// The format in which `cargo tree` must print each package.
 pub(crate) const FORMAT: &str = "{p}|{l}|";
 
-/// They ask for a notice at most.
+/// These licences require at most a notice.
 const ALLOWED: &[&str] = &[
     "Apache-2.0",
     "Apache-2.0 WITH LLVM-exception",
@@ -36,7 +36,7 @@ pub(crate) fn check(tree: &str) -> Result<(), Failure> {
 
 /// Whether the allowed licences satisfy an SPDX expression. Older packages write `/` for `OR`.
 fn is_allowed(expression: &str) -> bool {
-    // The innermost brackets are replaced by a name with the same verdict.
+    // Replace the innermost brackets with a licence name that gives the same result.
     if let Some((before, rest)) = expression.rsplit_once('(') {
         let Some((inner, behind)) = rest.split_once(')') else { return false };
         let verdict = if is_allowed(inner) { ALLOWED[0] } else { "refused" };

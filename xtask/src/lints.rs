@@ -1,4 +1,4 @@
-//! rustfmt and clippy, on all code.
+//! Runs rustfmt and clippy on all code.
 
 use crate::failure::Failure;
 use crate::packages::{Kind, Program};
@@ -7,8 +7,8 @@ use crate::transport::with_etcd_client;
 use crate::workspace::Workspace;
 use crate::{command, kerberos};
 
-/// The arguments of two runs that reach every target. `--all-targets` leaves out the test programs
-/// that plain `cargo test` does not run. The stage `kerberos` lints its own.
+/// The arguments of two runs that together cover every target. `--all-targets` leaves out the test
+/// programs that plain `cargo test` does not run. The stage `kerberos` lints its own programs.
 pub(crate) fn all_targets(workspace: &Workspace) -> Result<[Vec<&str>; 2], Failure> {
     let is_slow = |program: &&Program| program.kind == Kind::Integration && !program.is_quick;
     let slow = workspace.programs()?.filter(is_slow).filter(|program| program.name != kerberos::PROGRAM);
@@ -28,10 +28,10 @@ pub(crate) fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// The same, and the code that only the feature `etcd-client` compiles. It needs `protoc`.
+/// Runs clippy, including the code behind the feature `etcd-client`. It needs `protoc`.
 pub(crate) fn clippy_with_etcd_client(workspace: &Workspace) -> Result<Verdict, Failure> {
     clippy(workspace)?;
-    // With the same other features, most dependencies are checked once.
+    // The other features stay the same, so most dependencies are checked only once.
     let mut clippy =
         with_etcd_client(workspace, workspace.cargo_with_kubernetes(&["clippy", "--profile", "test"]))?;
     command::run(clippy.args(["--lib", "--test", "etcd_faults", "--", "-D", "warnings"]))?;

@@ -1,4 +1,4 @@
-//! The checks of this workspace, run as `cargo xtask <command>`; `cargo xtask help` lists the commands.
+//! The workspace's checks, run as `cargo xtask <command>`. `cargo xtask help` lists the commands.
 //!
 //! `verify` and `ci` are lists of [`stage::Stage`]s. A new stage is one line in the list of `ci`,
 //! and a new test program one line in [`suite`].

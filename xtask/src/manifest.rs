@@ -1,7 +1,7 @@
-/// What the checks need to know of a `Cargo.toml`, read line by line.
+/// A minimal, line-based reader of `Cargo.toml` files.
 ///
-/// This is no TOML parser: it knows tables, keys and (nested) arrays over several lines, which is how the manifests
-/// of this workspace are written. A parser for the rest would lengthen the first build of xtask.
+/// This is not a full TOML parser. It handles tables, keys and (nested) multi-line arrays, which is
+/// all that this workspace's manifests use. A full parser would slow down xtask's first build.
 #[derive(Debug)]
 pub(crate) struct Manifest {
     entries: Vec<Entry>,
@@ -37,7 +37,7 @@ impl Manifest {
         Self { entries }
     }
 
-    /// The keys of `table` with their values as they are written.
+    /// The keys of `table` with their raw values.
     pub(crate) fn table(&self, table: &str) -> impl Iterator<Item = (&str, &str)> {
         self.entries
             .iter()
@@ -45,7 +45,7 @@ impl Manifest {
             .map(|entry| (&*entry.key, &*entry.value))
     }
 
-    /// The value of `key` in `table` as it is written.
+    /// The raw value of `key` in `table`.
     pub(crate) fn value(&self, table: &str, key: &str) -> Option<&str> {
         self.table(table).find(|(name, _)| *name == key).map(|(_, value)| value)
     }

@@ -59,7 +59,7 @@ fn pages(workspace: &Workspace) -> Result<Vec<String>, Failure> {
         .collect())
 }
 
-/// Points the links that leave the manual at the repository. While that has no address, they become
+/// Rewrites links that leave the manual to point at the repository. If that has no URL, they become
 /// plain text with the path.
 fn standalone(page: &str, text: &str, repository: &str) -> String {
     let mut result = text.to_owned();

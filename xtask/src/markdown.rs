@@ -37,8 +37,8 @@ pub(crate) fn anchors(text: &str) -> BTreeSet<String> {
     anchors
 }
 
-/// Where a relative link of `page` leads: a path from the root of the repository, and an anchor.
-/// Returns `None` for a URL.
+/// Resolves a relative link of `page` to a path from the repository root, and an anchor. Returns
+/// `None` for a URL.
 pub(crate) fn resolve<'a>(page: &str, link: &'a str) -> Option<(String, Option<&'a str>)> {
     let (path, anchor) = link.split_once('#').map_or((link, None), |(path, anchor)| (path, Some(anchor)));
     if path.contains("://") || path.starts_with("mailto:") {

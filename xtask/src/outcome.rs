@@ -10,29 +10,29 @@ use std::time::Duration;
 use crate::command;
 use crate::failure::Failure;
 
-/// Longer than any test takes. A program that prints nothing for so long hangs.
+/// Longer than any test takes. A program that prints nothing for this long is considered hung.
 const LONGEST_SILENCE: Duration = Duration::from_secs(600);
 
-/// A test puts these words in front of its message when it has seen what may never happen.
+/// A test prefixes its message with this text when it detects a safety violation.
 const UNSAFE: &str = "unsafe: ";
 
 #[derive(Debug, Default)]
 pub(crate) struct Outcome {
-    /// Why the program as a whole has failed.
+    /// Why the program itself failed.
     pub(crate) failure: Option<Failure>,
     pub(crate) passed: usize,
     /// The names of the tests that failed. It is empty after a hang, which may hide others.
     pub(crate) failed: Vec<String>,
     /// How many tests were ignored for each reason.
     pub(crate) ignored: BTreeMap<String, usize>,
-    /// Whether a test saw what may never happen.
+    /// Whether a test detected a safety violation.
     pub(crate) is_unsafe: bool,
-    /// All that it printed on its standard output.
+    /// The lines of its standard output.
     pub(crate) lines: Vec<String>,
 }
 
 impl Outcome {
-    /// Runs `command` to its end, and gives each line to `show` as it comes.
+    /// Runs `command` to completion, and passes each line to `show` as it arrives.
     pub(crate) fn of(command: &mut Command, show: impl FnMut(&str)) -> Result<Self, Failure> {
         Self::within(LONGEST_SILENCE, command, show)
     }
@@ -57,7 +57,7 @@ impl Outcome {
                     return Ok(outcome);
                 }
                 Err(RecvTimeoutError::Timeout) => {
-                    // Its servers notice that, and end.
+                    // The program's servers notice the kill, and exit.
                     child.kill().and_then(|()| child.wait()).map_err(attempt())?;
                     outcome.failed.clear();
                     outcome.failure = Some(Failure::new(format!("`{line}` printed nothing for {silence:?}")));
@@ -67,7 +67,7 @@ impl Outcome {
         }
     }
 
-    /// A test that prints splits its own line, so the summary counts too.
+    /// A test's own output can split its result line, so this also checks the summary.
     pub(crate) fn ran_nothing(&self) -> bool {
         let mut summaries = self.lines.iter().filter_map(|line| line.strip_prefix("test result: ok. "));
         self.passed == 0 && self.ignored.is_empty() && summaries.all(|counts| counts.starts_with("0 passed"))
@@ -93,10 +93,10 @@ impl Outcome {
     }
 }
 
-/// The name of a test and what became of it, if `line` says that.
+/// Parses a result line into the name of the test and its result.
 pub(crate) fn verdict(line: &str) -> Option<(&str, &str)> {
     let (name, verdict) = line.strip_prefix("test ")?.split_once(" ... ")?;
-    // If a test has a reason in brackets, the names of all others are indented as far.
+    // If one test has a reason in brackets, the other names are padded to align with it.
     Some((name.trim(), verdict.trim()))
 }
 

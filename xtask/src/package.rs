@@ -1,4 +1,4 @@
-//! The crates as their users get them: packaged, unpacked outside of the repository, and run from there.
+//! Tests the crates as users get them: packaged, and unpacked outside the repository.
 
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -12,12 +12,12 @@ use crate::command;
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
-/// The program of the README, as a package beside the unpacked ones.
+/// The README's program, as a package next to the unpacked ones.
 const SERVICE: &str = "readme-service";
-/// How long a process may take for what it does within a second on an idle machine.
+/// The timeout for a step that takes under a second on an idle machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Packs what can be published, then builds and runs the program of the README from the packages
+/// Packages the publishable crates, then builds and runs the README's program from the packages
 /// alone.
 pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     let mut package = workspace.cargo(["package", "--workspace", "--no-verify"]);
@@ -28,7 +28,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<(), Failure> {
     let folder = Folder::new()?;
     let packages = unpack(workspace, &folder.0)?;
     write_workspace(workspace, &folder.0, &packages)?;
-    // The program below uses few of the packages. A file that another one lacks shows only here.
+    // The program below uses few of the packages. This check finds files missing from the rest.
     let mut check = cargo_in(workspace, &folder.0);
     check.env("PROTOC", crate::setup::protoc(workspace)?).envs(crate::kerberos::set_up(workspace)?);
     command::run(check.args(["check", "--workspace", "--all-features"]))?;
@@ -64,7 +64,7 @@ fn unpack(workspace: &Workspace, folder: &Path) -> Result<Vec<String>, Failure> 
     let names: Vec<String> = published.map(|it| it.name.clone()).collect();
     for name in &names {
         let file = workspace.target().join("package").join(format!("{name}-{version}.crate"));
-        // With the present time on each file: a package has the same one for ever, by which cargo would take changed sources for built.
+        // `-m` updates the mtimes. With a package's fixed mtime, cargo would miss changed sources.
         let mut tar = Command::new("tar");
         command::run(tar.args(["-xzmf"]).arg(&file).arg("-C").arg(folder))?;
         let unpacked = folder.join(format!("{name}-{version}"));
@@ -79,7 +79,7 @@ fn unpack(workspace: &Workspace, folder: &Path) -> Result<Vec<String>, Failure> 
     Ok(names)
 }
 
-/// A workspace in which each package finds the others where they were unpacked, and the program of the README finds them like a user's.
+/// Writes a workspace in which the README's program and the packages use the unpacked copies.
 fn write_workspace(workspace: &Workspace, folder: &Path, packages: &[String]) -> Result<(), Failure> {
     let members: Vec<String> = packages.iter().map(|name| format!("\"{name}\"")).collect();
     let patches: Vec<String> =
@@ -103,7 +103,7 @@ fn write_workspace(workspace: &Workspace, folder: &Path, packages: &[String]) ->
     write(&folder.join("Cargo.toml"), &root)?;
     write(&folder.join(SERVICE).join("Cargo.toml"), &manifest)?;
     write(&source.join("main.rs"), &program)?;
-    // The versions that the workspace is tested with, which are here already.
+    // Reuse the versions that the workspace is tested with, which are already downloaded.
     write(&folder.join("Cargo.lock"), &read(&workspace.root().join("Cargo.lock"))?)
 }
 
@@ -113,7 +113,7 @@ fn cargo_in(workspace: &Workspace, folder: &Path) -> Command {
     cargo
 }
 
-/// The first block of Rust in a page.
+/// The first Rust code block in a page.
 fn first_program(page: &str) -> Option<String> {
     let (_, block) = page.split_once("```rust")?;
     let (_, program) = block.split_once('\n')?;
@@ -123,7 +123,7 @@ fn first_program(page: &str) -> Option<String> {
 /// A line, and the number of the process that has printed it.
 type Said = (usize, String);
 
-/// Starts the program three times and ends the one that leads, first as a service manager does, then without a warning.
+/// Starts three processes, and stops the leader twice: first with SIGTERM, then with a kill.
 fn hand_over(program: &Path, folder: &Path) -> Result<(), Failure> {
     let (sender, said) = mpsc::channel();
     let url = format!("local://{}/ha.db", folder.display());
@@ -143,7 +143,7 @@ fn hand_over(program: &Path, folder: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The next process that leads, with its token, which is larger than that of the one before.
+/// Waits for the next leader, and returns it with its token, which must exceed `before`.
 fn leader(said: &Receiver<Said>, before: u64) -> Result<(usize, u64), Failure> {
     loop {
         let (process, line) = said
@@ -156,7 +156,7 @@ fn leader(said: &Receiver<Said>, before: u64) -> Result<(usize, u64), Failure> {
     }
 }
 
-/// A process of the program, ended at the latest when this is dropped.
+/// A process of the program. It is killed when this is dropped.
 struct Service(Child);
 
 impl Service {
@@ -167,7 +167,7 @@ impl Service {
         if let Some(output) = child.stdout.take() {
             thread::spawn(move || {
                 for line in BufReader::new(output).lines().map_while(Result::ok) {
-                    // Its reader is gone once all is shown.
+                    // The receiver is dropped once the check is complete.
                     drop(said.send((number, line)));
                 }
             });
@@ -188,7 +188,7 @@ impl Service {
 
 impl Drop for Service {
     fn drop(&mut self) {
-        // Has an effect only on what a failure has left running.
+        // This only matters if a failure left the process running.
         drop(self.0.kill());
         drop(self.0.wait());
     }

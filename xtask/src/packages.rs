@@ -1,4 +1,4 @@
-//! The members of the workspace as cargo sees them: their test programs, and what depends on what.
+//! The workspace members as cargo sees them, with their test programs and dependencies.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -28,7 +28,7 @@ pub(crate) struct Program {
     pub(crate) kind: Kind,
     /// The folder of its package, relative to the root of the workspace.
     pub(crate) folder: PathBuf,
-    /// The root of its crate, likewise.
+    /// The root of its crate, relative to the root of the workspace.
     pub(crate) source: PathBuf,
     /// Whether plain `cargo test` runs it. The others have `test = false` in their manifest.
     pub(crate) is_quick: bool,
@@ -48,7 +48,7 @@ impl Package {
         list(&metadata["packages"]).iter().map(|package| Self::of(package, root)).collect()
     }
 
-    /// The flags of cargo that turn on each of its features whose build needs no further tool.
+    /// The cargo flags that enable each of its features that builds without extra tools.
     pub(crate) fn feature_flags(&self) -> impl Iterator<Item = String> {
         let features = self.features.iter().filter(|it| !FEATURES_WITH_TOOLS.contains(&it.as_str()));
         features.map(|feature| format!("--features={}/{feature}", self.name))
@@ -89,7 +89,7 @@ impl Package {
     }
 }
 
-/// The packages whose tests are linked with the library of `changed`, itself among them.
+/// The packages whose tests link the library of `changed`, including `changed` itself.
 pub(crate) fn dependents<'a>(packages: &'a [Package], changed: &'a str) -> Vec<&'a Package> {
     let mut linked = BTreeSet::from([changed]);
     let uses =

@@ -1,4 +1,4 @@
-//! `soak congress`, `soak stackstorm` and `soak cloudify`: the shipped files with the real platforms.
+//! `soak congress`, `soak stackstorm`, `soak cloudify`: tests the shipped files on those platforms.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -10,8 +10,8 @@ use crate::{broker, command, conda, executables, setup};
 
 const FOLDER: &str = "examples/deploy/tests";
 
-/// Runs the soak of `name`. `words` are the folder of its installation, which Congress does not need,
-/// and then the faults to run.
+/// Runs the soak test `name`. `words` are the folder of its installation, which Congress does not
+/// need, and then the faults to run.
 pub(crate) fn soak(workspace: &Workspace, name: &str, words: &[&str]) -> Result<(), Failure> {
     let (installation, faults) = match (name, words) {
         ("congress", faults) => (install_congress(workspace)?, faults),
@@ -23,7 +23,7 @@ pub(crate) fn soak(workspace: &Workspace, name: &str, words: &[&str]) -> Result<
     };
     setup::fetch(workspace, &["etcd", "haproxy", "nginx", "pg_dump-15", "postgres-15", "rsync"])?;
     broker::unpack(workspace)?;
-    // These test programs bring `hactl` and `ha-postgres`.
+    // Building these test programs also builds `hactl` and `ha-postgres`.
     let programs = [workspace.program("hactl_scenarios")?, workspace.program("postgres_failover")?];
     executables::build(workspace, &programs)?;
 
@@ -56,7 +56,7 @@ fn install_congress(workspace: &Workspace) -> Result<PathBuf, Failure> {
     };
     command::run(pip().arg("pbr==5.4.5"))?;
     command::run(pip().args(["--requirement", "congress-requirements.txt"]))?;
-    // Its other dependencies are the clients of OpenStack's services, for drivers that do not run here.
+    // Its other dependencies are OpenStack service clients, for drivers that do not run here.
     command::run(pip().args(["--no-deps", "openstack-congress==11.0.0"]))?;
     Ok(folder)
 }

@@ -1,4 +1,4 @@
-//! Builds with the oldest Rust that the manifest promises, and checks for macOS and Windows.
+//! Builds with the minimum supported Rust version, and type-checks for macOS and Windows.
 //!
 //! The compilers come from conda-forge, so neither stage needs `rustup`.
 
@@ -10,21 +10,21 @@ use crate::stage::Verdict;
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{command, conda, setup};
 
-/// Each target, with the flags for what is promised there in addition to [`PORTABLE`].
+/// Each target, with the flags for what it supports in addition to [`PORTABLE`].
 const TARGETS: [(&str, &[&str]); 2] = [
     ("aarch64-apple-darwin", &["--package=ha-python", "--features=ha-python/kubernetes"]),
     ("x86_64-pc-windows-msvc", &[]),
 ];
-/// A release of which conda-forge has the standard library for each of the targets.
+/// A Rust release for which conda-forge has the standard library of each target.
 const RUST_FOR_TARGETS: &str = "1.96.0";
 
-/// What the README promises beyond Linux. `ha-toolkit` brings the core and the backends.
+/// The packages that must build beyond Linux. `ha-toolkit` pulls in the core and the backends.
 const PORTABLE: [&str; 2] = [
     "--package=ha-toolkit --package=ha-console",
     "--features=cron,etcd,local,metrics,postgres,redis,tower,zk,zookeeper-client",
 ];
 
-/// Builds all libraries and programs, with each feature that needs no further tool.
+/// Builds all libraries and programs, with each feature that needs no extra tool.
 pub(crate) fn oldest_rust(workspace: &Workspace) -> Result<Verdict, Failure> {
     let version = workspace.setting("rust-version")?;
     let Some(rust) = conda::environment(workspace, "rust-oldest", &[format!("rust={version}")])? else {
@@ -36,7 +36,7 @@ pub(crate) fn oldest_rust(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// Checks the types for each target, and refuses warnings. Nothing is linked or run.
+/// Type-checks each target, and denies warnings. Nothing is linked or run.
 pub(crate) fn other_systems(workspace: &Workspace) -> Result<Verdict, Failure> {
     let libraries = TARGETS.map(|(target, _)| format!("rust-std-{target}={RUST_FOR_TARGETS}"));
     let packages = [&[format!("rust={RUST_FOR_TARGETS}")], &libraries[..]].concat();
@@ -56,7 +56,7 @@ pub(crate) fn other_systems(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// The cargo in the folder `rust`, with a target directory of its own.
+/// The cargo in the folder `rust`, with a separate target directory.
 fn cargo(workspace: &Workspace, rust: &Path, folder: &str) -> Command {
     let mut cargo = Command::new(rust.join("bin/cargo"));
     cargo.current_dir(workspace.root()).env("RUSTC", rust.join("bin/rustc"));
@@ -65,7 +65,7 @@ fn cargo(workspace: &Workspace, rust: &Path, folder: &str) -> Command {
 }
 
 /// The build script of `aws-lc-sys` compiles C even for a check, and this machine lacks the headers
-/// of the other systems. A check reads none of its objects, so empty files do.
+/// of the other systems. A check never reads the object files, so empty ones suffice.
 fn idle_compiler(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let path = workspace.target().join("tools/conda/idle-cc");
     let script = "#!/bin/sh\nfor word; do\n  file=${word#-Fo}; file=${file#-out:}\n  \

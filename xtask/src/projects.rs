@@ -1,8 +1,8 @@
-//! Adds the toolkit to Cargo projects that already use sqlx, Diesel, rusqlite, or rustls with `ring`.
+//! Adds the toolkit to projects that already use sqlx, Diesel, rusqlite, or rustls with `ring`.
 //!
-//! Each of the first three decides the version of `libsqlite3-sys`, of which a build can have only
-//! one. Every combination is resolved, every rusqlite is type-checked, and two services are run.
-//! The stage also provokes the errors that `docs/install.md` quotes, and applies their remedies.
+//! Each of the first three constrains the version of `libsqlite3-sys`, of which a build can have
+//! only one. Every combination is resolved, every rusqlite is type-checked, and two services are
+//! run. The stage also provokes the errors that `docs/install.md` quotes, and applies their fixes.
 
 use std::fs;
 use std::ops::Range;
@@ -115,7 +115,7 @@ tokio = {{ version = "1", features = ["macros", "rt-multi-thread"] }}"#
     )
 }
 
-/// A project outside the workspace. All take turns in one folder, so they share what is compiled.
+/// A project outside the workspace. All projects reuse one folder, so they share build artifacts.
 struct Project<'a> {
     workspace: &'a Workspace,
     folder: PathBuf,
@@ -137,8 +137,8 @@ impl Project<'_> {
             .map_err(Failure::because("write the project"))
     }
 
-    /// Resolves `library` with the toolkit twice: from nothing, and by the README's `cargo add`
-    /// after the library was locked. The library keeps its version then, and stays the only one.
+    /// Resolves `library` with the toolkit twice: from scratch, and with the README's `cargo add`
+    /// after the library was locked. Its locked version must then remain the only one.
     fn add_toolkit_to(&self, library: &str) -> Result<(), Failure> {
         self.create(&format!("{library}\n{}", self.toolkit(&["local"])), "")?;
         command::run(&mut self.cargo(&["generate-lockfile"]))?;

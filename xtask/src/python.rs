@@ -1,4 +1,4 @@
-//! Lints all Python files, and checks the types of those that are no tests.
+//! Lints all Python files, and type-checks those that are not tests.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,12 +8,12 @@ use crate::stage::Verdict;
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{command, hatk};
 
-/// Pinned, so that a new rule fails no commit that has not changed. mypy reads the types of pytest, tooz,
-/// psycopg and redis-py.
+/// Pinned, so that a new lint rule cannot fail an unchanged commit. mypy reads the types of pytest,
+/// tooz, psycopg and redis-py.
 const TOOLS: [&str; 6] =
     ["ruff==0.17.8", "mypy==2.5.0", "pytest==9.2.0", "tooz==9.2.0", "psycopg==3.3.11", "redis==8.2.1"];
 
-/// What mypy checks of the package. The benchmark imports `servers.py`.
+/// The parts of the package that mypy checks. The benchmark imports `servers.py`.
 const TYPED: [&str; 5] = ["python/hatk", "examples", "benches", "tests/servers.py", "tests/typed_usage.py"];
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
@@ -36,7 +36,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     files.retain(|file| !file.starts_with(hatk::FOLDER) && file.iter().all(|folder| folder != "tests"));
     command::run(tool("mypy", "").arg("--strict").args(&files))?;
     command::run(tool("mypy", hatk::FOLDER).arg("--strict").args(TYPED))?;
-    // Another platform would replace the cache of the first.
+    // Use a separate cache, because each platform would overwrite the other's.
     let mut for_macos = tool("mypy", hatk::FOLDER);
     for_macos.env("MYPY_CACHE_DIR", environment.0.join("cache-darwin"));
     command::run(for_macos.args(["--strict", "--platform=darwin", "python/hatk"]))?;
@@ -52,7 +52,7 @@ pub(crate) fn is_python(file: &Path) -> bool {
 pub(crate) struct Environment(PathBuf);
 
 impl Environment {
-    /// Makes one of `python` in `folder`, unless it is there.
+    /// Creates an environment for `python` in `folder`, unless it exists.
     pub(crate) fn create(python: &Path, folder: PathBuf) -> Result<Self, Failure> {
         let environment = Self(folder);
         if !command::succeeds(environment.tool("pip").arg("--version")) {
@@ -66,7 +66,7 @@ impl Environment {
         Command::new(self.0.join("bin").join(name))
     }
 
-    /// `pip install`, which still lacks its packages.
+    /// A `pip install` command, to which the caller adds the packages.
     pub(crate) fn pip(&self) -> Command {
         let mut pip = self.tool("pip");
         pip.args(["install", "--quiet", "--disable-pip-version-check", "--no-compile"]);

@@ -1,4 +1,4 @@
-//! `cargo xtask test`: what plain `cargo test` runs, with servers fetched, progress and a table.
+//! `cargo xtask test`: runs what plain `cargo test` runs, and adds servers, progress and a summary.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -19,11 +19,11 @@ use crate::{executables, second_try, setup};
 struct Part {
     name: &'static str,
     programs: &'static [&'static str],
-    /// Whether its tests wait for ttls, and so get a second try.
+    /// Whether its tests wait for ttls in real time, and so are retried once.
     is_in_real_time: bool,
 }
 
-/// The part of every program that no other part names.
+/// The row for all programs that belong to no other part.
 const UNIT_TESTS: Part = Part { name: "unit tests", programs: &[], is_in_real_time: false };
 const DOCS: Part = Part { name: "examples in docs", programs: &[], is_in_real_time: false };
 
@@ -47,7 +47,7 @@ const SERVERS: [(&str, &str); 4] = [
     ("postgres_conformance", "postgres-15"),
 ];
 
-/// So many tests are one dot of progress.
+/// The number of tests per progress dot.
 const TESTS_PER_DOT: usize = 20;
 
 pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
@@ -114,9 +114,9 @@ fn part_of(program: &Program) -> usize {
 #[derive(Debug, Default)]
 struct Report {
     rows: Vec<Row>,
-    /// The servers that are missing, each with how to get it.
+    /// The missing servers, each with instructions to get it.
     left_out: Vec<String>,
-    /// The tests that passed only at the second try.
+    /// The tests that passed only when retried.
     late: Vec<String>,
     failures: Vec<String>,
 }
@@ -170,7 +170,7 @@ impl Report {
     fn add(&mut self, name: &'static str, outcome: Outcome, took: Duration) {
         let mut row = self.rows.pop_if(|row| row.name == name).unwrap_or(Row { name, ..Row::default() });
         row.passed += outcome.passed;
-        // A program that crashes names no test.
+        // A program that crashes reports no failed test, so count at least one.
         row.failed += outcome.failed.len().max(usize::from(outcome.failure.is_some()));
         row.took += took;
         outcome

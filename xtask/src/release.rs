@@ -77,7 +77,7 @@ fn check(workspace: &Workspace) -> Result<(), Failure> {
 /// Each step skips what is published already, so the command can be repeated after a failure.
 fn publish(workspace: &Workspace, version: &str, crates: &[&str], notes: &str) -> Result<(), Failure> {
     for name in crates {
-        // With the registry named, cargo does not answer from the workspace.
+        // With an explicit registry, cargo does not look the package up in the workspace.
         if !command::succeeds(&mut workspace.cargo([
             "info",
             "--registry=crates-io",
@@ -118,7 +118,7 @@ fn git(workspace: &Workspace) -> Command {
 
 /// Fails if a package of `Cargo.lock` is vulnerable, unsound, unmaintained or yanked.
 ///
-/// The advisories are a git repository, which `cargo audit` fetches. That keeps this check out of `ci`.
+/// `cargo audit` fetches the advisories from a git repository, so this check is not part of `ci`.
 pub(crate) fn audit(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     if !command::succeeds(&mut workspace.cargo(["audit", "--version"])) {
         return Err(Failure::new("cargo-audit is missing; get it with `cargo install --locked cargo-audit`"));

@@ -1,4 +1,4 @@
-//! The programs of earlier releases, taken from the history of git.
+//! Builds the programs of earlier releases from the git history.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -21,11 +21,11 @@ pub(crate) struct Release {
     included: &'static [&'static str],
     /// Whether its build for etcd needs `protoc`.
     needs_protoc: bool,
-    /// Whether its processes can share a namespace on Redis with today's.
+    /// Whether its processes can share a namespace on Redis with current ones.
     pub(crate) shares_redis: bool,
     pub(crate) has_postgres: bool,
-    /// Whether it has the profile and the features of today's tests. Its build then takes their
-    /// compiled dependencies.
+    /// Whether it has the same profile and features as the current tests. Its build then reuses
+    /// their compiled dependencies.
     shares_dependencies: bool,
 }
 
@@ -85,11 +85,11 @@ const OPTIMISED: [&str; 6] = [
     "ha-backend-zk",
 ];
 
-/// Checks that the programs of each release compile, unchanged, against today's libraries.
+/// Checks that the programs of each release compile, unchanged, against the current libraries.
 pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure> {
     for release in RELEASES {
         let folder = workspace.target().join("released").join(format!("{}-on-today", release.commit));
-        // Cargo tells the packages of a target directory apart by their paths below the root.
+        // Cargo distinguishes the packages in a target directory by their paths below the root.
         release.extract(
             workspace,
             &folder.join(release.commit),
@@ -111,15 +111,15 @@ pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure
     Ok(Verdict::Passed)
 }
 
-/// The flags that turn on each feature of `package` whose build needs no further tool.
+/// The flags that enable each feature of `package` that builds without extra tools.
 fn feature_flags(package: &Manifest) -> Vec<String> {
     let name = package.package_name().unwrap_or_default();
     let features = package.table("features").filter(|(feature, _)| !FEATURES_WITH_TOOLS.contains(feature));
     features.map(|(feature, _)| format!("--features={name}/{feature}")).collect()
 }
 
-/// A root manifest for the `members` of a release: its own dependencies, but today's libraries and
-/// profiles.
+/// A root manifest for the `members` of a release: its own dependencies, but the current libraries
+/// and profiles.
 fn manifest(today: &str, then: &str, members: &[String], root: &Path) -> String {
     let (today, then) = (Manifest::parse(today), Manifest::parse(then));
     let table = |manifest: &Manifest, name: &str| {
@@ -156,8 +156,7 @@ impl Release {
             build.args(["--package", "hactl", "--bin", "hactl"]);
         }
         build.args(features.iter().map(|feature| format!("--features=ha-examples/{feature}")));
-        // In a shared target directory, cargo would take the crates of one tree for those of the
-        // other.
+        // In a shared target directory, cargo would confuse the crates of the two trees.
         let target = folder.join("target");
         build.current_dir(&folder).env("CARGO_TARGET_DIR", &target);
         build.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
@@ -170,17 +169,17 @@ impl Release {
 
     /// Builds both programs for all stores, and compiles only the crates of the release itself.
     ///
-    /// Cargo keeps what it compiles beside today's tests, and puts only the programs into `folder`.
-    /// Before 1.91 it knows no build directory, and compiles everything in `folder`.
+    /// Cargo shares its build directory with the current tests, and puts only the programs into
+    /// `folder`. Before 1.91 it has no build directory, and compiles everything in `folder`.
     fn build_as_tests(self, workspace: &Workspace, folder: &Path) -> Result<PathBuf, Failure> {
         let (target, programs) = (folder.join("target"), folder.join("target/debug"));
-        // A commit does not change, so its programs stay good, also in a copy of `folder`.
+        // A commit never changes, so its programs stay valid, even in a copy of `folder`.
         if ["platform", "hactl"].iter().all(|name| programs.join(name).is_file()) {
             println!("{} is built: {}", self.commit, programs.display());
             return Ok(programs);
         }
         self.sources(workspace)?;
-        // With an example to build, cargo takes the features of the tests.
+        // Building an example makes cargo use the features of the tests.
         create_directory(&folder.join("xtask/examples"))?;
         write(&folder.join("xtask/examples/empty.rs"), "//! Does nothing.\nfn main() {}\n")?;
         // The lock file keeps all versions but those of the members. Only the default members are
@@ -193,7 +192,7 @@ impl Release {
         Ok(programs)
     }
 
-    /// Writes its whole tree, which can share a target directory with today's, and returns the root.
+    /// Extracts its whole tree, which can share the current target directory, and returns the root.
     pub(crate) fn sources(self, workspace: &Workspace) -> Result<PathBuf, Failure> {
         let folder = workspace.target().join("released").join(self.commit);
         self.extract(workspace, &folder, &[])?;
@@ -202,7 +201,7 @@ impl Release {
         Ok(folder)
     }
 
-    /// Writes its `paths` into `folder`; without any, the whole tree.
+    /// Extracts its `paths` into `folder`, or the whole tree if `paths` is empty.
     fn extract(self, workspace: &Workspace, folder: &Path, paths: &[&str]) -> Result<(), Failure> {
         create_directory(folder)?;
         let archive = folder.with_extension("tar");
@@ -213,8 +212,8 @@ impl Release {
     }
 }
 
-/// The root manifest of a release with a version such as `0.1.0+a4be32a`. With today's version,
-/// cargo would take the crates of one tree for those of the other.
+/// The root manifest of a release with a version such as `0.1.0+a4be32a`. With the current version,
+/// cargo would confuse the crates of the two trees.
 fn with_commit_in_version(root: &str, commit: &str) -> Result<String, Failure> {
     let manifest = Manifest::parse(root);
     let Some(version) = manifest.strings("workspace.package", "version").pop() else {

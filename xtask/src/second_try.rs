@@ -1,22 +1,22 @@
-//! A test in real time that fails beside others is tried once more, alone and with more time.
+//! Retries a real-time test that failed in a parallel run: once, alone and with longer timeouts.
 //!
-//! A machine that stands still for a second ends sessions of two seconds. A defect shows without
-//! that. What no slow machine explains, such as two holders of one lock, is not tried again.
+//! A machine that stalls for a second can expire two-second sessions. A real defect also shows
+//! without a stall. Safety violations, such as two holders of one lock, are never retried.
 
 use std::process::Command;
 
 use crate::failure::Failure;
 use crate::outcome::Outcome;
 
-/// More failures are no matter of a busy machine. A pause fails about as many cases as run at a
-/// time.
+/// A busy machine cannot explain more failures than this. A stall fails about as many cases as run
+/// concurrently.
 const TRIED_AGAIN_MAX: usize = 40;
 
-/// The variable that gives the cases more time, and how many times as much.
+/// The variable that scales the timeouts of the cases, and the factor.
 const PATIENCE: (&str, &str) = ("HA_TEST_PATIENCE", "2");
 
-/// Tries what failed in `first` again, by the command that `program` makes. Returns the names of
-/// the tests that passed only then; they may have a fault that shows rarely.
+/// Retries the tests that failed in `first`, with the command that `program` builds. Returns the
+/// names of those that passed only on the retry. They may have an intermittent bug.
 pub(crate) fn run(
     first: &mut Outcome,
     program: impl Fn() -> Result<Command, Failure>,

@@ -1,6 +1,7 @@
-//! Gets what `ci` needs and Rust does not bring: programs from Debian packages, unpacked under the target directory.
+//! Fetches the programs that `ci` needs, and unpacks their Debian packages in the target directory.
 //!
-//! Nothing is installed but a Java runtime where there is none, no service is started, and otherwise no right is needed; `rm -r target/tools` undoes the rest of it.
+//! This starts no service. Only a missing Java runtime is installed, which needs root privileges.
+//! `rm -r target/tools` undoes everything else.
 
 use std::fs::{self, File};
 use std::os::unix::fs::PermissionsExt;
@@ -13,18 +14,18 @@ use crate::stage::Verdict;
 use crate::workspace::Workspace;
 use crate::{command, conda};
 
-/// A program that comes out of a package.
+/// A program from a package.
 #[derive(Debug)]
 struct Tool {
-    /// What it is called under `tools/bin`, where tests look for it.
+    /// Its name under `tools/bin`, where tests look for it.
     name: &'static str,
     package: &'static str,
-    /// The beginnings of the names of those dependencies that come with it.
+    /// The name prefixes of the dependencies to unpack with it.
     libraries: &'static [&'static str],
-    /// The releases that the package and its dependencies come from; none: that of the machine.
+    /// The releases that provide the package and its dependencies. Empty means this machine's.
     releases: &'static [&'static str],
     program: Program,
-    /// What makes it say its version.
+    /// The arguments that make it print its version.
     version: &'static [&'static str],
 }
 
@@ -37,15 +38,15 @@ enum Program {
     Conda { prefix: &'static str, file: &'static str },
     /// A Java runtime with these archives of `usr/share/java`; the class to run is an argument.
     Java(&'static [&'static str]),
-    /// This file of the package, under another name beside it: what it does, depends on its name.
+    /// This file of the package, under another name, because its behaviour depends on its name.
     Renamed { file: &'static str, name: &'static str },
 }
 
-/// One program is the server, the sentinel, and the tool that looks at files. It comes with the administrator's tools, which bring no service.
+/// The server, sentinel and file checker are one binary. Its tools package installs no service.
 const REDIS: &str = "usr/bin/redis-check-rdb";
 const REDIS_LIBRARIES: &[&str] = &["libatomic", "libjemalloc", "liblzf", "libssl"];
 
-/// What PostgreSQL needs and a bare Debian may lack.
+/// The libraries that PostgreSQL needs and a minimal Debian may lack.
 const POSTGRES_LIBRARIES: &[&str] = &[
     "libgssapi",
     "libicu",
@@ -63,7 +64,7 @@ const POSTGRES_LIBRARIES: &[&str] = &[
 /// The package of a Java runtime.
 const JAVA: &str = "default-jre-headless";
 
-/// What a server in Java needs, and only one of the bindings of its log that come with the packages.
+/// The jars that the Java server needs, with only one of the packaged logging bindings.
 const ZOOKEEPER: &[&str] = &[
     "zookeeper",
     "zookeeper-jute",
@@ -127,7 +128,7 @@ const SERVERS: &[Tool] = &[
         name: "valkey-server",
         package: "valkey-tools",
         libraries: REDIS_LIBRARIES,
-        // Where there is a backport of it that runs on both.
+        // These releases have a backport of it that runs on both.
         releases: &["bookworm", "bookworm-backports"],
         program: Program::Renamed { file: "usr/bin/valkey-check-rdb", name: "valkey-server" },
         version: &["--version"],
@@ -161,7 +162,7 @@ const SERVERS: &[Tool] = &[
         name: "mkfs.btrfs",
         package: "btrfs-progs",
         libraries: &[],
-        // Later ones have it in another folder.
+        // Later releases have it in another folder.
         releases: &["bookworm", "bookworm-backports"],
         program: Program::Binary("sbin/mkfs.btrfs"),
         version: &["--version"],
@@ -202,7 +203,7 @@ const SERVERS: &[Tool] = &[
         name: "promtool",
         package: "promtool",
         libraries: &[],
-        // Earlier releases have it only together with the server.
+        // Earlier releases package it only together with the server.
         releases: &["trixie"],
         program: Program::Binary("usr/bin/promtool"),
         version: &["--version"],
@@ -217,7 +218,7 @@ const SERVERS: &[Tool] = &[
     },
 ];
 
-/// What only the full check starts.
+/// The tools that only the full check uses.
 const ONLY_IN_FULL: &[Tool] = &[
     Tool {
         name: "pgbouncer",
@@ -240,7 +241,7 @@ const ONLY_IN_FULL: &[Tool] = &[
         package: "postgresql=18",
         libraries: &[],
         releases: &[],
-        // The tests expect the folder that Debian has.
+        // The tests expect Debian's folder layout.
         program: Program::Conda { prefix: "usr/lib/postgresql/18", file: "bin/postgres" },
         version: &["--version"],
     },
@@ -270,7 +271,7 @@ const ONLY_IN_FULL: &[Tool] = &[
     },
 ];
 
-/// Like [`everything`], but without `micromamba` it leaves out what only the full check starts.
+/// Like [`everything`], but without `micromamba` it skips the tools that only the full check uses.
 pub(crate) fn what_can_be_had(workspace: &Workspace) -> Result<Verdict, Failure> {
     if command::succeeds(Command::new("micromamba").arg("--version")) {
         return everything(workspace).map(|()| Verdict::Passed);
@@ -279,7 +280,7 @@ pub(crate) fn what_can_be_had(workspace: &Workspace) -> Result<Verdict, Failure>
     run(workspace)
 }
 
-/// Unpacks what `run` does, and also what only the full check starts.
+/// Unpacks the same tools as `run`, plus those that only the full check uses.
 pub(crate) fn everything(workspace: &Workspace) -> Result<(), Failure> {
     run(workspace)?;
     fetch(workspace, &ONLY_IN_FULL.iter().map(|tool| tool.name).collect::<Vec<_>>())
@@ -324,7 +325,7 @@ pub(crate) struct Fetching {
 }
 
 impl Fetching {
-    /// Begins to fetch those of the tools with these names that are missing.
+    /// Starts fetching the named tools that are missing.
     pub(crate) fn start(workspace: &Workspace, names: &[&str]) -> Result<Self, Failure> {
         let is_missing = |tool: &&Tool| names.contains(&tool.name) && tool.find(workspace).is_none();
         let missing: Vec<&Tool> = SERVERS.iter().filter(is_missing).collect();
@@ -340,9 +341,9 @@ impl Fetching {
         Ok(Self { process: Some(fetch.spawn().map_err(attempt())?), missing })
     }
 
-    /// Waits for its end, and says of each tool that is still missing how to get it.
+    /// Waits for the fetch to end, and returns instructions for each tool that is still missing.
     pub(crate) fn finish(self, workspace: &Workspace) -> Vec<String> {
-        // The tools themselves show what has failed.
+        // Ignore the exit status: a failure shows as a missing tool.
         drop(self.process.map(|mut process| process.wait()));
         let missing = self.missing.iter().filter(|tool| tool.find(workspace).is_none());
         missing.map(|tool| tool.advice(&workspace.log("fetch"))).collect()
@@ -401,7 +402,7 @@ impl Tool {
         places.find(|place| self.runs_from(place))
     }
 
-    /// Why it is missing, and how to get it.
+    /// Explains why the tool is missing, and how to get it.
     fn advice(&self, log: &Path) -> String {
         let Self { name, package, .. } = self;
         let is_java = matches!(self.program, Program::Java(_));
@@ -432,8 +433,8 @@ impl Tool {
     }
 }
 
-/// Whether a Java runtime is here, which cannot be unpacked anywhere: it is installed, where we have the rights to. Who has not is told, and again by the
-/// tests that need it.
+/// Whether a Java runtime is available. It cannot just be unpacked, so this tries to install it.
+/// Without the privileges it prints a hint, as do the tests that need Java.
 fn java_is_here(tools: &Path) -> bool {
     if has_java() {
         return true;
@@ -473,7 +474,7 @@ pub(crate) fn add_launcher(workspace: &Workspace, root: &Path, program: &'static
     write_launcher(&workspace.target().join("tools/bin").join(name), root, Program::Binary(program))
 }
 
-/// A fresh container has no package lists, and old ones name archives that the mirrors have dropped.
+/// A fresh container has no package lists, and stale lists refer to archives that mirrors dropped.
 fn apt(tools: &Path, releases: &[&str]) -> Result<Apt, Failure> {
     if releases.is_empty() { Apt::with_own_lists(tools) } else { Apt::of_releases(releases, tools) }
 }
@@ -502,7 +503,7 @@ fn get(workspace: &Workspace, tool: &Tool) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Writes a launcher of the unpacked `program` that finds the unpacked libraries, and nobody else does.
+/// Writes a launcher for the unpacked `program`. Only that launcher sees the unpacked libraries.
 fn write_launcher(launcher: &Path, root: &Path, program: Program) -> Result<(), Failure> {
     write_script(launcher, &script(root, program))
 }
@@ -530,7 +531,7 @@ fn script(root: &Path, program: Program) -> String {
     }
 }
 
-/// Debian's directory of libraries carries the name of the architecture.
+/// The name of Debian's library directory contains the architecture.
 fn binary(root: &Path, program: &Path) -> String {
     let (root, program) = (root.display(), program.display());
     format!(

@@ -22,7 +22,7 @@ const RECIPES: [&str; 13] = [
     "crashes",
     "cas",
 ];
-/// How many digits of the commit choose the first seed: the product with the seeds of a run stays a seed.
+/// How many commit digits choose the first seed. Times `SEEDS_PER_COMMIT`, they must fit a `u64`.
 const DIGITS: usize = 10;
 const SEEDS_PER_COMMIT: u64 = 1_000_000;
 
@@ -30,22 +30,22 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
     command::run(&mut simulation(workspace, Tier::Full, arguments))
 }
 
-/// Fresh seeds, chosen by the commit; each planted defect; and the same course in two processes.
+/// Runs new seeds derived from the commit, each planted defect, and a determinism check.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    // The fresh seeds of each recipe, and how many seeds two processes have to run alike. A short
-    // limit in time would leave only a handful of seeds beside the stages of servers.
+    // The number of new seeds per recipe, and of seeds that two processes must run identically. A
+    // short time limit would allow only a few seeds while the server stages run.
     let (fresh, alike): (&[&str], _) = match tier {
         Tier::Ci => (&["--count", "15"], "4"),
         Tier::Full => (&["--count", "2000", "--for", "30"], "250"),
     };
     if tier == Tier::Ci {
-        // The tests of the simulator bring its program.
+        // Building the simulator's tests also builds its binary.
         executables::build(workspace, &[workspace.program("sim")?])?;
     }
     let commit = commit(workspace);
     let from = commit.as_deref().map_or(0, first_seed).to_string();
     for recipe in RECIPES {
-        // A seed of these takes three times as long as one of `work`.
+        // A seed of these workloads takes three times as long as one of `work`.
         let is_slow = ["workers", "service", "keys", "cas"].contains(&recipe);
         let fresh: &[&str] = if is_slow && tier == Tier::Ci { &["--count", "5"] } else { fresh };
         let seeds = [&["--recipe", recipe, "--from", &from], fresh].concat();

@@ -1,4 +1,4 @@
-//! Runs that take too long for `ci`: fuzzing with new seeds, and old processes beside new ones.
+//! Runs that take too long for `ci`: fuzzing with new seeds, and mixing old and new processes.
 
 use std::hash::{BuildHasher, RandomState};
 use std::path::Path;
@@ -14,7 +14,7 @@ use crate::{command, executables, setup, suite};
 
 pub(crate) const FUZZ_SECONDS: u64 = 600;
 
-/// How many seeds each fuzz target runs in one process, far within its limit on processor time.
+/// How many seeds each fuzz target runs in one process, well within its CPU time limit.
 const SEEDS_PER_BATCH: u64 = 50_000;
 
 const STORES: &[&str] = &["local", "etcd", "zk", "redis", "postgres"];
@@ -46,7 +46,7 @@ pub(crate) fn fuzz(workspace: &Workspace, seconds: u64) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Runs one test program with its full counts.
+/// Runs one test program with its full iteration counts.
 pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> {
     let (program, variables, arguments): (_, &[_], &[_]) = match name {
         "burst" => ("burst", &[("HA_SOAK_LOCKS", "50000")], &[]),
@@ -67,16 +67,16 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
     suite::soak(workspace, program, variables, arguments)
 }
 
-/// How much of the upgrade is rehearsed.
+/// How much of the upgrade is tested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
     All,
-    /// A released worker of `hactl` beside new ones, on a work-set that uses today's features.
+    /// A released `hactl` worker together with new ones, on a work-set that uses current features.
     Workers,
 }
 
-/// Runs old and new processes side by side: the platform beside that of a release, and `hactl`
-/// beside a released one. `choice` names releases and stores. Where it names none, all are taken.
+/// Runs old and new processes side by side: the platform and `hactl`, each with a released version.
+/// `choice` selects releases and stores. If it selects none, all are used.
 pub(crate) fn upgrade(workspace: &Workspace, part: Part, choice: &[&str]) -> Result<(), Failure> {
     let rounds = plan(part, choice)?;
     setup::run(workspace)?;
@@ -95,7 +95,7 @@ pub(crate) fn upgrade(workspace: &Workspace, part: Part, choice: &[&str]) -> Res
     Ok(())
 }
 
-/// One release, and the chosen stores that it has and lacks.
+/// One release, and which of the selected stores it supports and lacks.
 #[derive(Debug)]
 struct Round {
     release: Release,
@@ -149,15 +149,15 @@ fn beside(workspace: &Workspace, part: Part, release: Release, stores: &[&str]) 
 /// Runs the platform on `store`. Every second process is the `old` program.
 fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &str) -> Result<(), Failure> {
     if store == "local" {
-        // A test program of the examples brings their programs, with the features of all other
-        // tests.
+        // Building a test program of the examples also builds their binaries, with the same
+        // features as all other tests.
         executables::build(workspace, &[workspace.program("platform")?])?;
         return command::run(
             Command::new(workspace.target().join("debug/platform")).arg("--beside").arg(old),
         );
     }
-    // With another format, old and new processes use a namespace one after the other. That has its
-    // own test.
+    // If the formats differ, old and new processes cannot use a namespace at the same time. A
+    // separate test covers that.
     let arguments: &[&str] = if store == "redis" && !release.shares_redis { &["--ignored"] } else { &[] };
     suite::soak(
         workspace,
@@ -171,7 +171,7 @@ fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &
 mod tests {
     use super::*;
 
-    /// Each release with its stores, and behind `-` those that it skips.
+    /// Each release with its stores, and after `-` those that it skips.
     fn planned(part: Part, choice: &[&str]) -> Vec<String> {
         let line =
             |it: Round| format!("{} {} -{}", it.release.commit, it.stores.join(","), it.lacking.join(","));

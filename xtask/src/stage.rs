@@ -1,4 +1,4 @@
-//! Runs the stages of `verify` and `ci`, and reports what became of each.
+//! Runs the stages of `verify` and `ci`, and reports their results.
 
 use std::fs::{self, File};
 use std::process::Command;
@@ -15,9 +15,9 @@ use crate::workspace::Workspace;
 /// How much a stage runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Tier {
-    /// For each landing: few rounds, and one setup of each backend in whole.
+    /// For each merge: few rounds, and one setup of each backend in full.
     Ci,
-    /// Every setup in whole.
+    /// Every setup in full.
     Full,
 }
 
@@ -27,12 +27,12 @@ enum Check {
     Suite(Suite),
 }
 
-/// One step of `verify` or `ci`. Stages such as `etcd-single` and `etcd-setups` form a group, which
-/// has the name before the dash.
+/// One step of `verify` or `ci`. Stages such as `etcd-single` and `etcd-setups` form a group, named
+/// by the part before the dash.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Stage {
     pub(crate) name: &'static str,
-    /// The only tier that has it, unless both do.
+    /// The only tier that runs it, or `None` if both do.
     only_in: Option<Tier>,
     check: Check,
     is_beside: bool,
@@ -51,7 +51,7 @@ impl Stage {
         Self { name: suite.stage, only_in, check: Check::Suite(suite), is_beside: false }
     }
 
-    /// For a stage that only computes. It gets the processor time that the following stages leave,
+    /// Runs a CPU-bound stage in the background. It uses the CPU time left by the following stages,
     /// which mostly wait for servers.
     pub(crate) const fn beside_others(self) -> Self {
         Self { is_beside: true, ..self }
@@ -65,7 +65,7 @@ impl Stage {
         self.only_in.is_none_or(|only| only == tier)
     }
 
-    /// Whether `name` is its own or that of its group.
+    /// Whether `name` is the name of this stage or of its group.
     pub(crate) fn is_called(self, name: &str) -> bool {
         self.name == name || group_of(self.name) == name
     }
@@ -77,7 +77,7 @@ impl Stage {
         }
     }
 
-    /// Runs it in this process, between two lines that name it.
+    /// Runs the stage in this process, and prints its name before and after.
     pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Row {
         let (name, tier, start) = (self.name, self.only_in.unwrap_or(tier), now());
         println!("\n== {name}");
@@ -99,24 +99,24 @@ pub(crate) fn group_of(stage: &str) -> &str {
     stage.split_once('-').map_or(stage, |(group, _)| group)
 }
 
-/// How a stage ended that did not fail.
+/// The result of a stage that did not fail.
 #[derive(Debug)]
 pub(crate) enum Verdict {
     Passed,
-    /// These tests failed, and passed when they were tried again.
+    /// These tests failed, and passed when retried.
     PassedAtSecondTry(Vec<String>),
-    /// There was nothing to do, and why.
+    /// The stage was skipped for this reason.
     Skipped(String),
 }
 
 impl Verdict {
-    /// The verdict of a stage in which the tests `late` needed a second try.
+    /// The verdict of a stage in which the tests `late` needed a retry.
     pub(crate) fn passed_with(late: Vec<String>) -> Self {
         if late.is_empty() { Self::Passed } else { Self::PassedAtSecondTry(late) }
     }
 }
 
-/// The stages that have run, with what became of each.
+/// The stages that have run, with their results.
 #[derive(Debug)]
 pub(crate) struct Report {
     rows: Vec<Row>,
@@ -130,7 +130,7 @@ pub(crate) struct Row {
     pub(crate) result: Result<Verdict, Failure>,
 }
 
-/// The stages with these names, in their own order; all of them when no name is given.
+/// Returns the named stages in the order of `stages`, or all of them if no name is given.
 pub(crate) fn select(stages: &[Stage], names: &[&str]) -> Result<Vec<Stage>, Failure> {
     if let Some(unknown) = names.iter().find(|name| stages.iter().all(|stage| !stage.is_called(name))) {
         let known: Vec<&str> = stages.iter().map(|stage| stage.name).collect();
@@ -140,8 +140,8 @@ pub(crate) fn select(stages: &[Stage], names: &[&str]) -> Result<Vec<Stage>, Fai
     Ok(stages.iter().filter(is_chosen).copied().collect())
 }
 
-/// Runs the stages until one fails. Those that run beside others form a second line, which starts
-/// when the first of them has its turn.
+/// Runs the stages until one fails. Background stages run in sequence on a second thread, which
+/// starts when the first of them is reached.
 pub(crate) fn run(workspace: &Workspace, stages: &[Stage], tier: Tier) -> Report {
     let (start, has_failed) = (now(), AtomicBool::new(false));
     let run_line = |stages: &[Stage]| -> Vec<Row> {
@@ -206,7 +206,7 @@ pub(crate) fn now() -> Instant {
 }
 
 impl Report {
-    /// The minutes of each stage, one row each.
+    /// The duration of each stage in minutes, one row each.
     pub(crate) fn table(&self) -> String {
         let mut table = Table::new("stage");
         for row in &self.rows {
@@ -219,7 +219,7 @@ impl Report {
         table.finish(self.took)
     }
 
-    /// The failure of the stage that failed, with the command that repeats it alone.
+    /// Returns the error of the failed stage, with the command that reruns only that stage.
     pub(crate) fn into_result(self, command: &str) -> Result<(), Failure> {
         for Row { stage: Stage { name, .. }, result, .. } in self.rows {
             if let Err(failure) = result {

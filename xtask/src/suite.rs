@@ -1,6 +1,6 @@
-//! The test programs beyond `cargo xtask test`: which stage runs each, and from which tier on.
+//! The test programs beyond `cargo xtask test`, with the stage and the tier that run each.
 //!
-//! Their output is left as it is. Its last lines say how many tests ran, failed and were ignored.
+//! Their output is not filtered. Its last lines say how many tests ran, failed and were ignored.
 
 use std::process::Command;
 use std::thread;
@@ -13,16 +13,16 @@ use crate::transport::Transport::{self, EtcdClient, Kube, ZookeeperClient};
 use crate::workspace::Workspace;
 use crate::{command, executables, second_try, setup};
 
-/// With this variable, a program that has a short selection runs all its tests.
+/// With this variable, a program runs all its tests instead of its short selection.
 const ALL: (&str, &str) = ("HA_TEST_ALL", "1");
 
 /// One test program of a stage.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Run {
     pub(crate) program: &'static str,
-    /// What `ci` runs of it. `ci --full` runs all of it.
+    /// The tests that `ci` runs. `ci --full` runs all of them.
     in_ci: Share,
-    /// How many of its tests run at a time, unless the program knows that itself.
+    /// How many of its tests run at a time, unless the program decides that itself.
     threads: Option<&'static str>,
     transport: Transport,
     /// A variable that chooses its servers.
@@ -63,8 +63,8 @@ const fn short(program: &'static str) -> Run {
     Run { in_ci: Share::Short, ..all(program) }
 }
 
-/// The suite on a store that chooses the items of a claim. Its second run of the cases of work-sets,
-/// without that capability, counts as another setup.
+/// The suite on a store that chooses the items of a claim. It reruns the work-set cases without
+/// that capability, which counts as another setup.
 const fn with_takes(program: &'static str) -> Run {
     Run { in_ci: Share::Except("_without_takes"), ..all(program) }
 }
@@ -73,14 +73,14 @@ const fn only_in_full(program: &'static str) -> Run {
     Run { in_ci: Share::Nothing, ..all(program) }
 }
 
-/// The programs of a stage. Those of one lane run one after the other, beside the other lanes.
+/// The programs of a stage. Lanes run in parallel, and the programs of a lane in sequence.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Suite {
     pub(crate) stage: &'static str,
     lanes: &'static [&'static [Run]],
 }
 
-/// Their verdict is about the examples, not about a busy machine, so each test runs alone.
+/// Each test runs alone, so that a busy machine does not affect the result.
 const fn alone(program: &'static str) -> Run {
     Run { threads: Some("1"), ..all(program) }
 }
@@ -119,7 +119,7 @@ pub(crate) const SUITES: &[Suite] = &[
     suite(
         "hactl-stores",
         &[&[
-            // Each scenario has a Java runtime of its own.
+            // Each scenario starts its own JVM.
             Run { threads: Some("4"), ..scenarios_on("zk") },
             scenarios_on("redis"),
             scenarios_on("postgres"),
@@ -135,7 +135,7 @@ pub(crate) const SUITES: &[Suite] = &[
             only_in_full("tiny_faults"),
         ]],
     ),
-    // The tests of the launchers themselves. Every other stage of servers uses those.
+    // The tests of the launchers themselves. Every other server stage relies on the launchers.
     suite("launchers", &[&[only_in_full("launchers")]]),
     suite("etcd-single", &[&[all("etcd_conformance"), short("etcd_faults")]]),
     suite(
@@ -161,7 +161,7 @@ pub(crate) const SUITES: &[Suite] = &[
         "etcd-platform",
         &[&[only_in_full("etcd_platform"), only_in_full("etcd_daemons"), only_in_full("etcd_deployment")]],
     ),
-    // One lane each: several Java runtimes take so much of two cores that sessions would end.
+    // One lane each: on two cores, several JVMs use so much CPU that sessions would expire.
     suite("zk-single", &[&[all("zk_conformance"), all("zk_faults")]]),
     suite("zk-setups", &[&[only_in_full("zk_conformance_ensemble")]]),
     suite(
@@ -260,7 +260,7 @@ impl Suite {
         }
     }
 
-    /// The output of the first lane is shown as it comes, that of the others afterwards.
+    /// Streams the output of the first lane, and prints that of the others afterwards.
     fn run_lanes(self, workspace: &Workspace, tier: Tier) -> Result<Vec<(Run, Outcome)>, Failure> {
         let run_lane = |lane, is_shown| run_lane(workspace, tier, lane, is_shown);
         thread::scope(|scope| {
@@ -342,7 +342,7 @@ fn with_its_binaries(program: &str) -> Vec<&str> {
     }
 }
 
-/// Runs all of one program with these variables and arguments. What it misses is a failure.
+/// Runs all tests of one program with these variables and arguments. A missing tool is a failure.
 pub(crate) fn soak(
     workspace: &Workspace,
     program: &str,

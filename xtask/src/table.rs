@@ -1,4 +1,4 @@
-//! The table that ends `ci` and `ci --full`.
+//! The summary table of `ci` and `ci --full`.
 
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! Builds a service with each choice of TLS, and lets it take a lock on Redis with and without TLS.
 //!
-//! The tests of the workspace cannot show this, because cargo unites the features of its members.
+//! The workspace's tests cannot check this, because cargo unifies the features of its members.
 
 use std::fs;
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,4 @@
-//! The client crates that a backend can run on instead of its own transport.
+//! The client crates that a backend can use instead of its own transport.
 
 use std::process::Command;
 
@@ -6,21 +6,21 @@ use crate::failure::Failure;
 use crate::setup;
 use crate::workspace::Workspace;
 
-/// What a test program is built with, and talks to its server through.
+/// The client that a test program is built with and uses to reach its server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Transport {
-    /// What the features `etcd`, `zk` and `redis` give.
+    /// The transports of the features `etcd`, `zk` and `redis`.
     Default,
-    /// It is used whenever it is compiled in, so it has a build of its own.
+    /// It is used whenever it is compiled in, so it needs a separate build.
     EtcdClient,
-    /// The default build has it, and the URL asks for it.
+    /// The default build includes it, and the URL selects it.
     ZookeeperClient,
     /// The crate `kube`, which the default build leaves out.
     Kube,
 }
 
 impl Transport {
-    /// The transport whose build has this one.
+    /// The transport whose build includes this one.
     pub(crate) fn build(self) -> Self {
         if self == Self::ZookeeperClient { Self::Default } else { self }
     }
@@ -34,7 +34,7 @@ impl Transport {
         }
     }
 
-    /// What follows the command of a program in the log.
+    /// The suffix of a program's command line in the log.
     pub(crate) fn remark(self) -> &'static str {
         match self {
             Self::Default | Self::Kube => "",

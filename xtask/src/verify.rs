@@ -6,7 +6,7 @@ use crate::stage::{self, Stage, Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{alerts, api, command, dependencies, docs, javascript, lints, python, quick, tidy};
 
-/// Cheapest first, so that a mistake shows early.
+/// Cheapest first, so that errors are reported early.
 const LINTS: &[Stage] = &[
     Stage::new("tidy", |workspace, _| tidy::run(workspace)),
     Stage::new("fmt", |workspace, _| lints::fmt(workspace)),
@@ -19,7 +19,7 @@ const LINTS: &[Stage] = &[
     Stage::new("api", |workspace, _| api::check_listing(workspace)),
 ];
 
-/// By their names these run whole, also what no change can break.
+/// When selected by name, these stages run in full, regardless of what has changed.
 const TESTS: &[Stage] =
     &[Stage::new("doctest", doctests), Stage::new("test", |workspace, _| quick::stage(workspace))];
 

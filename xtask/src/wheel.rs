@@ -32,13 +32,13 @@ pub(crate) fn from_wheel(workspace: &Workspace) -> Result<Verdict, Failure> {
     hatk::on_other_pythons(workspace, |version, python, _| install(version, python).map(|()| Vec::new()))
 }
 
-/// Has pip build the last commit, without optimisation.
+/// Builds the last commit with pip, without optimisation.
 pub(crate) fn from_git(workspace: &Workspace) -> Result<Verdict, Failure> {
     let outside = Outside::new();
     let environment = Environment::create(Path::new("python3"), outside.0.join("default"))?;
     let mut pip = environment.pip();
     pip.arg(format!("git+file://{}#subdirectory={FOLDER}", workspace.root().display()));
-    // Cargo must not take this build for one of the files of the checkout later.
+    // Use a separate directory, so that cargo cannot mistake this build for one of the checkout.
     pip.env("CARGO_TARGET_DIR", hatk::own(workspace, "from-git"));
     command::run(pip.env("MATURIN_PEP517_ARGS", "--profile dev"))?;
     run_first_program(workspace, &environment, &outside.0).map(|()| Verdict::Passed)

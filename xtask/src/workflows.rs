@@ -1,4 +1,4 @@
-//! Checks the workflows for GitHub.
+//! Checks the GitHub Actions workflows.
 
 use crate::failure::Failure;
 use crate::stage::Verdict;

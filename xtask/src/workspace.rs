@@ -18,7 +18,7 @@ pub(crate) struct Workspace {
 
 impl Workspace {
     pub(crate) fn load() -> Result<Self, Failure> {
-        // Asked at run time: the binary may be older than the directory that it lies in.
+        // Read at run time, because the directory may have moved since the binary was built.
         let Some(package) = std::env::var_os("CARGO_MANIFEST_DIR") else {
             return Err(Failure::new("the workspace is unknown; start this as `cargo xtask`"));
         };
@@ -30,7 +30,7 @@ impl Workspace {
         &self.root
     }
 
-    /// Where cargo builds, and the only place that xtask writes to.
+    /// Cargo's target directory, which is the only place that xtask writes to.
     pub(crate) fn target(&self) -> PathBuf {
         match std::env::var_os("CARGO_TARGET_DIR") {
             Some(directory) => self.root.join(directory),
@@ -38,7 +38,7 @@ impl Workspace {
         }
     }
 
-    /// A text of the table `[workspace.package]`, such as `version`. It is empty if it is not set.
+    /// A string from `[workspace.package]`, such as `version`. It is empty if it is not set.
     pub(crate) fn setting(&self, key: &str) -> Result<String, Failure> {
         let text =
             fs::read_to_string(self.root.join("Cargo.toml")).map_err(Failure::because("read Cargo.toml"))?;
@@ -49,8 +49,8 @@ impl Workspace {
     pub(crate) fn cargo<I: IntoIterator<Item: AsRef<OsStr>>>(&self, arguments: I) -> Command {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         command.current_dir(&self.root).args(arguments);
-        // `cargo run` has set these for xtask. The build script of `ring` watches them, so a change
-        // between `cargo test` and `cargo xtask` would compile all that depends on it again.
+        // `cargo run` has set these for xtask. The build script of `ring` watches them, so
+        // switching between `cargo test` and `cargo xtask` would recompile all its dependents.
         let is_of_xtask = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_of_xtask)) {
             command.env_remove(name);
@@ -60,14 +60,14 @@ impl Workspace {
 
     /// `cargo` on the default members, with a lock file that it may not change.
     ///
-    /// The tests turn on every feature that needs no further tool.
+    /// The tests enable every feature that needs no extra tool.
     pub(crate) fn cargo_on_all(&self, subcommand: &[&str]) -> Command {
         let mut command = self.cargo(subcommand);
         command.arg("--locked");
         command
     }
 
-    /// The same with the members and features that need `kube`, which takes minutes to build.
+    /// Like `cargo_on_all`, plus the members and features that need `kube` (minutes to build).
     pub(crate) fn cargo_with_kubernetes(&self, subcommand: &[&str]) -> Command {
         let mut command = self.cargo_on_all(subcommand);
         command.args([
@@ -111,8 +111,8 @@ impl Workspace {
         self.target().join(format!("{name}.log"))
     }
 
-    /// The files that belong to the project, relative to the root: what git tracks or would add; without git, all
-    /// that is not build output.
+    /// The project's files, relative to the root: those that git tracks or would add. Without git,
+    /// all files except build output.
     pub(crate) fn files(&self) -> Result<Vec<PathBuf>, Failure> {
         let mut git = Command::new("git");
         git.current_dir(&self.root).args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
@@ -134,7 +134,7 @@ impl Workspace {
     }
 }
 
-/// Whether a missing tool or server is a failure (`HA_TEST_REQUIRE=1`) or only a line.
+/// Whether a missing tool or server is a failure (`HA_TEST_REQUIRE=1`) or only a notice.
 pub(crate) fn missing_is_a_failure() -> bool {
     std::env::var_os("HA_TEST_REQUIRE").is_some_and(|value| value == "1")
 }

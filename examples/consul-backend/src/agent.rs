@@ -1,4 +1,4 @@
-//! The three calls of Consul's HTTP API that the adapter needs.
+//! The three Consul HTTP API calls that the adapter needs.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -49,8 +49,8 @@ impl Agent {
         Ok((if answer.status() == StatusCode::NOT_FOUND { Vec::new() } else { self.parse(&answer)? }, index))
     }
 
-    /// Writes the key if its last write had `index`, or creates it with 0. Only a transaction returns
-    /// the new index.
+    /// Writes the key if its last write had `index`, or creates it with 0. Only a transaction
+    /// reports the new index.
     pub(crate) async fn check_and_set(
         &self,
         key: &str,

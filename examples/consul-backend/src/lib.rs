@@ -1,8 +1,8 @@
 //! An adapter of [`ha_core::cas`] for the key-value store of Consul.
 //!
-//! Call [`register`] first in `main`, and connect to `consul://127.0.0.1:8500`. It talks plain HTTP to
-//! the local agent, with the password of the URL as its ACL token. It uses no session of Consul,
-//! because those take 20 s or more to expire.
+//! Call [`register`] first in `main`, and connect to `consul://127.0.0.1:8500`. It talks plain HTTP
+//! to the local agent, with the password of the URL as its ACL token. It does not use Consul
+//! sessions, because those take 20 s or more to expire.
 
 mod agent;
 
@@ -27,7 +27,7 @@ const BYTES_MAX: usize = 380_000;
 /// Makes `consul://` URLs work in this process.
 ///
 /// # Errors
-/// `InvalidInput` if it was called before.
+/// `InvalidInput` if it has already been called.
 pub fn register() -> Result<(), Error> {
     backend::register(CustomScheme::hosts("consul", 8500, "consul://127.0.0.1:8500"), |url| {
         let store = ConsulStore::from_url(url)?;
@@ -47,7 +47,7 @@ pub struct ConsulStore {
 }
 
 impl ConsulStore {
-    /// Reads `consul://:token@host:port?first_use=grant`. Only the host is required.
+    /// Parses `consul://:token@host:port?first_use=grant`. Only the host is required.
     ///
     /// # Errors
     /// `InvalidInput` for an unknown option, a path, or more than one host.
@@ -133,7 +133,7 @@ impl Objects for ConsulObjects {
         Ok(self.get(&format!("{}lease/", self.prefix), "recurse&consistent").await?.0)
     }
 
-    /// A blocking query returns all keys once one has changed, so this compares two answers.
+    /// A blocking query returns all keys once one has changed, so this compares two responses.
     async fn watch(&self, watched: Watched) -> Result<Updates, Error> {
         let start = self.prefix.clone() + if watched == Watched::State { "state" } else { "lease/" };
         let first = (self.clone(), start, 0, BTreeMap::<ObjectId, Version>::new());

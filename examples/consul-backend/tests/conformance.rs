@@ -1,4 +1,4 @@
-//! The suite on Consul.
+//! Runs the conformance suite on Consul.
 #![expect(clippy::unwrap_used, reason = "a case fails by panicking")]
 
 mod setup;

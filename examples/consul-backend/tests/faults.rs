@@ -1,4 +1,4 @@
-//! The scenarios on Consul, and holders that are killed and frozen.
+//! Runs the fault scenarios on Consul, and kills and freezes holders.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
 mod setup;

@@ -1,10 +1,10 @@
-//! The keeper: it brings the local server into the role that the plan names, and reports.
+//! The keeper: it puts the local server into the role that the plan assigns, and reports its state.
 //!
-//! Each step starts from the plan, the disk and the server as they are. So a keeper can be killed
-//! at any point, and its successor takes over a server that still runs.
+//! Each step starts from the current state of the plan, the disk and the server. So a keeper can be
+//! killed at any point, and its successor takes over the running server.
 //!
-//! The keeper needs no grant. A primary whose keeper is dead, frozen or cut off may run on, because
-//! its standbys and the proxies leave it.
+//! The keeper needs no grant. A primary whose keeper is dead, frozen or cut off may keep running,
+//! because its standbys and the proxies disconnect from it.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -22,12 +22,12 @@ use crate::session::{Session, is_overload};
 
 /// The pause after a change. It doubles up to [`INTERVAL`] while nothing changes.
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
-/// The most characters of an error in a report, which has to fit into a label.
+/// The maximum length of an error in a report, in characters. The report must fit into a label.
 const REASON: usize = 400;
-/// How often a copy from one primary may fail.
+/// How many times a copy from one primary may fail.
 const COPY_ATTEMPTS: u32 = 3;
 
-/// Keeps the server until SIGTERM, and then shuts it down.
+/// Manages the server until SIGTERM, and then shuts it down.
 pub async fn run(node: &Coordinator, options: Options) -> Result<()> {
     let server = Server::open(options).await?;
     let (address, memory) = (server.options.address, server.recall()?);
@@ -58,24 +58,24 @@ struct Keeper {
     membership: Membership,
     memory: Memory,
     reported: Report,
-    /// What the present step has seen of the log.
+    /// The log positions that the current step has observed.
     progress: Option<Progress>,
-    /// The end of the primary's log after it had applied the standbys of this generation.
+    /// The end of the primary's log after it applied this generation's list of standbys.
     mark: Option<u64>,
-    /// Since when each step has failed.
+    /// When the current series of failed steps began.
     failing: Option<Instant>,
-    /// Since when the replay has stood at this position, although it should go on.
+    /// Since when the replay has been stuck at this position, although it should advance.
     stuck: Option<(Instant, u64)>,
     copies: Copies,
 }
 
-/// The copies since the replica last streamed. Each one costs the time and the room of the database.
+/// The copies made since the replica last streamed. Each takes the time and space of a full backup.
 #[derive(Default)]
 struct Copies {
-    /// The cluster and the term of their primary.
+    /// The cluster and the term of the primary that they were taken from.
     source: (u64, u64),
     attempts: u32,
-    /// Why the last attempt has failed. `None` after a copy that is complete.
+    /// Why the last attempt failed. `None` after a complete copy.
     failure: Option<String>,
 }
 
@@ -100,12 +100,12 @@ impl Keeper {
         }
     }
 
-    /// Obeys the plan. An error counts as a failure once it has lasted for the patience.
+    /// Applies the plan. An error counts as a failure once it has lasted for `patience`.
     async fn step(&mut self, plan: Option<&Plan>) -> State {
         let since = self.failing.take().unwrap_or_else(Instant::now);
         self.progress = None;
         self.obey(plan).await.unwrap_or_else(|error| {
-            // The clients that fill this server would fill its successor too.
+            // Overload is not a failure: the same clients would overload the next primary.
             self.failing = Some(since).filter(|_| !is_overload(&error));
             let printable = |it: char| if it == ' ' || it.is_ascii_graphic() { it } else { ' ' };
             let reason = format!("{error:#}").chars().take(REASON).map(printable).collect();
@@ -144,7 +144,7 @@ impl Keeper {
         }
     }
 
-    /// Says why this plan must not touch this folder.
+    /// Returns the reason why this plan must not be applied to this data folder, if any.
     fn refusal(&self, plan: &Plan, data: Option<Data>) -> Option<String> {
         if let Some((own, planned)) = data.map(|data| data.system).zip(plan.system)
             && own != planned
@@ -173,7 +173,7 @@ impl Keeper {
             self.remember(Memory { term: plan.term, ..self.memory })?;
         }
         ensure!(self.memory.term == plan.term, "the data folder is not the one that was made the primary");
-        // The standbys are in force before the promotion, so no commit is acknowledged alone.
+        // The standby list applies before the promotion, so no commit is acknowledged without one.
         let session = self.server.run(&plan.standbys, None).await?;
         if session.is_replica().await? {
             ensure!(is_new, "the primary's data folder has become that of a replica");
@@ -202,7 +202,7 @@ impl Keeper {
             && plan.timeline.is_some()
             && session.streamed_timeline().await? == plan.timeline
         {
-            // A receiver calls itself streaming also for the moment before the primary refuses it.
+            // A WAL receiver also reports streaming briefly before the primary rejects it.
             if self
                 .progress
                 .zip(self.reported.progress)
@@ -212,8 +212,8 @@ impl Keeper {
             }
             return Ok(State::Streaming);
         }
-        // The primary may have recycled the log that this replica needs, after a rewind even to become
-        // consistent. A candidate does not ask, because a dead primary would keep it from halting in time.
+        // The primary may have recycled log that this replica needs, after a rewind even to become
+        // consistent. A candidate skips this check: querying a dead primary would delay its halt.
         let is_spare = plan.phase == Phase::Open && !plan.candidates.contains(&self.server.options.host);
         if is_spare
             && (session.is_ok()
@@ -228,13 +228,13 @@ impl Keeper {
         session.map(|_| State::Detached)
     }
 
-    /// Has the replica stop following, and replay the rest of its log.
+    /// Makes the replica stop following the primary and replay the rest of its log.
     async fn halt(&mut self) -> Result<State> {
         let (session, stuck) = (self.replicate(None).await?, self.stuck.take());
         if let Some(position) = session.halted_at().await? {
             return Ok(State::Halted(position));
         }
-        // A query on the replica can hold up its replay without end. The next step starts it again.
+        // A query on the replica can block its replay indefinitely. The next step restarts it.
         if self.standstill(stuck) >= self.server.options.patience {
             self.stuck = None;
             self.server.stop().await?;
@@ -242,7 +242,7 @@ impl Keeper {
         Ok(State::Detached)
     }
 
-    /// Has the replica run and replay.
+    /// Ensures that the replica runs and replays its log.
     async fn replicate(&mut self, upstream: Option<SocketAddr>) -> Result<Session> {
         let mut session = self.server.run(&Hosts::new(), upstream).await?;
         // A replica accepts connections only when it is consistent.
@@ -257,7 +257,7 @@ impl Keeper {
         Ok(session)
     }
 
-    /// Notes that the replay should go on, and returns for how long it has not.
+    /// Records that the replay should advance, and returns how long it has been stuck.
     fn standstill(&mut self, before: Option<(Instant, u64)>) -> Duration {
         let position = self.progress.map_or(0, |progress| progress.replayed);
         let since = before.filter(|(_, at)| *at == position).map_or_else(Instant::now, |(since, _)| since);
@@ -265,7 +265,7 @@ impl Keeper {
         since.elapsed()
     }
 
-    /// Makes the local log a prefix of the primary's, or says what that waits for.
+    /// Makes the local log a prefix of the primary's, or returns what it is waiting for.
     async fn rejoin(&mut self, plan: &Plan, data: Option<Data>) -> Result<Option<String>> {
         let is_known = data.is_some() && self.memory.term > 0 && !self.memory.is_torn;
         if is_known && data.is_some_and(|data| data.is_replica) {
@@ -302,7 +302,7 @@ impl Keeper {
         self.remember(Memory { term: plan.term, ..self.memory })
     }
 
-    /// Replaces the data folder by a copy of the primary's, and keeps the old one beside it.
+    /// Replaces the data folder with a copy of the primary's, and keeps the old one next to it.
     async fn copy(&mut self, plan: &Plan) -> Result<()> {
         if self.copies.source != (plan.cluster, plan.term) {
             self.copies = Copies { source: (plan.cluster, plan.term), ..Copies::default() };
@@ -315,7 +315,7 @@ impl Keeper {
         }
         self.server.primary(plan.address).await?;
         self.report(State::Busy(format!("pg_basebackup copies from {}", plan.primary))).await?;
-        // The copy must be younger than the last commit that this replica has confirmed.
+        // The copy must be newer than the last commit that this replica has confirmed.
         self.server.stop().await?;
         self.copies.attempts += 1;
         let copied = self.server.copy(plan.address).await;
@@ -347,7 +347,7 @@ impl Keeper {
     }
 }
 
-/// The state is for `hactl status` and the console.
+/// The profile's state is shown by `hactl status` and the console.
 fn profile(report: &Report) -> Result<Profile> {
     let profile = Profile::new().address(report.address.to_string()).state(report.state.to_string());
     Ok(profile.label(REPORT, serde_json::to_string(report)?))

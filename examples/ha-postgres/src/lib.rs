@@ -1,13 +1,13 @@
 //! Keeps a PostgreSQL database available on three hosts. Each host runs three processes:
 //!
-//! | module | its job | what it takes from the toolkit |
+//! | module | purpose | toolkit features used |
 //! |---|---|---|
 //! | [`sentinel`] | chooses the primary, and writes the [`plan`] | an election, a fenced write |
 //! | [`keeper`] | runs the local server as the plan says, and reports | a group |
-//! | [`proxy`] | leads clients to the primary, or cuts them | a read lock and its grant |
+//! | [`proxy`] | routes clients to the primary, or disconnects them | a read lock and its grant |
 //!
-//! Read [`plan`] first: it has the protocol, and says why it is safe. [`server`] runs the programs
-//! of PostgreSQL, `session` asks it questions, and [`operator`] has the commands for people.
+//! Read [`plan`] first: it describes the protocol and why it is safe. [`server`] runs PostgreSQL's
+//! programs, `session` queries the server, and [`operator`] has the operator commands.
 #![expect(clippy::exhaustive_enums, clippy::exhaustive_structs, reason = "a program, not a library")]
 #![expect(clippy::missing_errors_doc, reason = "each error is a sentence for the operator")]
 
@@ -21,5 +21,5 @@ mod session;
 
 use std::time::Duration;
 
-/// How long a process waits before it repeats a failed call, and at most between two checks.
+/// The delay before a failed call is retried, and the maximum time between two checks.
 pub const INTERVAL: Duration = Duration::from_secs(1);

@@ -105,8 +105,8 @@ async fn run(store: Config, command: Command) -> Result<()> {
     ended
 }
 
-/// After etcd was emptied, a running process gets no grant until the revisions have caught up, so that
-/// its tokens keep growing. These daemons compare no tokens, so a restart is safe and ends that.
+/// After etcd is emptied, a running process gets no grant until the revisions catch up, so that its
+/// tokens keep growing. These daemons compare no tokens, so a restart safely ends the wait.
 async fn until_held_back_for_good(node: &Coordinator) {
     let (mut events, ttl) = (node.events(), node.granted_ttl().unwrap_or_default());
     while let Some(event) = events.next().await {
@@ -190,7 +190,7 @@ fn address(text: &str) -> Result<SocketAddr> {
     setting::trimmed(text).parse().with_context(|| format!("--listen {text:?}: give IP:PORT"))
 }
 
-/// PostgreSQL compares the names of standbys without case, and cuts them after 63 bytes.
+/// PostgreSQL compares standby names case-insensitively, and truncates them to 63 bytes.
 fn host_name(text: &str) -> Result<String> {
     let name = setting::trimmed(text).to_ascii_lowercase();
     let is_plain = name.chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it));

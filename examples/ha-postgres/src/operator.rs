@@ -16,9 +16,9 @@ use crate::sentinel::{self, Decision, NO_PLAN};
 /// How long a command waits for the proxies, and for a switch to finish.
 const WAIT: Duration = Duration::from_secs(60);
 
-/// Creates the plan, with `host` as the primary. Data that is on that host becomes the cluster's.
+/// Creates the plan, with `host` as the primary. The cluster adopts any data on that host.
 ///
-/// No process does this by itself: an empty store can be a wrong URL, or a store that was lost.
+/// This never happens automatically: an empty store can mean a wrong URL, or a lost store.
 pub async fn init(node: &Coordinator, host: &str) -> Result<String> {
     let (reports, plans) = (plan::reports(node).await?, plan::plans(node)?);
     let exists = "the cluster exists already; `ha-postgres status` shows it";
@@ -55,12 +55,12 @@ pub(crate) fn first_plan(reports: &Reports, host: &str) -> Result<Plan> {
     })
 }
 
-/// Says why `other` may have commits that `chosen` lacks, and what to do.
+/// Explains why `other` may have commits that `chosen` lacks, and what to do.
 fn objection(chosen: &Report, other: &Report) -> Option<&'static str> {
     const LATER: &str = "has later data; name that host";
     let theirs = other.data.filter(|_| !other.memory.is_torn)?;
     let Some(ours) = chosen.data else { return Some(LATER) };
-    // Each `init` can branch off a history of its own, whose timelines have the same numbers.
+    // Each `init` can start a separate history, whose timelines reuse the same numbers.
     let origin =
         |Report { memory, .. }: &Report| (memory.term > 0 || memory.cluster == 0).then_some(memory.cluster);
     if ours.system != theirs.system || origin(chosen).is_none() || origin(chosen) != origin(other) {
@@ -68,7 +68,7 @@ fn objection(chosen: &Report, other: &Report) -> Option<&'static str> {
     }
     let unknown = Some("may have later data; see whether `status` shows both positions");
     let Some((own, rival)) = ours.timeline.zip(theirs.timeline) else { return unknown };
-    // A primary has all of its timeline.
+    // A primary has the complete log of its timeline.
     match ((own, !ours.is_replica).cmp(&(rival, !theirs.is_replica)), &chosen.state, &other.state) {
         (Ordering::Greater, ..) => None,
         (Ordering::Less, ..) => Some(LATER),
@@ -77,7 +77,7 @@ fn objection(chosen: &Report, other: &Report) -> Option<&'static str> {
     }
 }
 
-/// Makes `host` the primary, and waits until it serves. The sentinel takes all steps but the first.
+/// Makes `host` the primary, and waits until it serves. The sentinel does all but the first step.
 pub async fn switch(node: &Coordinator, host: &str) -> Result<String> {
     let (reports, plans) = (plan::reports(node).await?, plan::plans(node)?);
     let stored = plans.get(PLAN).await?.context(NO_PLAN)?;
@@ -102,10 +102,10 @@ pub async fn switch(node: &Coordinator, host: &str) -> Result<String> {
     Ok(format!("{host} is the primary"))
 }
 
-/// What `status` has found.
+/// The result of `status`.
 #[derive(Debug)]
 pub struct Status {
-    /// The plan, each keeper, and what the sentinel makes of them.
+    /// The plan, each keeper, and the sentinel's assessment.
     pub text: String,
     /// Whether the primary serves, and could be replaced at once.
     pub is_healthy: bool,
@@ -141,7 +141,7 @@ pub async fn status(node: &Coordinator) -> Result<Status> {
     Ok(Status { text: lines.join("\n"), is_healthy })
 }
 
-/// Says where the log of a server ends, and how far that is behind the primary's `end`.
+/// Describes where a server's log ends, and how far that is behind the primary's `end`.
 fn describe_log(report: &Report, end: Option<u64>) -> Option<String> {
     let data = report.data?;
     let mut text = format!("; its log is on timeline {}", data.timeline?);

@@ -18,20 +18,20 @@
 //! 1. **A commit is on two hosts.** The primary acknowledges a commit only after one of the plan's
 //!    `standbys` has flushed it. Without a standby, commits wait.
 //! 2. **One of the `candidates` has every acknowledged commit.** A replica becomes a candidate
-//!    before the primary may count on it. It stays one until the primary reports that it no longer
-//!    counts on it, and that a remaining standby has caught up. A new primary has no candidates
-//!    until that first report, so it cannot be replaced before.
+//!    before the primary may rely on it. It stays one until the primary reports that it no longer
+//!    relies on it, and that a remaining standby has caught up. A new primary has no candidates
+//!    until that first report, so it cannot be replaced until then.
 //! 3. **The candidates' logs are prefixes of the primary's log.** A replica becomes a candidate
 //!    only while it streams the primary's timeline. So the longest log contains all others.
 //! 4. **A position counts only after the replica has halted.** Once all candidates have stopped
 //!    following, the old primary can acknowledge nothing more. This needs no clock, and no help
 //!    from the old host. The candidate with the longest log then has every acknowledged commit.
-//! 5. **No proxy leads to a replaced primary**, which could still answer reads. A proxy reads the
+//! 5. **No proxy routes to a replaced primary**, which could still answer reads. A proxy reads the
 //!    plan under the read lock [`ROUTE`], and forwards only while that grant is valid. The sentinel
-//!    names a new primary under the write lock.
-//! 6. **Old knowledge changes nothing.** Each write of the plan needs the stamp of the plan that it
-//!    replaces, and raises the generation. A position or a catch-up counts only for the generation
-//!    that it answers. A keeper never obeys an older generation than the one on its disk.
+//!    appoints a new primary under the write lock.
+//! 6. **Stale information has no effect.** Each write of the plan needs the stamp of the previous
+//!    plan, and increments the generation. A position or a catch-up counts only for the generation
+//!    it was reported for. A keeper never applies a generation older than the one on its disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -51,24 +51,24 @@ pub const KEEPERS: &str = "postgres-keepers";
 pub const REPORT: &str = "report";
 /// The election of the sentinels.
 pub const SENTINELS: &str = "postgres-sentinel";
-/// The read-write lock that keeps proxies and a change of the primary apart.
+/// The read-write lock that stops proxies from forwarding while the primary changes.
 pub const ROUTE: &str = "postgres-route";
 
-/// Names of hosts.
+/// A set of host names.
 pub type Hosts = BTreeSet<String>;
 /// The reports of the live keepers, by host.
 pub type Reports = BTreeMap<String, Report>;
 
-/// What all keepers and proxies are to do.
+/// The desired state of all keepers and proxies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
-    /// A random number that `init` draws. Generations and terms count within it.
+    /// A random number chosen by `init`. Generations and terms are counted per cluster.
     pub cluster: u64,
-    /// Grows by one with each write.
+    /// Incremented by each write.
     pub generation: u64,
-    /// Grows by one with each new primary. The first is 1.
+    /// Incremented for each new primary. The first is 1.
     pub term: u64,
-    /// How far a change of the primary has come.
+    /// The progress of a change of the primary.
     pub phase: Phase,
     /// The host of the primary.
     pub primary: String,
@@ -78,7 +78,7 @@ pub struct Plan {
     pub system: Option<u64>,
     /// The timeline of this term, once the primary has been promoted.
     pub timeline: Option<u32>,
-    /// The position at which this term left the log of the previous one.
+    /// The position at which this term's log forked from that of the previous term.
     pub fork: u64,
     /// The primary waits for one of these replicas before it acknowledges a commit.
     pub standbys: Hosts,
@@ -101,29 +101,29 @@ pub enum Phase {
     Halting,
 }
 
-/// What a keeper says about its server.
+/// A keeper's report on its server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     /// Where the server listens.
     pub address: SocketAddr,
-    /// The plan that `state` answers.
+    /// Identifies the plan that `state` refers to.
     pub memory: Memory,
     /// The data folder, if there is one.
     pub data: Option<Data>,
-    /// What the server does.
+    /// The state of the server.
     pub state: State,
-    /// How far its log has come. Only `status` uses this, because it is a sample.
+    /// Its log positions. Only `status` uses them, because they are just a sample.
     #[serde(default)]
     pub progress: Option<Progress>,
-    /// Whether an operator has drained the host. The group knows that, not the keeper.
+    /// Whether an operator has drained the host. This comes from the group, not the keeper.
     #[serde(skip)]
     pub is_drained: bool,
 }
 
-/// What a keeper remembers on its disk.
+/// The state that a keeper persists on disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Memory {
-    /// The cluster of the latest plan that the keeper has obeyed.
+    /// The cluster of the latest plan that the keeper has applied.
     pub cluster: u64,
     /// The generation of that plan.
     pub generation: u64,
@@ -140,7 +140,7 @@ pub struct Data {
     pub system: u64,
     /// Whether the server starts as a replica.
     pub is_replica: bool,
-    /// The latest timeline of which it has log.
+    /// The latest timeline for which it has log segments.
     #[serde(default)]
     pub timeline: Option<u32>,
 }
@@ -150,29 +150,29 @@ pub struct Data {
 pub struct Progress {
     /// The end of the log on its disk.
     pub flushed: u64,
-    /// The end of what its queries see.
+    /// The end of the log that is visible to its queries.
     pub replayed: u64,
 }
 
-/// What a server does.
+/// The state of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
     /// It is the primary.
     Primary {
         /// The timeline that it writes.
         timeline: u32,
-        /// It counts only on the plan's standbys, and one of them has all earlier commits.
+        /// It relies only on the plan's standbys, and one of them has all earlier commits.
         is_settled: bool,
     },
     /// It was the primary, and has shut down.
     Stopped,
     /// It receives the primary's timeline.
     Streaming,
-    /// It is a sound replica that receives nothing.
+    /// It is a healthy replica that is not receiving any log.
     Detached,
     /// It has stopped following, and its log ends at this position.
     Halted(u64),
-    /// It is on its way to its role.
+    /// It is in transition to its role.
     Busy(String),
     /// It cannot take its role.
     Failed(String),
@@ -185,7 +185,7 @@ impl Plan {
         Self { generation: self.generation + 1, ..self.clone() }
     }
 
-    /// Where proxies lead their clients, if anywhere.
+    /// The address to which proxies route their clients, if any.
     #[must_use]
     pub fn route(&self) -> Option<SocketAddr> {
         (self.phase == Phase::Open).then_some(self.address)
@@ -217,7 +217,7 @@ impl fmt::Display for State {
     }
 }
 
-/// Writes a position as PostgreSQL does.
+/// Formats a log position as PostgreSQL does.
 #[must_use]
 pub fn lsn(position: u64) -> String {
     format!("{:X}/{:X}", position >> 32, position as u32)
@@ -228,7 +228,7 @@ pub fn plans(node: &Coordinator) -> Result<Documents<Plan>> {
     Ok(node.store().documents("postgres")?)
 }
 
-/// Reads the reports. A keeper whose report cannot be read counts as one that does not report.
+/// Reads the reports. An unreadable report is treated as missing.
 pub async fn reports(node: &Coordinator) -> Result<Reports> {
     let view = node.group(KEEPERS)?.read().await?;
     let reports = view.members().filter_map(|member| {
@@ -239,7 +239,7 @@ pub async fn reports(node: &Coordinator) -> Result<Reports> {
     Ok(reports.collect())
 }
 
-/// Says what `host` does, as a sentence.
+/// Describes the state of `host` in a sentence.
 #[must_use]
 pub fn describe(host: &str, reports: &Reports) -> String {
     match reports.get(host) {

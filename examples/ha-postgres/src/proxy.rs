@@ -1,4 +1,4 @@
-//! The proxy: it leads local clients to the primary, and cuts them when it cannot know the primary.
+//! The proxy: it routes local clients to the primary, and disconnects them if that is uncertain.
 //!
 //! The proxy forwards only while it holds the read lock [`ROUTE`]. If it is cut off or frozen, its
 //! grant ends before the sentinel can get the write lock.
@@ -17,19 +17,19 @@ use tokio::time::{sleep, timeout};
 use crate::INTERVAL;
 use crate::plan::{self, PLAN, Plan, ROUTE};
 
-/// The codes with which a client's first messages begin, in the place of a protocol version.
+/// The codes that a client's first message can have instead of a protocol version.
 const CANCEL: u32 = 80_877_102;
 const ENCRYPTIONS: [u32; 2] = [80_877_103, 80_877_104];
 /// PostgreSQL's own limit for a first message.
 const FIRST_MESSAGE_BYTES: usize = 10_000;
 /// How long a client may take for its first message, and the primary to accept the connection.
 const GREETING: Duration = Duration::from_secs(10);
-/// The fields of the error that a starting server sends too, so that clients know to retry.
+/// The fields of the error that a starting server sends, so that clients know to retry.
 const NO_PRIMARY: &[u8] = b"SFATAL\0VFATAL\0C57P03\0Mha-postgres knows of no primary; try again\0\0";
-/// Marks the warning of a commit that has given up its wait for a standby, in any language.
+/// Identifies, in any locale, the warning of a commit that stopped waiting for a standby.
 const UNCONFIRMED: &[u8] = b"\0RSyncRepWaitForLSN\0";
 
-/// The address of the primary, and the grant under which it stays the primary.
+/// The address of the primary, and the grant that guarantees that it is still the primary.
 type Route = (SocketAddr, Grant);
 
 /// Serves the clients of `listener`.
@@ -80,7 +80,7 @@ async fn wait_for_plan(node: &Coordinator, wanted: impl Fn(Option<SocketAddr>) -
     }
 }
 
-/// Accepts clients without end.
+/// Accepts clients forever.
 async fn accept<T>(listener: &TcpListener, clients: &mut JoinSet<Result<()>>, route: Option<Route>) -> T {
     loop {
         match listener.accept().await {
@@ -112,7 +112,7 @@ async fn serve(mut client: TcpStream, route: Option<Route>) -> Result<()> {
     }
 }
 
-/// Reads the client's startup message, and refuses a request to cancel.
+/// Reads the client's startup message, and rejects cancel requests.
 ///
 /// A commit that is cancelled while it waits for a standby reports success, although only the
 /// primary has it. The proxy declines encryption, which would hide such a request.
@@ -131,9 +131,9 @@ async fn greeting(client: &mut TcpStream) -> Result<Vec<u8>> {
     }
 }
 
-/// Passes on only bytes that were read while the grant was valid, and that `may_pass`.
+/// Forwards only bytes that were read while the grant was valid, and that `may_pass` accepts.
 ///
-/// After a freeze this task can run before the one that waits for the loss. So it asks the clock.
+/// After a freeze this task can run before the one that waits for the loss, so it checks the clock.
 async fn forward(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
@@ -150,23 +150,23 @@ async fn forward(
     }
 }
 
-/// Follows the messages of a server to one client.
+/// Scans the messages from a server to one client.
 ///
 /// `statement_timeout` and `pg_cancel_backend` can end the wait of a commit for its standby. The
-/// server then warns, and reports success. The proxy cuts the client instead, which leaves the
-/// outcome unknown.
+/// server then warns, and reports success. The proxy disconnects the client instead, which leaves
+/// the outcome unknown.
 #[derive(Default)]
 struct Answers {
-    /// The kind and the length of the present message, as far as they have come.
+    /// The bytes of the current message's kind and length that have arrived so far.
     head: Vec<u8>,
     /// How many bytes of that message are still to come.
     rest: usize,
-    /// The last bytes of a warning, which may be the start of the mark.
+    /// The last bytes of a warning, which may be the start of the marker.
     seen: Vec<u8>,
 }
 
 impl Answers {
-    /// Returns false if `bytes` complete the mark of such a commit.
+    /// Returns false if `bytes` complete the marker of an unconfirmed commit.
     fn are_confirmed(&mut self, mut bytes: &[u8]) -> bool {
         while let [next, later @ ..] = bytes {
             if let [kind, _, _, _, _] = self.head[..] {
@@ -184,7 +184,7 @@ impl Answers {
                 self.head.push(*next);
                 bytes = later;
                 if let [_, a, b, c, d] = self.head[..] {
-                    // The length counts itself.
+                    // The length includes the length field itself.
                     self.rest = (u32::from_be_bytes([a, b, c, d]) as usize).saturating_sub(4);
                 }
             }

@@ -7,7 +7,7 @@
 //! | `data.old.1`, … | data folders that a copy has replaced |
 //! | `local.conf` | the operator's settings for this host |
 //! | `keeper.conf`, `keeper.json` | the settings of the role; the keeper's [`Memory`] |
-//! | `pgpass` | the password, which would show in the log if it stood in a setting |
+//! | `pgpass` | the password, which the log would show if it were in a setting |
 //! | `lock`, `server.log`, the socket | |
 
 use std::fs::{self, File, TryLockError};
@@ -32,8 +32,8 @@ const SUPERUSER: &str = "postgres";
 const CLIENTS: &str = "local all all trust\n\
                        host all all all scram-sha-256\n\
                        host replication postgres all scram-sha-256\n";
-/// A replica needs these as high as its primary has them: the names in `pg_controldata`, and as
-/// settings.
+/// The limits that a replica needs at least as high as its primary. Each has its name in
+/// `pg_controldata` and its name as a setting.
 const LIMITS: [(&str, &str); 5] = [
     ("max_connections", "max_connections"),
     ("max_worker_processes", "max_worker_processes"),
@@ -65,7 +65,7 @@ pub(crate) struct Server {
     lock: File,
     /// The settings that the server was last told to load.
     loaded: String,
-    /// The latest session. It serves while clients have taken all other connections.
+    /// The latest session. It is reused when clients have taken all other connections.
     spare: Option<Session>,
 }
 
@@ -94,7 +94,7 @@ impl Server {
         self.options.folder.join(name)
     }
 
-    /// Looks at the data folder. Returns `None` if it is missing or empty.
+    /// Inspects the data folder. Returns `None` if it is missing or empty.
     pub(crate) fn data(&self) -> Result<Option<Data>> {
         let data = self.path("data");
         if !data.try_exists()? || fs::read_dir(&data)?.next().is_none() {
@@ -132,7 +132,7 @@ impl Server {
             log.read_to_end(&mut end)
         });
         let text = read.map(|_| String::from_utf8_lossy(&end)).unwrap_or_default();
-        // A server that starts logs each client that it turns away, the keeper too.
+        // A starting server logs each client that it rejects, including the keeper.
         let mut errors = text.lines().filter_map(|line| Some(line.split_once("FATAL:")?.1.trim()));
         let error = errors.rfind(|error| !error.starts_with("the database system is"));
         error.iter().fold(format!("see {}", path.display()), |hint, error| format!("{hint} ({error:.200})"))
@@ -179,7 +179,7 @@ impl Server {
         let source =
             format!("--source-server={} dbname=postgres", self.connection_string(primary, "rewind/"));
         self.call("pg_rewind", &["-D", "data", &source, &settings]).await?;
-        // No client advances the slots of a former primary, so they would keep its log for good.
+        // No client advances the slots of a former primary, so they would keep its log forever.
         // pg_rewind removes them only if the log has diverged.
         for slot in fs::read_dir(self.path("data/pg_replslot"))? {
             let slot = slot?.path();
@@ -189,13 +189,13 @@ impl Server {
         write(&self.path("data/standby.signal"), "")
     }
 
-    /// Has the server run with these standbys and this upstream, and returns a session with it.
+    /// Ensures that the server runs with these standbys and this upstream, and returns a session.
     ///
-    /// The server starts a process for each new connection, also for one that it then refuses. That
-    /// shows that it lives, and that it has told all older processes of the settings.
+    /// The server starts a process for each new connection, even one that it then rejects. That
+    /// proves that it is alive, and that it has notified all older processes of the settings.
     pub(crate) async fn run(&mut self, standbys: &Hosts, upstream: Option<SocketAddr>) -> Result<Session> {
         let names: Vec<String> = standbys.iter().map(|host| format!("\"{host}\"")).collect();
-        // An empty list would turn the wait off. No host has a name with a blank.
+        // An empty list would disable the wait. No host name contains a space.
         let names = if names.is_empty() { "\"no standby\"".into() } else { names.join(", ") };
         let role = [
             ("synchronous_standby_names", format!("ANY 1 ({names})")),
@@ -221,9 +221,9 @@ impl Server {
         Ok(session)
     }
 
-    /// A replica refuses to start with lower limits than its primary has. It then gets those.
+    /// A replica refuses to start with lower limits than its primary, so this then raises them.
     async fn start(&mut self, role: &[(&str, String)]) -> Result<()> {
-        // Unlike a line in a file, an option wins over ALTER SYSTEM.
+        // Unlike a line in a file, a command-line option overrides ALTER SYSTEM.
         let mut options = "-c config_file=keeper.conf".to_owned();
         let Err(error) = self.load(role, &["start", "-l", "server.log", "-o", &options]).await else {
             return Ok(());
@@ -284,8 +284,8 @@ impl Server {
 
     /// With the keepalives, a program notices that the other host has died.
     ///
-    /// Only the replica itself may connect without a `prefix`. Under the name of the host, the
-    /// primary would take a copy that may never finish for a standby.
+    /// Only the replica itself may connect without a `prefix`. Under the plain host name, the
+    /// primary would mistake a copy, which may never finish, for a standby.
     fn connection_string(&self, address: SocketAddr, prefix: &str) -> String {
         let passfile = quoted(&self.path("pgpass").to_string_lossy());
         let (ip, port, host, seconds) = (address.ip(), address.port(), &self.options.host, self.seconds());
@@ -301,7 +301,7 @@ impl Server {
         Session::open(config, *patience).await.with_context(|| format!("cannot connect to {address}"))
     }
 
-    /// Asks the socket. After a reboot, `postmaster.pid` can name an unrelated process.
+    /// Probes the socket. After a reboot, `postmaster.pid` can refer to an unrelated process.
     async fn is_running(&self) -> bool {
         let socket =
             UnixStream::connect(self.path(&format!(".s.PGSQL.{}", self.options.address.port()))).await;
@@ -350,12 +350,12 @@ impl Server {
     }
 }
 
-/// Quotes a value for a file of settings, or for a connection string.
+/// Quotes a value for a settings file or a connection string.
 fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\\', "\\\\").replace('\'', "\\'"))
 }
 
-/// Replaces a file as a whole, also if the power fails. Only its owner may read it.
+/// Replaces a file atomically, even if the power fails. Only its owner may read it.
 fn write(path: &Path, text: &str) -> Result<()> {
     let new = path.with_extension("tmp");
     let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new);

@@ -1,4 +1,4 @@
-//! The questions that the keeper asks a server.
+//! The queries that the keeper sends to a server.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use tokio_postgres::{Client, Config, NoTls};
 use crate::INTERVAL;
 use crate::plan::Hosts;
 
-/// These win over the settings of the role and the database `postgres`, which belong to the users.
+/// These override the settings of the role and the database `postgres`, which users control.
 const OWN_SETTINGS: &str = "-c statement_timeout=0 -c idle_session_timeout=0 -c search_path=pg_catalog \
                             -c role=none -c default_transaction_isolation=read\\ committed";
 
@@ -40,9 +40,9 @@ impl Session {
         self.ask(&format!("SHOW {name}")).await
     }
 
-    /// Whether commits wait for a standby, unless a role, a database or a session says otherwise.
+    /// Whether commits wait for a standby, unless a role, a database or a session overrides that.
     ///
-    /// A typo in a file empties `pg_file_settings`, so only a weak value counts against the server.
+    /// A typo in a file empties `pg_file_settings`, so only finding a weaker value gives false.
     pub(crate) async fn waits_by_default(&self) -> Result<bool> {
         self.ask(
             "SELECT NOT EXISTS (SELECT FROM (SELECT name, setting FROM pg_file_settings WHERE applied \
@@ -75,7 +75,7 @@ impl Session {
         Ok(self.position("pg_current_wal_flush_lsn()", "").await?.unwrap_or(0))
     }
 
-    /// Whether no other replica can release a commit. Each sender loads the settings by itself.
+    /// Whether only `standbys` can confirm a commit. Each WAL sender reloads settings by itself.
     pub(crate) async fn counts_only_on(&self, standbys: &Hosts) -> Result<bool> {
         let query = "SELECT ARRAY(SELECT application_name FROM pg_stat_replication WHERE sync_priority > 0)";
         Ok(self.ask::<Vec<String>>(query).await?.iter().all(|host| standbys.contains(host)))
@@ -113,8 +113,8 @@ impl Session {
 
     /// The end of the log of a replica without an upstream, once that end can no longer move.
     ///
-    /// Recovery waits for a retry only after it has ended the receiver, and has read all of the log
-    /// that was on the disk at the start. The position is read after that.
+    /// Recovery waits for a retry only after it has stopped the receiver, and has read all of the
+    /// log that was on disk at startup. The position is read after that.
     pub(crate) async fn halted_at(&self) -> Result<Option<u64>> {
         let has_halted = "SELECT NOT EXISTS (SELECT FROM pg_stat_wal_receiver) AND EXISTS \
              (SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryRetrieveRetryInterval')";

@@ -23,7 +23,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let maps: Api<ConfigMap> = Api::default_namespaced(Client::try_default().await?);
     let node = ha::Config::from_env()?.connect().await?;
 
-    // A loss of leadership drops the controller. The next term starts a new one, with a fresh cache.
+    // Losing leadership drops the controller. The next term starts a new one with a fresh cache.
     let election = node.election("controller")?;
     let lead =
         election.run(|grant| control(Term { maps: maps.clone(), node: node.node().to_owned(), grant }));
@@ -57,7 +57,7 @@ async fn control(term: Term) {
 async fn reconcile(map: Arc<ConfigMap>, term: Arc<Term>) -> Result<Action, kube::Error> {
     let value = |key| map.data.as_ref().and_then(|data| data.get(key));
     let greeting = format!("Hello {}, from {}", value("name").map_or("world", String::as_str), term.node);
-    // A request of a replaced leader can arrive late. The term and the resource version refuse it.
+    // A replaced leader's request can arrive late. The term and the resource version fence it off.
     let token = term.grant.token().as_u64();
     let is_replaced = map.annotations().get(TERM).and_then(|text| text.parse().ok()) > Some(token);
     if !is_replaced && value("greeting") != Some(&greeting) {

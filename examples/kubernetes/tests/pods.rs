@@ -1,5 +1,5 @@
-//! The controller with its manifests. No kubelet runs, so the test starts the processes itself, each
-//! in a mount namespace that has the files of a service account.
+//! Tests the controller with its manifests. No kubelet runs, so the test starts the processes
+//! itself, each in a mount namespace that has the files of a service account.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
 use std::fs;

@@ -13,7 +13,7 @@ use ha::runtime::IoThread;
 use ha::{Coordinator, Error};
 
 const TTL: Duration = Duration::from_secs(1);
-/// Bounds each wait. Every event here comes within little more than a ttl.
+/// The timeout of each wait. Every event here occurs within little more than a ttl.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The state of one API node, which would be a process in a real deployment.

@@ -1,5 +1,4 @@
-//! Leader election at its shortest: of two nodes one works, and the other takes over when it shuts
-//! down.
+//! A minimal leader election: one of two nodes works, and the other takes over when it shuts down.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::time::Duration;

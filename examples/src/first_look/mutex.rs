@@ -1,4 +1,4 @@
-//! A mutex at its shortest: three nodes increment one counter, and lose no update.
+//! A minimal mutex example: three nodes increment one counter, and lose no update.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::sync::Arc;

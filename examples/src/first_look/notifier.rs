@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 const TTL: Duration = Duration::from_secs(2);
-/// Bounds each wait. Every event here comes within little more than a ttl.
+/// The timeout of each wait. Every event here occurs within little more than a ttl.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const NOTIFIERS: [&str; 3] = ["box-1", "box-2", "box-3"];
 /// The recipients. The mail server of `ops` works, that of `busy` fails at first, and that of `new`

@@ -20,7 +20,7 @@ use tokio::sync::{mpsc, watch};
 const TTL: Duration = Duration::from_secs(2);
 /// How long an action may take, unless its handler extends the deadline.
 const DEADLINE: Duration = Duration::from_secs(1);
-/// Bounds each wait. Every event here comes within little more than a ttl and a deadline.
+/// The timeout of each wait. Every event here occurs within little more than a ttl and a deadline.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const RUNNERS: [&str; 5] = ["box-1", "box-2", "box-3", "box-4", "box-5"];
 /// The virtual environments, one for each active runner.
@@ -108,7 +108,7 @@ async fn live(name: &'static str, process: StandIn, shared: Shared) -> Result<()
     }
 }
 
-/// Runs an action, and returns who has run it. Its effect is one entry in the store.
+/// Runs an action, and returns the runner's name. Its effect is one entry in the store.
 async fn run(
     name: &'static str,
     node: &Coordinator,
@@ -152,8 +152,8 @@ async fn write_late(
     Ok(())
 }
 
-/// Creates an entry if it is absent and `claim` still stands, so that the effect happens once.
-/// Returns whether it has.
+/// Creates an entry if it is absent and `claim` is still valid, so that the effect happens once.
+/// Returns whether it created the entry.
 async fn write(node: &Coordinator, claim: &Grant, key: &str) -> Result<bool, Error> {
     let effect = Txn::new().create(node.store().collection("effects")?.key(key)?, node.node().to_owned());
     Ok(node.store().commit(claim.fence(effect)).await?.is_committed())

@@ -13,7 +13,7 @@ use ha::runtime::IoThread;
 use ha::{Coordinator, Error, ErrorKind};
 
 const TTL: Duration = Duration::from_millis(500);
-/// Bounds each wait. Every event here comes within little more than a ttl.
+/// The timeout of each wait. Every event here occurs within little more than a ttl.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const SENSORS: u32 = 12;
 const NODES: [&str; 3] = ["box-1", "box-2", "box-3"];

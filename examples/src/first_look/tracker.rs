@@ -4,7 +4,7 @@
 //! Then one tracker freezes in the middle of its work, and another takes over. When the frozen
 //! tracker resumes, the work-set refuses its result.
 //!
-//! The trackers claim by hand, to work on whole batches and to see that refusal. Most workers use
+//! The trackers claim manually, to work on whole batches and to see that refusal. Most workers use
 //! `WorkSet::run` instead, as the notifier does.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
@@ -19,7 +19,7 @@ use ha_examples::stand_in::StandIn;
 use tokio::sync::{Barrier, mpsc, watch};
 
 const TTL: Duration = Duration::from_secs(2);
-/// Bounds each wait. Every event here comes within little more than a ttl.
+/// The timeout of each wait. Every event here occurs within little more than a ttl.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const TRACKERS: [&str; 4] = ["box-1", "box-2", "box-3", "box-4"];
 const EXECUTIONS: u32 = 1_000;
@@ -168,7 +168,7 @@ impl System {
     }
 }
 
-/// Returns the tracker whose result the slow execution has.
+/// Returns the tracker whose result was stored for the slow execution.
 async fn author(work: &WorkSet<Execution>) -> Result<String, Error> {
     match work.get(SLOW).await?.map(|seen| seen.status()) {
         Some(Status::Done(result)) => result.decode(),

@@ -1,4 +1,4 @@
-//! Engines that agree: on the rules that they answer from, on conflicts, and on who has acted.
+//! Tests that the engines agree on the current rules, on conflicts, and on which engine has acted.
 
 use ha_conformance::servers::Process;
 use serde_json::{Value, json};
@@ -7,7 +7,7 @@ use crate::site::rules::SERVING;
 use crate::site::{BOXES, LONG, Site, until};
 use crate::with_api;
 
-/// Without these triggers the version stands still, so an engine keeps its old copy.
+/// Without these triggers the version never changes, so an engine keeps its stale copy.
 const STOP_THE_VERSION: &str = "DROP TRIGGER rules_version_insert; DROP TRIGGER rules_version_update;
                                 DROP TRIGGER rules_version_delete;";
 
@@ -17,7 +17,7 @@ const OLDER_WRITE: &str = r#"
     VALUES ('r', 'webhook.t', '{"trigger":"webhook.t","action":"a","input":"INPUT"}', '', 1, 1)
     ON CONFLICT (name) DO UPDATE SET body = excluded.body;"#;
 
-/// Runs SQL beside the daemons. A transaction that it leaves open ends with the connection.
+/// Runs SQL directly on the database. A transaction left open ends with the connection.
 fn administer(site: &Site, sql: &str) -> rusqlite::Connection {
     let records = rusqlite::Connection::open(&site.location).unwrap();
     records.busy_timeout(LONG).unwrap();
@@ -40,7 +40,7 @@ async fn no_engine_answers_a_writer_from_an_older_copy() {
     let (mut processes, engines) = (site.three("rules").await, site.engines().await);
     assert_eq!(site.stale_answers(&api, &engines).await, [""; 0]);
 
-    // The request waits in the socket of an engine that has slept through the write.
+    // The request waits in the socket of an engine that was frozen during the write.
     for names_its_version in [true, false] {
         site.read_rule(&engines[2], None).await;
         site.freeze(&mut processes[2]);
@@ -138,7 +138,7 @@ async fn of_conflicting_rules_that_engines_insert_at_once_exactly_one_is_accepte
     let site = Site::local(SERVING).await;
     let (mut processes, engines) = (site.three("rules").await, site.engines().await);
     for (trigger, alive) in [("t", 3), ("u", 2)] {
-        // No engine can write until all try to, so a check before the write would pass at each.
+        // No engine can write until all have tried, so a check before the write would pass on each.
         let lock = administer(&site, "BEGIN IMMEDIATE");
         let release = async {
             for engine in &engines[..alive] {
@@ -177,7 +177,7 @@ fn close_receiver(site: &Site, why: &str) {
     );
 }
 
-/// The judge's findings: the actions by how often they were carried out.
+/// The result of the check: the actions, grouped by how often they were executed.
 #[derive(Debug, Default, PartialEq)]
 struct Verdict {
     lost: Vec<usize>,
@@ -204,7 +204,7 @@ async fn send_through_faults(defect: &str) -> Verdict {
     let all_are_done = async || site.reaches("SELECT count(*) = 0 FROM queue", 1).await;
     let _runner = site.start("box-1", "runner");
 
-    // The first engine is alone, so it is chosen. Its ttl is longer than the test may take.
+    // The first engine is alone, so it is chosen. Its ttl exceeds the test's timeout.
     close_receiver(&site, "before the freeze");
     trigger(0..3).await;
     let mut chosen = site.launch("box-1", "rules", &["HA_TTL=5m"], &[]);
@@ -251,7 +251,7 @@ async fn the_judge_catches_a_receiver_that_listens_only_to_the_chosen_engine() {
 
 #[tokio::test]
 async fn the_judge_catches_a_receiver_that_takes_a_second_sender() {
-    // It stays open for one more sender of each trigger, and gives each action a new id.
+    // This receiver accepts a second sender of each trigger, and gives each action a new id.
     let forgetful = "
         CREATE TRIGGER reopen AFTER DELETE ON queue WHEN OLD.kind = 'triggers' AND OLD.token = 0
         BEGIN INSERT INTO queue VALUES (OLD.seq, OLD.kind, OLD.id, OLD.offered, 1); END;

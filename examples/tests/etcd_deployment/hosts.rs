@@ -1,4 +1,4 @@
-//! The three boxes. Each is a network namespace and a folder, and runs all parts of the deployment.
+//! The three hosts. Each is a network namespace and a folder, and runs all parts of the deployment.
 
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::{PermissionsExt as _, chown, symlink};
@@ -19,13 +19,13 @@ pub(crate) const SUPERUSER_PASSWORD: &str = "of-the-test";
 const NOBODY: u32 = 65_534;
 const POSTGRES: &str = "usr/lib/postgresql/15/bin";
 
-/// Stands in for a unit with `Restart=always`. The file `NAME.pid` has the present process.
+/// Simulates a unit with `Restart=always`. The file `NAME.pid` holds the current process id.
 const UNIT: &str = r#"#!/bin/sh
 name=$1; shift
 while :; do "$@" & echo $! >"$name.pid"; wait $!; sleep 1; done
 "#;
 
-/// Stands in for `systemctl restart 'ha-daemon@*'`.
+/// Simulates `systemctl restart 'ha-daemon@*'`.
 const SYSTEMCTL: &str = r#"#!/bin/sh
 test "$*" = 'restart ha-daemon@*' || exit 1
 old=$(cat daemon-*.pid)
@@ -37,7 +37,7 @@ pub(crate) fn shell(line: &str) {
     run(&["sh", "-ec", line]);
 }
 
-/// Makes the switch, and a file system in memory where another user can run PostgreSQL.
+/// Creates the network switch, and an in-memory file system where another user can run PostgreSQL.
 pub(crate) fn prepare(logs: &Path) -> PathBuf {
     let (root, ip) = (logs.join("hosts"), Program::find("ip").unwrap());
     shell(&format!(
@@ -161,7 +161,7 @@ impl Host {
         shell(&format!("cd {:?}; ../systemctl restart 'ha-daemon@*'", self.folder));
     }
 
-    /// A dead machine closes no connection, so this pulls the cable first.
+    /// A dead machine closes no connections, so this disconnects the network first.
     pub(crate) fn die(&mut self) {
         self.cable("down");
         self.signal(Signal::STOP);

@@ -1,8 +1,8 @@
 //! The reference deployment of `docs/deployment.md`, from the files in `deploy/three-boxes`.
 //!
-//! The test starts itself again in namespaces of its own for the network, for processes and for
-//! mounts. So it can reach and signal only what it has started. There it is the switch, the users
-//! and the chat. A failed test keeps its logs.
+//! The test re-executes itself in its own network, PID and mount namespaces. So it can reach and
+//! signal only what it has started. There it acts as the network switch, the users and the chat. A
+//! failed test keeps its logs.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod hosts;
@@ -37,13 +37,13 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use witness::Witness;
 
 const TOOLS: &[&str] = &["etcd", "ip", "nginx", "openssl", "pg_dump-15", "postgres-15", "python3", "rsync"];
-/// The variable with the number of rounds of a soak.
+/// The environment variable that sets the number of rounds of a soak test.
 const ROUNDS: &str = "HA_SOAK_ROUNDS";
 const VIP: &str = "192.0.2.100";
 const STORE: &str = "etcd://192.0.2.1,192.0.2.2,192.0.2.3";
 const SINGLETONS: [&str; 3] = ["front", "bot", "datasource"];
 
-/// The times of `docs/deployment.md` within which each user is served again.
+/// The recovery times from `docs/deployment.md`, within which each user must be served again.
 const AFTER_A_LOSS: Duration = Duration::from_secs(45);
 const DURING_AN_UPGRADE: Duration = Duration::from_secs(20);
 
@@ -56,7 +56,7 @@ fn main() -> ExitCode {
     }
     let name = "nothing_is_lost_when_a_box_is_killed_frozen_or_cut_off";
     if std::env::var_os(ROUNDS).is_some() {
-        // A `trial` would end after five minutes.
+        // A `trial` would time out after five minutes.
         let soak = || {
             start_inside("faults");
             Ok(())
@@ -82,7 +82,7 @@ fn start_inside(scenario: &str) {
     }
     let (logs, mut inside) = (Folder::new("deployment"), Command::new("setpriv"));
     inside.args(["--pdeathsig=KILL", "unshare", "--net", "--pid", "--mount-proc", "--kill-child"]);
-    // The shell is process 1, and reaps the servers. PostgreSQL takes a zombie for a live server.
+    // The shell is PID 1, and reaps the servers. PostgreSQL mistakes a zombie for a live server.
     inside.args(["sh", "-c", "\"$@\"; exit $?", "sh"]).arg(std::env::current_exe().unwrap());
     // No process in the namespace may use an HTTP proxy.
     inside.args(["--inside", scenario]).arg(logs.path()).env("no_proxy", "*");
@@ -198,7 +198,7 @@ struct Deployment {
     database: Database,
     front: Front,
     outside: Outside,
-    /// Leads the judge to the database.
+    /// Connects the checker to the database.
     _proxy: Process,
 }
 
@@ -246,7 +246,7 @@ impl Deployment {
         index_of(plan["primary"].as_str().unwrap())
     }
 
-    /// Moves all singletons to the box of the primary, so that a fault there hits them all.
+    /// Moves all singletons to the primary's host, so that a fault there affects them all.
     async fn gather(&self) -> usize {
         let index = self.primary().await;
         for election in SINGLETONS.into_iter().chain(["files"]) {
@@ -264,11 +264,11 @@ impl Deployment {
         }
     }
 
-    /// Waits until the deployment could lose any box again.
+    /// Waits until the deployment can again survive the loss of any host.
     async fn is_complete(&self) {
         succeed("ha-postgres", &["check"]).await;
         for host in &self.hosts {
-            // Three upstreams have all boxes, and that of the files has its leader.
+            // Three upstreams list all hosts, and the files upstream lists its leader.
             let has_all = || host.text("upstreams.conf").matches("server 192.").count() == 10;
             until("all upstreams", async || has_all().then_some(())).await;
         }
@@ -308,7 +308,7 @@ impl Deployment {
         self.serves(users).await;
     }
 
-    /// Waits until the users are served, and the present datasource has reported.
+    /// Waits until the users are served, and the current datasource has reported.
     async fn serves(&self, users: &Users) {
         users.are_served().await;
         let observer = self.console.election("datasource").unwrap().observe();
@@ -324,7 +324,7 @@ impl Deployment {
         .await;
     }
 
-    /// Returns the box that serves each of twelve clients, once two rounds agree.
+    /// Returns the host that serves each of twelve clients, once two rounds agree.
     async fn affinity(&self) -> Vec<usize> {
         let round = async || {
             let mut indexes = Vec::new();
@@ -377,7 +377,7 @@ fn beside_daemons(name: &str) -> PathBuf {
     program("api").with_file_name(name)
 }
 
-/// Runs a command as an operator does. Returns its exit code, and its output or its message.
+/// Runs a command as an operator would. Returns its exit code, and its output or its message.
 async fn operate(name: &str, arguments: &[&str]) -> (Option<i32>, String) {
     let mut command = tokio::process::Command::new(beside_daemons(name));
     command.args(arguments).args(["--url", STORE, "--namespace", "platform"]).kill_on_drop(true);

@@ -15,7 +15,7 @@ pub(crate) struct Witness(Arc<Mutex<Option<Seen>>>);
 struct Seen {
     /// Each singleton, with the hosts on which it was seen at the same time.
     together: BTreeSet<(&'static str, Vec<usize>)>,
-    /// The guards of a frozen host are frozen too, and end its programs only after the thaw.
+    /// The guards of a frozen host are frozen too, and kill its programs only after it resumes.
     excused: Option<usize>,
 }
 
@@ -42,7 +42,7 @@ impl Witness {
         Self(seen)
     }
 
-    /// The programs of this host do not count. Its address does, because the kernel removes that.
+    /// Ignores this host's programs. Its address still counts, because the kernel removes that.
     pub(crate) fn excuse(&self, frozen: Option<usize>) {
         self.0.lock().unwrap().as_mut().unwrap().excused = frozen;
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use ha_conformance::servers::{Folder, Process};
 use serde_json::Value;
 
-/// The variable by which `cargo xtask soak upgrade` names the platform of an earlier release.
+/// The variable in which `cargo xtask soak upgrade` passes the `platform` of an earlier release.
 pub(crate) const BESIDE: &str = "HA_TEST_BESIDE";
 
 /// How long each server stays down.

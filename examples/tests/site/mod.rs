@@ -1,6 +1,6 @@
 //! The fixture of the daemons' tests. A `Site` starts daemons as processes, and has their store and
-//! their database. `Outside` plays the hook and the outside jobs, `postgres` starts a database
-//! server, `rules` is a client of the engines, and `users` keeps a platform busy and judges it.
+//! their database. `Outside` simulates the hook and the external jobs, `postgres` starts a database
+//! server, `rules` is a client of the engines, and `users` keeps a platform busy and checks it.
 #![expect(dead_code, reason = "each test program uses a part of this")]
 
 pub(crate) mod postgres;
@@ -22,7 +22,7 @@ use ha_examples::service::database::{Database, Row};
 use ha_examples::sql;
 use serde_json::{Value, json};
 
-/// The bound of every wait: many times the longest wait on an idle machine.
+/// The timeout of every wait: many times the longest wait on an idle machine.
 pub(crate) const LONG: Duration = Duration::from_secs(90);
 
 /// Polls `probe` until it returns a value.
@@ -52,8 +52,8 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// Makes a site whose store and records are files. In `tables`, `FOLDER` stands for the test's
-    /// folder.
+    /// Makes a site whose store and records are files. In `tables`, `FOLDER` is replaced by the
+    /// test's folder.
     pub(crate) async fn local(tables: &str) -> Self {
         let folder = Folder::new("daemons");
         let path = folder.path().display().to_string();
@@ -163,7 +163,7 @@ impl Site {
 
 pub(crate) const BOXES: [&str; 3] = ["box-1", "box-2", "box-3"];
 
-/// Returns the index in [`BOXES`] of a node's box.
+/// Returns the index in [`BOXES`] of a node's host.
 pub(crate) fn index_of(node: &str) -> usize {
     BOXES.iter().position(|host| node.starts_with(host)).unwrap()
 }

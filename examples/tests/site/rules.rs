@@ -1,4 +1,4 @@
-//! A client of the rules, and judges that work on both databases. A node is given by its base URL.
+//! A rules client, and checks that work on both databases. A node is identified by its base URL.
 
 use axum::body::to_bytes;
 use axum::http::Request;
@@ -50,7 +50,7 @@ impl Site {
     }
 
     /// Writes at each engine, and at once uses the rule in one of four ways. Returns the ways that
-    /// met an older rule. Each way has a write of its own, because any use refreshes a copy.
+    /// saw a stale rule. Each way has its own write, because any use refreshes a copy.
     pub(crate) async fn stale_answers(&self, api: &str, engines: &[String]) -> Vec<&'static str> {
         let mut stale = Vec::new();
         for writer in engines {

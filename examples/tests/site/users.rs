@@ -1,4 +1,4 @@
-//! Users who send requests all the time, and a judge of what the platform has acknowledged to them.
+//! Users that send requests continuously, and a checker of what the platform has acknowledged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -77,7 +77,7 @@ async fn exchange(mut stream: impl AsyncRead + AsyncWrite + Unpin, request: &[u8
     (!(502..=504).contains(&status)).then_some((status, body))
 }
 
-/// What one user sends. It numbers its requests, and repeats each until it is acknowledged.
+/// The kind of request that a user sends. It numbers them, and retries each until acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     /// An execution of `echo`, which notifies the hook `operator`.
@@ -103,7 +103,7 @@ pub(crate) struct Users {
 }
 
 impl Users {
-    /// `folders` are those of `ha-files` on all boxes.
+    /// `folders` are the folders of `ha-files` on all hosts.
     pub(crate) fn start(front: &Front, kinds: &[Kind], folders: &[PathBuf]) -> Self {
         let mut users = Self {
             ledger: Arc::default(),
@@ -139,7 +139,7 @@ impl Users {
         }
     }
 
-    /// For each user, the longest time without an acknowledgement that has ended after `since`.
+    /// For each user, the longest gap between acknowledgements that ended after `since`.
     pub(crate) fn longest_waits(&self, since: u64) -> BTreeMap<Kind, Duration> {
         let longest = |times: &[u64]| {
             let waits = times.windows(2).filter(|pair| pair[1] >= since).map(|pair| pair[1] - pair[0]);
@@ -165,7 +165,7 @@ impl Users {
         served
     }
 
-    /// Waits until the platform has finished its work, and returns all that it has done wrong.
+    /// Waits until the platform has finished its work, and returns all violations.
     pub(crate) async fn judge(&mut self, node: &ha::Coordinator, database: &Database) -> Vec<String> {
         self.stop().await;
         for number in 0..self.count(Kind::Upload) {

@@ -1,4 +1,4 @@
-//! Daemons with one defect each, which the judge has to catch.
+//! Daemons with one defect each, which the checker must detect.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -42,7 +42,7 @@ async fn completes_and_then_adds(service: Service) -> Result<()> {
     service.serve(engine.routes()?, None, work).await
 }
 
-/// Dies with a step. If it finds the step of an engine that has died, it also begins that run anew.
+/// Dies while holding a step. If it finds a dead engine's step, it also restarts that run.
 async fn starts_anew_after_a_crash(service: Service) -> Result<()> {
     let (engine, steps): (_, WorkSet<Step>) = (Engine::new(&service)?, service.node.work_set("workflows")?);
     let work = async {

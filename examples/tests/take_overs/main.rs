@@ -1,5 +1,5 @@
-//! `ha-workflows` and `ha-files` on three boxes of one machine, with the store and the records in
-//! files. Each box has a folder of its own.
+//! `ha-workflows` and `ha-files` on three simulated hosts on one machine, with the store and the
+//! records in files. Each host has its own folder.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod broken;
@@ -31,7 +31,7 @@ const LONG: &[Test] = ha_conformance::tests!("boxes", block_on:
     the_judge_catches_a_leader_that_serves_before_it_has_caught_up,
 );
 
-/// `rsync` waits while its box has a file `slow`.
+/// `rsync` waits while its host has a file `slow`.
 const TABLES: &str = r#"
 [actions]
 echo = { command = ["cat"], attempts = 10 }
@@ -120,7 +120,7 @@ impl Boxes {
         (status, String::from_utf8(answer).unwrap())
     }
 
-    /// Uploads files to the first two boxes, and then lets the third one lead with `late`.
+    /// Uploads files to the first two hosts, and then lets the third one lead with `late`.
     async fn hand_over_to(&self, late: impl FnOnce() -> Process) -> (Users, [Process; 3]) {
         let (first, second) = (self.start(0, "files").await, self.start(1, "files").await);
         let mut users = self.users(&[Kind::Upload]);
@@ -260,7 +260,7 @@ async fn a_run_keeps_its_stages_stops_at_a_failure_and_refuses_bad_requests() {
     assert_eq!(boxes.site.count("SELECT count(*) FROM executions").await, 2);
 }
 
-/// Returns the findings after `crashes` processes of a broken engine, and then a sound one.
+/// Returns the violations after `crashes` runs of a broken engine, followed by a correct one.
 async fn after_broken_engines(name: &str, crashes: usize) -> Vec<String> {
     let boxes = Boxes::new(TABLES).await;
     let (_runner, first) = (boxes.start(0, "runner").await, boxes.start(0, "workflows").await);

@@ -1,4 +1,4 @@
-//! One request to Tiny, and what its answer says about the session and the history of the store.
+//! Sends requests to Tiny, and checks each response for a lost session or a rollback of the store.
 
 use std::io;
 
@@ -18,12 +18,12 @@ pub(crate) struct TinySession {
     pub(crate) context: SessionContext,
     pub(crate) namespace: Name,
     pub(crate) slots: OpSlots,
-    /// The history in which the session was opened. In a later one it is over.
+    /// The generation in which the session was opened. A later generation ends the session.
     generation: u64,
 }
 
 impl TinySession {
-    /// Makes one attempt. If its reply is lost, that session owns nothing and ends by its ttl.
+    /// Makes one attempt. If the reply is lost, the session owns nothing and expires with its ttl.
     pub(crate) async fn open(backend: TinyBackend, request: SessionRequest) -> Result<Self, Error> {
         let SessionRequest { namespace, node, ttl, runtime, .. } = request;
         let id = format!("{:016x}{:016x}", runtime.random(), runtime.random());
@@ -43,7 +43,7 @@ impl TinySession {
         lock(&self.backend.rollback).lineage(self.context.now())
     }
 
-    /// Sends `command` once. After `Unavailable` the store may have executed it, or may still do so.
+    /// Sends `command` once. After `Unavailable` the store may have run it, or may still do so.
     pub(crate) async fn call(&self, operation: &'static str, command: Command) -> Result<Answer, Error> {
         let session = self.context.ttl().map(|_| self.context.id().to_string());
         let answer = self.exchange(operation, Request { session, command }).await?;
@@ -54,7 +54,7 @@ impl TinySession {
         Ok(answer)
     }
 
-    /// Sends a `command` that is safe to repeat until it is answered.
+    /// Sends an idempotent `command`, and retries until it is answered.
     pub(crate) async fn ask(&self, operation: &'static str, command: Command) -> Result<Answer, Error> {
         let mut retry = Retry::new(&self.context, operation);
         loop {
@@ -83,7 +83,7 @@ impl TinySession {
         Err(EndReason::RolledBack.error(operation))
     }
 
-    /// An answer must not be older than what was known `before` its request was sent.
+    /// A response must not be older than the state known `before` its request was sent.
     fn continues_history(&self, before: RollbackState, revision: u64) -> bool {
         let mut rollback = lock(&self.backend.rollback);
         if rollback.generation() != self.generation {
@@ -105,7 +105,7 @@ impl TinySession {
     }
 }
 
-/// The error for a reply that does not belong to its command.
+/// The error for a reply that does not match its command.
 pub(crate) fn unexpected(operation: &'static str) -> Error {
     Error::new(ErrorKind::Incompatible, operation).because("the server is no Tiny; check the url")
 }

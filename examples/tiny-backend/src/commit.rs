@@ -1,4 +1,4 @@
-//! The steps of a commit. The kit knows their order.
+//! The steps of a commit. The backend kit calls them in the right order.
 
 use std::sync::Arc;
 

@@ -20,16 +20,16 @@ use ha_core::{Error, StoreUrl};
 
 use client::TinySession;
 
-/// Makes `tiny:` a scheme of this process.
+/// Registers the URL scheme `tiny:` in this process.
 ///
 /// # Errors
-/// `InvalidInput` the second time.
+/// `InvalidInput` if it has already been called.
 pub fn register() -> Result<(), Error> {
     let scheme = CustomScheme::file("tiny", "tiny:///run/tiny.sock");
     backend::register(scheme, |url| Ok(Arc::new(TinyBackend::from_url(url)?)))
 }
 
-/// What all sessions of one process share.
+/// The state that all sessions of one process share.
 #[derive(Clone, Debug)]
 struct TinyBackend {
     socket: PathBuf,

@@ -1,4 +1,4 @@
-//! The calls of a session.
+//! The operations of a session.
 
 use std::sync::Arc;
 
@@ -48,14 +48,14 @@ impl SessionProtocol for TinySession {
             self.context.end().set(EndReason::Closed);
             return Ok(());
         }
-        // The end begins now, and is complete when the store has confirmed it.
+        // The session starts closing now, and is closed once the store has confirmed it.
         self.context.end().begin(EndReason::Closed);
         self.context.close_with(Arc::clone(self).end_own()).await
     }
 }
 
 impl TinySession {
-    /// Reads a page. The newest entries are those up to `latest`, unless the page says otherwise.
+    /// Reads a page. A page of the newest entries ends at `latest`, unless it has its own bound.
     pub(crate) async fn read(
         &self,
         collection: &Collection,
@@ -72,7 +72,7 @@ impl TinySession {
     async fn end_own(self: Arc<Self>) -> bool {
         let end = Command::End { id: self.context.id().to_string() };
         let mut backoff = ha_core::runtime::Backoff::patient();
-        // Any answer will do: a store that does not know the session has ended it.
+        // Any response is enough: if the store does not know the session, it has already ended.
         while self.call("close the session", end.clone()).await.is_err_and(|error| error.is_transient()) {
             backoff.wait(&**self.context.runtime()).await;
         }

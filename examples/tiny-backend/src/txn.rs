@@ -1,4 +1,4 @@
-//! Between the types of the contract and those of Tiny.
+//! Conversions between the types of the backend contract and those of Tiny.
 
 use bytes::Bytes;
 use ha_core::Error;
@@ -48,7 +48,7 @@ pub(crate) fn keys(txn: &Txn, numbers: &[usize]) -> Vec<Key> {
     all.enumerate().filter(|(number, _)| numbers.contains(number)).map(|(_, key)| key.clone()).collect()
 }
 
-/// The stamp that `operation` leaves when it is applied at `revision`.
+/// The stamp that `operation` produces when it is applied at `revision`.
 pub(crate) fn stamp_after(operation: &Operation, revision: Revision) -> Option<Stamp> {
     let created = match operation {
         Operation::Create { .. } => revision,
@@ -76,7 +76,7 @@ pub(crate) fn entry(collection: &Collection, row: Row) -> Result<Entry, Error> {
     Ok(Entry::new(stamp, row.value, row.owner.as_deref().map(SessionId::parse).transpose()?))
 }
 
-/// The contract may grow. What this backend does not know, it refuses.
+/// The contract may be extended, so this backend rejects anything that it does not know.
 fn unknown(what: &str) -> Error {
     Error::new(ha_core::ErrorKind::Unsupported, "use Tiny")
         .because(format_args!("this {what} is unknown to it"))

@@ -1,4 +1,4 @@
-//! A watch: one task asks the store for changes, and puts them into the buffer of the kit.
+//! A watch: one task polls the store for changes, and puts them into the backend kit's buffer.
 
 use std::sync::Arc;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// How long a watch waits for a change before it is answered with none.
+/// How long a watch waits for a change before it returns an empty response.
 pub const WATCH_FOR: Duration = Duration::from_secs(2);
 
 /// The namespace, followed by the segments of a collection.
@@ -23,7 +23,7 @@ pub struct Row {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Request {
-    /// The store answers [`Reply::NoSession`] unless this session lives. Observers have none.
+    /// The store answers [`Reply::NoSession`] unless this session is alive. Observers have none.
     pub session: Option<String>,
     pub command: Command,
 }
@@ -46,7 +46,7 @@ pub enum Command {
         operation: u64,
         steps: Vec<Step>,
     },
-    /// Leaves `epoch`, if the session is in it.
+    /// Advances the session past `epoch`, if that is its current epoch.
     Fence {
         epoch: u64,
     },
@@ -62,7 +62,7 @@ pub enum Command {
         range: Range,
         limit: usize,
     },
-    /// Waits a while for changes later than `after`. Without it, or if it is too old, reads all.
+    /// Waits a while for changes later than `after`. If that is missing or too old, reads all rows.
     Watch {
         table: Table,
         name: Option<String>,
@@ -89,7 +89,7 @@ pub enum Expect {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Write {
-    /// A row that is new belongs to the session if it `is_owned`.
+    /// A new row belongs to the session if `is_owned` is set.
     Put {
         value: Bytes,
         is_owned: bool,
@@ -116,7 +116,7 @@ pub struct Answer {
 pub enum Reply {
     Done,
     NoSession,
-    /// The epoch that the session is in. A commit that gets this was not applied.
+    /// The session's current epoch. A commit with this reply was not applied.
     Epoch(u64),
     /// The numbers of the steps whose conditions do not hold.
     Conflict(Vec<usize>),

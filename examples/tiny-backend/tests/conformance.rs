@@ -1,4 +1,4 @@
-//! The suite on Tiny, with faults of commits on its socket.
+//! Runs the conformance suite on Tiny, with commit faults injected at its socket.
 #![expect(clippy::unwrap_used, reason = "a case fails by panicking")]
 
 mod store;
@@ -15,7 +15,7 @@ use ha_core::spi::{Backend, Name};
 
 use store::Server;
 
-/// The cases that list collections, watch touches, take, or need a store that forgets and goes on.
+/// The cases that need collection lists, touch watches, takes, or a store that survives a rollback.
 const IGNORED: usize = 82;
 
 fn main() -> ExitCode {
@@ -45,7 +45,7 @@ impl Harness for TinyHarness {
     }
 }
 
-/// A server of its own for each case.
+/// Each case gets its own server.
 #[derive(Clone, Debug)]
 struct TinyStore {
     running: Arc<(Server, Folder)>,

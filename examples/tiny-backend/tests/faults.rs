@@ -1,4 +1,4 @@
-//! What only Tiny can do wrong, and that the guide shows the code that is tested.
+//! Tests the faults specific to Tiny, and that the guide quotes the tested code.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod store;

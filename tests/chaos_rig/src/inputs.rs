@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::failure::Failure;
 
-/// The allowed intervals, in milliseconds. With a shorter one, a run does nothing but write. With a
-/// longer one, too little happens between two faults to prove anything.
+/// The allowed intervals, in milliseconds. With a shorter one, a run is all writes. With a longer
+/// one, too little happens between two faults to prove anything.
 const INTERVALS: std::ops::RangeInclusive<u64> = 50..=2_000;
 
 /// The contents of the input files.

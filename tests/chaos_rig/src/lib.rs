@@ -3,13 +3,13 @@
 //!
 //! [`run`] prepares a `site`: the `store`, the `clock`, and the `world` that the sensors watch. The
 //! `scenario` then starts a cluster, and kills, freezes and cuts off its leader. That cluster is
-//! normally `boxes`, three boxes of the real daemons. With `--beside` it is `beside`, whose
+//! normally `boxes`, three hosts that run the real daemons. With `--beside` it is `beside`, whose
 //! processes mix with those of another release.
 //!
 //! Each event goes to the `timeline`, and each write to the output files that `records` defines.
-//! Afterwards [`verify()`] judges the run by those files alone. Its time bounds excuse the `stalls`
-//! of the whole machine, but its other checks do not. `narrator` prints the events, and `report`
-//! prints the verdict. With `--console`, `console` shows the run in a browser.
+//! Afterwards [`verify()`] checks the run from those files alone. Its time bounds allow for
+//! `stalls` of the whole machine, but its other checks do not. `narrator` prints the events, and
+//! `report` prints the verdict. With `--console`, `console` shows the run in a browser.
 
 mod beside;
 mod boxes;

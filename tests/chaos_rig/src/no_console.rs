@@ -1,4 +1,4 @@
-//! Takes the place of `console.rs` in a build without the feature `console`.
+//! Replaces `console.rs` in a build without the feature `console`.
 
 use std::future::Ready;
 

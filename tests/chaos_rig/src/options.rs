@@ -15,7 +15,7 @@ pub(super) const NODE: &str = "--node";
 /// The argument that makes this program run as a tracker of `--beside`.
 pub(super) const TRACKER: &str = "--tracker";
 
-/// The scenario rests for a ttl after each fault. With this one, a person can follow it.
+/// The scenario pauses for a ttl after each fault. This ttl is long enough for a person to follow.
 const TTL_TO_WATCH: Duration = Duration::from_secs(5);
 
 /// The text of `--help`.

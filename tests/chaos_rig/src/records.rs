@@ -48,7 +48,7 @@ pub(super) struct RunRecord {
     /// Whether the rig can cut nodes off from the store.
     pub(super) can_be_cut_off: bool,
     pub(super) nodes: Vec<String>,
-    /// Whether the nodes were boxes of daemons. False for a run with `--beside`.
+    /// Whether the nodes were hosts with daemons. False for a run with `--beside`.
     #[serde(default)]
     pub(super) daemons: bool,
     pub(super) inputs: Inputs,
@@ -261,7 +261,7 @@ pub(super) struct WorkRecord {
     pub(super) seen: Seen,
 }
 
-/// A record, and the box that wrote it last.
+/// A record, and the host that wrote it last.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Done {
     pub(super) id: String,

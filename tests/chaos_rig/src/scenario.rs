@@ -17,7 +17,7 @@ use super::timeline::{Event, Fault, Timeline};
 /// How often the scenario checks a condition that it waits for.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// How much longer than a ttl the scenario waits for anything. The verification has stricter
-/// bounds, but it excuses stalls of the machine.
+/// bounds, but it allows for stalls of the machine.
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 /// How long the last writes need to arrive.
 const LAST_WRITES: Duration = Duration::from_millis(200);
@@ -45,7 +45,7 @@ pub(super) trait Cluster {
 pub(super) trait Node {
     fn name(&self) -> &'static str;
     fn kill(&self);
-    /// Freezes the node while a tick is on its way to the records. Returns false if no tick comes.
+    /// Freezes the node while a tick is in flight to the records. Returns false if no tick comes.
     async fn freeze_while_it_emits(&self) -> bool;
     fn resume(&self);
     fn set_cut(&self, store: &Store, is_cut: bool);
@@ -54,7 +54,7 @@ pub(super) trait Node {
     async fn shut_down(&mut self);
 }
 
-/// A running scenario. It plays the operator of the platform.
+/// A running scenario. It acts as the operator of the platform.
 struct Scenario<C: Cluster> {
     site: Site,
     cluster: C,
@@ -90,7 +90,7 @@ pub(super) async fn run<C: Cluster>(cluster: C, site: Site) -> Result<(), Failur
     scenario.end().await
 }
 
-/// Returns the box in a daemon's node name. Any other name is returned unchanged.
+/// Returns the host part of a daemon's node name. Any other name is returned unchanged.
 pub(super) fn box_of(node: &str) -> &str {
     node.split_once('/').map_or(node, |(name, _)| name)
 }

@@ -15,7 +15,7 @@ use super::store::Store;
 use super::timeline::Timeline;
 use super::world::World;
 
-/// The names of the boxes.
+/// The names of the hosts.
 pub(super) const BOXES: [&str; 3] = ["box-1", "box-2", "box-3"];
 
 /// The names of the nodes, with `--beside`.

@@ -1,7 +1,7 @@
 //! Detects stalls of the whole machine, so that the time bounds do not blame the platform for them.
 //!
-//! A thread does nothing but sleep and write one byte to the disk. If it is late, the machine has
-//! stalled. No node is involved, so a defect of the platform cannot cause a stall.
+//! A thread only sleeps and writes one byte to the disk. If it is late, the machine has stalled. No
+//! node is involved, so a defect of the platform cannot cause a stall.
 
 use std::fs::File;
 use std::path::Path;

@@ -158,7 +158,7 @@ impl Route {
     }
 }
 
-/// Returns whether the hosts of such a URL only tell clients where the servers are.
+/// Returns whether the hosts in such a URL only serve to discover the servers.
 fn is_discovered(scheme: Scheme) -> bool {
     matches!(
         scheme,

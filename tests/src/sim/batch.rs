@@ -134,7 +134,7 @@ fn catch_at(subject: Subject, seed: u64, defect: Defect) -> Option<Catch> {
     let report = run(subject, seed, Settings { defect: Some(defect), ..Settings::default() });
     let id = |violation: &String| violation.split(':').next().unwrap_or_default().to_owned();
     let invariants: Vec<_> = report.violations.iter().map(id).collect();
-    // An assertion must not hide that the checkers of histories no longer see a defect.
+    // An assertion must not mask that the history checkers no longer detect a defect.
     let is_for_assertions = defect == Defect::Core(Bug::PendingOutlivesSession);
     let is_caught = invariants.iter().any(|id| (id == ASSERTION) == is_for_assertions);
     is_caught.then(|| Catch { seed, subject: subject.name(), invariants })

@@ -33,9 +33,9 @@ counters! {
     Duplicate = "late second copies of a request",
     /// The store refused a late copy of a request, because the client had fenced it off.
     LateCopyKilled = "late copies fenced off",
-    /// The check of a commit in doubt found it applied.
+    /// A commit with an unknown outcome turned out to be applied.
     ResolvedApplied = "commits in doubt found applied",
-    /// The check of a commit in doubt found it absent.
+    /// A commit with an unknown outcome turned out not to be applied.
     ResolvedAbsent = "commits in doubt found absent and retried",
     /// A message took very long.
     SlowMessage = "slow messages",
@@ -57,9 +57,9 @@ counters! {
     ShutDown = "nodes shut down cleanly",
     /// An administrator deleted an entry.
     Deleted = "entries deleted by an administrator",
-    /// A neighbour ended the session of a process that had exited.
+    /// A process on the same host ended the session of a process that had exited.
     CrashReported = "crashes reported by a neighbour",
-    /// Such a request arrived after the node had started again.
+    /// The request to end a crashed process's session arrived after the node had restarted.
     CrashReportedLate = "crashes reported after the restart",
     /// A node crashed.
     Crashed = "nodes crashed",
@@ -71,7 +71,7 @@ counters! {
     Joined = "members that joined",
     /// A member joined again by itself.
     Rejoined = "members that joined again by themselves",
-    /// A watcher that followed changes received a whole view again.
+    /// A watcher that followed changes received a full view again.
     Resynced = "whole views received after a gap",
     /// An administrator ended a session.
     Expired = "sessions ended by an administrator",
@@ -107,7 +107,7 @@ counters! {
     Downgraded = "write locks downgraded",
     /// A new leader learnt that its predecessor had vanished.
     Vanished = "leaders told that their predecessor vanished",
-    /// A partition was revoked from a living owner.
+    /// A partition was revoked from a live owner.
     Revoked = "partitions revoked",
     /// A member left voluntarily.
     MemberLeft = "members that left",
@@ -131,7 +131,7 @@ counters! {
     ForgottenItem = "completed items deleted or added again",
     /// A claimed item became ready again.
     GivenBack = "claimed items that became ready again",
-    /// A settlement was answered as stale.
+    /// A settlement was rejected as stale.
     StaleClaim = "settlements of stale claims",
     /// The store chose the items of a claim.
     ChosenByStore = "claims chosen by the store",
@@ -139,13 +139,13 @@ counters! {
     BacklogCompared = "backlogs compared with their items",
     /// A worker chose the items of its claim.
     ChosenByWorker = "claims chosen by the worker",
-    /// An item was cancelled under a valid handler.
+    /// An item was cancelled while its handler had a valid claim.
     CancelledWhileRunning = "items cancelled while they ran",
     /// A handler returned during the shutdown of its process.
     FinishedInShutdown = "handlers that finished during a shutdown",
     /// As many handlers ran as the limit allows.
     LimitReached = "limits on running items reached",
-    /// A span had as many uses as the rate allows.
+    /// A window had as many uses as the rate allows.
     RateReached = "rates reached",
     /// A worker deleted a dead letter.
     DeadLetterExpired = "dead letters deleted after their retention",
@@ -167,7 +167,7 @@ counters! {
     WishUnknown = "operator commands with an unknown outcome",
     /// A run of a job started.
     JobRun = "runs of a job",
-    /// A run that an operator asked for started.
+    /// A run that an operator requested started.
     JobRequested = "runs of a job on request",
     /// The pause of a job took effect.
     JobPaused = "jobs paused",
@@ -177,13 +177,13 @@ counters! {
     IoBlocked = "I/O threads blocked",
     /// Code of the service panicked when the toolkit called it.
     ServicePanicked = "panics of the service's code",
-    /// A completion added the next items, or found them there.
+    /// A completion added its successor items, or found that they already existed.
     Succeeded = "completions with successors",
     /// An item was claimed after it had waited for an earlier item of its key.
     TurnPassed = "items that ran after an earlier one of their key",
     /// The queue of a key was longer than a page.
     PageRead = "items that ran behind the first page of their key",
-    /// A worker held more items than may wait to be stored.
+    /// A worker held more items than the limit on unstored results.
     ResultsWaited = "handlers that began beside many unstored results",
     /// A watch of objects was silent, lagged, or repeated an old version.
     WatchStale = "watches that were silent, late or stale",
@@ -200,7 +200,7 @@ counters! {
 }
 
 impl Counter {
-    /// The events that every workload must see.
+    /// The events that must occur in every workload.
     pub(super) const COMMON: &'static [Self] = &[
         Self::LostRequest,
         Self::LostReply,
@@ -222,7 +222,7 @@ impl Counter {
         Self::WatchGap,
     ];
 
-    /// All events of the workload of the compare-and-swap backend, which has a store of its own.
+    /// All events of the compare-and-swap workload, which has its own store.
     pub(super) const OF_CAS: &'static [Self] = &[
         Self::LostRequest,
         Self::LostReply,
@@ -244,7 +244,7 @@ impl Counter {
     /// The events of workloads that drop futures.
     pub(super) const OF_DROPS: &'static [Self] = &[Self::Dropped, Self::DroppedAtPoll];
 
-    /// The events of the workload of a service that misbehaves.
+    /// The events of the misbehaving-service workload.
     pub(super) const OF_SERVICE: &'static [Self] =
         &[Self::IoBlocked, Self::ServicePanicked, Self::FinishedInShutdown, Self::ShutDown];
 
@@ -288,7 +288,7 @@ impl Counter {
         Self::Reopened,
     ];
 
-    /// The events of the workload of workers.
+    /// The events of the workers workload.
     pub(super) const OF_WORKERS: &'static [Self] = &[
         Self::Completed,
         Self::DeadLetter,
@@ -307,7 +307,7 @@ impl Counter {
         Self::Reopened,
     ];
 
-    /// The events of the workload of keys.
+    /// The events of the keys workload.
     pub(super) const OF_KEYS: &'static [Self] = &[
         Self::TurnPassed,
         Self::PageRead,

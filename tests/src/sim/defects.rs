@@ -13,12 +13,12 @@ use super::run::Subject;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum StoreBug {
-    /// The client retries a commit in doubt without fencing off its first copy.
+    /// The client retries a commit with an unknown outcome without fencing off its first copy.
     NoKill,
-    /// The client reports a commit in doubt as not applied if a read does not show it, without
-    /// fencing it off.
+    /// The client reports a commit with an unknown outcome as not applied if a read does not show
+    /// it, without fencing it off.
     ReadConcludes,
-    /// The client retries a commit in doubt without checking whether it was applied.
+    /// The client retries a commit with an unknown outcome without checking if it was applied.
     RepeatWithoutLook,
     /// The client reports a lost reply as a failure, though the commit may be applied.
     LostReplyIsAnError,
@@ -26,7 +26,7 @@ pub enum StoreBug {
     RenewalFromCache,
     /// A primary that has been replaced acknowledges a renewal.
     OldPrimaryRenews,
-    /// No answer reports a rollback.
+    /// No response reports a rollback.
     LineageHidden,
     /// The store loses entries and does not notice it.
     LossUnnoticed,
@@ -38,7 +38,7 @@ pub enum StoreBug {
     WatchLosesRemovals,
     /// A watch resumes after a gap without a snapshot.
     NoSnapshotAfterGap,
-    /// The client does not undo a commit whose caller has gone, so its entries stay.
+    /// The client does not undo a commit whose caller was dropped, so its entries remain.
     DroppedCommitLeavesGhost,
     /// A relaxed page may be older than the commits of its own session.
     RelaxedPageForgets,
@@ -72,7 +72,7 @@ pub enum Defect {
     Core(Bug),
     /// A defect of the store or of its client.
     Store(StoreBug),
-    /// The clock of a node stands still while the node is suspended.
+    /// The clock of a node stops while the node is suspended.
     ClockStopsInSuspend,
 }
 
@@ -84,7 +84,7 @@ impl Defect {
         core.chain(store).chain([Self::ClockStopsInSuspend])
     }
 
-    /// The defect of this name.
+    /// Returns the defect with this name.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         Self::all().find(|defect| defect.to_string() == name)

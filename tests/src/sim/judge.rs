@@ -1,4 +1,4 @@
-//! Judges the history of a run.
+//! Checks the history of a run against the invariants.
 
 use super::plan::Plan;
 use super::workloads::work::Options;
@@ -15,8 +15,8 @@ pub(super) fn judge(history: &History, plan: &Plan) -> Vec<String> {
     bounds.recovery = bounds.recovery.saturating_mul(2);
     bounds.retention = nanos(Options::of(plan).remembered());
     bounds.wall_clocks = nanos(WALL_CLOCKS);
-    // Few histories need more than a thousandth of these steps. An undecided search would fail the
-    // run and prove nothing.
+    // Few histories need more than a thousandth of these steps. An inconclusive search would fail
+    // the run without proving anything.
     bounds.search_steps = 100_000_000;
     match check_all(history, &bounds) {
         Ok(()) => Vec::new(),

@@ -39,7 +39,7 @@ pub(super) struct Plan {
     pub(super) leave_one_broken: bool,
     /// When assignors of partitions crash. This is set in half of the runs.
     pub(super) assignor_crash: Option<AssignorCrash>,
-    /// Whether a node goes on talking to the old primary after a failover.
+    /// Whether a node keeps talking to the old primary after a failover.
     pub(super) uses_old_primary: bool,
     /// Whether, after a failover, only the renewals of the leader reach the store.
     pub(super) cuts_leader_data: bool,
@@ -49,7 +49,7 @@ pub(super) struct Plan {
     pub(super) detects_crashes: bool,
     /// Whether crashes are the only fault, and come in quick succession.
     pub(super) only_crashes: bool,
-    /// Whether the run has no faults at all. Only a workload that needs such runs obeys this.
+    /// Whether the run has no faults at all. Only a workload that needs such runs uses this.
     pub(super) fault_free: bool,
 }
 
@@ -78,7 +78,7 @@ pub(super) enum FaultKind {
     Forget,
     /// The store loses an entry, or a whole collection, of any age.
     Lose,
-    /// The servers grant the session of a node a shorter ttl.
+    /// The servers shorten the ttl of a node's session.
     Shorten,
 }
 
@@ -95,7 +95,7 @@ impl FaultKind {
         Self::Forget,
     ];
 
-    /// These kinds are drawn last, so that they do not change the rest of the plan of a seed.
+    /// These kinds are drawn last, so that they do not change the rest of a seed's plan.
     const LATER: &'static [Self] = &[Self::Lose, Self::Shorten];
 }
 

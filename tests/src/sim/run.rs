@@ -24,7 +24,7 @@ use crate::random::Random;
 pub enum Subject {
     /// The nodes contend for a mutex.
     Mutex,
-    /// The nodes stand for election.
+    /// The nodes campaign in an election.
     Election,
     /// The nodes contend for a read-write lock and for the permits of a semaphore.
     Shared,
@@ -36,13 +36,13 @@ pub enum Subject {
     Work,
     /// The nodes run handlers within limits, change items, and share a rate limit.
     Workers,
-    /// The nodes use the contract of the backend directly, without a recipe.
+    /// The nodes use the backend API directly, without a recipe.
     Store,
     /// The nodes use several recipes and a job, while an operator issues commands.
     Steering,
     /// The nodes use several recipes, while their own code blocks and panics.
     Service,
-    /// The nodes run items with keys, and work off a burst.
+    /// The nodes run items with keys, and process a burst of items.
     Keys,
     /// The nodes share a host and have crash detection, in an election or with a mutex.
     Crashes,
@@ -68,7 +68,7 @@ impl Subject {
         Self::Cas,
     ];
 
-    /// The events that a large batch of this workload must see.
+    /// The events that must occur in a large batch of this workload.
     pub(super) fn counters(self) -> impl Iterator<Item = Counter> {
         let own: &[&[Counter]] = match self {
             Self::Mutex => &[Counter::OF_SESSIONS, Counter::OF_RECIPES, Counter::OF_QUEUES],
@@ -92,8 +92,8 @@ impl Subject {
         common.into_iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
     }
 
-    /// Whether the workload can be judged under this fault. The checkers of requests assume that
-    /// only the nodes write.
+    /// Whether the workload can be checked under this fault. The request checkers assume that only
+    /// the nodes write.
     fn copes_with(self, fault: FaultKind) -> bool {
         let by_others = [
             FaultKind::Forget,
@@ -111,7 +111,7 @@ impl Subject {
             Self::Workers | Self::Steering | Self::Service | Self::Keys => {
                 ![FaultKind::Lose, FaultKind::Delete].contains(&fault)
             }
-            // It injects the faults of its store by itself.
+            // This workload injects its own store faults.
             Self::Cas => {
                 let of_nodes = [FaultKind::Restart, FaultKind::Replace].contains(&fault);
                 of_nodes || !(by_others.contains(&fault) || fault == FaultKind::Expire)
@@ -231,7 +231,7 @@ impl fmt::Display for Report {
     }
 }
 
-/// The id of a violation that a state machine has found in its own state.
+/// The id of a violation that a state machine's own assertion reports.
 pub(super) const ASSERTION: &str = "A1";
 
 /// Draws the plan of `seed`, and fits it to the workload.
@@ -242,11 +242,11 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Partitions => {
             // P5 counts the moves after a join or a leave only if nothing else happens.
             plan = plan.without_faults_if_chosen();
-            // No seed that the tests keep for another finding is among these.
+            // These seeds include none that the tests keep for another defect.
             plan.deletes_partitions = seed.is_multiple_of(13);
         }
-        // A rate allows for clocks that are fast by a thousandth. This keeps the lowest three bits,
-        // from which other options are derived.
+        // A rate limit tolerates clocks that run 0.1 % fast. The modulo keeps the lowest three
+        // bits, from which other options are derived.
         Subject::Workers => plan.clock_rate %= 1_000,
         Subject::Crashes => plan = plan.with_crash_detection(seed.is_multiple_of(5)),
         Subject::Election => plan.cuts_leader_data = !plan.uses_old_primary && seed.is_multiple_of(2),
@@ -291,7 +291,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     }
     let (trace, polls) = (cluster.world.trace(), cluster.world.polls());
     let counters = Arc::clone(&cluster.counters);
-    // The end drops all callers. With a planted defect that can break an invariant, which must not panic.
+    // This drops all callers, which can violate an invariant under a planted defect. Do not panic.
     ha_core::defects::begin_run();
     cluster.world.end();
     let late = ha_core::defects::end_run();

@@ -1,4 +1,4 @@
-//! `cargo xtask dist`: builds the packages that need no compiler, and tries each one.
+//! `cargo xtask dist`: builds the binary packages, and tests each one.
 //!
 //! zig compiles the C code and links, because it can target an old glibc and another processor from
 //! any Linux machine.
@@ -17,15 +17,15 @@ use crate::workspace::Workspace;
 use crate::{command, conda, deb, hatk, wheel};
 
 const TOOLS: [&str; 3] = ["cargo-zigbuild==0.24.1", "ziglang==0.17.1", wheel::MATURIN];
-/// What the packages have beyond the default features.
+/// The features that the packages have in addition to the default ones.
 const FEATURES: &str = "--features=kubernetes";
 const ZIGBUILD: &str = "cargo-zigbuild";
 /// The oldest glibc that the packages run on: that of Debian 10 and RHEL 8.
 const GLIBC: &str = "2.28";
-/// Builds for a processor whose standard library the machine's Rust lacks.
+/// The Rust used for an architecture whose standard library is not installed on this machine.
 const CONDA_RUST: &str = "1.94.0";
 
-/// A processor, under the names that the tools give it.
+/// A processor architecture, with the names that the tools use for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Processor {
     rust: &'static str,
@@ -56,7 +56,7 @@ struct Packages {
     deb: PathBuf,
 }
 
-/// The folder of the packages. It has nothing else.
+/// The folder that holds the packages and nothing else.
 pub(crate) fn folder(workspace: &Workspace) -> PathBuf {
     workspace.target().join("dist/packages")
 }
@@ -65,7 +65,7 @@ pub(crate) fn folder(workspace: &Workspace) -> PathBuf {
 pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> Result<PathBuf, Failure> {
     let processors = choose(names)?;
     let builder = Builder::new(workspace)?;
-    // Only a program that runs here can write the manual pages and the completions.
+    // Only a native binary can generate the manual pages and the completions.
     let native = builder.hactl(choose(&[std::env::consts::ARCH])?[0])?;
     for processor in processors {
         let packages = builder.packages(processor, &native)?;
@@ -106,7 +106,7 @@ impl<'a> Builder<'a> {
         Ok(Self { workspace, tools, version: workspace.setting("version")?, out })
     }
 
-    /// A tool that finds zig, and a Rust that can build for `processor`.
+    /// Returns a command for the tool, set up with zig and a Rust that can build for `processor`.
     fn tool(&self, name: &str, processor: Processor) -> Result<Command, Failure> {
         let mut tool = self.tools.tool(name);
         let mut path = vec![Path::new(tool.get_program()).with_file_name("")];
@@ -129,7 +129,7 @@ impl<'a> Builder<'a> {
         tool.current_dir(self.workspace.root())
             .env("PATH", path)
             .env("CARGO_PROFILE_RELEASE_STRIP", "symbols");
-        // In one folder, each tool would invalidate what the other has compiled.
+        // In a shared folder, each tool would invalidate the other's build.
         tool.env("CARGO_TARGET_DIR", self.build_folder(processor).join(name));
         Ok(tool)
     }
@@ -190,7 +190,7 @@ impl<'a> Builder<'a> {
         self.find("hatk-", ".tar.gz")
     }
 
-    /// Finds a file of maturin, which writes versions in Python's way.
+    /// Finds a file that maturin built. Its name has the version in Python's format.
     fn find(&self, start: &str, end: &str) -> Result<PathBuf, Failure> {
         let mut names = fs::read_dir(&self.out)
             .into_iter()

@@ -1,8 +1,8 @@
-//! Installs the packages in a root that has only the oldest supported glibc and Python, and lets
-//! each of them lead an election there.
+//! Installs the packages in a root file system that has only the oldest supported glibc and Python,
+//! and lets each of them lead an election there.
 //!
-//! The root lives in namespaces of its own, without a network, so this needs no rights of root.
-//! Programs for another processor run under QEMU, which needs Linux 6.7 or later.
+//! The root file system runs in its own namespaces, without a network, so this needs no root
+//! privileges. Programs for another architecture run under QEMU, which needs Linux 6.7 or later.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -14,9 +14,9 @@ use crate::python::Environment;
 use crate::workspace::Workspace;
 use crate::{command, conda, deb, hatk, wheel};
 
-/// Makes the root `$1`, installs the packages in it, and runs the rest of its arguments there.
+/// Creates the root `$1`, installs the packages in it, and runs its other arguments there.
 const ENTER: &str = include_str!("enter.sh");
-/// Runs in the root.
+/// Runs inside that root.
 const ELECTIONS: &str = include_str!("elections.py");
 
 pub(super) fn binary_packages(
@@ -53,7 +53,7 @@ fn emulator(workspace: &Workspace, processor: Processor) -> Result<PathBuf, Fail
     let (tools, name) = (workspace.target().join("tools"), format!("usr/bin/qemu-{}", processor.rust));
     let package = tools.join("packages/qemu-user");
     if !package.join(&name).exists() {
-        // It is linked statically. The QEMU of earlier releases lacks a `prctl` that `hactl` needs.
+        // This QEMU is linked statically. Earlier releases lack a `prctl` that `hactl` needs.
         Apt::of_releases(&["trixie"], &tools)?.unpack(&package, &["qemu-user"], &[])?;
     }
     Ok(package.join(name))

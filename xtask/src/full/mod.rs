@@ -1,8 +1,8 @@
-//! `cargo xtask ci --full`: every stage in whole, as parts that can run at different times and on
-//! different machines.
+//! `cargo xtask ci --full`: runs every stage in full, split into parts that can run at different
+//! times and on different machines.
 //!
 //! Each part leaves a [`Record`] with a hash of its [`sources`]. A part that has passed for the
-//! present sources does not run again. A failure does not stop the other parts.
+//! current sources does not run again. A failure does not stop the other parts.
 
 mod record;
 mod sources;
@@ -22,7 +22,7 @@ const PART_MAX: Duration = Duration::from_secs(20 * 60);
 /// Which of the chosen parts run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// Those that have not passed for the present sources.
+    /// Those that have not passed for the current sources.
     Resume,
     /// All of them.
     Again,
@@ -70,7 +70,7 @@ fn run_part(
         println!("== {} does not count: its sources have changed while it ran", part.name);
         return Ok(());
     }
-    // A later pass must not hide what went wrong with the same sources.
+    // A later pass must not hide earlier failures with the same sources.
     let (mut failures, mut late) = earlier.map(|it| (it.failures, it.second_tries)).unwrap_or_default();
     let ending = match row.result {
         Ok(Verdict::Passed) => Ending::Passed,

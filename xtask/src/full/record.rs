@@ -1,4 +1,4 @@
-//! What became of one part of the full check, as a file that can be copied to another machine.
+//! The result of one part of the full check, as a file that can be copied to another machine.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -16,9 +16,9 @@ pub(super) struct Record {
     pub(super) took: Duration,
     /// How the last run ended.
     pub(super) ending: Ending,
-    /// Why runs with these sources have failed.
+    /// The failures of all runs with these sources.
     pub(super) failures: Vec<String>,
-    /// The tests that needed a second try in any of these runs.
+    /// The tests that needed a retry in any of these runs.
     pub(super) second_tries: Vec<String>,
 }
 

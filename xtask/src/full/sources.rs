@@ -1,6 +1,6 @@
 //! Which files can change the result of a part.
 //!
-//! Tests read pages and settings of other packages, so every file counts that is not known to be
+//! Tests read pages and settings of other packages, so every file counts unless it is known to be
 //! unrelated.
 
 use std::fs;
@@ -13,7 +13,7 @@ use crate::packages::is_test_code;
 use crate::stage::{Stage, Tier};
 use crate::workspace::Workspace;
 
-/// Only `tidy` and `manual` read these, apart from the list of the API. Tests read the other pages.
+/// Only `tidy` and `manual` read these, except for the API listing. Tests read the other pages.
 const PROSE: [&str; 8] = [
     "CHANGELOG.md",
     "CONTRIBUTING.md",

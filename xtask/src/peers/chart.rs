@@ -1,7 +1,7 @@
 //! Draws the rates of all libraries as bars, in SVG.
 //!
-//! The picture has a background of its own, in the reader's colour scheme. So it is readable also
-//! on a page that has the other scheme.
+//! The picture has its own background, in the reader's colour scheme. So it stays readable on a
+//! page with the other scheme.
 
 use super::results::{Results, Row, rounded};
 use crate::failure::Failure;
@@ -19,7 +19,7 @@ const NOTE: &str = "Longer is better. A bar is the median, a line the middle hal
 const WIDTH: u32 = 760;
 const MARGIN: u32 = 20;
 const LINE: u32 = 19;
-/// Where the bars begin, and the length of the longest one of a row with its spread.
+/// Where the bars begin, and the length of a row's longest bar including its spread.
 const BARS_AT: f64 = 240.0;
 const LONGEST: f64 = 440.0;
 

@@ -24,10 +24,10 @@ const SOURCES: &str = "ha-toolkit/benches/peers/libraries";
 const STORES: [&str; 5] = ["etcd", "zk", "redis", "postgres", "kubernetes"];
 
 pub(crate) const NPM: [&str; 3] = ["bullmq@6.9.0", "graphile-worker@0.17.3", "ioredis@6.2.0"];
-/// The requirements of the tests of `hatk` pin these, and all that they depend on.
+/// The test requirements of `hatk` pin these packages and all their dependencies.
 const PYPI: [&str; 4] = ["etcd3gw", "kazoo", "redis", "tooz"];
 
-/// This release pins the peers in Go and Java. Its client of etcd has the version of the server.
+/// This release pins the Go and Java peers. Its etcd client has the same version as the server.
 const DEBIAN: &[&str] = &["trixie"];
 /// The compiler, and only what the client imports: the package also has the server's sources.
 const GO: &[&str] = &[
@@ -79,7 +79,7 @@ fn folder(workspace: &Workspace) -> PathBuf {
     workspace.target().join("peers")
 }
 
-/// Gets the servers and the peers ready for the benchmark's `words`. Returns the folder for
+/// Prepares the servers and the peers for the benchmark arguments `words`. Returns the folder for
 /// `HA_BENCH_PEERS`.
 pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, Failure> {
     let peers = Peers { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) };
@@ -104,7 +104,7 @@ pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, 
     Ok(peers.folder)
 }
 
-/// Whether the benchmark's `words` name Kubernetes, or no store and so all.
+/// Whether the arguments `words` select Kubernetes. Naming no store selects all stores.
 pub(crate) fn has_kubernetes(words: &[&str]) -> bool {
     words.contains(&"kubernetes") || !STORES.iter().any(|store| words.contains(store))
 }
@@ -142,7 +142,7 @@ impl Peers<'_> {
         let archives = ARCHIVES.iter().map(|name| root.join(format!("usr/share/java/{name}.jar")));
         let path = std::env::join_paths(archives.chain([classes.clone()]))
             .map_err(Failure::because("write a class path"))?;
-        // `path` and `classfile` are about the archives, which name others that are not needed.
+        // The `path` and `classfile` lints are off: the jars refer to others that are not needed.
         let mut javac = Command::new("javac");
         javac.args(["-Xlint:all,-path,-classfile", "-Werror", "-cp"]).arg(&path).arg("-d").arg(classes);
         command::run(javac.arg(self.sources.join("Curator.java")))?;
@@ -154,7 +154,7 @@ impl Peers<'_> {
         let pins = self.workspace.root().join(hatk::FOLDER).join("tests/requirements.txt");
         command::run(environment.pip().arg("--constraint").arg(pins).args(PYPI))?;
         let (python, script) = (environment.tool("python"), self.sources.join("locks.py"));
-        // With `-E` no variable keeps Python from storing its compiled modules.
+        // With `-E`, no environment variable can stop Python from caching its compiled modules.
         ["redis-py", "tooz"]
             .iter()
             .try_for_each(|name| self.add_launcher(name, &[&python.get_program(), &"-E", &script, name]))
@@ -179,7 +179,7 @@ impl Peers<'_> {
         })
     }
 
-    /// Builds the libraries `names`, which are behind `feature`.
+    /// Builds the libraries `names`, which `feature` enables.
     fn rust(&self, feature: &str, names: &[&str]) -> Result<(), Failure> {
         let target = self.folder.join("rust");
         let cargo = |arguments: &[&str]| {
@@ -196,7 +196,7 @@ impl Peers<'_> {
         names.iter().try_for_each(|name| self.add_launcher(name, &[&program, name]))
     }
 
-    /// The launcher becomes the peer's process, so that the benchmark can count and kill it by id.
+    /// The launcher execs the peer, so that the benchmark can measure and kill it by process id.
     fn add_launcher(&self, name: &str, words: &[&dyn AsRef<OsStr>]) -> Result<(), Failure> {
         let words: Vec<String> = words.iter().map(|word| format!("'{}'", word.as_ref().display())).collect();
         let script = format!("#!/bin/sh\nexec {} \"$@\"\n", words.join(" "));

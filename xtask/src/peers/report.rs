@@ -1,6 +1,6 @@
 //! `cargo xtask bench peers report` writes the results of the last runs into the docs.
 //!
-//! A generated block stands between the lines `<!-- bench NAME -->` and `<!-- end -->`.
+//! A generated block lies between the lines `<!-- bench NAME -->` and `<!-- end -->`.
 
 use std::fs;
 use std::path::Path;

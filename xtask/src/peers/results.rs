@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::failure::Failure;
 
-/// How many runs a report is made of: the last ones of each part on each store.
+/// How many runs a report uses: the latest ones of each part on each store.
 const RUNS: usize = 3;
 const STORES: [(&str, &str); 3] = [("etcd", "etcd"), ("zk", "ZooKeeper"), ("redis", "Redis")];
 const LIBRARIES: [(&str, &str); 4] =
@@ -85,7 +85,7 @@ impl Series {
     /// The ratio of this median to that of a `peer`, in each run.
     pub(super) fn ratios_to(&self, peer: &Self) -> Vec<f64> {
         let median = |run: &Vec<f64>| quartiles(run.clone())[1];
-        // The lists end with the same run. A new peer lacks the earlier ones.
+        // Both lists end with the same run. A new peer lacks the earlier runs.
         let ours = &self.runs[self.runs.len().saturating_sub(peer.runs.len())..];
         ours.iter().zip(&peer.runs).map(|(ours, theirs)| median(ours) / median(theirs)).collect()
     }

@@ -1,6 +1,6 @@
-//! A guarantee that no case checks is a wish, and a case for no guarantee is a promise that nobody can read.
+//! Checks that each guarantee has a test case, and that cases cite only documented guarantees.
 //!
-//! The guide marks each guarantee as `**G12**`; a case names the ones it checks in texts of their own: `"G12"`.
+//! The guide marks each guarantee as `**G12**`. A case cites it in a string literal: `"G12"`.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +48,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     problems
 }
 
-/// The ids that cases name, each with one place where.
+/// The ids that cases cite, each with one location.
 fn checked(tree: &Tree) -> BTreeMap<String, (String, usize)> {
     let mut checked = BTreeMap::new();
     for (file, source) in tree.rust(CASES) {

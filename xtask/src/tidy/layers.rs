@@ -1,4 +1,4 @@
-//! In the core an import goes down, never up, so each module can be read without those above it.
+//! Checks that core modules import only lower layers, so each can be read without those above it.
 //!
 //! The rule reads the paths `crate::…`, and the paths `super::…` that reach the root. Tests and
 //! links in docs may go anywhere.
@@ -8,8 +8,8 @@ use super::{Problem, Tree};
 
 const CORE: &str = "ha-core/src/";
 
-/// The layers from the bottom. A module may import only those that stand before it, also on its own
-/// layer. So there is no circle.
+/// The layers, from the bottom up. A module may import only modules listed before it, even within
+/// its own layer. So there are no cycles.
 const LAYERS: &[(&str, &str)] = &[
     ("ground", "sync contain log defects visible time lineage error setting token names note json codec"),
     ("ground", "failure gate runtime url tls"),
@@ -23,7 +23,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("tests", "testing"),
 ];
 
-/// The height of `module` among all modules, and its layer.
+/// The position of `module` among all modules, and its layer.
 fn find(module: &str) -> Option<(usize, &'static str)> {
     let modules = LAYERS.iter().flat_map(|(layer, names)| names.split(' ').map(move |name| (name, *layer)));
     modules.enumerate().find_map(|(height, (name, layer))| (name == module).then_some((height, layer)))
@@ -50,7 +50,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
                     "`{module}` ({layer}) imports `{target}` ({above}), which stands above it; \
                      move what both need down"
                 ),
-                // An exported macro has no other path.
+                // An exported macro can only be imported from the root.
                 None if source.code().contains(&format!("macro_rules! {target} ")) => continue,
                 None => format!("import `{target}` from the module that defines it, not from the root"),
             };
@@ -77,7 +77,7 @@ fn imports(source: &Source, depth: usize) -> Vec<(usize, &str)> {
     found
 }
 
-/// Where the module `tests` of the file stands, if its body is in the file.
+/// The range of the file's module `tests`, if it is inline.
 fn inline_tests(code: &str) -> std::ops::Range<usize> {
     const OPENING: &str = "mod tests ";
     let Some(start) = code.find(&format!("{OPENING}{{")).map(|at| at + OPENING.len()) else { return 0..0 };

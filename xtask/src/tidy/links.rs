@@ -1,5 +1,5 @@
-//! Each relative link leads to a file and a heading, each page of the manual is in its table of
-//! contents, and each page that a source names exists.
+//! Checks that each relative link points to an existing file and heading, that each page of the
+//! manual is in its table of contents, and that each page mentioned in a source file exists.
 
 use super::{File, Problem, Tree};
 use crate::markdown;

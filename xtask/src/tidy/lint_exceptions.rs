@@ -1,4 +1,4 @@
-//! An exception to a lint is expected, with a reason: one that nothing needs any more is then an error by itself.
+//! Checks that lint exceptions use `expect` with a reason, so that obsolete ones become errors.
 
 use super::source::{behind_word, bracketed};
 use super::{Problem, Tree};

@@ -1,4 +1,4 @@
-//! The core and the backends log through `log::`, whose macros ignore a panic of the subscriber.
+//! Checks that the core and the backends log through `log::`, which ignores subscriber panics.
 
 use super::{Problem, Tree};
 

@@ -1,12 +1,12 @@
-//! Every package is a member and inherits what the workspace decides; nothing is excluded, so nothing is forgotten.
+//! Checks that each package is a workspace member, is not excluded, and inherits shared settings.
 
 use super::{File, Problem, Tree};
 use crate::manifest::Manifest;
 
-/// Decided once for all packages.
+/// The keys that the workspace sets for all packages.
 const INHERITED: &[&str] = &["version", "edition", "rust-version", "license", "repository", "categories"];
 
-/// The libraries that a benchmark compares with stay out of the lock file. It lints this package.
+/// This package keeps the benchmark's peer libraries out of the lock file. The benchmark lints it.
 const PEERS: &str = "ha-toolkit/benches/peers/libraries/rust/Cargo.toml";
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {

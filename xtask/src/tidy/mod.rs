@@ -1,6 +1,6 @@
-//! Rules of this workspace that neither rustc nor clippy knows: one file per rule, one line in [`CHECKS`].
+//! Workspace rules beyond rustc and clippy. Each rule has one file and one line in [`CHECKS`].
 //!
-//! A rule reads text and reports [`Problem`]s; it opens no file, so its tests give it good and bad texts.
+//! A rule takes text and reports [`Problem`]s. It opens no file, so its tests can pass in strings.
 
 use std::fmt;
 use std::fs;
@@ -54,14 +54,14 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// What users of earlier releases could write. It stays as it is, whatever the rules say today.
+/// Code written against earlier releases. It must not change, so the rules skip it.
 const RELEASED: &str = "ha-toolkit/tests/released/";
 
 /// The text files of the project.
 #[derive(Debug)]
 struct Tree {
     files: Vec<File>,
-    /// The paths of all files, also of those that are not text.
+    /// The paths of all files, including binary ones.
     paths: Vec<PathBuf>,
 }
 
@@ -80,7 +80,7 @@ impl Tree {
         for path in workspace.files()?.into_iter().filter(|path| !path.starts_with(RELEASED)) {
             let bytes = fs::read(workspace.root().join(&path))
                 .map_err(Failure::because(format!("read {}", path.display())))?;
-            // What is not UTF-8 is no text, and no rule of ours speaks of it.
+            // A file that is not UTF-8 counts as binary, and no rule reads it.
             if let Ok(text) = String::from_utf8(bytes) {
                 files.push(File::new(path.to_string_lossy().into_owned(), text));
             }
@@ -108,7 +108,7 @@ impl Tree {
         self.files.iter().find(|file| file.path == path)
     }
 
-    /// The Rust files below `directory` (with a `/` at its end; "" is everywhere).
+    /// The Rust files below `directory`, which ends with `/`. An empty string matches all.
     fn rust<'a>(&'a self, directory: &'a str) -> impl Iterator<Item = (&'a File, &'a Source)> {
         let below = self.files.iter().filter(move |file| file.path.starts_with(directory));
         below.filter_map(|file| Some((file, file.source.as_ref()?)))
@@ -130,7 +130,7 @@ impl File {
     }
 }
 
-/// One thing to mend, shown as `path:line: message`.
+/// A rule violation, shown as `path:line: message`.
 #[derive(Debug, PartialEq)]
 struct Problem {
     path: String,

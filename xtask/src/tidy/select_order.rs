@@ -1,4 +1,4 @@
-//! In the core a `select!` polls its branches in the order they are written, because a random order cannot be replayed.
+//! Checks that each `select!` in the core is biased, because a random order cannot be replayed.
 
 use super::{Problem, Tree};
 

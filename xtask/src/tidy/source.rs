@@ -1,13 +1,13 @@
-/// A Rust file seen as a rule needs it: code without comments and texts, and the texts by themselves.
+/// Splits a Rust file into its string literals, and its code without comments and literals.
 ///
-/// So a rule can look for a word in the code and does not find it in a comment, or in the rule's own tests.
+/// A rule can then search the code without matching comments or the strings in its own tests.
 #[derive(Debug)]
 pub(super) struct Source {
     code: String,
     literals: Vec<Literal>,
 }
 
-/// The content of a string literal as it is written.
+/// The raw content of a string literal.
 #[derive(Debug, PartialEq)]
 pub(super) struct Literal {
     pub(super) line: usize,
@@ -21,7 +21,7 @@ impl Source {
         Self { code: lexer.code, literals: lexer.literals }
     }
 
-    /// The file with blanks for comments and for what is in literals; every offset and line is as it was.
+    /// The file with comments and literal contents blanked out. Offsets and lines are preserved.
     pub(super) fn code(&self) -> &str {
         &self.code
     }
@@ -35,7 +35,7 @@ impl Source {
         1 + self.code.bytes().take(offset).filter(|byte| *byte == b'\n').count()
     }
 
-    /// The offsets just behind each `word` of the code that is not a part of a longer word.
+    /// The offset just after each whole-word occurrence of `word` in the code.
     pub(super) fn behind_word(&self, word: &str) -> Vec<usize> {
         behind_word(&self.code, word)
     }
@@ -53,7 +53,7 @@ impl Source {
     }
 }
 
-/// The offsets just behind each `word` in `code` that is not a part of a longer word.
+/// The offset just after each whole-word occurrence of `word` in `code`.
 pub(super) fn behind_word(code: &str, word: &str) -> Vec<usize> {
     let of_word = |c: char| c.is_alphanumeric() || c == '_';
     let mut offsets = Vec::new();
@@ -66,7 +66,7 @@ pub(super) fn behind_word(code: &str, word: &str) -> Vec<usize> {
     offsets
 }
 
-/// What is between the bracket at the start of `code` and the one that closes it; all of it when none does.
+/// The text between the bracket that starts `code` and its match, or all of it if it is unclosed.
 pub(super) fn bracketed(code: &str) -> &str {
     let mut depth = 0_i32;
     for (at, c) in code.char_indices() {
@@ -94,7 +94,7 @@ impl Lexer<'_> {
         &self.text[self.at..]
     }
 
-    /// Takes one token or one character; false at the end.
+    /// Consumes one token or one character. Returns false at the end.
     fn step(&mut self) -> bool {
         let rest = self.rest();
         let Some(first) = rest.chars().next() else { return false };
@@ -164,14 +164,14 @@ fn block_comment_length(rest: &str) -> usize {
     rest.len()
 }
 
-/// The number of `#` where a raw string starts. The name before it can only be a prefix such as `b`.
+/// The number of `#` that open a raw string. A name before it can only be a prefix such as `b`.
 fn raw_string_hashes(rest: &str) -> Option<usize> {
     let behind = rest.strip_prefix('r')?;
     let hashes = behind.bytes().take_while(|byte| *byte == b'#').count();
     behind[hashes..].starts_with('"').then_some(hashes)
 }
 
-/// The length of what is in the literal that `quote` closes; a backslash escapes the character behind it.
+/// The content length of the literal that `quote` closes. A backslash escapes the next character.
 fn quoted_length(content: &str, quote: char) -> usize {
     let mut escaped = false;
     for (at, c) in content.char_indices() {
@@ -183,7 +183,7 @@ fn quoted_length(content: &str, quote: char) -> usize {
     content.len()
 }
 
-/// The length of what is in a character literal; `None` for everything else, lifetimes included.
+/// The content length of a character literal, or `None` for anything else, such as a lifetime.
 fn char_literal_length(rest: &str) -> Option<usize> {
     let content = rest.strip_prefix('\'')?;
     let first = content.chars().next()?;

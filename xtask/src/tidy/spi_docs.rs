@@ -1,4 +1,4 @@
-//! Who writes a backend reads the contract and nothing else, so every method of it says what it must keep.
+//! Checks that each method of the backend contract documents its obligations for backend authors.
 
 use super::source::{Source, bracketed};
 use super::{File, Problem, Tree};
@@ -6,7 +6,7 @@ use super::{File, Problem, Tree};
 const CONTRACT: &str = "ha-core/src/spi/";
 const TRAITS: &[&str] = &["Backend", "Session"];
 
-/// The sections of a method's docs, in this order, none of them empty.
+/// The sections that a method's docs must have, in this order and not empty.
 const SECTIONS: &[&str] = &["# Guarantees", "# Errors", "# Cancel safety"];
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
@@ -71,7 +71,7 @@ fn check_methods(file: &File, source: &Source, (start, end): (usize, usize)) -> 
     problems
 }
 
-/// The doc lines directly above an item, its attributes passed over.
+/// The doc lines directly above an item, skipping its attributes.
 fn docs_above<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let trimmed = lines.iter().rev().map(|line| line.trim());
     let above = trimmed.take_while(|line| line.starts_with("///") || line.starts_with("#["));

@@ -1,11 +1,11 @@
-//! What is in the tree is finished; what is not is an issue, where it can be found again.
+//! Checks that the tree has no markers of unfinished work. Such work belongs in an issue.
 
 use super::{Problem, Tree};
 
-/// Macros that stand for missing code.
+/// Placeholder macros for missing code.
 const MACROS: &[&str] = &["todo", "unimplemented"];
 
-/// A note to come back, in any file. In two parts, so that this file has none.
+/// A marker that no file may contain. It is split, so that this file does not contain it.
 const NOTE: &str = concat!("FIX", "ME");
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {

@@ -5,7 +5,7 @@
 //! | `POST /executions` | requests `{"action", "input", "notify", "id"}`; a known id changes nothing |
 //! | `GET /executions/ID` | state and result |
 //! | `GET /rules`; `PUT`, `DELETE /rules/NAME` | see [`rules`]; a rule that conflicts with another gets 409 |
-//! | `POST /matches/TRIGGER` | the executions that this payload would request; it records nothing |
+//! | `POST /matches/TRIGGER` | the executions that this payload would request; nothing is recorded |
 //! | `POST /webhooks/NAME` | records a trigger `webhook.NAME`; a known `Idempotency-Key` changes nothing |
 //! | `GET`, `PUT`, `DELETE /keys/NAME`; `POST /keys/NAME/add` | the datastore |
 //!
@@ -109,8 +109,8 @@ fn bearer_key(header: &[u8]) -> Option<&[u8]> {
     scheme.eq_ignore_ascii_case(b"bearer ").then(|| key.trim_ascii_start())
 }
 
-/// Withdraws this node while another list of users is more common than its own. A tie withdraws no
-/// node.
+/// Marks this node as not ready while another user list is more common than its own. In a tie, all
+/// nodes stay ready.
 async fn compare_users(service: &Service) -> Result<()> {
     let (group, own) = (service.node.group("api")?, service.settings.labels.get("users"));
     let mut changes = group.changes();
@@ -231,8 +231,8 @@ async fn change_key(
     let kind = format!("key.{name}");
     let guard = service.node.mutex(&kind)?.acquire_timeout(LOCK_TIMEOUT).await?;
     let (writer, locked) = (Writer::of(service, &guard), now());
-    // Raise the fence before reading. Otherwise a late write of the previous holder could land
-    // after the read.
+    // Raise the fence before reading. Otherwise a late write of the previous holder could be
+    // applied after the read.
     commit(service, writer.fenced(&kind, &[])).await?;
     let value = change(value_of(service, name).await?)?;
     let statement = match &value {

@@ -29,7 +29,7 @@ const DELETIONS: [&str; 6] = [
     "DELETE FROM notifications WHERE id IN \
      (SELECT id FROM notifications WHERE at < $1 AND state <> 'pending' LIMIT 1000)",
     "DELETE FROM refusals WHERE at IN (SELECT at FROM refusals WHERE at < $1 LIMIT 1000)",
-    // Each box deletes its copy an hour after `replaced`, so the row stays for at least a day.
+    // Each host deletes its copy an hour after `replaced`, so the row stays for at least a day.
     "DELETE FROM files WHERE blob IN (SELECT blob FROM files WHERE replaced BETWEEN 1 AND $1 - 86400000 LIMIT 1000)",
     // The last run of each job stays, so that the job never runs twice for the same due time.
     "DELETE FROM runs WHERE at IN (SELECT at FROM runs WHERE at < $1 LIMIT 1000)
@@ -49,7 +49,7 @@ impl Default for Options {
     }
 }
 
-/// How long finished records stay.
+/// How long finished records are kept.
 pub(super) fn keep(service: &Service) -> Result<Span> {
     Ok(service.settings.table::<Options>(COLLECTOR)?.keep)
 }

@@ -12,8 +12,8 @@
 //! ```
 //!
 //! The database holds everything that must not be lost. The store decides which node does which
-//! work. Three files are shared: `records` has the writes that several daemons make, `queue` hands
-//! rows to workers, and [`http`] is the HTTP client.
+//! work. Three files are shared: `records` has the writes that several daemons make, `queue`
+//! distributes rows to workers, and [`http`] is the HTTP client.
 
 pub mod api;
 pub mod collector;

@@ -1,4 +1,4 @@
-//! Hands the rows of the table `queue` to workers on all boxes.
+//! Distributes the rows of the table `queue` to workers on all hosts.
 //!
 //! A producer inserts the row in the same transaction as its record, without using the store. Each
 //! queue has an elected feeder, which copies new rows into a work-set. Workers claim from that
@@ -50,7 +50,7 @@ pub(super) struct Task {
 #[derive(Debug)]
 pub(super) enum Outcome {
     Done,
-    /// The task is retried after a back-off, on any box.
+    /// The task is retried after a back-off, on any host.
     Later(String),
 }
 
@@ -101,7 +101,7 @@ impl Queue {
             let added = set.add_all(rows.iter().map(item)).await?;
             for (row, added) in rows.iter().zip(added) {
                 // After the database is restored from a backup, it has rows that the work-set
-                // already counts as done. The records decide, also about a cancelled item.
+                // already counts as done. The records take precedence, even for a cancelled item.
                 if matches!(added, Added::Known(Status::Done(_) | Status::Dead(_) | Status::Cancelled)) {
                     drop(set.replace(item(row)).await?);
                 }
@@ -114,7 +114,7 @@ impl Queue {
         }
     }
 
-    /// Tells the runner what becomes of the item.
+    /// Converts a handler's outcome into the result that the runner expects.
     fn judge(self, attempt: &Attempt<String>, outcome: Outcome) -> Result<(), Failure> {
         if let Outcome::Later(reason) = outcome {
             let pause = RETRY_DELAY.saturating_mul(2_u32.saturating_pow(attempt.number().saturating_sub(1)));

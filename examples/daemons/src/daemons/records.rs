@@ -196,7 +196,7 @@ pub(super) async fn begin_run(service: &Service, job: &str, run: &Run) -> Result
     Ok(commit(service, writer.fenced(job, &[]).then(record)).await? == 1)
 }
 
-/// Refuses a name or an id that a database or an HTTP header cannot carry.
+/// Rejects a name or an id that a database or an HTTP header cannot carry.
 pub(super) fn check_name(what: &str, name: &str) -> Result<()> {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_graphic());
     ensure!(

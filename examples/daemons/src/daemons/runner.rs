@@ -158,8 +158,8 @@ async fn permit(
 
 /// Waits until another process may get `permit`.
 ///
-/// A shutdown only asks for it, and keeps it until the guard is dropped. If the session ends
-/// meanwhile, the claim is lost too, and so the command dies.
+/// A shutdown only requests the release: the permit is held until the guard is dropped. If the
+/// session ends meanwhile, the claim is lost too, and so the command is killed.
 async fn lost(permit: &SemaphoreGuard) -> LossReason {
     match permit.lost().await {
         LossReason::Shutdown => std::future::pending().await,

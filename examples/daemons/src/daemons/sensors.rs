@@ -1,4 +1,4 @@
-//! Runs each sensor on one box at a time. A sensor is any program that prints JSON lines.
+//! Runs each sensor on one host at a time. A sensor is any program that prints JSON lines.
 //!
 //! ```toml
 //! [sensors]
@@ -10,17 +10,17 @@
 //! requires = { runner = "yes" }    # labels of the box, from [service.labels]
 //! ```
 //!
-//! | strategy | which box runs a sensor | when that box dies |
+//! | strategy | which host runs a sensor | when that host dies |
 //! |---|---|---|
-//! | `even` | all boxes get equal shares, and little moves | another one takes over |
-//! | `map` | the box that the file names | no box, until it is back |
+//! | `even` | all hosts get equal shares, and few sensors move | another one takes over |
+//! | `map` | the host given in the file | the sensor stops until the host is back |
 //! | `key` | the same, from a key of the datastore that can change at any time | the same |
-//! | `ranges` | the box in whose range the hash of the sensor's name falls | the same |
+//! | `ranges` | the host in whose range the hash of the sensor's name falls | the same |
 //! | `elect` | the leader of the sensor's own election, `sensor.NAME` | another one takes over |
 //!
 //! Each line is a JSON object, and becomes a trigger `sensor.NAME`. A line whose `id` is known
 //! changes nothing. A sensor starts with the last recorded `id` in `HA_CURSOR`. If it resumes from
-//! there, it loses no event when it moves to another box. All boxes need the same list of sensors.
+//! there, it loses no event when it moves to another host. All hosts need the same list of sensors.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -49,7 +49,7 @@ use crate::sql;
 
 /// The name of the partitions. A sensor's partition is its index among the sorted names.
 pub const PARTITIONS: &str = "sensor-partitions";
-/// The longest line of a sensor.
+/// The maximum length of a sensor's output line.
 const LINE_BYTES: u64 = 256 * 1024;
 /// The longest pause before a sensor that keeps failing is started again.
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
@@ -151,7 +151,7 @@ async fn share(service: &Service, options: &Options) -> Result<()> {
         let given_up = service.stopping.run_until_cancelled(partition.revoked());
         Owner::new(service, name, grant).supervise(&sensor.command, given_up).await;
         drop(runs);
-        // `run` reports work that returns before a revocation, also while the daemon stops.
+        // `run` reports work that returns before its revocation, even while the daemon stops.
         partition.revoked().await;
     });
     let following = async {
@@ -317,7 +317,7 @@ impl<'a> Owner<'a> {
                 }
             }
             line.clear();
-            // The sensors of a box share one task. A flood of invalid lines must not keep the
+            // The sensors of a host share one task. A flood of invalid lines must not keep the
             // others from extending their guards' deadlines.
             tokio::task::yield_now().await;
         }

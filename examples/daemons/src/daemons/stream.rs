@@ -157,7 +157,7 @@ pub struct Received {
 }
 
 /// Follows the stream as a client: calls `receive` for each event after the id `after`, for ever.
-/// It finds the nodes in `group`, and moves on when its node fails or falls silent. It sends no
+/// It finds the nodes in `group`, and switches when its node fails or falls silent. It sends no
 /// key.
 ///
 /// # Errors

@@ -28,7 +28,7 @@ use crate::service::{Service, Span, now};
 
 /// The name of the election and of its fence.
 const TIMERS: &str = "timers";
-/// The most ticks of one timer that one transaction covers.
+/// The maximum number of ticks of one timer in one transaction.
 const BATCH: usize = 500;
 /// The leader reads the wall clock at least this often (in ms), because the clock can be set.
 const LONGEST_SLEEP: u64 = 1_000;

@@ -20,9 +20,9 @@
 //! steps in the same transaction. So a crash cannot lose a step. A step that is tried again finds
 //! its execution by its id, so no execution is requested twice.
 //!
-//! A run lives in the store, and has to end within the `keep` of the collector. If the store loses
-//! it, send its request again: it passes over the actions that have ended. A run whose step an
-//! operator cancels stays `running`.
+//! A run lives in the store, and must end within the `keep` of the collector. If the store loses
+//! it, send its request again: it skips the actions that have ended. A run whose step an operator
+//! cancels stays `running`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -43,11 +43,11 @@ use crate::service::Service;
 use crate::service::database::Change;
 use crate::sql;
 
-/// How many steps one engine looks at, at once.
+/// How many steps one engine works on at once.
 const PARALLEL: usize = 64;
-/// The longest pause between two looks at an execution.
+/// The longest pause between two polls of an execution.
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
-/// Each step carries its run. The widest fork of such steps fits into one completion.
+/// Each step contains its run. At this size, the widest fork still fits into one completion.
 const RUN_BYTES: usize = 4 * 1024;
 /// With its numbers, the id of a step then fits into the 200 bytes of an item's id.
 const NAME_AND_ID_BYTES: usize = 180;
@@ -75,7 +75,7 @@ enum Task {
         stage: usize,
         branch: usize,
     },
-    /// Follows that action, and starts the next stage if the others have ended too.
+    /// Waits for that action, and starts the next stage if the others have ended too.
     Join {
         stage: usize,
         branch: usize,
@@ -129,7 +129,7 @@ impl Engine {
             let is_valid = !stages.is_empty() && stages.iter().all(|stage| widths.contains(&stage.len()));
             ensure!(is_valid, "the workflow {name:?} needs stages of 1 to {} actions", widths.end());
         }
-        // A step fails only while the database or the store is away, so it is retried for ever.
+        // A step fails only while the database or the store is down, so retry it for ever.
         let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
         let steps =
             service.node.work_set("workflows")?.retry(retry.backoff(RETRY_DELAY).backoff_max(LONGEST_PAUSE));
@@ -150,7 +150,7 @@ impl Engine {
     /// Works on a step. Returns `None` while its execution runs. It is safe to call this again.
     ///
     /// # Errors
-    /// When the database or the store is away, or an earlier step is gone.
+    /// When the database or the store is unavailable, or an earlier step is gone.
     pub async fn advance(&self, step: &Step) -> Result<Option<Progress>, Failure> {
         let run = &step.run;
         Ok(match step.task {
@@ -177,8 +177,8 @@ impl Engine {
         Ok(None)
     }
 
-    /// Each action is followed by a join of its own. That of the last action finds all of them done.
-    /// If two joins do, they add the same ids, so the next stage still begins once.
+    /// Each action is followed by its own join. The join of the last action finds all actions done.
+    /// If two joins do, they add the same ids, so the next stage still begins only once.
     async fn join(&self, run: &Run, stage: usize) -> Result<Progress, Failure> {
         let mut has_succeeded = true;
         for id in run.actions(stage).map(|task| run.id_of(task)) {

@@ -120,7 +120,7 @@ pub enum Started {
 
 impl Guard {
     async fn start(grant: &Grant) -> Result<Self> {
-        // This path still leads to the program after an upgrade has replaced its file.
+        // This path still refers to the program after an upgrade has replaced its file.
         let mut command = Command::new("/proc/self/exe");
         command.arg(GUARD).stdin(Stdio::piped()).stdout(Stdio::null()).process_group(0);
         let process = command.spawn().context("cannot start a guard")?;

@@ -234,7 +234,7 @@ impl Service {
         self.is_withdrawn.swap(is_withdrawn, Ordering::Relaxed)
     }
 
-    /// Lets the member show that it has `version` of `subject`, for a
+    /// Publishes that this member has `version` of `subject`, for a
     /// [`Barrier`](ha::group::Barrier).
     pub fn reached(&self, subject: &'static str, version: u64) {
         self.versions.send_modify(|versions| versions.extend([(subject, version)]));
@@ -256,7 +256,7 @@ impl Service {
     pub async fn until_finished(&self, runner: impl Future<Output = Result<(), ha::Error>>) -> Result<()> {
         let stop = async {
             self.left.cancelled().await;
-            // A shutdown is what ends a runner. `live` waits for the rest of it, and reports it.
+            // Only a shutdown ends a runner. `live` waits for it to finish, and reports the result.
             drop(self.node.shutdown(self.settings.stop_timeout.saturating_add(CLOSE_TIMEOUT)).await);
             std::future::pending().await
         };

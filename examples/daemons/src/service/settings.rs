@@ -53,7 +53,7 @@ pub struct Settings {
     pub(super) advertise: Option<String>,
     pub(super) stop_timeout: Duration,
     pub(super) log: tracing::Level,
-    /// The labels that the members of this box publish. `settings` is a digest of the daemons'
+    /// The labels that the members of this host publish. `settings` is a digest of the daemons'
     /// tables, and `users` is a digest of the table `[api]`.
     pub labels: BTreeMap<String, String>,
     tables: toml::Table,
@@ -87,13 +87,13 @@ impl Settings {
         let host = || rustix::system::uname().nodename().to_string_lossy().into_owned();
         // Each process needs a name of its own. A drain of `box-1` covers all names `box-1/…`.
         store.node = Some(format!("{}/{role}", store.node.take().unwrap_or_else(host)));
-        // Their commands outlive a crash for a moment, so a successor has to wait for the ttl.
+        // These roles' commands briefly outlive a crash, so a successor has to wait for the ttl.
         store.crash_detection &= !["runner", "sensors"].contains(&role);
         drop(store.clone().into_builder()?);
 
         let database = given("database").or(common.database).unwrap_or("records.db".into());
         if !database.contains("://") {
-            // A libpq connection string would become the name of a file, password included.
+            // A libpq connection string would be taken as a file name, password included.
             let is_of_libpq = ["host=", "password=", "dbname="].iter().any(|field| database.contains(field));
             ensure!(!is_of_libpq, "write the database as a URL: postgres://USER:PASSWORD@HOST/NAME");
             let has_hosts = store.require == Some(ha::spi::Scope::Hosts);
@@ -144,7 +144,7 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// A duration as the settings spell it, such as `"500ms"` or `"1h 30m"`. Parsing refuses zero.
+/// A duration as written in the settings, such as `"500ms"` or `"1h 30m"`. Parsing rejects zero.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Span(pub(crate) Duration);

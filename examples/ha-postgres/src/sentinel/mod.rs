@@ -1,4 +1,4 @@
-//! The sentinel: one elected process moves the plan on, from what the keepers report.
+//! The sentinel: one elected process advances the plan, based on the keepers' reports.
 //!
 //! [`decide`] is a pure function of the plan and the reports. It reads no clock: the store notices
 //! a dead keeper, and a keeper notices a failing server.
@@ -16,10 +16,10 @@ use crate::plan::{
     self, Hosts, KEEPERS, PLAN, Phase, Plan, ROUTE, Report, Reports, SENTINELS, State, describe,
 };
 
-/// With two standbys, the loss of one delays no commit. A failover needs all, so more would hurt.
+/// With two standbys, losing one delays no commit. More would hurt, as a failover needs them all.
 const STANDBYS: usize = 2;
 
-/// What the sentinel and `status` say about a store without a plan.
+/// The message of the sentinel and `status` for a store without a plan.
 pub const NO_PLAN: &str = "the store has no plan; `ha-postgres init HOST` names the first primary";
 
 /// What the sentinel does next.
@@ -34,7 +34,7 @@ pub enum Decision {
 /// A function like [`decide`].
 pub type Decide = fn(&Plan, &Reports) -> Decision;
 
-/// Stands for election, and acts on `decide` while this process leads.
+/// Campaigns for leadership, and acts on `decide` while this process leads.
 pub async fn run(node: &Coordinator, decide: Decide) -> Result<()> {
     node.election(SENTINELS)?.run(|grant| lead(node, grant, decide)).await?
 }
@@ -56,9 +56,9 @@ async fn lead(node: &Coordinator, grant: Grant, decide: Decide) -> Result<()> {
     }
 }
 
-/// Makes one decision, and says what came of it.
+/// Makes one decision, and returns a description of the outcome.
 async fn step(node: &Coordinator, grant: &Grant, decide: Decide) -> Result<String> {
-    // In this order, no report answers a later plan than the one that is read.
+    // Read the reports first, so that none refers to a later plan than the one that is read.
     let (reports, plans) = (plan::reports(node).await?, plan::plans(node)?);
     let Some(stored) = plans.get(PLAN).await? else { return Ok(NO_PLAN.into()) };
     let next = match decide(stored.value(), &reports) {
@@ -81,7 +81,7 @@ async fn step(node: &Coordinator, grant: &Grant, decide: Decide) -> Result<Strin
     Ok(format!("the plan is: {next}"))
 }
 
-/// Chooses the next step. The numbers in the comments are those of the [argument](crate::plan).
+/// Chooses the next step. The numbers in the comments refer to the [safety argument](crate::plan).
 #[must_use]
 pub fn decide(plan: &Plan, reports: &Reports) -> Decision {
     let is_ahead =
@@ -97,7 +97,7 @@ pub fn decide(plan: &Plan, reports: &Reports) -> Decision {
         (Phase::Stopping, Some(_)) if !has_stopped => Decision::Keep(format!("{} stops", plan.primary)),
         (Phase::Stopping, _) => enter(Phase::Halting),
         _ => match obstacle(plan, reports) {
-            // The old primary has every commit too, so it can go on in its term.
+            // The old primary has every commit too, so it can continue its term.
             Some(_) if has_stopped => {
                 Decision::Write(Plan { phase: Phase::Open, successor: None, ..plan.next() })
             }
@@ -108,7 +108,7 @@ pub fn decide(plan: &Plan, reports: &Reports) -> Decision {
     }
 }
 
-/// Looks after a primary that lives.
+/// Maintains the plan while the primary is alive.
 fn maintain(plan: &Plan, reports: &Reports, primary: &Report) -> Decision {
     if primary.address != plan.address {
         return Decision::Write(Plan { address: primary.address, ..plan.next() });
@@ -148,7 +148,7 @@ fn maintain(plan: &Plan, reports: &Reports, primary: &Report) -> Decision {
     }
 }
 
-/// (4) Names the candidate with the longest log, once all have halted.
+/// (4) Promotes the candidate with the longest log, once all have halted.
 fn promote(plan: &Plan, reports: &Reports) -> Decision {
     let mut ranks = Vec::new();
     for host in &plan.candidates {
@@ -174,7 +174,7 @@ fn promote(plan: &Plan, reports: &Reports) -> Decision {
     })
 }
 
-/// Returns the plan that begins a planned switch to `host`, or the reason against it.
+/// Returns the plan that begins a planned switch to `host`, or why it is refused.
 pub fn switch(plan: &Plan, reports: &Reports, host: &str) -> Result<Plan, String> {
     if plan.phase != Phase::Open {
         return Err("the primary is changing already".into());
@@ -189,7 +189,7 @@ pub fn switch(plan: &Plan, reports: &Reports, host: &str) -> Result<Plan, String
     obstacle(plan, reports).map_or(Ok(next), Err)
 }
 
-/// Says why the cluster does not serve, or why a failover would not end by itself.
+/// Explains why the cluster does not serve, or why a failover would not complete automatically.
 #[must_use]
 pub fn weakness(plan: &Plan, reports: &Reports) -> Option<String> {
     if plan.phase != Phase::Open {
@@ -207,7 +207,7 @@ pub fn weakness(plan: &Plan, reports: &Reports) -> Option<String> {
         .then(|| "fewer than two standbys stream, so a new primary could find none".into())
 }
 
-/// Says why a failover could lose a commit. Each candidate may be the only one that has it.
+/// Explains why a failover could lose a commit. Any candidate may be the only one that has it.
 fn obstacle(plan: &Plan, reports: &Reports) -> Option<String> {
     if plan.candidates.is_empty() {
         return Some("no replica is fit to lead: none has caught up with this primary".into());
@@ -217,13 +217,13 @@ fn obstacle(plan: &Plan, reports: &Reports) -> Option<String> {
     Some(format!("no replica is fit to lead: {missing} may have commits that the others lack, but {state}"))
 }
 
-/// (6) The state of `host`, if it answers this very plan.
+/// (6) The state of `host`, if its report refers to exactly this plan.
 fn answer<'a>(plan: &Plan, reports: &'a Reports, host: &str) -> Option<&'a State> {
     let Report { memory, state, .. } = reports.get(host)?;
     ((memory.cluster, memory.generation) == (plan.cluster, plan.generation)).then_some(state)
 }
 
-/// The state of `host`, if it is a sound replica of this term.
+/// The state of `host`, if it is a healthy replica of this term.
 fn replica<'a>(plan: &Plan, reports: &'a Reports, host: &str) -> Option<&'a State> {
     let Report { memory, state, .. } = reports.get(host)?;
     let is_sound = matches!(state, State::Streaming | State::Detached | State::Halted(_));

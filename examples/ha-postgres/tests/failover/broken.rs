@@ -1,4 +1,4 @@
-//! A sentinel and a proxy with one defect each, which the judge has to catch.
+//! A sentinel and a proxy with one defect each, which the checker must detect.
 
 use anyhow::Result;
 use ha::Coordinator;
@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::clients::PROXY;
 
-/// Plays the part that `arguments` name, in the place of the real program.
+/// Runs the broken variant that `arguments` select, instead of the real program.
 pub(crate) async fn run(arguments: impl Iterator<Item = String>) -> Result<()> {
     let (mut store, part) = ha::Config::default().with_flags(arguments)?;
     store.connect_timeout = Some(std::time::Duration::from_secs(120));
@@ -41,7 +41,7 @@ fn promote_the_shortest_log(plan: &Plan, reports: &Reports) -> Decision {
     }
 }
 
-/// Leads each new client to the right primary, and then leaves it there.
+/// Routes each new client to the right primary, but never disconnects it.
 async fn never_cut(node: &Coordinator) -> Result<()> {
     let listener = TcpListener::bind(PROXY).await?;
     loop {

@@ -1,6 +1,6 @@
-//! Clients on each host that write and read all the time, and the judge of what they were told.
+//! Clients on each host that write and read continuously, and the checker of their responses.
 //!
-//! The judge trusts nothing that `ha-postgres` says. Each answer names its server and timeline.
+//! The checker does not trust `ha-postgres`. Each response identifies its server and timeline.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -27,7 +27,7 @@ pub(crate) async fn connect((ip, port): (&str, u16)) -> Option<Client> {
     Some(client)
 }
 
-/// Runs `work` on a thread that is in the network of `host`.
+/// Runs `work` on a thread in the network namespace of `host`.
 pub(crate) fn on(host: &Host, work: impl AsyncFnOnce() + Send + 'static) -> std::thread::JoinHandle<()> {
     let network = File::open(host.network()).unwrap();
     std::thread::spawn(move || {
@@ -40,7 +40,7 @@ pub(crate) fn on(host: &Host, work: impl AsyncFnOnce() + Send + 'static) -> std:
 pub(crate) enum Kind {
     Write,
     Read,
-    /// A write at the server of the client's host, past the proxy.
+    /// A write to the server on the client's host, bypassing the proxy.
     DirectWrite,
 }
 
@@ -65,7 +65,7 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    /// Creates the table on a cluster that is whole, and starts three clients on each host.
+    /// Creates the table on a healthy cluster, and starts three clients on each host.
     pub(crate) async fn start(site: &Site) -> Arc<Self> {
         let create = "CREATE TABLE IF NOT EXISTS rows (id bigint PRIMARY KEY)";
         until("the table", async || primary(site).await?.batch_execute(create).await.ok()).await;
@@ -96,7 +96,7 @@ impl Clients {
                 Kind::Read => format!("SELECT {SERVER}"),
                 _ => format!("INSERT INTO rows VALUES ({row}) RETURNING {SERVER}"),
             };
-            // The call returns only after the commit. It waits long, so that a late answer shows.
+            // The call returns only after the commit. The timeout is long, to catch late responses.
             match timeout(Duration::from_secs(30), open.query_typed(&query, &[])).await {
                 Ok(Ok(rows)) => {
                     let server = (u32::from_str_radix(rows[0].get(0), 16).unwrap(), rows[0].get(1));
@@ -109,7 +109,7 @@ impl Clients {
         }
     }
 
-    /// Waits for `count` answers that begin from now on, and are `wanted`.
+    /// Waits for `count` responses that match `wanted`, to requests that start from now on.
     pub(crate) async fn get(&self, what: &str, count: usize, wanted: impl Fn(&Answer) -> bool) {
         let now = Instant::now();
         let so_far = || {
@@ -185,7 +185,7 @@ impl Verdict {
     }
 }
 
-/// No broken variant gets two servers to acknowledge writes, so this history stands in for one.
+/// No broken variant makes two servers acknowledge writes, so this test uses a synthetic history.
 pub(crate) fn the_judge_notices_two_servers_that_acknowledge_writes() {
     let start = Instant::now();
     let write = |timeline, server: &str, began, ended| Answer {

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use crate::clients::{Clients, Kind, Verdict};
 use crate::hosts::{Site, TTL, index_of, until};
 
-/// What happens to the primary's host, unless the name says otherwise.
+/// A fault. It affects the primary's host, unless its name says otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Fault {
     /// One replica has received nothing for a while when the host dies.
@@ -21,9 +21,9 @@ enum Fault {
     Cut,
     Freeze,
     Kill,
-    /// The server runs on.
+    /// The server keeps running.
     KillKeeper,
-    /// The server runs on, and the proxy thaws with its clients.
+    /// The server keeps running, and the proxy resumes with its clients still connected.
     FreezeKeeperAndProxy,
     FreezeServer,
     KillServer,
@@ -45,7 +45,7 @@ const FAULTS: [Fault; 11] = [
     Fault::Drain,
 ];
 
-/// The rounds of the short selection.
+/// The number of rounds in the short test selection.
 const FEW: usize = 4;
 
 pub(crate) async fn no_acknowledged_row_is_lost_and_one_server_acknowledges(logs: &Path) {
@@ -96,8 +96,8 @@ async fn start(logs: &Path, broken: Option<&'static str>) -> (Site, Arc<Clients>
     (site, clients)
 }
 
-/// Causes the fault, waits until clients are served without its victim, and repairs it. Returns the
-/// longest time without a write.
+/// Injects the fault, waits until clients are served without the affected host, and repairs it.
+/// Returns the longest time without a write.
 async fn round(site: &mut Site, clients: &Clients, fault: Fault, turn: usize) -> Duration {
     let (plan, since) = (site.whole().await, Instant::now());
     let replica = index_of(plan.standbys.iter().nth(turn % 2).unwrap());
@@ -152,7 +152,7 @@ async fn round(site: &mut Site, clients: &Clients, fault: Fault, turn: usize) ->
     clients.longest_gap(since)
 }
 
-/// Waits until a later primary has served so long that the old one would have answered beside it.
+/// Waits until a new primary has served long enough to reveal an old one that still answers.
 async fn is_replaced(clients: &Clients, old: &Plan) {
     let is_later = |timeline| Some(timeline) > old.timeline;
     clients.get("a new primary", 20, |answer| answer.kind == Kind::Write && is_later(answer.server.0)).await;

@@ -1,7 +1,7 @@
 //! Three hosts, each a network namespace with etcd, a keeper, a sentinel and a proxy.
 //!
-//! The test runs in namespaces of its own for the network, for processes and for mounts. So it can
-//! reach and signal only what it has started, and nothing outlives it.
+//! The test runs in its own network, PID and mount namespaces. So it can reach and signal only what
+//! it has started, and nothing outlives it.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Permissions};
@@ -26,7 +26,7 @@ const STORE: &str = "etcd://192.0.2.1,192.0.2.2,192.0.2.3";
 /// The id of `nobody`. PostgreSQL refuses to run as root.
 const NOBODY: u32 = 65_534;
 const AS_NOBODY: &str = "setpriv --reuid=65534 --regid=65534 --clear-groups";
-/// The bound of every wait: many times the longest wait on an idle machine.
+/// The timeout of every wait: many times the longest wait on an idle machine.
 const LONG: Duration = Duration::from_secs(120);
 
 /// Polls `probe` until it returns a value.
@@ -42,7 +42,7 @@ pub(crate) async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Option<
     tokio::time::timeout(LONG, looking).await.unwrap_or_else(|_| panic!("not within {LONG:?}: {what}"))
 }
 
-/// Runs a line of the shell, which has to succeed.
+/// Runs a shell command, which must succeed.
 pub(crate) fn shell(line: &str) -> String {
     let output = Command::new("sh").args(["-ec", line]).output().unwrap();
     assert!(output.status.success(), "{line}: {output:?}");
@@ -65,7 +65,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// Starts all processes, with their logs in `logs`. The test itself plays a `broken` part.
+    /// Starts all processes, with their logs in `logs`. The test binary runs a `broken` role.
     pub(crate) async fn start(logs: &Path, broken: Option<&'static str>) -> Self {
         let root = install(logs);
         let ip = Program::find("ip").unwrap();
@@ -80,7 +80,7 @@ impl Site {
         site
     }
 
-    /// Waits for a plan that is `wanted`.
+    /// Waits for a plan that matches `wanted`.
     pub(crate) async fn plan(&self, what: &str, wanted: impl Fn(&Plan) -> bool) -> Plan {
         let plans = plan::plans(&self.console).unwrap();
         until(what, async || Some(plans.get(PLAN).await.ok()??.into_value()).filter(&wanted)).await
@@ -98,13 +98,13 @@ impl Site {
         .await
     }
 
-    /// Runs one statement on the primary of a cluster that is whole.
+    /// Runs one statement on the primary of a healthy cluster.
     pub(crate) async fn on_primary(&self, statement: &str) {
         let host = &self.hosts[index_of(&self.whole().await.primary)];
         host.client().await.batch_execute(statement).await.unwrap();
     }
 
-    /// Runs a command of the operator. Returns its output, or its message if it fails.
+    /// Runs an operator command. Returns its output, or its error message if it fails.
     pub(crate) async fn command(&self, line: &str) -> Result<String, String> {
         let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_ha-postgres"));
         let Output { status, stdout, stderr } =
@@ -126,7 +126,7 @@ impl Site {
     }
 }
 
-/// Copies the programs into a file system in memory, where another user can run them.
+/// Copies the programs into an in-memory file system, where another user can run them.
 fn install(logs: &Path) -> PathBuf {
     let root = logs.join("hosts");
     let package = |tool| Program::find(tool).unwrap().path().with_file_name("../packages").join(tool);
@@ -177,7 +177,7 @@ impl Host {
         host
     }
 
-    /// Connects to its server, past the proxies.
+    /// Connects to its server, bypassing the proxies.
     pub(crate) async fn client(&self) -> Client {
         until("a connection", async || connect((&self.ip, 5432)).await).await
     }
@@ -200,7 +200,7 @@ impl Host {
         shell(&format!("{} link set to-{} {state}", Program::find("ip").unwrap(), self.name));
     }
 
-    /// The words that run a program as the owner of the data.
+    /// The command prefix that runs a program as the owner of the data.
     pub(crate) fn as_owner(&self) -> String {
         let libraries = self.folder.with_file_name(format!("usr/lib/{}-linux-gnu", std::env::consts::ARCH));
         format!("env -C / LC_ALL=C LD_LIBRARY_PATH={} {AS_NOBODY}", libraries.display())
@@ -249,7 +249,7 @@ impl Host {
         self.parts.insert(part, Process::start(part, Path::new("nsenter"), line.split(' '), log));
     }
 
-    /// Ends the keeper as an operator does. It shuts its server down.
+    /// Stops the keeper as an operator would. The keeper shuts its server down.
     pub(crate) fn stop_keeper(&mut self) {
         assert_eq!(self.parts.remove("keeper").unwrap().terminate(LONG).unwrap().code(), Some(0));
     }
@@ -258,7 +258,7 @@ impl Host {
         fs::read_to_string(self.logs.join(format!("{}-{part}.log", self.name))).unwrap()
     }
 
-    /// A dead machine closes no connection, so this pulls the cable first.
+    /// A dead machine closes no connections, so this disconnects the network first.
     pub(crate) fn die(&mut self) {
         self.cable("down");
         self.signal(Signal::STOP, "");

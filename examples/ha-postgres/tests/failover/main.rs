@@ -1,6 +1,6 @@
-//! `ha-postgres` on three hosts, with real servers and clients that write all the time.
+//! `ha-postgres` on three hosts, with real servers and clients that write continuously.
 //!
-//! Each scenario starts this program again in namespaces of its own. A failed one keeps its logs.
+//! Each scenario re-executes this program in its own namespaces. A failed scenario keeps its logs.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod broken;
@@ -22,7 +22,7 @@ use libtest_mimic::{Arguments, Trial};
 use clients::the_judge_notices_two_servers_that_acknowledge_writes;
 use mishaps::bad_settings_are_refused_with_advice;
 
-/// The variable with the number of rounds of a soak.
+/// The environment variable that sets the number of rounds of a soak test.
 const ROUNDS: &str = "HA_SOAK_ROUNDS";
 
 /// The package of `pg_dump` also has `pg_basebackup`.
@@ -36,7 +36,7 @@ macro_rules! scenarios {
     };
 }
 
-/// The first is the short selection.
+/// The short test selection runs only the first scenario.
 const SCENARIOS: &[Scenario] = scenarios![
     faults::no_acknowledged_row_is_lost_and_one_server_acknowledges,
     faults::the_judge_catches_a_proxy_that_does_not_cut,
@@ -73,7 +73,7 @@ fn main() -> ExitCode {
 
 fn selection() -> Vec<Trial> {
     if std::env::var_os(ROUNDS).is_some() {
-        // A `trial` would end after five minutes.
+        // A `trial` would time out after five minutes.
         let soak = || {
             start_inside(SCENARIOS[0].0);
             Ok(())
@@ -94,7 +94,7 @@ fn start_inside(name: &str) {
     let logs = Folder::new("failover");
     let mut inside = Command::new("setpriv");
     inside.args(["--pdeathsig=KILL", "unshare", "--net", "--pid", "--mount-proc", "--kill-child"]);
-    // The shell is process 1, and reaps the servers. PostgreSQL takes a zombie for a live server.
+    // The shell is PID 1, and reaps the servers. PostgreSQL mistakes a zombie for a live server.
     inside.args(["sh", "-c", "\"$@\"; exit $?", "sh"]).arg(std::env::current_exe().unwrap());
     assert!(inside.args(["--inside", name]).arg(logs.path()).status().unwrap().success());
 }

@@ -1,4 +1,4 @@
-//! Bad input and accidents. Each is said clearly, and costs no data.
+//! Bad input and accidents. Each produces a clear message and loses no data.
 
 use std::fs;
 use std::path::Path;
@@ -108,7 +108,7 @@ pub(crate) async fn a_foreign_or_torn_data_folder_is_never_used_or_deleted(logs:
     assert_eq!(clients.judge(&site).await, Verdict::default());
 }
 
-/// Has the next run of `program` leave `folder` without its tables, and kill its keeper.
+/// Makes the next run of `program` leave `folder` without its tables, and kill its keeper.
 fn crash_in(site: &Site, program: &str, folder: &str) {
     let path = site.programs.join(program);
     let script = format!(

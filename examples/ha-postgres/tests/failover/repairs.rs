@@ -1,4 +1,4 @@
-//! Repairs by `init` and by a new copy. None costs a row, and none goes on without end.
+//! Repairs by `init` and by a new copy. No repair loses a row or repeats forever.
 
 use std::fs;
 use std::os::unix::fs::symlink;

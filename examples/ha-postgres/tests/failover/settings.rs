@@ -1,4 +1,4 @@
-//! What users do to a PostgreSQL: they raise limits, change settings, add slots and fill the pool.
+//! Typical user actions: raising limits, changing settings, adding slots and filling the pool.
 
 use std::fs;
 use std::path::Path;
@@ -23,7 +23,7 @@ pub(crate) async fn what_users_set_or_fill_neither_stops_nor_causes_a_failover(l
     while let Some(client) = connect((&site.hosts[0].ip, 5432)).await {
         pool.push(client);
     }
-    // This is longer than the patience.
+    // This takes longer than the keeper's `patience`.
     for _ in 0..60 {
         pool.extend(connect((&site.hosts[0].ip, 5432)).await);
         tokio::time::sleep(Duration::from_millis(100)).await;

@@ -98,7 +98,7 @@ async fn token_and_text(request: Request) -> anyhow::Result<(Token, String)> {
     Ok((token, String::from_utf8(body.context("the body is incomplete")??.into())?))
 }
 
-/// An append waits for the disk, so it leaves the thread of the server.
+/// An append waits for the disk, so it runs off the server's thread.
 async fn append(journal: Arc<Journal>, token: Token, text: String) -> Result<(), Refusal> {
     tokio::task::spawn_blocking(move || journal.append(token, &text)).await.map_err(Refusal::failed)?
 }

@@ -1,4 +1,4 @@
-//! An append-only file behind a gate.
+//! An append-only file protected by a fencing gate.
 
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, Seek, SeekFrom, Write};

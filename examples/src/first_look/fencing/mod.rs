@@ -3,7 +3,7 @@
 //!
 //! * [`Table`]: an SQL table compares the token in the transaction of the write. No gate is needed.
 //! * [`Journal`]: an append-only file, behind a gate that is resumed from the file itself.
-//! * [`Receiver`]: an HTTP service in front of a journal, for writers that are elsewhere.
+//! * [`Receiver`]: an HTTP service in front of a journal, for remote writers.
 
 mod http;
 mod journal;

@@ -11,7 +11,7 @@ use ha_examples::garbage::{self, GARBAGE, OBJECTS, Object, Report};
 
 const TTL: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_millis(50);
-/// Bounds each wait. Every event here comes within little more than a ttl.
+/// The timeout of each wait. Every event here occurs within little more than a ttl.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 #[tokio::main]
@@ -20,7 +20,7 @@ async fn main() -> Result<(), Error> {
     let user = ha::builder().namespace("garbage").node("user").ttl(TTL).connect("memory:garbage").await?;
     let active = start("box-1").await?;
     put(&user, &["a", "b", "c"], 0).await?;
-    // The wall clock only dates the objects. It never decides ownership.
+    // The wall clock only timestamps the objects. It never decides ownership.
     let now = u64::try_from(active.runtime().wall_clock().as_millis()).unwrap_or(u64::MAX / 2);
     put(&user, &["kept"], now + 3_600_000).await?;
     collected(&user, 3).await?;

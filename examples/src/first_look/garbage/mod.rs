@@ -49,7 +49,7 @@ pub struct Report {
 /// Collects every `interval` while this node leads. Returns `Ok` when the node shuts down.
 ///
 /// # Errors
-/// When the toolkit reports an error that retries cannot cure, such as `Denied` or `Corrupt`.
+/// When the toolkit reports an error that retries cannot fix, such as `Denied` or `Corrupt`.
 pub async fn serve(node: Coordinator, interval: Duration, clock: Arc<dyn Runtime>) -> Result<(), Error> {
     let collector = Arc::new(Collector {
         objects: node.store().documents(OBJECTS)?,

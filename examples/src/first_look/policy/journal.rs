@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The requests and their executions. It stands for a database that outlives the schedulers.
+/// The requests and their executions. It represents a database that outlives the schedulers.
 #[derive(Debug)]
 pub(super) struct Journal(Mutex<State>);
 
@@ -93,7 +93,7 @@ impl Journal {
         self.state().died
     }
 
-    /// The most executions that ran at once.
+    /// The largest number of executions that ran at once.
     pub(super) fn busiest(&self) -> u32 {
         self.state().busiest
     }

@@ -2,7 +2,7 @@
 //!
 //! Several schedulers take requests from one inbox and execute them. A semaphore with one permit
 //! for each allowed execution enforces the policy; `scheduler.rs` has that code. The schedulers are
-//! tasks of one process, on the store in memory.
+//! tasks of one process, on the in-memory store.
 //!
 //! [`run`] kills some of them in the middle of their work and restarts them. It then checks that
 //! the policy held, that each request was executed, and that every permit came back. `main.rs` is
@@ -61,7 +61,7 @@ pub struct Verdict {
     pub executed: u32,
     /// How many executions died with their scheduler and were started again.
     pub died: u32,
-    /// The most executions that ran at once.
+    /// The largest number of executions that ran at once.
     pub busiest: u32,
     /// How long it took until all permits were free again, or `None` after a timeout.
     pub free_after: Option<Duration>,

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 /// The name of the election, and of the collection of ticks.
 pub const TIMERS: &str = "rules-timers";
 const PROGRESS: &str = "progress";
-/// The most missed ticks that one transaction emits.
+/// The maximum number of missed ticks that one transaction emits.
 const BATCH: usize = 20;
 /// How long the leader waits after a conflict, or when the store is unreachable.
 const RETRY: Duration = Duration::from_millis(20);
@@ -70,7 +70,7 @@ struct Progress {
 /// Emits ticks while this node leads. Returns `Ok` when the node shuts down.
 ///
 /// # Errors
-/// When the toolkit reports an error that retries cannot cure, such as `Denied` or `Corrupt`.
+/// When the toolkit reports an error that retries cannot fix, such as `Denied` or `Corrupt`.
 pub async fn serve(node: Coordinator, rules: Vec<Rule>, clock: Arc<dyn Runtime>) -> Result<(), Error> {
     let service = Arc::new(Service {
         ticks: node.store().documents(TIMERS)?,

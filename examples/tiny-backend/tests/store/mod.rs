@@ -30,7 +30,7 @@ pub(crate) struct Server {
 #[derive(Debug, Default)]
 struct Shared {
     state: watch::Sender<State>,
-    /// What happens to the next commits of each node.
+    /// The faults to inject into the next commits of each node.
     scripts: Mutex<BTreeMap<String, VecDeque<CommitFault>>>,
 }
 
@@ -45,7 +45,7 @@ impl Server {
         Self { shared, _running: stop.drop_guard() }
     }
 
-    /// The next commits of `node` meet these faults, one each, and later ones none.
+    /// Injects these faults into the next commits of `node`, one each. Later commits get none.
     pub(crate) fn script(&self, node: &str, faults: Vec<CommitFault>) {
         lock(&self.shared.scripts).insert(node.to_owned(), faults.into());
     }
@@ -86,14 +86,14 @@ impl Shared {
         lock(&self.scripts).get_mut(&node).and_then(VecDeque::pop_front).unwrap_or(CommitFault::Pass)
     }
 
-    /// Answers at once, except to a watch that has nothing to tell yet.
+    /// Responds at once, except to a watch that has no changes to report yet.
     async fn answer(&self, mut request: Request) -> Answer {
         let mut changes = self.state.subscribe();
         drop(timeout(WATCH_FOR, changes.wait_for(|state| state.has_answer(&mut request))).await);
         self.change(|state| state.answer(request))
     }
 
-    /// Runs `change` as one atomic step, and wakes the watches if it made a revision.
+    /// Runs `change` as one atomic step, and wakes the watches if it created a revision.
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let mut result = None;
         self.state.send_if_modified(|state| {

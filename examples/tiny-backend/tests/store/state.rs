@@ -1,4 +1,4 @@
-//! What Tiny keeps, and what each command does to it.
+//! Tiny's state, and the effect of each command on it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -39,8 +39,8 @@ impl State {
         Answer { revision: self.revision, reply }
     }
 
-    /// Only a watch of a living session has to wait, until something that it watches has changed.
-    /// Meanwhile it moves on to the latest revision.
+    /// Only a watch of a live session has to wait, until something that it watches changes.
+    /// Meanwhile its position advances to the latest revision.
     pub(crate) fn has_answer(&self, request: &mut Request) -> bool {
         let Command::Watch { table, name, after: Some(after) } = &mut request.command else { return true };
         let is_over = request.session.as_ref().is_some_and(|id| !self.sessions.contains_key(id));
@@ -63,7 +63,7 @@ impl State {
         self.sessions.get(session).map(|session| session.node.as_str())
     }
 
-    /// `None` if the command needs a session and `id` is none.
+    /// Returns `None` if the command needs a session and `id` is not a live one.
     fn execute(&mut self, id: &str, command: Command) -> Option<Reply> {
         match command {
             Command::Open { id, node, ttl } => {

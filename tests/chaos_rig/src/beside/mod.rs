@@ -87,7 +87,7 @@ impl Cluster for Mixed {
     }
 }
 
-/// Runs `life` on this thread, in a child process that dies with the rig.
+/// Runs `life` on this thread, in a child process that exits with the rig.
 fn in_a_child(life: impl Future<Output = Result<(), Failure>>) -> Result<(), Failure> {
     // If the rig died, no process would be left to resume a frozen child.
     let failed = |error| Failure::new(format!("cannot set the parent death signal: {error}"));

@@ -153,7 +153,7 @@ impl Listener {
         answer.unwrap_or_else(|stale| Answer::Stale(stale.highest))
     }
 
-    /// Freezes the process if the scenario asked for that, and its ticks are still on their way. A
+    /// Freezes the process if the scenario asked for that, and its ticks are still in flight. A
     /// process frozen inside a transaction would block all other writers, which is a different
     /// fault. In that case it is resumed until its next ticks.
     fn freeze_if_wanted(&self, output: &BufReader<ChildStdout>) {

@@ -166,7 +166,7 @@ pub(super) struct Outbox {
     asked: Arc<Mutex<Asked>>,
 }
 
-/// The questions that wait for an answer, by number.
+/// The pending requests, by number.
 #[derive(Debug, Default)]
 struct Asked {
     last: u64,
@@ -219,7 +219,7 @@ impl Outbox {
         Sent(answered)
     }
 
-    /// Delivers the resource's answer to the question with this number.
+    /// Delivers the resource's answer to the request with this number.
     fn answered(&self, number: u64, answer: Answer) {
         if let Some(waiting) = self.lock().waiting.remove(&number) {
             // The caller may have stopped waiting.

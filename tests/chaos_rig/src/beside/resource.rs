@@ -1,7 +1,7 @@
 //! The resource that the nodes write to. It stores ticks, readings and the maintenance counter in
 //! files.
 //!
-//! It stands for a database or a device outside the platform. It knows nothing about elections,
+//! It represents a database or a device outside the platform. It knows nothing about elections,
 //! locks or failed nodes, and only compares tokens.
 
 use std::collections::BTreeMap;
@@ -148,7 +148,7 @@ impl fmt::Debug for Resource {
 
 /// The highest token seen for each grant.
 ///
-/// A frozen holder, or one with a delayed request, still acts on a grant that has moved on. Its own
+/// A frozen holder, or one with a delayed request, still acts on a grant that it has lost. Its own
 /// process cannot prevent that. The resource can, because a later holder has a larger token.
 #[derive(Debug, Default)]
 struct Gate {

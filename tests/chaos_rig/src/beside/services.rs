@@ -188,8 +188,8 @@ impl Drop for PollReport {
     }
 }
 
-/// The maintenance service: increments a counter under a mutex, again and again, until the node
-/// shuts down.
+/// The maintenance service: repeatedly increments a counter under a mutex, until the node shuts
+/// down.
 pub(super) async fn maintenance(member: Member) -> Result<(), Error> {
     let mutex = member.coordinator.mutex(MAINTENANCE)?;
     let clock = &member.clock;
@@ -197,7 +197,7 @@ pub(super) async fn maintenance(member: Member) -> Result<(), Error> {
         let guard = mutex.acquire().await?;
         let start = clock.now();
         let token = guard.token().as_u64();
-        // The read raises the fence, so no write of an earlier holder can land after it.
+        // The read raises the fence, so no write of an earlier holder can be applied after it.
         if let Ok(counter) = member.outbox.counter(token).await {
             clock.sleep(WORK).await;
             if guard.is_valid() {

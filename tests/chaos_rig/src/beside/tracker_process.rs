@@ -21,7 +21,7 @@ use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig
 
 /// How many files a tracker works on at once.
 const IN_FLIGHT: usize = 8;
-/// How long a tracker waits before it retries a completion that the store could not take.
+/// How long a tracker waits before it retries a completion that the store failed to accept.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// How long a shutdown waits for the tracker's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);

@@ -23,7 +23,7 @@ use crate::chaos_rig::world::Targets;
 pub(super) enum ToNode {
     /// The node's configuration. It is the first message, and comes once.
     Live(Box<NodeConfig>),
-    /// The resource answers the question with this number.
+    /// The resource's answer to the request with this number.
     Answer { number: u64, answer: Answer },
     /// Hand the timers over to this node.
     HandOver { to: String },
@@ -73,7 +73,7 @@ pub(super) enum Answer {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct NodeConfig {
     pub(super) node: String,
-    /// The store, as this node reaches it.
+    /// The URL through which this node reaches the store.
     pub(super) url: String,
     pub(super) namespace: String,
     pub(super) ttl: Duration,
@@ -127,7 +127,7 @@ pub(super) enum FromTracker {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct TrackerConfig {
     pub(super) tracker: String,
-    /// The store, as this tracker reaches it.
+    /// The URL through which this tracker reaches the store.
     pub(super) url: String,
     pub(super) namespace: String,
     pub(super) ttl: Duration,

@@ -1,4 +1,4 @@
-//! One box: a process for each daemon. A fault hits all of them.
+//! One simulated host, with a process for each daemon. A fault affects all of them.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -24,7 +24,7 @@ use ha_daemons::service::Settings;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// A box. Its processes are killed when this is dropped.
+/// A host. Its processes are killed when this is dropped.
 #[derive(Debug)]
 pub(in crate::chaos_rig) struct Host {
     name: &'static str,
@@ -94,9 +94,8 @@ impl Host {
         }
     }
 
-    /// Holds up the writes of this box, so that the leader blocks while it writes its next tick.
-    /// The box then cannot hold the write lock when it is frozen, which would block all other
-    /// boxes.
+    /// Blocks the writes of this host, so that the leader stalls while writing its next tick. The
+    /// host then cannot be frozen while it holds the write lock, which would block all other hosts.
     async fn hold_up_a_tick(&self) -> Result<Option<rusqlite::Connection>> {
         let members = self.shared.operator.group(TIMERS)?;
         let name = format!("{}/{TIMERS}", self.name);

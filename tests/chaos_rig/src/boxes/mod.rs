@@ -1,8 +1,8 @@
-//! The cluster of a normal run: three boxes of the real daemons.
+//! The cluster of a normal run: three hosts that run the real daemons.
 //!
-//! `host` starts and breaks the processes of a box, and `role` is the code that runs in them.
-//! `users` gives them work over HTTP. After the run, `export` copies their records into the output
-//! files. `place` says where those records are.
+//! `host` starts the processes of a host and injects faults, and `role` is the code that runs in
+//! them. `users` gives them work over HTTP. After the run, `export` copies their records into the
+//! output files. `place` says where those records are.
 
 mod export;
 mod host;
@@ -40,14 +40,14 @@ const SETTINGS: &str = "platform.toml";
 /// The folder with a log for each daemon.
 const LOGS: &str = "logs";
 
-/// The boxes, with their database and their users.
+/// The hosts, with their database and their users.
 pub(super) struct Boxes {
     shared: Arc<Shared>,
     users: Users,
     refusals: JoinHandle<()>,
 }
 
-/// The state that all boxes share.
+/// The state that all hosts share.
 #[derive(Debug)]
 struct Shared {
     site: Site,

@@ -1,4 +1,4 @@
-//! Where the daemons of a run keep their records: in a file, or in the database that is the store.
+//! Where the daemons keep their records: in a file, or in the database that is also the store.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -20,7 +20,7 @@ use ha_daemons::sql;
 /// The file of the records.
 const RECORDS: &str = "records.db";
 
-/// The options of a URL that only the store knows. The connection for the records has no TLS.
+/// The URL options that only the store understands. The connection for the records has no TLS.
 const OF_THE_STORE: [&str; 9] =
     ["schema", "failover", "hold", "timeout", "migrate", "listen", "sslrootcert", "sslcert", "sslkey"];
 
@@ -29,14 +29,14 @@ pub(super) struct Place {
     location: String,
     /// The run's own schema, which is dropped with this value.
     schema: Option<String>,
-    /// The way of each box to PostgreSQL.
+    /// Each host's network route to PostgreSQL.
     routes: BTreeMap<&'static str, Route>,
 }
 
-/// Forwarders that can hold up the beginning of each write.
+/// Forwarders that can delay the start of each write.
 struct Route {
     url: String,
-    /// Each transaction holds this shared.
+    /// Each transaction holds this lock in shared mode.
     gate: Arc<RwLock<()>>,
     hold: Mutex<Option<OwnedRwLockWriteGuard<()>>>,
 }
@@ -71,14 +71,14 @@ impl Place {
         &self.location
     }
 
-    /// Returns what the daemons of the box `name` are given as their database.
+    /// Returns the database location for the daemons of the host `name`.
     pub(super) fn location_for(&self, name: &str) -> &str {
         self.routes.get(name).map_or(self.location.as_str(), |route| route.url.as_str())
     }
 
-    /// Waits for the writes of the box `name`, and keeps it from beginning another. For a file,
-    /// that is the returned lock. For PostgreSQL it lasts until [`pass_writes`](Self::pass_writes):
-    /// that server would give a released lock to a frozen waiter.
+    /// Waits for the writes of the host `name`, and blocks new ones. With a file, the returned lock
+    /// blocks them. With PostgreSQL, the block lasts until [`pass_writes`](Self::pass_writes),
+    /// because that server would give a released lock to a frozen waiter.
     pub(super) async fn hold_up_writes(&self, name: &str) -> Result<Option<rusqlite::Connection>> {
         if let Some(route) = self.routes.get(name) {
             let hold = Arc::clone(&route.gate).write_owned().await;
@@ -100,7 +100,7 @@ impl Place {
         }
     }
 
-    /// Copies a file of records that is elsewhere into `folder`.
+    /// Copies the records file into `folder`, if it is elsewhere.
     pub(super) fn copy_into(&self, folder: &Path) -> Result<()> {
         let copy = folder.join(RECORDS);
         if self.schema.is_none() && copy != Path::new(&self.location) {
@@ -157,7 +157,7 @@ async fn carry(mut client: TcpStream, server: (String, u16), gate: Arc<RwLock<()
     let requests = async {
         let (mut bytes, mut transaction) = (vec![0; 16 * 1024], None);
         while let count @ 1.. = from_client.read(&mut bytes).await? {
-            // A write begins and ends with a message of its own: its kind, its length, and a text.
+            // A write begins and ends with its own message: a kind, a length and a text.
             let says = |word: &[u8]| bytes[..count].get(5..).is_some_and(|text| text.starts_with(word));
             if says(b"BEGIN") && transaction.is_none() {
                 transaction = Some(gate.read().await);

@@ -37,7 +37,7 @@ pub(super) const ORPHANS: &str = "strays.jsonl";
 /// How long a poll takes.
 const SETTLE: Duration = Duration::from_millis(20);
 
-/// Runs this process in the role that `arguments` name.
+/// Runs this process in the role given by `arguments`.
 #[must_use]
 pub fn act(arguments: &[String]) -> ExitCode {
     let acted = match arguments {

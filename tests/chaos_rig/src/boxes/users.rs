@@ -1,4 +1,4 @@
-//! The world outside the platform: clients of its API and its stream, a hook, and outside jobs.
+//! The world outside the platform: API and stream clients, a hook, and external jobs.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -73,7 +73,7 @@ impl Users {
         })
     }
 
-    /// Starts a client for each box, and one for the stream.
+    /// Starts a client for each host, and one for the stream.
     pub(super) fn begin(&mut self, console: &ha::Coordinator) {
         for name in BOXES {
             let (console, seen, stopping) = (console.clone(), Arc::clone(&self.seen), self.stopping.clone());
@@ -111,7 +111,7 @@ impl Users {
     }
 }
 
-/// The client of one box. After a failed request it continues with the next one.
+/// The client of one host. After a failed request it continues with the next one.
 struct User {
     name: &'static str,
     api: Group,

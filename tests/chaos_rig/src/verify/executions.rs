@@ -48,7 +48,7 @@ pub(super) fn check_results(outputs: &Outputs) -> Check {
     Check::new("each file is hashed once, and right", seen, problems)
 }
 
-/// Returns a problem unless exactly the author of the stored result saw it accepted.
+/// Returns a problem unless the author of the stored result, and no other, saw it accepted.
 fn wrong_acceptance(file: &str, runs: &[Run<'_>], hashed: &Hashed) -> Option<String> {
     let is_author = |run: &&Run<'_>| run.token == hashed.token && run.tracker == hashed.tracker;
     let accepted: Vec<_> = runs.iter().filter(|run| run.outcome == Some(&Outcome::Accepted)).collect();

@@ -1,9 +1,9 @@
-//! The verification, which judges a run by its output files alone.
+//! The verification, which checks a run from its output files alone.
 //!
 //! `outputs` reads the files back. Each other file checks one subject, and returns a [`Check`] with
-//! the problems that it found. Time bounds excuse the stalls of the machine, but safety checks
-//! excuse nothing. The unit tests break one thing in a correct `sample` run, which proves that each
-//! check can fail.
+//! the problems that it found. Time bounds allow for stalls of the machine, but safety checks do
+//! not. The unit tests break one thing in a correct `sample` run, which proves that each check can
+//! fail.
 
 mod executions;
 mod fence;

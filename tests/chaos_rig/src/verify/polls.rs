@@ -89,7 +89,7 @@ pub(super) fn check_gaps(outputs: &Outputs) -> Check {
     let mut polls = by_sensor(&outputs.polls);
     let (mut beginning, mut start_up) = (Moment::default(), Duration::ZERO);
     if outputs.run.daemons {
-        // The daemons make no promise about how fast a machine starts them all.
+        // The time that a machine needs to start all daemons has no guaranteed bound.
         let is_start = |record: &&EventRecord| matches!(record.event, Event::Started { .. });
         let last = outputs.events.iter().filter(is_start).take(outputs.run.nodes.len()).last();
         (beginning, start_up) = (last.map_or(beginning, |record| record.at), START_UP);

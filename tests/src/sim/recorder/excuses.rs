@@ -1,4 +1,4 @@
-//! Excuses holders whose grants an administrator took away.
+//! Exempts a holder from the checks ("excuses" it) if an administrator revoked its grant.
 //!
 //! An administrator can end a session or delete an entry while its holder still considers the grant
 //! valid. Another process may then receive the same grant, and only the fencing token protects the
@@ -19,8 +19,8 @@ use crate::sim::world::cluster::{Process, nanos};
 use crate::sim::world::store::client::REPLY_TIMEOUT;
 
 impl State {
-    /// Whether an administrator took this grant away, and the process may have decided to take it
-    /// before that. An answer that the network or a fault delayed may be of any age.
+    /// Whether an administrator revoked this grant, possibly after the process had decided to take
+    /// it. A response that the network or a fault delayed can be arbitrarily old.
     pub(super) fn is_excused(&self, process: &Process, name: &str, token: u64, now: u64) -> bool {
         let id = (process.name.clone(), process.incarnation);
         let recent = |at: &u64| self.is_held_up(process, *at) || now < at + nanos(2 * REPLY_TIMEOUT);
@@ -31,8 +31,8 @@ impl State {
         self.expired.contains_key(&id) || is_older || is_let_in || deleted.is_some_and(is_excused)
     }
 
-    /// Whether an answer that was sent to the process at `since` or later may have been delayed
-    /// without limit.
+    /// Whether a response sent to the process at `since` or later may have been delayed
+    /// indefinitely.
     fn is_held_up(&self, process: &Process, since: u64) -> bool {
         let has_fault = self.faults.values().flatten().any(|node| *node == process.name);
         !self.calm || has_fault || self.healed.get(&process.name).is_some_and(|healed| *healed > since)
@@ -193,9 +193,9 @@ impl Recorder {
 
     /// An administrator deleted the queue entry of this session in a lock.
     ///
-    /// A waiter notices that only when the entry ahead of it goes, and then queues again at the
-    /// end. So its node counts as faulty until its next grant. Returns the number of that fault,
-    /// which [`Recorder::recovered`] ends at the latest.
+    /// A waiter notices that only when the entry ahead of it is removed, and then queues again at
+    /// the end. So its node counts as faulty until its next grant. Returns the number of that
+    /// fault, which [`Recorder::recovered`] ends at the latest.
     pub(crate) fn displace_waiter(&self, session: &str) -> Option<u64> {
         let node = self.state().sessions.get(session).cloned()?;
         let trouble = self.number();

@@ -1,8 +1,8 @@
 //! Records each change of a work-set's items as the store commits it, and the effects of an
 //! administrator's deletions.
 //!
-//! This file decodes the stored format itself. An item names the list that was created with it. The
-//! item is claimed while a list of claims says that it was taken from that list.
+//! This file decodes the stored format itself. An item refers to the list that was created with it.
+//! The item is claimed while a list of claims records that it was taken from that list.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -169,7 +169,7 @@ impl Cluster {
         self.check_order(session, items);
     }
 
-    /// Checks that this claim lets no other item starve. Skipped after a loss of entries, which may
+    /// Checks that this claim starves no other item. Skipped after a loss of entries, which may
     /// include a list.
     fn check_order(&self, session: &SessionId, claimed: &[(String, String)]) {
         if self.counters.get(Counter::Lost) > 0 {
@@ -258,8 +258,8 @@ impl Cluster {
         self.record_items_again();
         let owner = entry.owner().filter(|_| Some(entry.key().collection()) == self.items.workers.as_ref());
         let Some(process) = owner.and_then(|owner| self.steps.process_of(owner)) else { return };
-        // Other workers may take the claims of a worker whose entry is gone. A worker that has not
-        // noticed long after the faults ended never will.
+        // Other workers may take the claims of a worker whose entry is gone. If the worker has not
+        // noticed long after the faults ended, it never will.
         let late = self.recorder.start()
             + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
         self.recorder.excuse_up_to(&process, upto, late);

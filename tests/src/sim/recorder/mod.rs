@@ -1,11 +1,11 @@
 //! Writes the history of a simulated run.
 //!
-//! The workloads and the nemesis report each event to the [`Recorder`], which also plays the fenced
-//! resource. It sees every grant from outside, so it can record a deadline even while the holder is
-//! frozen.
+//! The workloads and the nemesis report each event to the [`Recorder`], which also simulates the
+//! fenced resource. It sees every grant from outside, so it can record a deadline even while the
+//! holder is frozen.
 //!
 //! `events` and `requests` record what a process sees. `items` and `steps` record what the store
-//! commits for work-sets and partitions. `excuses` handles grants that an administrator took away,
+//! commits for work-sets and partitions. `excuses` handles grants that an administrator revoked,
 //! and `overtaking` checks that no item starves.
 
 pub(super) mod events;
@@ -225,7 +225,7 @@ impl Recorder {
         self.push(&mut state, "store", 1, Event::Discontinuity { generation });
     }
 
-    /// Fails the run with this message. The text before its first colon names the check.
+    /// Fails the run with this message. The text before its first colon identifies the check.
     pub(crate) fn violation(&self, what: String) {
         self.state().violations.push(what);
     }

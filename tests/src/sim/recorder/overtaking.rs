@@ -1,25 +1,25 @@
-//! Checks that no item starves: workers must not pass over a due item again and again for items
-//! that come after it.
+//! Checks that no item starves: workers must not repeatedly skip a due item in favour of later
+//! items.
 
 use std::collections::BTreeMap;
 
 use crate::sim::world::cluster::nanos;
 use crate::sim::world::node::{EPOCH, WALL_CLOCKS};
 
-/// How often one session may pass over an item if the store chooses. One request may have been
-/// under way since before the item was due.
+/// How often one session may skip an item if the store chooses. One request may have been in flight
+/// since before the item was due.
 const WHERE_THE_STORE_CHOOSES: u32 = 1;
-/// How often one session may pass over an item if the workers choose. Each worker prefers its own
-/// share of the items for its first few reads.
+/// How often one session may skip an item if the workers choose. Each worker prefers its own share
+/// of the items for its first few reads.
 const WHERE_WORKERS_CHOOSE: u32 = 24;
 
-/// How often each session has passed over each list.
+/// How often each session has skipped each list.
 #[derive(Debug, Default)]
 pub(crate) struct Overtaking(BTreeMap<(String, String), u32>);
 
 impl Overtaking {
     /// Counts a claim of `session` from the lists `taken`, while the lists `waiting` are ready.
-    /// Returns a list that starves.
+    /// Returns a starving list, if any.
     pub(crate) fn count<'a>(
         &mut self,
         session: &str,
@@ -33,7 +33,7 @@ impl Overtaking {
             |time: u64| (time * 1_000_000).saturating_sub(nanos(EPOCH)) + 2 * nanos(WALL_CLOCKS) < now;
         let is_passed = |list: &&str| rank(list).is_some_and(|rank| rank < last && is_due(rank.1));
         let allowed = if by_store { WHERE_THE_STORE_CHOOSES } else { WHERE_WORKERS_CHOOSE };
-        // A process claims one suspect item at a time, so it may pass over lists of suspects.
+        // A process claims one suspect item at a time, so it may skip lists of suspects.
         waiting.filter(|list| !list.ends_with("-s")).filter(is_passed).find(|list| {
             let times = self.0.entry((session.to_owned(), (*list).to_owned())).or_default();
             *times += 1;

@@ -1,7 +1,7 @@
 //! Records the steps of the assignor of partitions as the store commits them.
 //!
-//! In some runs this crashes the assignor right after a step. It also works out which owner loses
-//! its partitions when an administrator deletes an entry, and judges deletions of all partitions.
+//! In some runs this crashes the assignor right after a step. It also determines which owner loses
+//! its partitions when an administrator deletes an entry, and checks deletions of all partitions.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -25,7 +25,7 @@ pub(crate) const PLAN: &[&str] = &["partition", GROUP, "plan"];
 pub(crate) const ASSIGNED: &[&str] = &["partition", GROUP, "assigned"];
 pub(crate) const ACKS: &[&str] = &["partition", GROUP, "acks"];
 
-/// The recorder's knowledge of assignors and their sessions.
+/// What the recorder knows about assignors and their sessions.
 #[derive(Debug)]
 pub(crate) struct Steps {
     plan: Option<Collection>,
@@ -190,7 +190,7 @@ impl Cluster {
     fn excuse_owner(self: &Arc<Self>, member: &str, upto: u64) {
         let session = member.rsplit_once('-').map_or(member, |(session, _)| session);
         let Some(process) = self.steps.state().processes.get(session).cloned() else { return };
-        // An owner that has not noticed long after the faults ended never will.
+        // If an owner has not noticed long after the faults ended, it never will.
         let late = self.recorder.start()
             + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
         self.recorder.excuse_up_to(&process, upto, late);

@@ -1,7 +1,7 @@
 //! Compares the report of a backlog, which comes from tallies and lists, with the items themselves.
 //!
-//! This runs as a part of `work`, once the faults have ended. It judges only reports during which
-//! the store stood still.
+//! This runs as part of `work`, after the faults have ended. It checks a report only if the store
+//! did not change while the report was made.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::sim::counters::Counter;
 use crate::sim::recorder::items::SET;
 use crate::sim::world::cluster::{Cluster, NAMESPACE};
 
-/// A comparison begins once the store has stood still for this long. That keeps them few.
+/// How long the store must be idle before a comparison starts. This keeps comparisons rare.
 const CALM: Duration = Duration::from_millis(500);
 
 pub(super) async fn audit(cluster: Arc<Cluster>, node: Coordinator) {
@@ -50,7 +50,7 @@ fn agrees(backlog: Backlog, items: &[ItemInfo], now: Timestamp) -> bool {
     let count =
         |is_meant: &dyn Fn(&ItemInfo) -> bool| items.iter().filter(|item| is_meant(item)).count() as u64;
     let waits = |item: &ItemInfo| matches!(item.state, ItemState::Ready | ItemState::Delayed);
-    // An item that is written after its time is due from then on, by the clock of its writer.
+    // An item written after its due time is due from the time of the write, by the writer's clock.
     let delayed =
         count(&|item| waits(item) && item.due > Some(now))..=count(&|item| waits(item) && item.due.is_some());
     backlog.ready + backlog.delayed == count(&waits)

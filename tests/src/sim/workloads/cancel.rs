@@ -11,7 +11,7 @@ use crate::random::Random;
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::Cluster;
 
-/// How often a future is polled at most before it is dropped.
+/// The maximum number of polls before a future is dropped.
 const POLLS: u64 = 6;
 
 /// When a future is dropped.

@@ -1,6 +1,6 @@
-//! The workload of crash detection: the nodes share a host, and run the election or the mutex.
+//! The crash detection workload: the nodes share a host, and run the election or the mutex.
 //!
-//! The checkers of those recipes judge the history. This module adds two invariants.
+//! The checkers of those recipes verify the history. This module adds two invariants.
 //!
 //! | id | invariant | guarantee |
 //! |---|---|---|
@@ -17,7 +17,7 @@ use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, Program};
 use crate::sim::world::processes::can_be_watched;
 
-/// The time in which a process connects and is watched, or a crash is reported, without other faults.
+/// How long it takes, without other faults, to connect and be watched, or to report a crash.
 const SOON: Duration = Duration::from_millis(500);
 
 /// The program of every node.
@@ -52,7 +52,7 @@ pub(crate) fn on_ending(cluster: &Cluster, ender: &Process, session: &SessionId)
     }
 }
 
-/// Checks D2 for the first process of a node, which waits for no predecessor and so is soon watched.
+/// Checks D2 for a node's first process, which has no predecessor to wait for and is watched early.
 async fn expect_report(cluster: Arc<Cluster>, process: Process) {
     let exit = cluster.ended.of(&process);
     if exit.run_until_cancelled(cluster.world.sleep(SOON)).await.is_none() {

@@ -74,7 +74,7 @@ fn observe(cluster: &Arc<Cluster>, process: &Process, election: &Election) {
     });
 }
 
-/// One caller stands once, and leads for a while if it is elected.
+/// One caller campaigns once, and leads for a while if it is elected.
 async fn turn(cluster: &Arc<Cluster>, process: &Process, election: &Election) {
     let (think, cancel) = cluster.world.draw(|random| {
         let cancel = Cancel::draw(random, cluster.plan.drop_calls, Duration::from_secs(4));

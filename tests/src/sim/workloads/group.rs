@@ -80,7 +80,7 @@ async fn follow_changes(cluster: Arc<Cluster>, process: Process, group: Group) {
     }
 }
 
-/// Records each newer view as a whole. Some waits are cancelled and started again.
+/// Records each newer view in full. Some waits are cancelled and started again.
 async fn follow_views(cluster: Arc<Cluster>, process: Process, group: Group) {
     let watcher = cluster.recorder.observer();
     let mut last = 0;

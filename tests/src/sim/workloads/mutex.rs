@@ -48,7 +48,7 @@ async fn turn(cluster: &Arc<Cluster>, process: &Process, mutex: &Mutex) {
     let (think, how, wait, cancel) = cluster.world.draw(|random| {
         let wait = Duration::from_millis(random.between(1, 3_000));
         let cancel = Cancel::draw(random, cluster.plan.drop_calls, wait / 4);
-        // Some callers return at once, so that their process queues ahead for them.
+        // Some callers lock again at once, so that their process queues for them in advance.
         let think = if random.chance(500) { 0 } else { random.between(1, 400) };
         (think, random.below(10), wait, cancel)
     });

@@ -1,8 +1,8 @@
 //! The partitions workload: every node works on the partitions that it owns, and gives them up
 //! early, late or by force.
 //!
-//! In some runs all members leave together again and again, and try to delete the partitions while
-//! the first ones come back. They also restart partitions in those runs.
+//! In some runs all members leave together repeatedly, and try to delete the partitions while the
+//! first ones come back. They also restart partitions in those runs.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -87,7 +87,7 @@ fn deletes(cluster: &Cluster) -> bool {
 }
 
 /// Starts a deletion at about the time at which the members come back. Returns the pause of this
-/// member. The recorder of steps judges what is deleted.
+/// member. The step recorder checks what is deleted.
 fn delete_soon(cluster: &Arc<Cluster>, process: &Process, coordinator: &Coordinator) -> Duration {
     let (before, pause) = cluster.world.draw(|random| (random.between(200, 600), random.between(400, 800)));
     let (cluster_, steering) = (Arc::clone(cluster), coordinator.steer().timeout(Duration::from_millis(300)));

@@ -1,4 +1,4 @@
-//! The workload of shared locks: the callers of all nodes contend for a read-write lock and for the
+//! The shared locks workload: the callers of all nodes contend for a read-write lock and for the
 //! permits of a semaphore.
 
 use std::sync::Arc;

@@ -18,7 +18,7 @@ const NAME: &str = "desks";
 /// The names of the slots in the history.
 const NAMES: [&str; 3] = ["desks/0", "desks/1", "desks/2"];
 
-/// Takes a slot, holds it for a while, gives it back, and begins again.
+/// Takes a slot, holds it for a while, releases it, and repeats.
 pub(crate) async fn want(cluster: Arc<Cluster>, process: Process, coordinator: Coordinator) {
     let start = cluster.recorder.start();
     let count = u32::try_from(NAMES.len()).unwrap_or(1);

@@ -1,18 +1,18 @@
 //! The steering workload: the nodes lead, lock, work and run a job, while an operator issues
 //! commands.
 //!
-//! The usual invariants judge the election and the mutex. This file also compares the answers that
+//! The usual invariants cover the election and the mutex. This file also compares the answers that
 //! the operator receives with what the nodes see:
 //!
 //! | id | what must hold |
 //! |---|---|
 //! | O1 | a grant ends on request only if a command for its token was issued, and not refused |
-//! | O2 | a command to let go is not reported as done while the holder works and its session lives |
+//! | O2 | a release command is not reported as done while the holder works and its session is alive |
 //! | O3 | from a finished drain until it is undone, the node receives no grants except locks |
 //! | O4 | from a finished pause until it is undone, the workers of the work-set claim nothing |
 //!
-//! `job` has the jobs and their rules. None of these is checked if the store rolls back, or if it
-//! ends sessions early.
+//! `job` has the jobs and their invariants. None of these is checked if the store rolls back, or if
+//! it ends sessions early.
 
 mod job;
 
@@ -48,7 +48,7 @@ pub(crate) const COLLECTIONS: &[&[&str]] = &[
 /// The answers that the operator received, and the state of the nodes.
 #[derive(Default)]
 struct Ledger {
-    /// For each token, how many commands to let go were issued and not refused.
+    /// For each token, how many release commands were issued and not refused.
     commands: BTreeMap<Token, u32>,
     obeyed: BTreeSet<Token>,
     working: BTreeSet<Token>,
@@ -161,7 +161,7 @@ impl Participant {
         Ok(())
     }
 
-    /// Leaves the claims to a runner for a while. A drain has to wait for its handlers.
+    /// Lets a runner make the claims for a while. A drain has to wait for its handlers.
     async fn run_handlers(&self, work: &WorkSet<u8>) -> Result<(), Error> {
         let handler = |attempt: Attempt<u8>| async move {
             self.has_claimed(&attempt);
@@ -275,7 +275,7 @@ impl Participant {
         self.cluster.recorder.healed(fault);
     }
 
-    /// The commit of a call that was given up must not overtake the next call.
+    /// Waits for the commits of abandoned calls, so that none is applied after the next call.
     async fn await_own_commits(&self) {
         self.sleep_up_to(800).await;
         while !self.node.unreleased().is_empty() {
@@ -283,7 +283,7 @@ impl Participant {
         }
     }
 
-    /// Issues one command. Returns its answer, and the counter to raise if it is done.
+    /// Issues one command. Returns its answer, and the counter to increment on success.
     async fn command(&self, steering: Steering) -> Result<(Option<Counter>, Answer), Error> {
         let node = format!("n{}", self.below(self.cluster.plan.nodes as u64));
         Ok(match self.below(12) {

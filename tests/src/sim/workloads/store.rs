@@ -1,5 +1,4 @@
-//! The store workload: the nodes read, write and watch through the contract of the backend, without
-//! a recipe.
+//! The store workload: the nodes read, write and watch through the backend API, without a recipe.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

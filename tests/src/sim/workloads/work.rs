@@ -19,7 +19,7 @@ use crate::sim::recorder::events;
 use crate::sim::recorder::items::SET;
 use crate::sim::world::cluster::{Cluster, Process, Program};
 
-/// The names of the items in the history. They are few, so that each is added again and again.
+/// The names of the items in the history. They are few, so that each is added repeatedly.
 const NAMES: [&str; 8] = ["jobs/0", "jobs/1", "jobs/2", "jobs/3", "jobs/4", "jobs/5", "jobs/6", "jobs/7"];
 
 /// The options of the work-set, which are the same on all nodes of a run.
@@ -208,7 +208,7 @@ async fn follow_stream(cluster: &Arc<Cluster>, process: &Process, work: &WorkSet
     }
 }
 
-/// Claims some items, works on one after the other, and begins again.
+/// Claims some items, works on them in sequence, and repeats.
 async fn claim_in_turn(cluster: &Arc<Cluster>, process: &Process, work: &WorkSet<u64>, options: Options) {
     let start = cluster.recorder.start();
     loop {
@@ -243,7 +243,7 @@ async fn failed(cluster: &Cluster, process: &Process, call: u64) {
     cluster.world.sleep(Duration::from_millis(100)).await;
 }
 
-/// How often a worker tries a completion that fails without effect.
+/// How many times a worker attempts a completion that fails without effect.
 const TRIES: usize = 3;
 
 /// A claim that came from a stream or from a single call.

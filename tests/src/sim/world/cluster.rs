@@ -68,7 +68,7 @@ pub(crate) struct Cluster {
     pub(crate) items: Arc<Items>,
     /// The collections in which the workload keeps its entries.
     pub(crate) collections: Vec<Collection>,
-    /// Whether the clock of a suspended node stands still: a planted defect.
+    /// Whether the clock of a suspended node stops: a planted defect.
     pub(crate) clock_stops: bool,
 }
 
@@ -166,7 +166,7 @@ impl Cluster {
         self.world.spawn(process.node, Box::pin(task));
     }
 
-    /// The store as `process` reaches it.
+    /// The backend through which `process` reaches the store.
     pub(crate) fn backend(self: &Arc<Self>, process: &Process) -> Arc<SimBackend> {
         let (recorder, steps, owner) = (Arc::clone(&self.recorder), Arc::clone(&self.steps), process.clone());
         let opened = Arc::new(move |session: &SessionId| {

@@ -196,7 +196,7 @@ impl World {
         lock(&self.ready).extend(backlog);
     }
 
-    /// Drops all tasks of a node for good. Tasks that their destructors start never run.
+    /// Drops all tasks of a node permanently. Tasks that their destructors start never run.
     pub fn crash(&self, node: NodeId) {
         let dropped: Vec<_> = {
             let mut tasks = lock(&self.tasks);
@@ -331,7 +331,7 @@ impl World {
         timers.heap.push(Reverse((at, order, slot)));
     }
 
-    /// Waits for a span of true time.
+    /// Waits for a duration in true time.
     pub fn sleep(self: &Arc<Self>, span: Duration) -> Sleep {
         self.sleep_until(self.now() + u64::try_from(span.as_nanos()).unwrap_or(u64::MAX / 4))
     }

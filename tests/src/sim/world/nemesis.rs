@@ -148,7 +148,7 @@ impl Cluster {
         }
     }
 
-    /// Lets a node go on talking to the primary that a failover is about to replace.
+    /// Lets a node keep talking to the primary that a failover is about to replace.
     fn route_to_old_primary(self: &Arc<Self>, process: &Process, span: Duration) {
         self.counters.add(Counter::Misled);
         process.link.route_to_old_primary(self.server.memory().faults().copy(NAMESPACE));
@@ -265,14 +265,14 @@ impl Cluster {
         let owner = entry.owner().filter(|_| is_queue_entry);
         let trouble = owner.and_then(|owner| self.recorder.displace_waiter(owner.as_str()));
         if let Some(trouble) = trouble {
-            // A waiter that has not noticed long after the faults ended never will.
+            // If a waiter has not noticed long after the faults ended, it never will.
             let late = self.plan.safety + self.plan.ttl * 4;
             self.later(late, move |cluster| cluster.recorder.recovered(trouble));
         }
         self.server.memory().faults().delete(NAMESPACE, entry.key());
     }
 
-    /// Starts a second process under the name of a living one. The first one may be frozen for a
+    /// Starts a second process under the name of a live one. The first one may be frozen for a
     /// while. It then continues, and is finally killed.
     fn replace(self: &Arc<Self>, process: &Process, span: Duration) {
         if self.world.is_crashed(process.node) {
@@ -360,7 +360,7 @@ impl Cluster {
                 self.recorder.frozen(process, false);
             }
         }
-        // Slow messages are still under way, and the store may still hold back grants.
+        // Slow messages are still in flight, and the store may still hold back grants.
         let broken = broken.map(|index| processes[index].name.clone());
         let late = self.plan.conditions.slow_max.max(self.plan.ttl * 2);
         self.later(late, move |cluster| cluster.recorder.liveness(broken.as_deref()));

@@ -22,9 +22,9 @@ pub(crate) struct Conditions {
     pub(crate) duplicate: u64,
     /// Per mille of messages that take very long.
     pub(crate) slow: u64,
-    /// The longest that a slow message takes.
+    /// The maximum delay of a slow message.
     pub(crate) slow_max: Duration,
-    /// The longest that an ordinary message takes.
+    /// The maximum delay of an ordinary message.
     pub(crate) fast_max: Duration,
 }
 

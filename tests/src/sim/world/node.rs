@@ -11,7 +11,7 @@ use crate::random::Random;
 
 /// The time on the wall clocks when the world begins.
 pub(crate) const EPOCH: Duration = Duration::from_secs(1_700_000_000);
-/// How far two wall clocks differ at most.
+/// The maximum difference between two wall clocks.
 pub(crate) const WALL_CLOCKS: Duration = Duration::from_millis(300);
 
 /// The clock of a node, relative to the time of the world.

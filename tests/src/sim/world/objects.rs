@@ -1,7 +1,7 @@
-//! A store that compares and swaps, for the backend of [`ha_core::cas`].
+//! A compare-and-swap store for the [`ha_core::cas`] backend.
 //!
-//! A request crosses the simulated network in a task of its own, so it arrives even after its sender has
-//! given up. Watches lag, repeat old versions and fall silent, as the contract of an adapter allows.
+//! A request crosses the simulated network in its own task, so it arrives even after its sender has
+//! given up. Watches lag, repeat old versions and fall silent, as the adapter contract allows.
 
 use std::collections::BTreeMap;
 use std::future::pending;
@@ -37,7 +37,7 @@ pub(crate) struct ObjectStore {
     pub(crate) denies_until: u64,
     /// Per mille of watches that misbehave.
     pub(crate) bad_watches: u64,
-    /// The largest object that it was sent.
+    /// The size of the largest object that it has received.
     pub(crate) largest: usize,
 }
 
@@ -50,7 +50,7 @@ impl ObjectStore {
         self.objects.values().filter(|object| object.id != ObjectId::State).cloned().collect()
     }
 
-    /// Writes an object without a condition. One that does not exist gets a new incarnation.
+    /// Writes an object unconditionally. A missing object gets a new incarnation.
     pub(crate) fn put(&mut self, id: &ObjectId, content: Bytes) -> Version {
         self.writes += 1;
         let incarnation = self.get(id).map_or(self.writes.to_string(), |it| it.version.incarnation.clone());
@@ -112,7 +112,7 @@ impl SimObjects {
         lock(&self.store)
     }
 
-    /// Sends a request, and never returns if it or its answer is lost. `written` names what it writes.
+    /// Sends a request that writes `written`, if any. Hangs if the request or its answer is lost.
     async fn call<T: Send + 'static>(
         &self,
         written: Option<ObjectId>,

@@ -10,10 +10,10 @@ use tokio_util::sync::CancellationToken;
 use super::cluster::Process;
 use crate::sim::plan::Plan;
 
-/// Each process has a pid of its own, because no node restarts this often.
+/// Pids are unique, because no node restarts this often.
 const PIDS_PER_NODE: u64 = 1_000_000;
 
-/// The node whose processes no other can watch, as if `/proc` hid them.
+/// The node whose processes cannot be watched, as if `/proc` hid them.
 const HIDDEN_NODE: u64 = 1;
 
 fn pid(process: &Process) -> u64 {
@@ -30,7 +30,7 @@ pub(crate) fn can_be_watched(process: &Process, plan: &Plan) -> bool {
     is_identified(process, plan) && process.index as u64 != HIDDEN_NODE
 }
 
-/// The ends of all processes, by pid.
+/// The exit signal of each process, by pid.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ended(Arc<Mutex<BTreeMap<u64, CancellationToken>>>);
 

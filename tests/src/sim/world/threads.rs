@@ -1,4 +1,4 @@
-//! The threads of a simulated process, so that code can block one of them while the others go on.
+//! The threads of a simulated process. Code can block one of them while the others continue.
 //!
 //! A call cannot take virtual time. So [`Thread::block`] returns at once, and the tasks of the
 //! thread are not polled again until the time is over.
@@ -16,7 +16,7 @@ use ha_core::runtime::{BoxFuture, Instant, Runtime};
 
 use super::cluster::{Cluster, Process, nanos};
 
-/// What a thread is for.
+/// The purpose of a thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     Io,

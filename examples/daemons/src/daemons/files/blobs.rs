@@ -1,4 +1,4 @@
-//! The folder of one box, and the copies between boxes.
+//! The blob folder of one host, and the copying of blobs between hosts.
 //!
 //! A blob is a file named `SHA256-RANDOM`. It never changes, and it gets its name only when it is
 //! complete.
@@ -62,7 +62,7 @@ impl Blobs {
             options.remote.is_some() || has_one_box,
             "set `remote` in [files], so that uploads are copied"
         );
-        // rsync would take a relative path with a colon for a host.
+        // rsync would mistake a relative path with a colon for a host.
         options.folder = std::path::absolute(&options.folder)?;
         let partial = options.folder.join("partial");
         drop(fs::remove_dir_all(&partial).await);
@@ -115,7 +115,7 @@ impl Blobs {
         Ok(blob)
     }
 
-    /// Copies a blob to all other boxes, and returns as soon as one has it.
+    /// Copies a blob to all other hosts, and returns as soon as one has it.
     pub(super) async fn copy_to_another_box(&self, blob: &str) -> Result<()> {
         if self.options.remote.is_none() {
             return Ok(());
@@ -135,7 +135,7 @@ impl Blobs {
         Err(error.context("cannot copy the file to another box"))
     }
 
-    /// Fetches a blob from the first box that has an undamaged copy.
+    /// Fetches a blob from the first host that has an undamaged copy.
     pub(super) async fn fetch(&self, blob: &str) -> Result<()> {
         let mut error = anyhow!("no other box runs `ha-files`");
         for remote in self.remotes().await? {
@@ -151,7 +151,7 @@ impl Blobs {
         Err(error)
     }
 
-    /// The folders of the other boxes, as `rsync` names them.
+    /// The folders of the other hosts, in `rsync` syntax.
     async fn remotes(&self) -> Result<Vec<String>> {
         let Some(remote) = &self.options.remote else { return Ok(Vec::new()) };
         let view = self.node.group(FILES)?.read().await?;
@@ -174,7 +174,7 @@ impl Blobs {
         Ok(File::open(&self.options.folder).await?.sync_all().await?)
     }
 
-    /// The name comes from the database, and must not lead out of the folder.
+    /// The name comes from the database, and must not escape the folder.
     fn path(&self, blob: &str) -> Result<PathBuf> {
         ensure!(blob.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-'), "{blob:?} names no blob");
         Ok(self.options.folder.join(blob))
@@ -193,7 +193,7 @@ async fn rsync(words: Vec<String>, from: PathBuf, to: PathBuf) -> Result<()> {
     Ok(())
 }
 
-/// The SHA-256 that the name of a blob states.
+/// The SHA-256 in the name of a blob.
 pub(super) fn digest_of(blob: &str) -> &str {
     blob.split_once('-').map_or(blob, |(digest, _)| digest)
 }

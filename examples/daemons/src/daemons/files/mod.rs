@@ -1,4 +1,4 @@
-//! Keeps uploaded files on every box. The leader serves them, and `rsync` copies them.
+//! Keeps uploaded files on every host. The leader serves them, and `rsync` copies them.
 //!
 //! ```toml
 //! [files]
@@ -10,17 +10,17 @@
 //!
 //! | request | effect |
 //! |---|---|
-//! | `PUT /files/NAME` | stores or replaces a file; a 2xx answer means that two boxes have it |
+//! | `PUT /files/NAME` | stores or replaces a file; a 2xx answer means that two hosts have it |
 //! | `GET /files/NAME` | its content |
 //! | `DELETE /files/NAME` | deletes it; any node accepts this |
 //!
 //! A node that does not lead answers 503. After a 503 the outcome is unknown, so send the request
-//! again. Without `remote` there is only one box, and nothing is copied.
+//! again. Without `remote` there is only one host, and nothing is copied.
 //!
-//! Each upload becomes a *blob* with a new name, so a late copy can overwrite nothing. The
-//! table `files` says which blob is current. The leader makes a blob current only after another
-//! box has it, so each current blob survives the loss of one box. A new leader first fences off
-//! its predecessor, then fetches all blobs that it lacks, and only then serves.
+//! Each upload becomes a *blob* with a new name, so a late copy can overwrite nothing. The table
+//! `files` says which blob is current. The leader makes a blob current only after another host has
+//! it, so each current blob survives the loss of one host. A new leader first fences off its
+//! predecessor, then fetches all blobs that it lacks, and only then serves.
 
 mod blobs;
 
@@ -49,9 +49,9 @@ use blobs::Blobs;
 
 /// The name of the group, of the election and of the fence.
 const FILES: &str = "files";
-/// How often each box compares its blobs with the table.
+/// How often each host compares its blobs with the table.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long a replaced blob stays. Copies and downloads of it can finish meanwhile.
+/// How long a replaced blob is kept. Copies and downloads of it can finish meanwhile.
 const GRACE: Span = Span::seconds(3_600);
 
 const RETIRE: &str = "UPDATE files SET replaced = $2 WHERE name = $1 AND replaced = 0";
@@ -87,7 +87,7 @@ impl Files {
                 caught_up = self.take_over(&leadership) => caught_up,
             };
             if let Err(error) = caught_up {
-                // Another box may be able to serve. The console shows the reason.
+                // Another host may be able to serve. The console shows the reason.
                 drop(leadership.fail(&format!("cannot catch up: {error:#}")).await);
                 sleep(INTERVAL).await;
                 continue;
@@ -103,7 +103,7 @@ impl Files {
         self.catch_up().await
     }
 
-    /// Keeps this box current, so that a lost copy is replaced and a take-over is short.
+    /// Keeps this host current, so that a lost copy is replaced and a take-over is short.
     async fn follow(&self) -> Result<()> {
         loop {
             retry_forever(|| self.catch_up()).await;
@@ -111,14 +111,14 @@ impl Files {
         }
     }
 
-    /// Fetches the current blobs that this box lacks, and deletes those that were replaced.
+    /// Fetches the current blobs that this host lacks, and deletes those that were replaced.
     async fn catch_up(&self) -> Result<()> {
         let rows = self.service.database.read(sql!("SELECT name, blob, replaced FROM files")).await?;
         let (present, mut caught_up) = (self.blobs.list().await?, Ok(()));
         for row in rows {
             let (name, blob, replaced) = (row.text(0), row.text(1), row.number(2));
             if replaced == 0 && !present.contains(blob) {
-                // One lost file must not keep this box from fetching the others.
+                // One lost file must not keep this host from fetching the others.
                 let fetched = self.blobs.fetch(blob).await.with_context(|| format!("cannot fetch {name:?}"));
                 caught_up = caught_up.and(fetched);
             } else if replaced > 0 && replaced + GRACE.millis() < now() && present.contains(blob) {
@@ -138,7 +138,7 @@ async fn upload(State(files): State<Arc<Files>>, Path(name): Path<String>, body:
     check("the name", &name)?;
     let (grant, service) = (files.grant()?, &files.service);
     let blob = files.blobs.receive(body).await?;
-    // Until it is current the row counts as replaced, so the boxes delete the blob of a failed upload.
+    // Until it is current, the row counts as replaced, so the hosts delete a failed upload's blob.
     let (writer, began) = (Writer::of(service, &grant), now());
     let insert = "INSERT INTO files (blob, name, replaced, node, token, at) VALUES ($1, $2, $5, $3, $4, $5)";
     commit(service, Change::default().then(sql!(insert, &blob, &name, writer.node, writer.token, began)))
@@ -155,7 +155,7 @@ async fn download(State(files): State<Arc<Files>>, Path(name): Path<String>) -> 
     let query = sql!("SELECT blob FROM files WHERE name = $1 AND replaced = 0", &name);
     let grant = files.grant()?;
     let row = files.service.database.first(query).await?.ok_or_else(|| absent("file", &name))?;
-    // A successor may have stored the file meanwhile. Otherwise a missing blob is a fault of this box.
+    // A successor may have stored the file meanwhile. Otherwise this host has lost the blob.
     let status =
         || if grant.is_valid() { StatusCode::INTERNAL_SERVER_ERROR } else { StatusCode::SERVICE_UNAVAILABLE };
     files.blobs.read(row.text(0)).await.map_err(|error| Refusal(status(), error))

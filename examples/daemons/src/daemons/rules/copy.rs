@@ -1,8 +1,8 @@
 //! A process's own copy of the rules.
 //!
-//! The database raises `rules_version` in each transaction that changes a rule, also in those of
-//! other programs. One query reads the rules together with their version. So a copy that has the
-//! version of the database has its rules.
+//! The database increments `rules_version` in each transaction that changes a rule, including those
+//! of other programs. One query reads the rules together with their version. So a copy whose
+//! version matches the database is up to date.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::daemons::records::{Execution, Trigger};
 use crate::service::Service;
 use crate::sql;
 
-/// Loads the rules when they are asked for and have changed. Cheap to clone.
+/// Reloads the rules on demand if they have changed. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct LocalCopy {
     pub(super) service: Service,
@@ -119,7 +119,7 @@ impl Rules {
         }
         let mut executions = Vec::new();
         for (name, rule) in &matching {
-            // An older API stores a rule without looking for conflicts.
+            // An older API stores a rule without checking for conflicts.
             match matching.iter().find(|(_, other)| other.excludes(rule)) {
                 Some((other, _)) => {
                     tracing::warn!(trigger.id, "the rule {other:?} excludes the rule {name:?}")

@@ -20,14 +20,14 @@
 //! # How the engines agree
 //!
 //! Each engine evaluates from its own copy of the rules. It first compares the version of that copy
-//! with the database, so a trigger meets every rule that was written before it.
+//! with the database, so a trigger sees every rule that was written before it.
 //!
 //! The work-set chooses one engine for each trigger. If that engine freezes, its triggers wait for
 //! the ttl. With `all_send_after` the other engines do not wait, and send the same actions. The
-//! records receive them, and take the actions of the first sender of each trigger, as a whole. A
+//! records receive them, and take the actions of the first sender of each trigger, atomically. A
 //! receiver that listens only to the chosen engine would lose what the others send after its death.
 
-// `rule` says what a rule means, `copy` keeps the rules in memory, and `routes` serves them.
+// `rule` defines the semantics of a rule, `copy` caches the rules, and `routes` serves them.
 mod copy;
 mod routes;
 mod rule;
@@ -51,9 +51,9 @@ use crate::service::database::{Change, Row};
 use crate::service::{Service, Span};
 use crate::sql;
 
-/// How often an idle engine looks for new rules.
+/// How often an idle engine checks for new rules.
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(1);
-/// For how many overdue triggers an engine sends at once.
+/// How many overdue triggers an engine handles at once.
 const PAGE: u64 = 100;
 
 #[derive(Debug, Default, Deserialize)]
@@ -100,7 +100,7 @@ async fn evaluate(task: Task, copy: LocalCopy) -> Result<Outcome> {
 }
 
 /// Sends the actions of each trigger that is in the queue both before and after a pause. That needs
-/// neither the store nor the clock of another box.
+/// neither the store nor the clock of another host.
 async fn watch_queue(service: &Service, copy: &LocalCopy, pause: Duration) -> Result<()> {
     let newest = "SELECT max(seq) FROM queue WHERE kind = 'triggers'";
     let page = "SELECT triggers.id, triggers.kind, payload, version, queue.seq

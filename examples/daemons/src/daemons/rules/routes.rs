@@ -18,8 +18,8 @@ use crate::service::database::{Change, Row};
 use crate::service::now;
 use crate::sql;
 
-/// The header with the version of the rules: in an answer the one that it shows or has written, in
-/// a request the oldest one that the client accepts.
+/// The header with the version of the rules. In a response it is the version that was read or
+/// written. In a request it is the oldest version that the client accepts.
 const VERSION: &str = "ha-rules-version";
 
 type Answer = Result<Response, Refusal>;
@@ -38,7 +38,7 @@ async fn list(State(copy): State<LocalCopy>, headers: HeaderMap) -> Answer {
     Ok(answer(rules.version, rules.bodies()))
 }
 
-/// Tells what a trigger with this payload would request, and records nothing.
+/// Returns what a trigger with this payload would request, and records nothing.
 async fn matches(
     State(copy): State<LocalCopy>,
     Path(kind): Path<String>,
@@ -94,7 +94,7 @@ async fn put_rule(
             Some(_) => return Ok(answer(copy.stored_version().await?, body)),
             None => {}
         }
-        // If the other rule has gone meanwhile, the next round stores this one.
+        // If the other rule was deleted meanwhile, the next round stores this one.
         if let Some(other) = database.read(others.clone()).await?.iter().find(|row| conflicts(&rule, row)) {
             let error = anyhow!(
                 "the rule {name:?} conflicts with {:?}: one trigger can match both, and one excludes \

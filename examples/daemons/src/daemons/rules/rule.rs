@@ -1,4 +1,4 @@
-//! What a rule means: which payloads it matches, and which other rules it conflicts with.
+//! The semantics of a rule: which payloads it matches, and which other rules it conflicts with.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ pub(super) struct Rule {
     action: String,
     input: Option<Json>,
     notify: Option<String>,
-    /// Stored only where it is used, because older engines cannot read a rule that has it.
+    /// Omitted when empty, because older engines cannot read a rule that has this field.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     excludes: BTreeSet<String>,
 }
@@ -64,7 +64,7 @@ impl Rule {
     }
 }
 
-/// A criterion fixes everything at and below its pointer, and says nothing about other places.
+/// A criterion constrains everything at and below its pointer, and nothing else.
 fn allows((outer, value): (&String, &Json), (inner, wanted): (&String, &Json)) -> bool {
     let below = inner.strip_prefix(outer).filter(|rest| rest.is_empty() || rest.starts_with('/'));
     below.is_none_or(|rest| value.pointer(rest) == Some(wanted))

@@ -20,13 +20,13 @@ use serde_json::Value as Json;
 use tokio::sync::oneshot;
 
 const SCHEMA: &str = include_str!("schema.sql");
-/// A database without this table is new, or from an older release. The schema completes it.
+/// A database without this table is new, or from an older release. The schema is then applied.
 const NEWEST_TABLE: &str = "files";
 /// How long a caller waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The most changes in one transaction. Other processes cannot write while it runs.
+/// The maximum changes per transaction. Other processes cannot write while it runs.
 const BATCH: usize = 256;
-/// The most requests in the queue. Without a bound, retries would pile up behind a hung database.
+/// The capacity of the request queue. Without it, retries would pile up behind a hung database.
 const WAITING: usize = 2_048;
 
 /// Makes a [`Statement`](crate::service::database::Statement) from SQL and the values of `$1`,
@@ -53,7 +53,7 @@ impl Database {
     /// creates the tables.
     ///
     /// # Errors
-    /// When `location` names no database that this build can use.
+    /// When `location` is not a database that this build supports.
     pub fn open(location: &str) -> Result<Self> {
         let ((reads, to_read), (writes, to_write)) =
             (mpsc::sync_channel(WAITING), mpsc::sync_channel(WAITING));
@@ -162,7 +162,7 @@ impl Change {
     }
 
     /// Adds a condition that SQL cannot express: the following statements run only if no row of
-    /// `query` is an obstacle. All other writers wait meanwhile, so keep `is_obstacle` short.
+    /// `query` matches `is_obstacle`. All other writers wait meanwhile, so keep it fast.
     pub fn unless_any(
         mut self,
         query: Statement,
@@ -419,7 +419,7 @@ mod tests {
     async fn a_bad_change_is_undone_whole_and_the_others_of_its_batch_are_committed() {
         let folder = Folder::new("batch");
         let database = open(&folder);
-        // All wait while the writer creates the file. The third breaks the primary key.
+        // All wait while the writer creates the file. The third violates the primary key.
         let [a, b, c, d] = [run(1, 1), run(1, 2), run(9, 2), run(1, 3)].map(|change| database.write(change));
         let (a, b, c, d) = tokio::join!(biased; a, b, c, d);
         assert!(c.is_err());

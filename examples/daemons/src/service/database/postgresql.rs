@@ -16,7 +16,7 @@ const BEGIN: &str = "BEGIN; SELECT pg_advisory_xact_lock(7215)";
 /// wait at most two seconds.
 const SESSION: &str = "SET idle_in_transaction_session_timeout = '2s'; SET statement_timeout = '8s'";
 
-/// Raises the version of the rules at each change.
+/// Increments the version of the rules at each change.
 const VERSION_TRIGGER: &str = "
     CREATE OR REPLACE FUNCTION raise_rules_version() RETURNS trigger
     LANGUAGE plpgsql SET search_path FROM CURRENT AS 'BEGIN

@@ -78,7 +78,7 @@ impl Connection for Sqlite {
     }
 }
 
-/// Raises the version of the rules at each `event`. 1970 began on the Julian day 2440587.5.
+/// Increments the version of the rules at each `event`. The Unix epoch is Julian day 2440587.5.
 fn version_trigger(event: &str) -> String {
     format!(
         "CREATE TRIGGER IF NOT EXISTS rules_version_{event} AFTER {event} ON rules BEGIN

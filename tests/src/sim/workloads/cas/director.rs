@@ -13,7 +13,7 @@ use super::{BYTES_MAX, Node, Scene, Trouble, VALUES};
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, Process, nanos};
 
-/// How long the nodes have for X5, and the new process for X6. A silent watch is replaced after 30 s.
+/// The timeout of X5 and of X6. It allows for a silent watch, which is replaced after 30 s.
 const PATIENCE: Duration = Duration::from_secs(90);
 
 impl Scene {
@@ -112,7 +112,7 @@ impl Scene {
                 && !lock(&self.referee).has_served(process)
         };
         let (began, first_waiter) = (cluster.world.now(), || cluster.processes().iter().find(waits).cloned());
-        // The last faults of nodes last for up to three ttls.
+        // The final node faults can last up to three ttls.
         if !self.trouble.is_mild() {
             cluster.world.sleep(cluster.plan.ttl * 3).await;
         }
@@ -146,7 +146,7 @@ impl Scene {
 }
 
 impl Node {
-    /// Gives up at the first refusal, as a CronJob would. If it `is_alone`, it has to end the dead nodes too.
+    /// Fails at the first error, like a CronJob. If `is_alone`, it must also expire the dead nodes.
     async fn run_short_program(&self, is_alone: bool) -> Result<(), Error> {
         let node = self.builder().connect().await?;
         node.catch_up().await?;

@@ -1,7 +1,7 @@
-//! The workload of the compare-and-swap backend: real coordinators on [`ha_core::cas`].
+//! The compare-and-swap workload: real coordinators on [`ha_core::cas`].
 //!
-//! The nodes take a lock and append to a document. When the faults have ended, a short program that has
-//! never run before has to get its work done. The seed chooses the [`Trouble`] of the run.
+//! The nodes take a lock and append to a document. When the faults have ended, a new short-lived
+//! program must be able to finish its work. The seed chooses the [`Trouble`] of the run.
 //!
 //! | id | invariant |
 //! |---|---|
@@ -9,9 +9,9 @@
 //! | X2 | the tokens of a process grow; so do those of all, unless the state was overwritten or their base raised |
 //! | X3 | a commit is applied once if it is acknowledged, and never if it is refused |
 //! | X4 | no state exceeds the size that the store accepts |
-//! | X5 | after the faults, each living node gets the lock |
+//! | X5 | after the faults, each live node gets the lock |
 //! | X6 | then a new process connects, leads, inspects and deletes, even if the state is full or all nodes have died |
-//! | X7 | slow writes, brief denials and a crowd cost no grant, no call and no connection |
+//! | X7 | slow writes, brief denials and many nodes cause no grant, call or connection to fail |
 
 mod director;
 mod referee;
@@ -35,27 +35,27 @@ const LOCK: &str = "deploy";
 const VALUES: &str = "values";
 const BYTES_MAX: usize = 128 << 10;
 
-/// The base of tokens that some runs set. It is above every revision.
+/// The token base that some runs set. It is above every revision.
 const BASE: u64 = 1 << 52;
 
-/// What a run is about.
+/// The fault scenario of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Trouble {
-    /// Only the faults of nodes and of the network, with stale watches.
+    /// Only node and network faults, and stale watches.
     Network,
-    /// Also leases that are deleted, and a state that is deleted or imported from a copy.
+    /// In addition, leases are deleted, and the state is deleted or imported from a copy.
     Losses,
-    /// Also those losses, after an operator has raised the base of tokens.
+    /// The same losses, after an operator has raised the token base.
     LostBase,
-    /// Also a state that is overwritten with a copy, which only running nodes can notice.
+    /// In addition, the state is overwritten with a copy, which only running nodes can detect.
     Overwrite,
-    /// Also a node that fills the state with values and locks.
+    /// In addition, a node fills the state with values and locks.
     Full,
-    /// Nothing but a webhook that delays each write by 3 s.
+    /// Only a webhook that delays each write by 3 s.
     SlowWrites,
-    /// Nothing but denials that last for a fifth of the ttl.
+    /// Only denials that last for a fifth of the ttl.
     Denials,
-    /// Nothing but fifty nodes that start together, on a server that needs 20 ms for a swap.
+    /// Only fifty nodes that start together, on a server that needs 20 ms for a swap.
     Crowd,
 }
 
@@ -73,12 +73,12 @@ impl Trouble {
         }
     }
 
-    /// Whether it must cost the nodes nothing.
+    /// Whether the nodes must survive this scenario without any failure.
     fn is_mild(self) -> bool {
         matches!(self, Self::SlowWrites | Self::Denials | Self::Crowd)
     }
 
-    /// Fits the plan of a run to this trouble.
+    /// Adapts the plan of a run to this scenario.
     pub(crate) fn shape(self, plan: &mut Plan) {
         plan.ttl = plan.ttl.max(Duration::from_secs(2));
         if self == Self::Crowd {
@@ -91,7 +91,7 @@ impl Trouble {
     }
 }
 
-/// What the processes of one run share.
+/// The state that the processes of one run share.
 #[derive(Debug)]
 pub(crate) struct Scene {
     trouble: Trouble,
@@ -132,14 +132,14 @@ impl Node {
         if trouble == Trouble::LostBase && self.process.incarnation == 1 {
             drop(node.raise_token_base(BASE).await);
         }
-        // A node that writes would notice a lost state at once, so the others only renew.
+        // A node that writes notices a lost state at once, so half of the nodes only renew.
         let append = async {
             while index % 2 == 1 && !self.referee().has_served(&self.process) {
                 self.append(&node).await;
             }
         };
         let contend = async {
-            // After the faults, one grant proves enough.
+            // After the faults, one grant is enough to show recovery.
             while !self.referee().has_served(&self.process) {
                 self.take_lock(&node).await;
             }
@@ -205,7 +205,7 @@ impl Node {
         self.rest(Duration::from_secs(1)).await;
     }
 
-    /// Fills the state with values and then with locks, and again whenever it has lost those.
+    /// Fills the state with values and then with locks, and refills it whenever they are lost.
     async fn hoard(&self, node: &Coordinator) {
         let (mut held, mut number) = (Vec::new(), 0);
         loop {

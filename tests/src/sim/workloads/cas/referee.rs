@@ -1,4 +1,4 @@
-//! Checks X1 to X3, and remembers who has had the lock.
+//! Checks X1 to X3, and records which processes have held the lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,10 +19,10 @@ pub(super) struct Log {
     latest: Vec<u64>,
 }
 
-/// One call that appends.
+/// One append call.
 pub(super) struct Append {
     number: u64,
-    /// The count that was acknowledged before the call, and how many losses the store had by then.
+    /// The count acknowledged before the call, and the number of data losses up to then.
     floor: u64,
     losses: u64,
 }
@@ -33,7 +33,7 @@ pub(super) struct Referee {
     holders: BTreeMap<NodeId, Grant>,
     /// The latest token of each process.
     tokens: BTreeMap<NodeId, Token>,
-    /// The processes that have had the lock since the faults ended.
+    /// The processes that have held the lock since the faults ended.
     served: BTreeSet<NodeId>,
     appends: u64,
     refused: BTreeSet<u64>,
@@ -48,14 +48,14 @@ impl Referee {
         Self { trouble, holders, tokens, served, appends: 0, refused, acknowledged: 0, losses: 0 }
     }
 
-    /// The store has lost its latest commits.
+    /// Records that the store lost its latest commits.
     pub(super) fn rolled_back(&mut self) {
         (self.acknowledged, self.losses) = (0, self.losses + 1);
     }
 
     pub(super) fn granted(&mut self, cluster: &Cluster, process: &Process, grant: &Grant) {
         let (name, token) = (&process.name, grant.token());
-        // A frozen process may only now see a grant that has long ended.
+        // A process that was frozen may only now see a grant that ended long ago.
         if !grant.is_valid() {
             return;
         }

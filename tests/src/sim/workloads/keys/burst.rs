@@ -28,14 +28,14 @@ pub(super) struct Burst(Mutex<Notes>);
 
 #[derive(Debug, Default)]
 struct Notes {
-    /// The session that has made each claim, by token.
+    /// The session that made each claim, by token.
     sessions: BTreeMap<u64, SessionId>,
-    /// The items that each session has begun, and that were not written since.
+    /// The items that each session has started and that have not been written since.
     unstored: BTreeMap<SessionId, BTreeSet<String>>,
 }
 
 impl Burst {
-    /// Lets the first two nodes work, and the third add the items.
+    /// Starts workers on the first two nodes, and adds the items from the third.
     pub(super) fn start(
         self: &Arc<Self>,
         cluster: &Arc<Cluster>,
@@ -98,7 +98,7 @@ impl Burst {
         }
     }
 
-    /// A rollback can take claims away from a worker, so the count begins anew.
+    /// A rollback can remove a worker's claims, so this resets the count.
     pub(super) fn rolled_back(&self) {
         *self.notes() = Notes::default();
     }
@@ -108,7 +108,7 @@ impl Burst {
     }
 }
 
-/// Successors have the payload 0, and none of their own.
+/// Successors have the payload 0, and add no successors themselves.
 fn result_of(attempt: &Attempt<u64>, has_successors: bool) -> Result<String, Failure> {
     match (*attempt.item(), has_successors) {
         (0, _) => {}

@@ -1,7 +1,7 @@
-//! The workload of keys: the nodes add items with a few keys, run them, and change them. In a third
-//! of the runs they also work off a [`burst`].
+//! The keys workload: the nodes add items with a few keys, run them, and change them. In a third of
+//! the runs they also process a [`burst`].
 //!
-//! [`referee`] judges the run as it goes, and lists the invariants. [`stored`] reads the store for
+//! [`referee`] lists the invariants and checks them during the run. [`stored`] reads the store for
 //! it.
 
 mod burst;
@@ -24,7 +24,7 @@ use referee::Referee;
 
 const NAME: &str = "orders";
 const KEYS: [&str; 3] = ["k0", "k1", "k2"];
-/// The number of ids. They are few, so that the calls meet, and enough to fill a page of a queue.
+/// The number of ids: few enough that calls collide, and enough to fill a page of a queue.
 const IDS: u64 = 40;
 
 /// The program of every node.
@@ -46,7 +46,7 @@ pub(crate) fn program() -> Program {
     })
 }
 
-/// What a dead letter does to its key in this run.
+/// How a dead letter affects its key in this run.
 fn on_dead_letter(cluster: &Cluster) -> OnDeadLetter {
     if cluster.plan.ttl.subsec_millis() % 4 == 1 { OnDeadLetter::Skip } else { OnDeadLetter::Block }
 }
@@ -96,7 +96,7 @@ impl Node {
         self.cluster.goes_on(self.cluster.recorder.start())
     }
 
-    /// Sleeps for up to `millis`. Returns whether the workload goes on then.
+    /// Sleeps for up to `millis`. Returns whether the workload should continue.
     async fn goes_on_after(&self, millis: u64) -> bool {
         self.cluster.world.sleep(self.up_to(millis)).await;
         self.goes_on()
@@ -125,7 +125,7 @@ impl Node {
         }
     }
 
-    /// Works in a task of its own, which goes on after a cancellation, as a thread would.
+    /// Works in a separate task, which continues after a cancellation, as a thread would.
     fn handle(&self, attempt: Attempt<u64>) -> impl Future<Output = Result<(), Failure>> + use<> {
         let (node, (done, is_done)) = (self.clone(), oneshot::channel());
         let (work, guard) = (self.referee.begin(&self.process, &attempt), attempt.key_guard());
@@ -167,7 +167,7 @@ impl Node {
     async fn add_items(self) {
         let mut has_keys = false;
         while self.goes_on_after(3_000).await {
-            // A rollback can take the setting back, and then an addition fails.
+            // A rollback can undo the setting, and then adding an item fails.
             if !has_keys && self.ask(self.orders.enable_keys(on_dead_letter(&self.cluster))).await.is_none() {
                 continue;
             }
@@ -184,7 +184,7 @@ impl Node {
         self.ask(self.orders.add_all(items)).await.is_some()
     }
 
-    /// Adds an item as soon as another one of its key has ended, while a worker moves the turn on.
+    /// Adds an item right after another of its key ends, while a worker advances the queue.
     async fn follow_the_end_of_a_queue(&self) -> bool {
         let (id, key) = (self.id(), KEYS[self.below(3) as usize]);
         self.ask(self.orders.replace(self.item(&id).key(key))).await;

@@ -1,4 +1,4 @@
-//! Follows the queues of keys through the commits of the store, and the handlers in true time.
+//! Tracks the per-key queues through the store's commits, and the handlers in true time.
 //!
 //! | id | what must hold | from |
 //! |---|---|---|
@@ -6,9 +6,9 @@
 //! | K2 | only the first item of a queue is claimed; a dead letter that blocks its key counts as an item | G344, G345, G346 |
 //! | K3 | a handler begins only after the valid or cancelled ones of its key have ended | G344, G348 |
 //! | K4 | in the end each key is blocked by a dead letter, or has no open item and no entry | G345, G349 |
-//! | K5 | a session has no more begun items without a stored result than it says: see [`burst`](super::burst) | G351 |
+//! | K5 | a session stays within its limit of started items without a stored result: see [`burst`](super::burst) | G351 |
 //!
-//! The exceptions of K3 are those of the guide. A cancelled handler does not count once its session
+//! K3 has the exceptions that the guide lists. A cancelled handler does not count once its session
 //! has ended, or if a rollback may have lost its claim.
 
 use std::collections::BTreeMap;
@@ -36,9 +36,9 @@ pub(super) struct Referee {
 pub(super) struct Notes {
     /// The items after the last commit.
     items: BTreeMap<String, Keyed>,
-    /// The session that has made each claim, by token.
+    /// The session that made each claim, by token.
     sessions: BTreeMap<u64, SessionId>,
-    /// The work that goes on.
+    /// The work in progress.
     running: BTreeMap<u64, Running>,
     rolled_back: Option<u64>,
 }
@@ -57,7 +57,7 @@ impl Referee {
         Self { cluster, notes }
     }
 
-    /// Follows the commits of the store, and judges the end of the run.
+    /// Observes the commits of the store, and checks the final state of the run.
     pub(super) fn start(&self, burst: Arc<Burst>) {
         let Self { cluster, notes } = self.clone();
         cluster.server.watch_commits(Observer { cluster: Arc::downgrade(&cluster), notes, burst });
@@ -136,7 +136,7 @@ impl Referee {
             self.require(is_blocked(&item.key), format_args!("K4: {id} is still {item:?}"));
         }
         for entry in QUEUES.iter().flat_map(|part| stored::entries(&self.cluster, part)) {
-            // An entry is named by its key, or by its dead letter.
+            // An entry is named after its key or its dead letter.
             let name = entry.key().name().as_str();
             let key = items.get(name).map_or(name.split('/').next().unwrap_or(name), |item| &item.key);
             self.require(is_blocked(key), format_args!("K4: {} is still there", entry.key()));
@@ -145,7 +145,7 @@ impl Referee {
 
     // Handlers ------------------------------------------------------------------------------------
 
-    /// Judges the beginning of a handler. Its work goes on until the result is dropped.
+    /// Checks the start of a handler. Its work counts as running until the result is dropped.
     pub(super) fn begin(&self, process: &Process, attempt: &Attempt<u64>) -> Work {
         let (id, key, notes) = (attempt.id(), attempt.key(), &mut *self.notes());
         self.cluster.world.note(attempt.token().as_u64() ^ attempt.item() << 32);

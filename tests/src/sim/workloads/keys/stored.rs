@@ -30,7 +30,7 @@ pub(super) enum State {
 pub(super) fn items(cluster: &Cluster) -> BTreeMap<String, Keyed> {
     let claimed: BTreeSet<_> =
         entries(cluster, "claim").iter().flat_map(|it| claims_in(it.value())).collect();
-    // The fields are: key, position, format, state, priority, three counters, a time, a token, the list.
+    // Fields: key, position, format, state, priority, three counters, time, token, list.
     let decode = |entry: &Entry| {
         let (id, mut numbers) = (entry.key().name().to_string(), Numbers(entry.value().strip_prefix(&[2])?));
         let (key, position, tag) = (numbers.text()?, numbers.next()?, numbers.nth(1)?);

@@ -1,5 +1,5 @@
-//! The code of a service that the toolkit calls. While faults happen, each piece blocks or panics
-//! now and then.
+//! Service code that the toolkit calls. While faults happen, each piece occasionally blocks or
+//! panics.
 
 use std::fmt;
 use std::sync::{Arc, LazyLock};
@@ -26,9 +26,9 @@ fn happens(thread: &Thread, per_mille: u64) -> bool {
     !thread.cluster.is_healed() && thread.cluster.world.draw(|random| random.chance(per_mille))
 }
 
-/// A piece of code that must never run on a thread of the toolkit. It panics now and then.
+/// Code that must never run on a toolkit thread. It panics occasionally.
 pub(super) fn on_own_thread(what: &str, per_mille: u64) {
-    // Outside of a task the world is being torn down.
+    // Outside a task, the world is being torn down.
     let Some(thread) = Thread::current().filter(|_| !std::thread::panicking()) else { return };
     if thread.role != Role::Service {
         thread.cluster.recorder.violation(format!("V1: {what} runs on the thread {:?}", thread.role));
@@ -39,7 +39,7 @@ pub(super) fn on_own_thread(what: &str, per_mille: u64) {
     }
 }
 
-/// A piece of code that the I/O thread calls. Now and then it blocks that thread, or panics.
+/// Code that the I/O thread calls. It occasionally blocks that thread, or panics.
 fn on_any_thread(what: &str, per_mille: u64) {
     let Some(thread) = Thread::current().filter(|_| !std::thread::panicking()) else { return };
     let cluster = &thread.cluster;
@@ -61,7 +61,7 @@ fn on_any_thread(what: &str, per_mille: u64) {
     }
 }
 
-/// A payload, a result, an error, and a value that work owns.
+/// Serves as a payload, a result, an error, and a value owned by the work.
 #[derive(Debug, serde::Deserialize)]
 #[serde(from = "()")]
 pub(super) struct Value;
@@ -87,7 +87,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// Owned by a future or a planner, whose destructor it makes panic.
+/// Panics when dropped. A future or a planner owns it.
 pub(super) struct BadDrop;
 
 impl Drop for BadDrop {
@@ -119,10 +119,10 @@ impl Processes for BadProbe {
     }
 }
 
-/// Runs `run` with a subscriber of `tracing` and a recorder of `metrics` that misbehave.
+/// Runs `run` with a misbehaving `tracing` subscriber and `metrics` recorder.
 pub(crate) fn with_bad_observers(run: impl FnOnce()) {
     // With only one subscriber in the process, `tracing` would let a thread without it disable a
-    // call site for all threads. A run would then depend on the runs beside it.
+    // call site for all threads. A run would then depend on concurrent runs.
     static OTHERS: LazyLock<[Dispatch; 2]> = LazyLock::new(|| [(); 2].map(|()| Dispatch::new(BadObserver)));
     LazyLock::force(&OTHERS);
     tracing::subscriber::with_default(Arc::new(BadObserver), || {

@@ -1,8 +1,8 @@
-//! The workload of a service whose own code blocks and panics, and which shuts down under work that
+//! The workload of a service whose own code blocks and panics, and which shuts down while its work
 //! calls back into the toolkit.
 //!
 //! Each node leads, owns partitions, runs a job and handles items. [`mischief`] has the code that
-//! misbehaves. The nodes judge the run themselves:
+//! misbehaves. The nodes check the run themselves:
 //!
 //! | id | what must hold | from |
 //! |---|---|---|
@@ -38,7 +38,7 @@ use mischief::{BadDrop, BadPlanner, BadProbe, Value};
 const PARTITIONS: u32 = 4;
 /// The deadline of handlers and of runs.
 const DEADLINE: Duration = Duration::from_millis(1_200);
-/// How often a node looks for work that should be gone. Work must be gone at the second look.
+/// How often a node checks for overdue work. Such work must be gone by the second check.
 const LOOK_EVERY: Duration = Duration::from_millis(150);
 
 /// The program of every node.
@@ -62,7 +62,7 @@ pub(crate) fn program() -> Program {
     })
 }
 
-/// The guarded work that exists in all processes, by a number.
+/// The guarded work of all processes, by number.
 type Running = BTreeMap<u64, Work>;
 
 struct Work {
@@ -78,7 +78,7 @@ fn lock(running: &Mutex<Running>) -> MutexGuard<'_, Running> {
     running.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Takes work out of [`Running`] when it is dropped.
+/// Removes work from [`Running`] when dropped.
 struct Entry(Arc<Mutex<Running>>, u64);
 
 impl Drop for Entry {
@@ -209,7 +209,7 @@ impl Node {
 
     // Their work ----------------------------------------------------------------------------------
 
-    /// Work without an end, which is woken often.
+    /// Endless work that is woken often.
     async fn tick(&self) {
         loop {
             self.sleep_up_to(500).await;
@@ -273,8 +273,8 @@ impl Node {
         }
     }
 
-    /// This runs in the process, so it does not blame one that is frozen. A look that comes late
-    /// blames nothing either: after a thaw it may run before the task that drops the work.
+    /// This runs inside the process, so a frozen process is not reported. A late check reports
+    /// nothing either: after a resume it may run before the task that drops the work.
     async fn look_for_overdue_work(self) -> Result<(), Error> {
         loop {
             let due = self.cluster.world.now() + nanos(LOOK_EVERY);

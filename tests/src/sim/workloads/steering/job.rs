@@ -1,5 +1,5 @@
 //! The jobs of the steering workload. Services run one of them, and crontabs the other. The
-//! operator asks for runs, pauses and resumes both, and deletes the second.
+//! operator requests runs, pauses and resumes both, and deletes the second.
 //!
 //! | id | what must hold |
 //! |---|---|
@@ -24,9 +24,9 @@ use crate::sim::counters::Counter;
 use crate::sim::workloads::cancel::{Cancel, run_or_drop};
 use crate::sim::world::cluster::NAMESPACE;
 
-/// The job for which nodes stand all the time.
+/// The job for which the nodes campaign continuously.
 const SERVICE: &str = "nightly";
-/// The job that nodes look at now and then. It is often unused, so it can be deleted.
+/// The job that nodes check occasionally. It is often unused, so it can be deleted.
 const CRONTAB: &str = "weekly";
 const DEADLINE: Duration = Duration::from_millis(300);
 
@@ -36,7 +36,7 @@ pub(super) struct Ledger {
     times: BTreeSet<Timestamp>,
     latest: Option<Token>,
     is_paused: bool,
-    /// The requests that were issued and not refused, less the runs on request.
+    /// The requests that were issued and not refused, minus the requested runs that started.
     requests: i64,
     has_succeeded: bool,
 }
@@ -70,7 +70,7 @@ impl Participant {
             self.on_begun(SERVICE, run);
             let since = world.now();
             async move {
-                // A node that was frozen gets a moment after it has woken.
+                // Two sleeps give a node that was frozen some time after it resumes.
                 for _ in 0..2 {
                     world.sleep(2 * DEADLINE).await;
                 }
@@ -159,7 +159,7 @@ impl Participant {
         }
     }
 
-    /// Issues one command. Returns the counter to raise, if it is done and has one.
+    /// Issues one command. Returns the counter to increment, if it succeeded and has one.
     async fn command_job(&self, steering: Steering) -> Result<Option<Counter>, Error> {
         let name = if self.below(3) == 0 { CRONTAB } else { SERVICE };
         let (counter, answer) = match self.below(12) {

@@ -1,7 +1,7 @@
-//! The workload of workers: the nodes run handlers, change items and limits, delete a work-set, and
+//! The workers workload: the nodes run handlers, change items and limits, delete a work-set, and
 //! share a rate limit.
 //!
-//! [`referee`] judges the run as it goes, and lists the invariants. [`stored`] reads the store for
+//! [`referee`] lists the invariants and checks them during the run. [`stored`] reads the store for
 //! it.
 
 mod referee;
@@ -28,18 +28,18 @@ use crate::sim::world::cluster::{Cluster, Process, Program, nanos};
 use referee::{Given, Referee};
 use stored::{Set, State};
 
-/// The work-set that always has workers. Its ids are few, so that the calls meet.
+/// The work-set that always has workers. It has few ids, so that calls collide.
 const MAILS: Set = Set { name: "mails", ids: &["m0", "m1", "m2", "m3", "m4", "m5", "m6", "m7"] };
 /// The item of `MAILS` that callers delete if it is a dead letter.
 const REMOVABLE: &str = "m0";
-/// The work-set that is deleted again and again.
+/// The work-set that is deleted repeatedly.
 const SCRATCH: Set = Set { name: "scratch", ids: &["s0", "s1", "s2"] };
 
 /// After this many failures an item is a dead letter.
 const FAILURES: u32 = 2;
 const BACK_OFF: Duration = Duration::from_millis(400);
 const RETRY_AFTER: Duration = Duration::from_millis(700);
-/// Two spans are shorter than any hold, and one is longer.
+/// Two windows are shorter than any hold, and one is longer.
 const RATES: [&str; 4] = ["1/300ms", "2/1s", "3/1s", "10/6s"];
 
 /// How a handler ends, unless it is dropped.
@@ -150,7 +150,7 @@ impl Node {
         self.cluster.goes_on(self.cluster.recorder.start())
     }
 
-    /// Sleeps for up to `millis`. Returns whether the workload goes on then.
+    /// Sleeps for up to `millis`. Returns whether the workload should continue.
     async fn goes_on_after(&self, millis: u64) -> bool {
         self.cluster.world.sleep(self.up_to(millis)).await;
         self.goes_on()
@@ -223,7 +223,7 @@ impl Node {
         }
     }
 
-    /// Takes some time, and draws an outcome. A few handlers hang until the run is calm.
+    /// Takes some time, and draws an outcome. A few handlers hang until the faults have ended.
     async fn work(&self, set: Set) -> Outcome {
         let world = &self.cluster.world;
         if set == SCRATCH || !self.goes_on() {
@@ -240,7 +240,7 @@ impl Node {
         if self.below(2) == 0 { Outcome::Complete } else { self.one_of(&others) }
     }
 
-    /// Takes claims from a [`Stream`], without the runner. The limits hold for it too.
+    /// Takes claims from a [`Stream`], without the runner. The limits still apply.
     async fn claim_by_hand(self) {
         let mut claims = self.mails.stream(self.cluster.plan.callers);
         while let Some(Ok(claim)) = poll_fn(|cx| Pin::new(&mut claims).poll_next(cx)).await {
@@ -349,7 +349,7 @@ impl Node {
             match self.below(5) {
                 0 => self.ask(mails.set_max_running(is_on.then(|| self.one_of(&[1, 2, 4])))).await,
                 1 | 2 => {
-                    // A worker may miss that the limit was lifted for a moment.
+                    // Lift the limit briefly, which a worker may not notice.
                     self.ask(mails.set_max_running(None)).await;
                     self.cluster.world.sleep(self.up_to(300)).await;
                     self.ask(mails.set_max_running(Some(most))).await
@@ -363,8 +363,8 @@ impl Node {
         }
     }
 
-    /// Deletes a work-set while other nodes add to it and work on it. The first node deletes it for
-    /// good in the end.
+    /// Deletes a work-set while other nodes add to it and work on it. The first node deletes it
+    /// permanently at the end.
     async fn use_scratch(self) {
         while self.goes_on_after(4_000).await {
             let id = self.one_of(SCRATCH.ids);
@@ -400,7 +400,7 @@ impl Node {
 
     async fn use_rate_limit(self) {
         let (limit, rate) = (&self.rate_limit, self.rate_limit.rate());
-        // The callers stop early, because the slowest rate needs long to serve all that wait.
+        // The callers stop early, because the slowest rate takes a long time to serve all waiters.
         while self.goes_on_after(4_000).await && !self.cluster.is_healed() {
             let call = self.referee.call(&self.process, "acquire", "provider");
             let uses = match self.below(6) {

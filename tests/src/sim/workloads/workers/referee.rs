@@ -3,22 +3,22 @@
 //! | id | what must hold | from |
 //! |---|---|---|
 //! | Q1 | no handler is polled after its claim has ended, and none begins during a shutdown | G248, G249 |
-//! | Q2 | an item has one valid handler at most, and is not given back or replaced under it | G193, G248, G254 |
+//! | Q2 | an item has at most one valid handler, and is not given back or replaced while that runs | G193, G248, G254 |
 //! | Q3 | a handler gets the payload and the headers that the item had at its claim, and not before the item is due | G254, G259 |
 //! | Q4 | an item becomes what its handler has returned, or fails at its deadline; only an open item is completed or cancelled | G246, G256 |
-//! | Q5 | once the run is calm, a handler is dropped within a second of its deadline or its cancellation | G248, G257 |
+//! | Q5 | after the faults, a handler is dropped within a second of its deadline or its cancellation | G248, G257 |
 //! | Q6 | each answer of `replace`, `postpone`, `cancel` and `wait_for` was true during the call | G254, G256, G258 |
 //! | Q7 | no open item is deleted or loses its list; a dead letter is deleted only after the stored retention, or on request | G260, G261, G338 |
 //! | Q8 | a process has no more valid handlers than its concurrency | G247, G262 |
-//! | Q9 | a claim and the valid claims before it are no more than the limit that was stored at its commit | G251, G253 |
-//! | Q10 | no span has more attempts than the stored rate allows | G252, G253, G332 |
-//! | Q11 | no span has more uses than the rate limit allows, and the callers of a process are served in order | G270, G271, G272, G333 |
+//! | Q9 | a claim plus the valid claims before it do not exceed the limit stored at its commit | G251, G253 |
+//! | Q10 | no window has more attempts than the stored rate allows | G252, G253, G332 |
+//! | Q11 | no window has more uses than the rate limit allows, and the callers of a process are served in order | G270, G271, G272, G333 |
 //! | Q12 | in the end each item has ended, each call is answered, expired dead letters are gone, and the deleted work-set has no entry | G251, G258, G260, G261, G272 |
-//! | Q13 | no death counts against a prefetched item, unless it was a suspect; no claim under a limit is prefetched and begins | G335 |
+//! | Q13 | a crash does not count against a prefetched item, unless it was a suspect; under a limit, no prefetched claim starts | G335 |
 //!
-//! The exceptions are those of the guide. Q2 and Q9 do not count a claim whose item was cancelled,
-//! or whose session an administrator has ended. Q10 and Q11 count anew after a rollback, if their
-//! span is longer than the hold.
+//! The guide's exceptions apply. Q2 and Q9 do not count a claim whose item was cancelled, or whose
+//! session an administrator has ended. Q10 and Q11 restart their counts after a rollback, if their
+//! window is longer than the hold.
 
 use std::collections::BTreeMap;
 use std::fmt::Arguments;
@@ -37,7 +37,7 @@ use crate::sim::world::cluster::{Cluster, Process, nanos};
 use crate::sim::world::node::WALL_CLOCKS;
 use crate::sim::world::store::server::CommitObserver;
 
-/// How long a calm run may take to drop a handler.
+/// How long it may take to drop a handler once the faults have ended.
 const NOTICE: Duration = Duration::from_secs(1);
 /// Stored times are rounded down to this.
 const MILLISECOND: u64 = 1_000_000;
@@ -52,21 +52,21 @@ pub(super) struct Referee {
 
 #[derive(Debug, Default)]
 pub(super) struct Notes {
-    /// All states that each item has had.
+    /// The history of each item's states.
     timelines: BTreeMap<&'static str, Vec<Stored>>,
     /// All claims that the store has committed, by id and token.
     claims: BTreeMap<(String, u64), Claim>,
     /// The handlers that exist.
     handlers: BTreeMap<u64, Running>,
-    /// The calls that wait for their answer.
+    /// The pending calls.
     calls: BTreeMap<u64, (Process, String)>,
     /// The rate of [`MAILS`] in the store.
     rate: Option<Rate>,
-    /// The beginnings of attempts, for each period in which one rate was stored.
+    /// The start times of attempts, for each period during which the stored rate was constant.
     periods: Vec<Vec<u64>>,
-    /// The beginnings of the uses of the rate limit.
+    /// The start time of each use of the rate limit.
     uses: Vec<u64>,
-    /// For each process, the youngest caller of the rate limit that was served, and when.
+    /// For each process, the most recent caller that the rate limit has served, and when.
     served: BTreeMap<(usize, u64), (u64, u64)>,
     rolled_back: Option<u64>,
 }
@@ -104,7 +104,7 @@ impl Referee {
         Self { cluster, notes }
     }
 
-    /// Follows the commits of the store, and judges the end of the run.
+    /// Observes the commits of the store, and checks the final state of the run.
     pub(super) fn start(&self) {
         let Self { cluster, notes } = self.clone();
         cluster.server.watch_commits(Observer(Arc::downgrade(&cluster), notes));
@@ -116,7 +116,7 @@ impl Referee {
         cluster.world.spawn(cluster.nemesis, Box::pin(judge));
     }
 
-    /// From this instant on, no fault and no slow message is left.
+    /// The instant after which no fault or slow message remains.
     pub(super) fn calm(&self) -> u64 {
         let plan = &self.cluster.plan;
         self.cluster.recorder.start() + nanos(plan.safety + plan.conditions.slow_max.max(plan.ttl * 3))
@@ -144,7 +144,7 @@ impl Referee {
 
     // The store -----------------------------------------------------------------------------------
 
-    /// Notes the changes of `set`. Those of a rollback are not judged.
+    /// Records the changes of `set`. Changes caused by a rollback are not checked.
     fn read(&self, set: Set, is_rollback: bool) {
         let (mut items, settings) = (set.items(&self.cluster), set.settings(&self.cluster));
         let notes = &mut *self.notes();
@@ -245,11 +245,11 @@ impl Referee {
             (Some((Outcome::Postpone, at)), State::Waiting { due }) if due > 0 => {
                 at + nanos(RETRY_AFTER) <= due + MILLISECOND
             }
-            // An error during a shutdown is no failure.
+            // An error during a shutdown does not count as a failure.
             (Some((Outcome::Fail | Outcome::Panic, _)), State::Waiting { .. }) if claim.is_in_shutdown => {
                 true
             }
-            // The verdict came too late, or a rollback has restored a claim that had ended.
+            // The result came too late, or a rollback restored a claim that had ended.
             _ => {
                 let is_rescued = after.abandons > before.abandons
                     || (is_spared && (after.is_survivor() || after.is_suspect()));
@@ -281,7 +281,7 @@ impl Referee {
 
     // Handlers ------------------------------------------------------------------------------------
 
-    /// The handlers that the toolkit has to keep apart and within the limits.
+    /// The handlers to which mutual exclusion and the limits apply.
     fn valid<'a>(&'a self, notes: &'a Notes) -> impl Iterator<Item = (&'a Running, &'a Claim)> {
         let valid = notes.handlers.values().filter(|running| {
             running.grant.is_valid() && !self.cluster.recorder.is_ousted(&running.process, running.claim.1)
@@ -290,7 +290,7 @@ impl Referee {
         valid.filter(|(_, claim)| claim.cancelled.is_none())
     }
 
-    /// Judges the beginning of a handler. It exists until the result is dropped.
+    /// Checks the start of a handler. It counts as running until the returned value is dropped.
     pub(super) fn begin(&self, process: &Process, given: Given<'_>) -> Handler {
         let Given { id, payload, headers, grant, deadline } = given;
         let (number, token, notes) =
@@ -343,7 +343,7 @@ impl Referee {
 
     // Rates ---------------------------------------------------------------------------------------
 
-    /// Adds a use that begins now to the `earlier` ones.
+    /// Adds a use that starts now to the `earlier` ones.
     fn begin_use(&self, earlier: &mut Vec<u64>, rate: Rate, invariant: &str) {
         let now = self.now();
         earlier.push(now);
@@ -355,10 +355,10 @@ impl Referee {
         );
     }
 
-    /// Judges that the rate limit has granted `uses` to `call`.
+    /// Checks the `uses` that the rate limit granted to `call`.
     pub(super) fn acquired(&self, call: &Call, process: &Process, rate: Rate, uses: u32) {
         let (now, notes) = (self.now(), &mut *self.notes());
-        // The answer to a write that a rollback has lost can still be under way.
+        // The response to a write that a rollback lost can still be in flight.
         let hold_ends = notes.rolled_back.map_or(0, |at| at + nanos(self.cluster.plan.ttl));
         if self.outlasts_hold(rate) {
             notes.uses.retain(|at| *at >= hold_ends);
@@ -373,7 +373,7 @@ impl Referee {
 
     // Calls ---------------------------------------------------------------------------------------
 
-    /// Notes that `process` begins a call. It waits until the result is dropped.
+    /// Records that `process` starts a call. It is pending until the returned value is dropped.
     pub(super) fn call(&self, process: &Process, operation: &str, id: &'static str) -> Call {
         let (number, notes) = (self.cluster.recorder.number(), &mut *self.notes());
         notes.calls.insert(number, (process.clone(), format!("{operation} {id}")));
@@ -390,7 +390,7 @@ impl Notes {
     }
 }
 
-/// What a handler is given.
+/// The inputs of a handler.
 pub(super) struct Given<'a> {
     pub(super) id: &'a str,
     pub(super) payload: u64,
@@ -452,13 +452,13 @@ pub(super) struct Call {
 }
 
 impl Call {
-    /// The answer is that the item had `status`.
+    /// Checks the answer that the item had `status`.
     pub(super) fn has_found(&self, status: Option<&Status>) {
         self.check(status, |states| states.iter().any(|state| state.is(status)));
     }
 
-    /// The answer is that the item had `status`, and that the call has changed it as `is_change`
-    /// accepts.
+    /// Checks the answer that the item had `status`, and that the call made a change that
+    /// `is_change` accepts.
     pub(super) fn has_changed(&self, status: Option<&Status>, is_change: impl Fn(&Stored, &Stored) -> bool) {
         self.check(status, |states| {
             states.windows(2).any(|it| it[0].is(status) && is_change(&it[0], &it[1]))

@@ -13,14 +13,14 @@ use crate::sim::world::node::EPOCH;
 const PARTS: [&str; 11] =
     ["item", "ready", "later", "claim", "worker", "idle", "done", "dead", "tally", "control", "rate"];
 
-/// A work-set of the workload. No two have an id in common.
+/// A work-set of the workload. No two sets share an id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Set {
     pub(super) name: &'static str,
     pub(super) ids: &'static [&'static str],
 }
 
-/// An item as the store has it.
+/// An item as it is stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Stored {
     pub(super) state: State,
@@ -64,7 +64,7 @@ impl Stored {
         self.list.ends_with("-v")
     }
 
-    /// Whether a caller that has found `status` has found this.
+    /// Whether the `status` that a caller observed matches this stored state.
     pub(super) fn is(&self, status: Option<&Status>) -> bool {
         match (self.state, status) {
             (State::Done, Some(Status::Done(result))) => result.decode::<u64>().ok() == Some(self.payload),
@@ -118,11 +118,11 @@ impl Set {
         self.entries(cluster, "item").iter().filter_map(read).collect()
     }
 
-    /// Whether the claim list with this token is that of a runner that prefetches.
+    /// Whether the claim list with this token belongs to a runner that prefetches.
     pub(super) fn is_prefetched(self, cluster: &Cluster, token: u64) -> bool {
         let lists = self.entries(cluster, "claim");
         let list = lists.iter().find(|list| list.created().as_u64() == token);
-        // The name ends with the list's number, its `max_abandons` and that mark.
+        // The name ends with the list's number, its `max_abandons` and the prefetch mark.
         let options = list.and_then(|list| list.key().name().as_str().rsplit('.').next());
         options.is_some_and(|options| options.split('-').count() == 3)
     }

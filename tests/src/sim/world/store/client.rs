@@ -1,6 +1,6 @@
 //! The client of the simulated store: a backend whose requests cross the simulated network.
 //!
-//! A commit is applied exactly once, by the fence, check and retry that `CommitProtocol` explains.
+//! A commit is applied exactly once, by the fence, check and retry steps of `CommitProtocol`.
 
 use std::fmt;
 use std::sync::Arc;
@@ -31,14 +31,14 @@ pub(crate) const REPLY_TIMEOUT: Duration = Duration::from_millis(400);
 /// The core times out a renewal, so the client waits much longer than any ttl.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The store as one node reaches it.
+/// The backend through which one node reaches the store.
 #[derive(Clone)]
 pub(crate) struct SimBackend {
     pub(crate) wire: Wire,
     capabilities: Arc<Capabilities>,
-    /// Is called for each session that is opened.
+    /// Called for each session that is opened.
     opened: OnSession,
-    /// Is called when the store applies a request to end a session.
+    /// Called when the store applies a request to end a session.
     pub(crate) ending: Option<OnSession>,
 }
 
@@ -216,7 +216,7 @@ impl Client {
         Box::pin(async move { session.commit(&server, epoch, op, txn).await })
     }
 
-    /// Commits exactly once: after a timeout it fences off the copies under way, checks, and
+    /// Commits exactly once: after a timeout it fences off the copies in flight, checks, and
     /// retries.
     async fn resolve(&self, txn: Txn) -> Result<Outcome, Error> {
         let op = self.next_op.fetch_add(1, Ordering::Relaxed);
@@ -320,7 +320,7 @@ impl Client {
         Ok(self.listed(old_primary.list(collection, page)))
     }
 
-    /// Deletes the session-owned entries of a commit whose caller has gone.
+    /// Deletes the session-owned entries of a commit whose caller was dropped.
     async fn undo(&self, txn: &Txn, committed: &Committed) {
         use ha_core::spi::Operation;
         let mut undo = Txn::new();

@@ -1,13 +1,13 @@
-//! The clock of the simulated store. It does everything that the contract allows: it is replaced,
-//! it is coarse, and it goes back.
+//! The clock of the simulated store. It misbehaves in every way that the contract allows: it gets
+//! replaced, it is coarse, and it jumps backwards.
 
 use std::time::Duration;
 
 use ha_core::spi::{ClockReading, SessionId};
 
-/// After so many microseconds another clock takes over.
+/// Another clock takes over after this many microseconds.
 const ERA: u128 = 9_000_000;
-/// The clock goes back by this much, after two thirds of an era.
+/// The clock jumps back by this much after two thirds of an era.
 const STEP_BACK: u128 = 1_500_000;
 const HOUR: u128 = 3_600_000_000;
 
@@ -24,7 +24,7 @@ pub(super) fn distort(exact: &ClockReading) -> ClockReading {
     ClockReading::new(era.to_string(), time, resolution)
 }
 
-/// Whether the session reads no clock, and so writes a ledger as an earlier release does.
+/// Whether the session gets no clock readings, and so writes a ledger as an earlier release does.
 pub(super) fn is_without(session: &SessionId) -> bool {
     session.as_str().bytes().last().is_some_and(|digit| digit.is_multiple_of(5))
 }

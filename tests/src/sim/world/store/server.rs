@@ -64,7 +64,7 @@ impl Server {
         self.observer.get_or_init(|| Box::new(observer));
     }
 
-    /// Tells the observer of commits about a rollback.
+    /// Notifies the commit observer of a rollback.
     pub(crate) fn show_rollback(&self) {
         if let Some(observer) = self.observer.get() {
             observer.rolled_back();
@@ -124,8 +124,8 @@ impl Server {
 struct Connection {
     /// The server refuses requests from earlier epochs.
     epoch: u64,
-    /// The requests that have arrived, by epoch and op id. Each is applied once: a late copy stands
-    /// for a request that seemed lost.
+    /// The requests that have arrived, by epoch and op id. Each is applied once: a late copy
+    /// represents a request that seemed lost.
     arrived: BTreeSet<(u64, u64)>,
     /// The outcomes of applied commits, by op id. A real store keeps these in the entries and in a
     /// slot of the session.
