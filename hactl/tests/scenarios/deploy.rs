@@ -58,7 +58,7 @@ fn count(site: &Site, word: &str) -> (usize, usize) {
 }
 
 fn is_well(site: &Site) -> bool {
-    site.run("hactl status --check").status.success()
+    site.run("hactl --require processes status --check").status.success()
 }
 
 /// The running stubs, without their PIDs.
