@@ -118,7 +118,9 @@ pub use fence::Fence;
 pub use gate::{Entered, FencingGate, StaleToken};
 #[doc(hidden)]
 pub use session::EventObserver as Observer;
-pub use session::{Death, Event, Events, Grant, Heartbeat, LossReason, EventObserver, OverrunPolicy, Standing};
+pub use session::{
+    Death, Event, EventObserver, Events, Grant, Heartbeat, LossReason, OverrunPolicy, Standing,
+};
 #[cfg(any(test, feature = "test-util"))]
 #[doc(hidden)]
 pub use testing::fuzz;

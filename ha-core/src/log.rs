@@ -71,7 +71,8 @@ pub const fn shorten_crate<const LENGTH: usize>(path: &str) -> [u8; LENGTH] {
 #[macro_export]
 macro_rules! __log_target {
     () => {{
-        const LENGTH: usize = module_path!().len() - if cfg!(feature = "aws-lc-rs") { "_lite".len() } else { 0 };
+        const LENGTH: usize =
+            module_path!().len() - if cfg!(feature = "aws-lc-rs") { "_lite".len() } else { 0 };
         const BYTES: [u8; LENGTH] = $crate::log::shorten_crate(module_path!());
         const TARGET: &str = match ::core::str::from_utf8(&BYTES) {
             Ok(target) => target,

@@ -243,6 +243,10 @@ mod tests {
             "ha_attempt_seconds{work_set}",
         ];
         assert_eq!(shown, pinned);
+    }
+
+    #[test]
+    fn a_name_ends_as_its_kind_requires() {
         for metric in ALL {
             let says = (metric.name.ends_with("_total"), metric.name.ends_with("_seconds"));
             match metric.kind {

@@ -25,7 +25,7 @@
 use serde::Serialize;
 
 use crate::coordinator::Coordinator;
-use crate::election::{Leader, Observation, LeaderObserver};
+use crate::election::{Leader, LeaderObserver, Observation};
 use crate::session::Standing;
 
 /// A status code and what to send with it.

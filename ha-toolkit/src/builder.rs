@@ -7,7 +7,7 @@ use std::time::Duration;
 use ha_core::runtime::{Processes, Runtime};
 use ha_core::spi::Scope;
 use ha_core::{
-    Coordinator, CoordinatorBuilder, Error, Heartbeat, EventObserver, OverrunPolicy, PasswordSource, StoreUrl,
+    Coordinator, CoordinatorBuilder, Error, EventObserver, Heartbeat, OverrunPolicy, PasswordSource, StoreUrl,
 };
 
 use crate::backends;

@@ -104,7 +104,9 @@ pub use ha_core::{
     Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
     LossReason, Token, with_causes,
 };
-pub use ha_core::{election, group, inspect, job, lock, memory, partition, probe, rate, slots, steer, store, work_set};
+pub use ha_core::{
+    election, group, inspect, job, lock, memory, partition, probe, rate, slots, steer, store, work_set,
+};
 
 // For authors of backends. The end of the first page links to their docs in `ha-core`.
 #[doc(hidden)]

@@ -102,7 +102,9 @@ fn write_json(workspace: &Workspace, root: &Path, name: &str, flags: &str) -> Re
     let packages = workspace.packages_in(root)?;
     // In 7421d15f these packages compile another one's sources, and have no docs.
     let is_documented = |name: &str| root == workspace.root() || !name.ends_with("-lite");
-    for package in packages.iter().filter(|it| it.is_published && it.library.is_some() && is_documented(&it.name)) {
+    for package in
+        packages.iter().filter(|it| it.is_published && it.library.is_some() && is_documented(&it.name))
+    {
         doc.args(["--package", &package.name]).args(package.feature_flags());
     }
     doc.current_dir(root).env("CARGO_TARGET_DIR", &target).env("RUSTC_BOOTSTRAP", "1");

@@ -83,11 +83,7 @@ fn features_of_members(tree: &str) -> BTreeSet<(&str, &str)> {
     });
     let features =
         members.flat_map(|(name, features)| features.split(',').map(move |feature| (name, feature)));
-    features
-        .filter(|(_, feature)| {
-            !feature.is_empty() && !TRANSPORT_FEATURES.contains(feature)
-        })
-        .collect()
+    features.filter(|(_, feature)| !feature.is_empty() && !TRANSPORT_FEATURES.contains(feature)).collect()
 }
 
 fn no_further_tool(plain: &BTreeSet<&str>) -> Result<(), Failure> {

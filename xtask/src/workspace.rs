@@ -70,10 +70,7 @@ impl Workspace {
     /// Like `cargo_on_all`, plus the members and features that need `kube` (minutes to build).
     pub(crate) fn cargo_with_kubernetes(&self, subcommand: &[&str]) -> Command {
         let mut command = self.cargo_on_all(subcommand);
-        command.args([
-            "--workspace",
-            "--features=hactl/kubernetes,ha-python/kubernetes",
-        ]);
+        command.args(["--workspace", "--features=hactl/kubernetes,ha-python/kubernetes"]);
         command
     }
 

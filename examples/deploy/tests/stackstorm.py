@@ -33,7 +33,7 @@ def step(name: str) -> dict:
 
 def write_pack() -> None:
     files = {
-        "pack.yaml": {"ref": "soak", "name": "soak", "description": "soak", "version": "1.0.0", "author": "soak"},
+        "pack.yaml": {"ref": "soak", "name": "soak", "description": "soak", "version": "1.0.0", "author": "soak", "email": "soak@example.org"},
         "actions/work.yaml": {
             "name": "work",
             "runner_type": "orquesta",

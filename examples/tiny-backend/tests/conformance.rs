@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_conformance::servers::{Folder, administrator};
-use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, FaultInjector};
+use ha_conformance::{Fault, FaultInjector, FaultKind, Faults, Harness, Missing, Store};
 use ha_core::StoreUrl;
 use ha_core::spi::{Backend, Name};
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_backend_local::{LocalBackend, LocalConfig};
 use ha_conformance::servers::{Folder, administrator};
-use ha_conformance::{Fault, FaultKind, Faults, Harness, Missing, Store, FaultInjector};
+use ha_conformance::{Fault, FaultInjector, FaultKind, Faults, Harness, Missing, Store};
 use ha_core::spi::{Backend, Name};
 use rusqlite::Connection;
 
@@ -34,7 +34,10 @@ impl Harness for LocalHarness {
     }
 
     fn store(&self) -> Result<Arc<dyn Store>, Missing> {
-        Ok(Arc::new(LocalStore { folder: Arc::new(Folder::new("local")), ways: FaultInjector::new(PATIENCE) }))
+        Ok(Arc::new(LocalStore {
+            folder: Arc::new(Folder::new("local")),
+            ways: FaultInjector::new(PATIENCE),
+        }))
     }
 
     fn ttl(&self) -> Duration {

@@ -18,7 +18,8 @@ fn mutated_entries_are_read_or_refused_without_a_panic() {
     }
     let (collection, mut answer) = (ha_core::spi::Collection::parse(&["c"]).unwrap(), BytesMut::new());
     [Row, Row].encode(&mut answer);
-    let entries = |bytes: &[u8]| Found::decode(bytes).map(|mut found| found.entries(Tag::Page(1), &collection));
+    let entries =
+        |bytes: &[u8]| Found::decode(bytes).map(|mut found| found.entries(Tag::Page(1), &collection));
     assert_eq!(entries(&answer).unwrap()[1].value(), "value");
     fuzz::run(|random| drop(entries(&random.mutate(&answer))));
 }
@@ -33,7 +34,10 @@ fn a_mismatch_names_its_field() {
     }
     let mut answer = BytesMut::new();
     [Row].encode(&mut answer);
-    assert_eq!(Found::decode(&answer).unwrap_err().to_string(), "tagged_entry.created: 4 bytes are no bigint");
+    assert_eq!(
+        Found::decode(&answer).unwrap_err().to_string(),
+        "tagged_entry.created: 4 bytes are no bigint"
+    );
 }
 
 #[test]

@@ -70,7 +70,8 @@ impl<'a> Round<'a> {
             row.pages.extend(scans.map(|(page, scan)| bounds.page(page, scan, generation)));
         }
         let operations = self.steps().filter(|step| step.value.is_some());
-        let (kinds, places): (BTreeSet<_>, BTreeSet<_>) = operations.map(|step| (step.kind, &*step.place)).unzip();
+        let (kinds, places): (BTreeSet<_>, BTreeSet<_>) =
+            operations.map(|step| (step.kind, &*step.place)).unzip();
         RoundRow { kinds: Vec::from_iter(kinds), places: Vec::from_iter(places), ..row }
     }
 
@@ -89,11 +90,15 @@ impl<'a> Round<'a> {
         if outcomes.len() != sent {
             return Err(Mismatch::new(format!("{sent} transactions have {} outcomes", outcomes.len())));
         }
-        let verdict = |(txn, outcome): (Numbered<'_>, OutcomeRow)| match (&*outcome.verdict, outcome.revision) {
-            (b"applied", Some(revision)) => txn.applied(revision, lineage, &mut result, bounds).map(Verdict::Decided),
+        let verdict = |(txn, outcome): (Numbered<'_>, OutcomeRow)| match (&*outcome.verdict, outcome.revision)
+        {
+            (b"applied", Some(revision)) => {
+                txn.applied(revision, lineage, &mut result, bounds).map(Verdict::Decided)
+            }
             (b"conflict", _) => {
                 let failed = (1..).zip(self.steps()).find(|(number, _)| Some(*number) == outcome.failed_step);
-                let (_, step) = failed.ok_or_else(|| Mismatch::new("a conflict names no step of its round"))?;
+                let (_, step) =
+                    failed.ok_or_else(|| Mismatch::new("a conflict names no step of its round"))?;
                 Ok(Verdict::Decided(Outcome::Conflict(Conflict::new(vec![step.key.clone()], lineage))))
             }
             (b"held", _) => Ok(Verdict::Held),

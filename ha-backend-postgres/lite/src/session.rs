@@ -298,8 +298,7 @@ impl SessionInner {
         let (status, body) = read().map_err(|mismatch| malformed(operation, mismatch))?;
         let hold = Duration::from_micros(status.hold_micros);
         let (revision, now) = (status.revision.as_u64(), self.context.now());
-        let Some(lineage) =
-            lock(&self.namespace.history).follow(status.generation, revision, hold, now)
+        let Some(lineage) = lock(&self.namespace.history).follow(status.generation, revision, hold, now)
         else {
             return Err(Error::new(ErrorKind::Unavailable, operation)
                 .because("the answer is from before a restart or a failover of the server; try again"));

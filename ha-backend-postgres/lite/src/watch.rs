@@ -111,7 +111,11 @@ struct Polled {
 
 impl Body for Polled {
     fn read(fields: &mut Fields<'_>) -> Result<Self, Mismatch> {
-        Ok(Self { oldest_sender: fields.read("next_sender")?, changes: fields.read("changes")?, snapshots: fields.read("snapshots")? })
+        Ok(Self {
+            oldest_sender: fields.read("next_sender")?,
+            changes: fields.read("changes")?,
+            snapshots: fields.read("snapshots")?,
+        })
     }
 }
 
@@ -227,8 +231,7 @@ impl Follower {
         let recipes: Vec<_> = targets().map(|(_, watch)| layout.recipe(&watch.collection)).collect();
         let scan = |watch: &Watch| Scan::of_watch(layout, &watch.collection, watch.name.as_ref());
         let scans: Vec<_> = targets().map(|(id, watch)| (id, scan(watch))).collect();
-        let pages: Vec<_> =
-            scans.iter().map(|(id, scan)| scan.row(*id, 0)).collect();
+        let pages: Vec<_> = scans.iter().map(|(id, scan)| scan.row(*id, 0)).collect();
         let mut call = session
             .call(WATCH, "poll_watches")
             .with("me", watcher.id)
@@ -252,7 +255,9 @@ impl Follower {
     /// A buffer that waits for its snapshot ignores the changes, which are older.
     fn deliver(&mut self, begun: &[i64], Answer { status, lineage, mut body }: Answer<Polled>) {
         for (tag, changes) in body.changes.0 {
-            if let Tag::Page(id) = tag && let Some(watch) = self.watches.get(&id) {
+            if let Tag::Page(id) = tag
+                && let Some(watch) = self.watches.get(&id)
+            {
                 watch.change(changes, lineage);
             }
         }

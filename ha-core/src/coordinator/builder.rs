@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::Coordinator;
 use crate::error::Error;
 use crate::runtime::{Processes, Runtime};
-use crate::session::{Heartbeat, ObservedBy, EventObserver, Options, OverrunPolicy};
+use crate::session::{EventObserver, Heartbeat, ObservedBy, Options, OverrunPolicy};
 use crate::setting::trimmed;
 use crate::spi::{Backend, Scope};
 

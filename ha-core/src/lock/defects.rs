@@ -1,6 +1,6 @@
 //! The bodies of the planted defects of locks. No service runs this code: see `crate::defects`.
 
-use super::entry::{Ahead, OwnEntries, StoredEntry, Status};
+use super::entry::{Ahead, OwnEntries, Status, StoredEntry};
 use super::state::{Outputs, Waiters, answer_release};
 use crate::engine::Pending;
 use crate::spi::Entry;

@@ -13,7 +13,7 @@
 use std::time::Duration;
 
 use super::admission::{Admission, Verdict};
-use super::entry::{Ahead, OwnEntries, StoredEntry, Status};
+use super::entry::{Ahead, OwnEntries, Status, StoredEntry};
 use super::record::{Kind, Record, Share, share_ahead};
 use crate::defects::{Bug, planted};
 use crate::engine::{Pending, SAMPLE, SessionState, invariant};

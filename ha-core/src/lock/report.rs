@@ -86,7 +86,8 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockIn
             Kind::Semaphore { permits } => used <= u64::from(permits),
             _ => holders.first().is_none_or(|first| first.share == Share::Read && share == Share::Read),
         };
-        let place = QueueEntry { holder: reading.holder(entry, record.node, record.since, record.note), share };
+        let place =
+            QueueEntry { holder: reading.holder(entry, record.node, record.since, record.note), share };
         if fits && record.kind == kind && waiters.is_empty() {
             holders.push(place)
         } else {

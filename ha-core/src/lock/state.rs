@@ -30,7 +30,7 @@ use std::time::Duration;
 
 use super::admission::{Admission, Verdict};
 use super::defects;
-use super::entry::{Ahead, Downgrade, OwnEntries, StoredEntry, Status};
+use super::entry::{Ahead, Downgrade, OwnEntries, Status, StoredEntry};
 use super::handover::{Confirmation, Handover};
 use super::record::{self, Kind, Record, Share, share_of};
 use crate::defects::{Bug, planted};
@@ -652,7 +652,8 @@ impl State {
 
     /// Whether the entry has blockers, none of which is an own entry that is about to leave.
     fn stays_blocked(&self, entry: &StoredEntry) -> bool {
-        let is_leaving = |blocker: &Stamp| self.entries.at(blocker.key()).is_some_and(StoredEntry::is_leaving);
+        let is_leaving =
+            |blocker: &Stamp| self.entries.at(blocker.key()).is_some_and(StoredEntry::is_leaving);
         entry.blockers().is_some_and(|blockers| !blockers.iter().any(is_leaving))
     }
 

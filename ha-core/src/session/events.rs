@@ -292,7 +292,7 @@ fn tell(observer: &dyn EventObserver, event: &Event) {
 
 #[cfg(test)]
 mod tests {
-    use super::{ObservedBy, EventObserver, Reporter, WAITING_MAX};
+    use super::{EventObserver, ObservedBy, Reporter, WAITING_MAX};
     use crate::session::events::Event;
     use std::sync::mpsc::{Receiver, Sender, channel};
     use std::sync::{Arc, Mutex};

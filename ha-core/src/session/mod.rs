@@ -41,7 +41,7 @@ mod supervisor;
 mod throttle;
 mod watchdog;
 
-pub use events::{Event, Events, EventObserver};
+pub use events::{Event, EventObserver, Events};
 pub use grant::Grant;
 pub use health::Heartbeat;
 pub use kind::Kind;

@@ -574,6 +574,11 @@ impl Supervisor {
                 return Err(self.too_late());
             }
         };
+        Ok(Some((self.begin(sent, session, format), found)))
+    }
+
+    /// Makes `session` the current one.
+    fn begin(&mut self, sent: Instant, session: Arc<dyn Session>, format: Format) -> Keepalive {
         self.settings.written = None;
         if self.epoch == 0 {
             self.shared.adopt(format.lineage);
@@ -586,7 +591,7 @@ impl Supervisor {
         self.sessions.drain(..forgotten);
         let keepalive = self.keepalive(sent, session, format);
         self.follow_token_base(&keepalive.life, format.lineage);
-        Ok(Some((keepalive, found)))
+        keepalive
     }
 
     /// Lets a session that opens during a hold learn the base of tokens, which a node that has outlived

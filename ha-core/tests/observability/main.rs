@@ -17,7 +17,7 @@ use doubting::{Doubting, LATE, LOST};
 use ha_core::group::Profile;
 use ha_core::memory::MemoryBackend;
 use ha_core::runtime::{Runtime, TokioRuntime};
-use ha_core::{Coordinator, Effect, Event, LossReason, EventObserver};
+use ha_core::{Coordinator, Effect, Event, EventObserver, LossReason};
 use recorder::Recorded;
 use traced::Traced;
 

@@ -210,7 +210,7 @@ fn _153(a0: ha_core::CoordinatorBuilder, a1: u32) -> ha_core::CoordinatorBuilder
 fn _154(a: &ha_core::Death) -> bool { matches!(a, ha_core::Death::ProcessGone { .. }) }
 fn _155(a: &ha_core::Death) -> bool { matches!(a, ha_core::Death::MachineRestarted { .. }) }
 fn _156(a: &ha_core::Death) -> bool { matches!(a, ha_core::Death::Asserted { .. }) }
-fn _157(a: &ha_core::Death) -> bool { matches!(a, ha_core::Death::Own157 { .. }) }
+fn _157(a: &ha_core::Death) -> bool { matches!(a, ha_core::Death::Own { .. }) }
 fn _158() { fn is<X: Clone + Copy + Debug + Display + Eq + Hash + PartialEq + Send + Sync + ?Sized>() {} is::<ha_core::Death>(); }
 
 // ha_core::Effect
@@ -358,11 +358,11 @@ fn _273(a: &ha_core::LossReason) -> bool { matches!(a, ha_core::LossReason::Canc
 
 // ha_core::Observer
 #[derive(Debug)]
-struct Own274;
-impl ha_core::Observer for Own274 {
+struct Own1;
+impl ha_core::Observer for Own1 {
     fn on_event(self: &Self, _: &ha_core::Event) { unimplemented!() }
 }
-fn _275(a0: &Own275, a1: &ha_core::Event) { <Own275 as ha_core::Observer>::on_event(a0, a1) }
+fn _275(a0: &Own1, a1: &ha_core::Event) { <Own1 as ha_core::Observer>::on_event(a0, a1) }
 
 // ha_core::OverrunPolicy
 fn _276(a: &ha_core::OverrunPolicy) -> bool { matches!(a, ha_core::OverrunPolicy::Report { .. }) }
@@ -469,8 +469,8 @@ fn _354<P: ha_core::backend::SessionProtocol>() { fn is<X: Send + Sync + ha_core
 
 // ha_core::backend::CommitProtocol
 #[derive(Debug)]
-struct Own355;
-impl ha_core::backend::SessionProtocol for Own355 {
+struct Own15;
+impl ha_core::backend::SessionProtocol for Own15 {
     fn context(self: &Self) -> &ha_core::backend::SessionContext { unimplemented!() }
     fn capabilities(self: &Self) -> &ha_core::spi::Capabilities { unimplemented!() }
     fn renew(self: &Arc<Self>) -> impl Future<Output = Result<ha_core::spi::Renewal, ha_core::Error>> + Send { async { unimplemented!() } }
@@ -480,7 +480,7 @@ impl ha_core::backend::SessionProtocol for Own355 {
     fn end_other(self: &Arc<Self>, _: &ha_core::spi::SessionId) -> impl Future<Output = Result<(), ha_core::Error>> + Send { async { unimplemented!() } }
     fn close(self: &Arc<Self>) -> impl Future<Output = Result<(), ha_core::Error>> + Send { async { unimplemented!() } }
 }
-impl ha_core::backend::CommitProtocol for Own355 {
+impl ha_core::backend::CommitProtocol for Own15 {
     type Plan = Box<ha_core::spi::Txn>;
     fn lineage(self: &Self) -> ha_core::spi::Lineage { unimplemented!() }
     fn plan(self: &Arc<Self>, _: ha_core::spi::Txn) -> impl Future<Output = Result<Self::Plan, ha_core::Error>> + Send { async { unimplemented!() } }
@@ -490,14 +490,14 @@ impl ha_core::backend::CommitProtocol for Own355 {
     fn read_back(self: &Arc<Self>, _: &Self::Plan, _: ha_core::spi::Revision) -> impl Future<Output = Result<ha_core::spi::Committed, ha_core::Error>> + Send { async { unimplemented!() } }
     fn undo(self: &Arc<Self>, _: &ha_core::spi::Stamp) -> impl Future<Output = Result<(), ha_core::Error>> + Send { async { unimplemented!() } }
 }
-fn _356(a0: &Own356) -> ha_core::spi::Lineage { <Own356 as ha_core::backend::CommitProtocol>::lineage(a0) }
-fn _357(a0: &Arc<Own357>, a1: ha_core::spi::Txn) -> impl Future<Output = Result<<Own357 as ha_core::backend::CommitProtocol>::Plan, ha_core::Error>> + Send { <Own357 as ha_core::backend::CommitProtocol>::plan(a0, a1) }
-fn _358(a0: &Arc<Own358>, a1: &mut <Own358 as ha_core::backend::CommitProtocol>::Plan, a2: u64) -> impl Future<Output = Result<ha_core::backend::Attempt, ha_core::Error>> + Send { <Own358 as ha_core::backend::CommitProtocol>::send(a0, a1, a2) }
-fn _359(a0: &Arc<Own359>, a1: u64) -> impl Future<Output = Result<u64, ha_core::Error>> + Send { <Own359 as ha_core::backend::CommitProtocol>::fence(a0, a1) }
-fn _360(a0: &Arc<Own360>, a1: &<Own360 as ha_core::backend::CommitProtocol>::Plan, a2: u64) -> impl Future<Output = Result<Option<ha_core::spi::Revision>, ha_core::Error>> + Send { <Own360 as ha_core::backend::CommitProtocol>::find(a0, a1, a2) }
-fn _361(a0: &Arc<Own361>, a1: &<Own361 as ha_core::backend::CommitProtocol>::Plan, a2: ha_core::spi::Revision) -> impl Future<Output = Result<ha_core::spi::Committed, ha_core::Error>> + Send { <Own361 as ha_core::backend::CommitProtocol>::read_back(a0, a1, a2) }
-fn _362(a0: &Arc<Own362>, a1: &ha_core::spi::Stamp) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <Own362 as ha_core::backend::CommitProtocol>::undo(a0, a1) }
-fn _363(a0: &Own363, a1: &mut <Own363 as ha_core::backend::CommitProtocol>::Plan) { <Own363 as ha_core::backend::CommitProtocol>::applied(a0, a1) }
+fn _356(a0: &Own15) -> ha_core::spi::Lineage { <Own15 as ha_core::backend::CommitProtocol>::lineage(a0) }
+fn _357(a0: &Arc<Own15>, a1: ha_core::spi::Txn) -> impl Future<Output = Result<<Own15 as ha_core::backend::CommitProtocol>::Plan, ha_core::Error>> + Send { <Own15 as ha_core::backend::CommitProtocol>::plan(a0, a1) }
+fn _358(a0: &Arc<Own15>, a1: &mut <Own15 as ha_core::backend::CommitProtocol>::Plan, a2: u64) -> impl Future<Output = Result<ha_core::backend::Attempt, ha_core::Error>> + Send { <Own15 as ha_core::backend::CommitProtocol>::send(a0, a1, a2) }
+fn _359(a0: &Arc<Own15>, a1: u64) -> impl Future<Output = Result<u64, ha_core::Error>> + Send { <Own15 as ha_core::backend::CommitProtocol>::fence(a0, a1) }
+fn _360(a0: &Arc<Own15>, a1: &<Own15 as ha_core::backend::CommitProtocol>::Plan, a2: u64) -> impl Future<Output = Result<Option<ha_core::spi::Revision>, ha_core::Error>> + Send { <Own15 as ha_core::backend::CommitProtocol>::find(a0, a1, a2) }
+fn _361(a0: &Arc<Own15>, a1: &<Own15 as ha_core::backend::CommitProtocol>::Plan, a2: ha_core::spi::Revision) -> impl Future<Output = Result<ha_core::spi::Committed, ha_core::Error>> + Send { <Own15 as ha_core::backend::CommitProtocol>::read_back(a0, a1, a2) }
+fn _362(a0: &Arc<Own15>, a1: &ha_core::spi::Stamp) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <Own15 as ha_core::backend::CommitProtocol>::undo(a0, a1) }
+fn _363(a0: &Own15, a1: &mut <Own15 as ha_core::backend::CommitProtocol>::Plan) { <Own15 as ha_core::backend::CommitProtocol>::applied(a0, a1) }
 
 // ha_core::backend::CustomScheme
 fn _364(a0: &'static str, a1: u16, a2: &'static str) -> ha_core::backend::CustomScheme { <ha_core::backend::CustomScheme>::hosts(a0, a1, a2) }
@@ -581,8 +581,8 @@ fn _425() { fn is<X: Debug + Default + Send + Sync + ?Sized>() {} is::<ha_core::
 
 // ha_core::backend::SessionProtocol
 #[derive(Debug)]
-struct Own426;
-impl ha_core::backend::SessionProtocol for Own426 {
+struct Own16;
+impl ha_core::backend::SessionProtocol for Own16 {
     fn context(self: &Self) -> &ha_core::backend::SessionContext { unimplemented!() }
     fn capabilities(self: &Self) -> &ha_core::spi::Capabilities { unimplemented!() }
     fn renew(self: &Arc<Self>) -> impl Future<Output = Result<ha_core::spi::Renewal, ha_core::Error>> + Send { async { unimplemented!() } }
@@ -592,18 +592,18 @@ impl ha_core::backend::SessionProtocol for Own426 {
     fn end_other(self: &Arc<Self>, _: &ha_core::spi::SessionId) -> impl Future<Output = Result<(), ha_core::Error>> + Send { async { unimplemented!() } }
     fn close(self: &Arc<Self>) -> impl Future<Output = Result<(), ha_core::Error>> + Send { async { unimplemented!() } }
 }
-fn _427(a0: &Own427) -> &ha_core::backend::SessionContext { <Own427 as ha_core::backend::SessionProtocol>::context(a0) }
-fn _428(a0: &Own428) -> &ha_core::spi::Capabilities { <Own428 as ha_core::backend::SessionProtocol>::capabilities(a0) }
-fn _429(a0: &Arc<Own429>, a1: &'static str) -> Result<(), ha_core::Error> { <Own429 as ha_core::backend::SessionProtocol>::check(a0, a1) }
-fn _430(a0: &Arc<Own430>) -> impl Future<Output = Result<ha_core::spi::Renewal, ha_core::Error>> + Send { <Own430 as ha_core::backend::SessionProtocol>::renew(a0) }
-fn _431(a0: &Arc<Own431>, a1: ha_core::spi::Txn) -> impl Future<Output = Result<ha_core::spi::Outcome, ha_core::Error>> + Send { <Own431 as ha_core::backend::SessionProtocol>::commit(a0, a1) }
-fn _432(a0: &Arc<Own432>, a1: &ha_core::spi::Collection, a2: ha_core::spi::Page) -> impl Future<Output = Result<ha_core::spi::Listing, ha_core::Error>> + Send { <Own432 as ha_core::backend::SessionProtocol>::list(a0, a1, a2) }
-fn _433(a0: &Arc<Own433>, a1: ha_core::spi::CollectionPage) -> impl Future<Output = Result<ha_core::spi::CollectionNames, ha_core::Error>> + Send { <Own433 as ha_core::backend::SessionProtocol>::collections(a0, a1) }
-fn _434(a0: &Arc<Own434>, a1: ha_core::spi::WatchTarget) -> ha_core::spi::WatchStream { <Own434 as ha_core::backend::SessionProtocol>::watch(a0, a1) }
-fn _435(a0: &Arc<Own435>, a1: &ha_core::spi::SessionId) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <Own435 as ha_core::backend::SessionProtocol>::end_other(a0, a1) }
-fn _436(a0: &Arc<Own436>) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <Own436 as ha_core::backend::SessionProtocol>::close(a0) }
-fn _437(a0: &Arc<Own437>) { <Own437 as ha_core::backend::SessionProtocol>::dropped(a0) }
-fn _438(a0: &Arc<Own438>) -> impl Future<Output = Result<ha_core::spi::ClockReading, ha_core::Error>> + Send { <Own438 as ha_core::backend::SessionProtocol>::clock(a0) }
+fn _427(a0: &Own16) -> &ha_core::backend::SessionContext { <Own16 as ha_core::backend::SessionProtocol>::context(a0) }
+fn _428(a0: &Own16) -> &ha_core::spi::Capabilities { <Own16 as ha_core::backend::SessionProtocol>::capabilities(a0) }
+fn _429(a0: &Arc<Own16>, a1: &'static str) -> Result<(), ha_core::Error> { <Own16 as ha_core::backend::SessionProtocol>::check(a0, a1) }
+fn _430(a0: &Arc<Own16>) -> impl Future<Output = Result<ha_core::spi::Renewal, ha_core::Error>> + Send { <Own16 as ha_core::backend::SessionProtocol>::renew(a0) }
+fn _431(a0: &Arc<Own16>, a1: ha_core::spi::Txn) -> impl Future<Output = Result<ha_core::spi::Outcome, ha_core::Error>> + Send { <Own16 as ha_core::backend::SessionProtocol>::commit(a0, a1) }
+fn _432(a0: &Arc<Own16>, a1: &ha_core::spi::Collection, a2: ha_core::spi::Page) -> impl Future<Output = Result<ha_core::spi::Listing, ha_core::Error>> + Send { <Own16 as ha_core::backend::SessionProtocol>::list(a0, a1, a2) }
+fn _433(a0: &Arc<Own16>, a1: ha_core::spi::CollectionPage) -> impl Future<Output = Result<ha_core::spi::CollectionNames, ha_core::Error>> + Send { <Own16 as ha_core::backend::SessionProtocol>::collections(a0, a1) }
+fn _434(a0: &Arc<Own16>, a1: ha_core::spi::WatchTarget) -> ha_core::spi::WatchStream { <Own16 as ha_core::backend::SessionProtocol>::watch(a0, a1) }
+fn _435(a0: &Arc<Own16>, a1: &ha_core::spi::SessionId) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <Own16 as ha_core::backend::SessionProtocol>::end_other(a0, a1) }
+fn _436(a0: &Arc<Own16>) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <Own16 as ha_core::backend::SessionProtocol>::close(a0) }
+fn _437(a0: &Arc<Own16>) { <Own16 as ha_core::backend::SessionProtocol>::dropped(a0) }
+fn _438(a0: &Arc<Own16>) -> impl Future<Output = Result<ha_core::spi::ClockReading, ha_core::Error>> + Send { <Own16 as ha_core::backend::SessionProtocol>::clock(a0) }
 
 // ha_core::backend::UrlOptions
 fn _439<'a>(a0: &'a ha_core::StoreUrl, a1: &[&str]) -> Result<ha_core::backend::UrlOptions<'a>, ha_core::Error> { <ha_core::backend::UrlOptions<'a>>::new(a0, a1) }
@@ -685,11 +685,11 @@ fn _486() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {}
 
 // ha_core::cas::CasStore
 #[derive(Debug)]
-struct Own487;
-impl ha_core::cas::CasStore for Own487 {
+struct Own20;
+impl ha_core::cas::CasStore for Own20 {
     fn connect<'life0, 'life1, 'async_trait>(self: &'life0 Self, _: &'life1 ha_core::spi::SessionRequest) -> Pin<Box<dyn Future<Output = Result<Arc<dyn ha_core::cas::Objects>, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { unimplemented!() }
 }
-fn _488<'life0, 'life1, 'async_trait>(a0: &'life0 Own488, a1: &'life1 ha_core::spi::SessionRequest) -> Pin<Box<dyn Future<Output = Result<Arc<dyn ha_core::cas::Objects>, ha_core::Error>> + Send + 'async_trait>> where Own488: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own488 as ha_core::cas::CasStore>::connect(a0, a1) }
+fn _488<'life0, 'life1, 'async_trait>(a0: &'life0 Own20, a1: &'life1 ha_core::spi::SessionRequest) -> Pin<Box<dyn Future<Output = Result<Arc<dyn ha_core::cas::Objects>, ha_core::Error>> + Send + 'async_trait>> where Own20: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own20 as ha_core::cas::CasStore>::connect(a0, a1) }
 
 // ha_core::cas::Object
 fn _489(a: &ha_core::cas::Object) { let _: &ha_core::cas::ObjectId = &a.id; }
@@ -705,20 +705,20 @@ fn _496() { fn is<X: Clone + Debug + Eq + Ord + PartialEq + PartialOrd + Send + 
 
 // ha_core::cas::Objects
 #[derive(Debug)]
-struct Own497;
-impl ha_core::cas::Objects for Own497 {
+struct Own21;
+impl ha_core::cas::Objects for Own21 {
     fn read<'life0, 'life1, 'async_trait>(self: &'life0 Self, _: &'life1 ha_core::cas::ObjectId) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Object>, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { unimplemented!() }
     fn swap<'life0, 'life1, 'life2, 'async_trait>(self: &'life0 Self, _: &'life1 ha_core::cas::ObjectId, _: Option<&'life2 ha_core::cas::Version>, _: Bytes) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Version>, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait, 'life2: 'async_trait { unimplemented!() }
     fn delete_lease<'life0, 'life1, 'async_trait>(self: &'life0 Self, _: &'life1 ha_core::spi::SessionId) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { unimplemented!() }
     fn leases<'life0, 'async_trait>(self: &'life0 Self) -> Pin<Box<dyn Future<Output = Result<Vec<ha_core::cas::Object>, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait { unimplemented!() }
     fn watch<'life0, 'async_trait>(self: &'life0 Self, _: ha_core::cas::Watched) -> Pin<Box<dyn Future<Output = Result<ha_core::cas::Updates, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait { unimplemented!() }
 }
-fn _498<'life0, 'life1, 'async_trait>(a0: &'life0 Own498, a1: &'life1 ha_core::cas::ObjectId) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Object>, ha_core::Error>> + Send + 'async_trait>> where Own498: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own498 as ha_core::cas::Objects>::read(a0, a1) }
-fn _499<'life0, 'life1, 'async_trait>(a0: &'life0 Own499, a1: &'life1 ha_core::cas::ObjectId) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Version>, ha_core::Error>> + Send + 'async_trait>> where Own499: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own499 as ha_core::cas::Objects>::version(a0, a1) }
-fn _500<'life0, 'life1, 'life2, 'async_trait>(a0: &'life0 Own500, a1: &'life1 ha_core::cas::ObjectId, a2: Option<&'life2 ha_core::cas::Version>, a3: Bytes) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Version>, ha_core::Error>> + Send + 'async_trait>> where Own500: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait, 'life2: 'async_trait { <Own500 as ha_core::cas::Objects>::swap(a0, a1, a2, a3) }
-fn _501<'life0, 'life1, 'async_trait>(a0: &'life0 Own501, a1: &'life1 ha_core::spi::SessionId) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Own501: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own501 as ha_core::cas::Objects>::delete_lease(a0, a1) }
-fn _502<'life0, 'async_trait>(a0: &'life0 Own502) -> Pin<Box<dyn Future<Output = Result<Vec<ha_core::cas::Object>, ha_core::Error>> + Send + 'async_trait>> where Own502: 'async_trait, 'life0: 'async_trait { <Own502 as ha_core::cas::Objects>::leases(a0) }
-fn _503<'life0, 'async_trait>(a0: &'life0 Own503, a1: ha_core::cas::Watched) -> Pin<Box<dyn Future<Output = Result<ha_core::cas::Updates, ha_core::Error>> + Send + 'async_trait>> where Own503: 'async_trait, 'life0: 'async_trait { <Own503 as ha_core::cas::Objects>::watch(a0, a1) }
+fn _498<'life0, 'life1, 'async_trait>(a0: &'life0 Own21, a1: &'life1 ha_core::cas::ObjectId) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Object>, ha_core::Error>> + Send + 'async_trait>> where Own21: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own21 as ha_core::cas::Objects>::read(a0, a1) }
+fn _499<'life0, 'life1, 'async_trait>(a0: &'life0 Own21, a1: &'life1 ha_core::cas::ObjectId) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Version>, ha_core::Error>> + Send + 'async_trait>> where Own21: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own21 as ha_core::cas::Objects>::version(a0, a1) }
+fn _500<'life0, 'life1, 'life2, 'async_trait>(a0: &'life0 Own21, a1: &'life1 ha_core::cas::ObjectId, a2: Option<&'life2 ha_core::cas::Version>, a3: Bytes) -> Pin<Box<dyn Future<Output = Result<Option<ha_core::cas::Version>, ha_core::Error>> + Send + 'async_trait>> where Own21: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait, 'life2: 'async_trait { <Own21 as ha_core::cas::Objects>::swap(a0, a1, a2, a3) }
+fn _501<'life0, 'life1, 'async_trait>(a0: &'life0 Own21, a1: &'life1 ha_core::spi::SessionId) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Own21: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own21 as ha_core::cas::Objects>::delete_lease(a0, a1) }
+fn _502<'life0, 'async_trait>(a0: &'life0 Own21) -> Pin<Box<dyn Future<Output = Result<Vec<ha_core::cas::Object>, ha_core::Error>> + Send + 'async_trait>> where Own21: 'async_trait, 'life0: 'async_trait { <Own21 as ha_core::cas::Objects>::leases(a0) }
+fn _503<'life0, 'async_trait>(a0: &'life0 Own21, a1: ha_core::cas::Watched) -> Pin<Box<dyn Future<Output = Result<ha_core::cas::Updates, ha_core::Error>> + Send + 'async_trait>> where Own21: 'async_trait, 'life0: 'async_trait { <Own21 as ha_core::cas::Objects>::watch(a0, a1) }
 
 // ha_core::cas::Update
 fn _504(a: &ha_core::cas::Update) -> bool { matches!(a, ha_core::cas::Update::Written { 0: _, .. }) }
@@ -1564,11 +1564,11 @@ fn _1157() { fn is<X: Clone + Debug + Default + Eq + PartialEq + Send + Sync + ?
 
 // ha_core::partition::planner::Planner
 #[derive(Debug)]
-struct Own1158;
-impl ha_core::partition::planner::Planner for Own1158 {
+struct Own2;
+impl ha_core::partition::planner::Planner for Own2 {
     fn plan(self: &Self, _: &ha_core::partition::planner::Problem) -> ha_core::partition::planner::Plan { unimplemented!() }
 }
-fn _1159(a0: &Own1159, a1: &ha_core::partition::planner::Problem) -> ha_core::partition::planner::Plan { <Own1159 as ha_core::partition::planner::Planner>::plan(a0, a1) }
+fn _1159(a0: &Own2, a1: &ha_core::partition::planner::Problem) -> ha_core::partition::planner::Plan { <Own2 as ha_core::partition::planner::Planner>::plan(a0, a1) }
 
 // ha_core::partition::planner::Problem
 fn _1160(a0: Vec<ha_core::partition::planner::Seat>, a1: Vec<Option<u32>>) -> ha_core::partition::planner::Problem { <ha_core::partition::planner::Problem>::new(a0, a1) }
@@ -1722,33 +1722,33 @@ fn _1267<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_core::ru
 
 // ha_core::runtime::Processes
 #[derive(Debug)]
-struct Own1268;
-impl ha_core::runtime::Processes for Own1268 {
+struct Own3;
+impl ha_core::runtime::Processes for Own3 {
     fn process(self: &Self) -> ha_core::runtime::Process { unimplemented!() }
     fn is_gone(self: &Self, _: &ha_core::runtime::Process) -> bool { unimplemented!() }
 }
-fn _1269(a0: &Own1269) -> ha_core::runtime::Process { <Own1269 as ha_core::runtime::Processes>::process(a0) }
-fn _1270(a0: &Own1270, a1: &ha_core::runtime::Process) -> bool { <Own1270 as ha_core::runtime::Processes>::is_gone(a0, a1) }
-fn _1271(a0: &Own1271, a1: u32) -> Option<ha_core::runtime::Process> { <Own1271 as ha_core::runtime::Processes>::find(a0, a1) }
+fn _1269(a0: &Own3) -> ha_core::runtime::Process { <Own3 as ha_core::runtime::Processes>::process(a0) }
+fn _1270(a0: &Own3, a1: &ha_core::runtime::Process) -> bool { <Own3 as ha_core::runtime::Processes>::is_gone(a0, a1) }
+fn _1271(a0: &Own3, a1: u32) -> Option<ha_core::runtime::Process> { <Own3 as ha_core::runtime::Processes>::find(a0, a1) }
 
 // ha_core::runtime::Runtime
 #[derive(Debug)]
-struct Own1272;
-impl ha_core::runtime::Runtime for Own1272 {
+struct Own4;
+impl ha_core::runtime::Runtime for Own4 {
     fn now(self: &Self) -> ha_core::runtime::Instant { unimplemented!() }
     fn wall_clock(self: &Self) -> Duration { unimplemented!() }
     fn sleep_until(self: &Self, _: ha_core::runtime::Instant) -> ha_core::runtime::BoxFuture<'static, ()> { unimplemented!() }
     fn spawn(self: &Self, _: &'static str, _: ha_core::runtime::BoxFuture<'static, ()>) { unimplemented!() }
     fn random(self: &Self) -> u64 { unimplemented!() }
 }
-fn _1273(a0: &Own1273) -> ha_core::runtime::Instant { <Own1273 as ha_core::runtime::Runtime>::now(a0) }
-fn _1274(a0: &Own1274) -> Duration { <Own1274 as ha_core::runtime::Runtime>::wall_clock(a0) }
-fn _1275(a0: &Own1275, a1: ha_core::runtime::Instant) -> ha_core::runtime::BoxFuture<'static, ()> { <Own1275 as ha_core::runtime::Runtime>::sleep_until(a0, a1) }
-fn _1276(a0: &Own1276, a1: &'static str, a2: ha_core::runtime::BoxFuture<'static, ()>) { <Own1276 as ha_core::runtime::Runtime>::spawn(a0, a1, a2) }
-fn _1277(a0: &Own1277) -> u64 { <Own1277 as ha_core::runtime::Runtime>::random(a0) }
-fn _1278(a0: &Own1278) -> Option<&Handle> { <Own1278 as ha_core::runtime::Runtime>::tokio(a0) }
-fn _1279(a0: &Own1279, a1: &'static str, a2: Box<dyn FnOnce() + Send>) { <Own1279 as ha_core::runtime::Runtime>::spawn_blocking(a0, a1, a2) }
-fn _1280(a0: &Own1280) -> Option<&Arc<dyn ha_core::runtime::Runtime>> { <Own1280 as ha_core::runtime::Runtime>::watchdog(a0) }
+fn _1273(a0: &Own4) -> ha_core::runtime::Instant { <Own4 as ha_core::runtime::Runtime>::now(a0) }
+fn _1274(a0: &Own4) -> Duration { <Own4 as ha_core::runtime::Runtime>::wall_clock(a0) }
+fn _1275(a0: &Own4, a1: ha_core::runtime::Instant) -> ha_core::runtime::BoxFuture<'static, ()> { <Own4 as ha_core::runtime::Runtime>::sleep_until(a0, a1) }
+fn _1276(a0: &Own4, a1: &'static str, a2: ha_core::runtime::BoxFuture<'static, ()>) { <Own4 as ha_core::runtime::Runtime>::spawn(a0, a1, a2) }
+fn _1277(a0: &Own4) -> u64 { <Own4 as ha_core::runtime::Runtime>::random(a0) }
+fn _1278(a0: &Own4) -> Option<&Handle> { <Own4 as ha_core::runtime::Runtime>::tokio(a0) }
+fn _1279(a0: &Own4, a1: &'static str, a2: Box<dyn FnOnce() + Send>) { <Own4 as ha_core::runtime::Runtime>::spawn_blocking(a0, a1, a2) }
+fn _1280(a0: &Own4) -> Option<&Arc<dyn ha_core::runtime::Runtime>> { <Own4 as ha_core::runtime::Runtime>::watchdog(a0) }
 
 // ha_core::runtime::TokioRuntime
 fn _1281() -> Result<ha_core::runtime::TokioRuntime, ha_core::Error> { <ha_core::runtime::TokioRuntime>::current() }
@@ -1768,13 +1768,13 @@ fn _1286(a0: &str) -> &str { ha_core::setting::trimmed(a0) }
 
 // ha_core::spi::Backend
 #[derive(Debug)]
-struct Own1287;
-impl ha_core::spi::Backend for Own1287 {
+struct Own5;
+impl ha_core::spi::Backend for Own5 {
     fn capabilities(self: &Self) -> &ha_core::spi::Capabilities { unimplemented!() }
     fn open_session<'life0, 'async_trait>(self: &'life0 Self, _: ha_core::spi::SessionRequest) -> Pin<Box<dyn Future<Output = Result<Arc<dyn ha_core::spi::Session>, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait { unimplemented!() }
 }
-fn _1288(a0: &Own1288) -> &ha_core::spi::Capabilities { <Own1288 as ha_core::spi::Backend>::capabilities(a0) }
-fn _1289<'life0, 'async_trait>(a0: &'life0 Own1289, a1: ha_core::spi::SessionRequest) -> Pin<Box<dyn Future<Output = Result<Arc<dyn ha_core::spi::Session>, ha_core::Error>> + Send + 'async_trait>> where Own1289: 'async_trait, 'life0: 'async_trait { <Own1289 as ha_core::spi::Backend>::open_session(a0, a1) }
+fn _1288(a0: &Own5) -> &ha_core::spi::Capabilities { <Own5 as ha_core::spi::Backend>::capabilities(a0) }
+fn _1289<'life0, 'async_trait>(a0: &'life0 Own5, a1: ha_core::spi::SessionRequest) -> Pin<Box<dyn Future<Output = Result<Arc<dyn ha_core::spi::Session>, ha_core::Error>> + Send + 'async_trait>> where Own5: 'async_trait, 'life0: 'async_trait { <Own5 as ha_core::spi::Backend>::open_session(a0, a1) }
 
 // ha_core::spi::Capabilities
 fn _1290(a: &ha_core::spi::Capabilities) { let _: &&'static str = &a.backend; }
@@ -1963,13 +1963,13 @@ fn _1432() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {
 
 // ha_core::spi::Reads
 #[derive(Debug)]
-struct Own1433;
-impl ha_core::spi::Reads for Own1433 {
+struct Own6;
+impl ha_core::spi::Reads for Own6 {
     fn entry(self: &Self, _: &ha_core::spi::Collection, _: &ha_core::spi::Name) -> Option<&ha_core::spi::Entry> { unimplemented!() }
     fn page(self: &Self, _: &ha_core::spi::Collection, _: &ha_core::spi::Page) -> ha_core::spi::Listing { unimplemented!() }
 }
-fn _1434<'s>(a0: &'s Own1434, a1: &ha_core::spi::Collection, a2: &ha_core::spi::Name) -> Option<&'s ha_core::spi::Entry> { <Own1434 as ha_core::spi::Reads>::entry(a0, a1, a2) }
-fn _1435(a0: &Own1435, a1: &ha_core::spi::Collection, a2: &ha_core::spi::Page) -> ha_core::spi::Listing { <Own1435 as ha_core::spi::Reads>::page(a0, a1, a2) }
+fn _1434<'s>(a0: &'s Own6, a1: &ha_core::spi::Collection, a2: &ha_core::spi::Name) -> Option<&'s ha_core::spi::Entry> { <Own6 as ha_core::spi::Reads>::entry(a0, a1, a2) }
+fn _1435(a0: &Own6, a1: &ha_core::spi::Collection, a2: &ha_core::spi::Page) -> ha_core::spi::Listing { <Own6 as ha_core::spi::Reads>::page(a0, a1, a2) }
 
 // ha_core::spi::Renewal
 fn _1436(a: &ha_core::spi::Renewal) { let _: &ha_core::spi::Lineage = &a.lineage; }
@@ -1989,8 +1989,8 @@ fn _1445() { fn is<X: Clone + Copy + Debug + Eq + Hash + Ord + PartialEq + Parti
 
 // ha_core::spi::Session
 #[derive(Debug)]
-struct Own1446;
-impl ha_core::spi::Session for Own1446 {
+struct Own7;
+impl ha_core::spi::Session for Own7 {
     fn id(self: &Self) -> &ha_core::spi::SessionId { unimplemented!() }
     fn ttl(self: &Self) -> Option<Duration> { unimplemented!() }
     fn renew<'life0, 'async_trait>(self: &'life0 Self) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::Renewal, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait { unimplemented!() }
@@ -2000,17 +2000,17 @@ impl ha_core::spi::Session for Own1446 {
     fn end<'life0, 'life1, 'async_trait>(self: &'life0 Self, _: &'life1 ha_core::spi::SessionId) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { unimplemented!() }
     fn close<'life0, 'async_trait>(self: &'life0 Self) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait { unimplemented!() }
 }
-fn _1447(a0: &Own1447) -> &ha_core::spi::SessionId { <Own1447 as ha_core::spi::Session>::id(a0) }
-fn _1448(a0: &Own1448) -> Option<Duration> { <Own1448 as ha_core::spi::Session>::ttl(a0) }
-fn _1449<'life0, 'async_trait>(a0: &'life0 Own1449) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::Renewal, ha_core::Error>> + Send + 'async_trait>> where Own1449: 'async_trait, 'life0: 'async_trait { <Own1449 as ha_core::spi::Session>::renew(a0) }
-fn _1450<'life0, 'async_trait>(a0: &'life0 Own1450, a1: ha_core::spi::Txn) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::Outcome, ha_core::Error>> + Send + 'async_trait>> where Own1450: 'async_trait, 'life0: 'async_trait { <Own1450 as ha_core::spi::Session>::commit(a0, a1) }
-fn _1451(a0: &Own1451) -> u64 { <Own1451 as ha_core::spi::Session>::doubts(a0) }
-fn _1452<'life0, 'life1, 'async_trait>(a0: &'life0 Own1452, a1: &'life1 ha_core::spi::Collection, a2: ha_core::spi::Page) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::Listing, ha_core::Error>> + Send + 'async_trait>> where Own1452: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own1452 as ha_core::spi::Session>::list(a0, a1, a2) }
-fn _1453(a0: &Own1453, a1: ha_core::spi::WatchTarget) -> ha_core::spi::WatchStream { <Own1453 as ha_core::spi::Session>::watch(a0, a1) }
-fn _1454<'life0, 'life1, 'async_trait>(a0: &'life0 Own1454, a1: &'life1 ha_core::spi::SessionId) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Own1454: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own1454 as ha_core::spi::Session>::end(a0, a1) }
-fn _1455<'life0, 'async_trait>(a0: &'life0 Own1455) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Own1455: 'async_trait, 'life0: 'async_trait { <Own1455 as ha_core::spi::Session>::close(a0) }
-fn _1456<'life0, 'async_trait>(a0: &'life0 Own1456, a1: ha_core::spi::CollectionPage) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::CollectionNames, ha_core::Error>> + Send + 'async_trait>> where Own1456: 'async_trait, 'life0: 'async_trait { <Own1456 as ha_core::spi::Session>::collections(a0, a1) }
-fn _1457<'life0, 'async_trait>(a0: &'life0 Own1457) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::ClockReading, ha_core::Error>> + Send + 'async_trait>> where Own1457: 'async_trait, 'life0: 'async_trait { <Own1457 as ha_core::spi::Session>::clock(a0) }
+fn _1447(a0: &Own7) -> &ha_core::spi::SessionId { <Own7 as ha_core::spi::Session>::id(a0) }
+fn _1448(a0: &Own7) -> Option<Duration> { <Own7 as ha_core::spi::Session>::ttl(a0) }
+fn _1449<'life0, 'async_trait>(a0: &'life0 Own7) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::Renewal, ha_core::Error>> + Send + 'async_trait>> where Own7: 'async_trait, 'life0: 'async_trait { <Own7 as ha_core::spi::Session>::renew(a0) }
+fn _1450<'life0, 'async_trait>(a0: &'life0 Own7, a1: ha_core::spi::Txn) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::Outcome, ha_core::Error>> + Send + 'async_trait>> where Own7: 'async_trait, 'life0: 'async_trait { <Own7 as ha_core::spi::Session>::commit(a0, a1) }
+fn _1451(a0: &Own7) -> u64 { <Own7 as ha_core::spi::Session>::doubts(a0) }
+fn _1452<'life0, 'life1, 'async_trait>(a0: &'life0 Own7, a1: &'life1 ha_core::spi::Collection, a2: ha_core::spi::Page) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::Listing, ha_core::Error>> + Send + 'async_trait>> where Own7: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own7 as ha_core::spi::Session>::list(a0, a1, a2) }
+fn _1453(a0: &Own7, a1: ha_core::spi::WatchTarget) -> ha_core::spi::WatchStream { <Own7 as ha_core::spi::Session>::watch(a0, a1) }
+fn _1454<'life0, 'life1, 'async_trait>(a0: &'life0 Own7, a1: &'life1 ha_core::spi::SessionId) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Own7: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own7 as ha_core::spi::Session>::end(a0, a1) }
+fn _1455<'life0, 'async_trait>(a0: &'life0 Own7) -> Pin<Box<dyn Future<Output = Result<(), ha_core::Error>> + Send + 'async_trait>> where Own7: 'async_trait, 'life0: 'async_trait { <Own7 as ha_core::spi::Session>::close(a0) }
+fn _1456<'life0, 'async_trait>(a0: &'life0 Own7, a1: ha_core::spi::CollectionPage) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::CollectionNames, ha_core::Error>> + Send + 'async_trait>> where Own7: 'async_trait, 'life0: 'async_trait { <Own7 as ha_core::spi::Session>::collections(a0, a1) }
+fn _1457<'life0, 'async_trait>(a0: &'life0 Own7) -> Pin<Box<dyn Future<Output = Result<ha_core::spi::ClockReading, ha_core::Error>> + Send + 'async_trait>> where Own7: 'async_trait, 'life0: 'async_trait { <Own7 as ha_core::spi::Session>::clock(a0) }
 
 // ha_core::spi::SessionId
 fn _1458() { let _: usize = <ha_core::spi::SessionId>::MAX_BYTES; }
@@ -2638,7 +2638,7 @@ fn _1935(a: &ha_backend_etcd::EtcdTls) { let _: &Option<String> = &a.domain; }
 fn _1936() { fn is<X: Clone + Debug + Default + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_backend_etcd::EtcdTls>(); }
 
 // ha_backend_etcd::EtcdTransport
-fn _1937(a: &ha_backend_etcd::EtcdTransport) -> bool { matches!(a, ha_backend_etcd::EtcdTransport::Own1937 { .. }) }
+fn _1937(a: &ha_backend_etcd::EtcdTransport) -> bool { matches!(a, ha_backend_etcd::EtcdTransport::Own { .. }) }
 fn _1938(a: &ha_backend_etcd::EtcdTransport) -> bool { matches!(a, ha_backend_etcd::EtcdTransport::EtcdClient { .. }) }
 fn _1939() { fn is<X: Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_backend_etcd::EtcdTransport>(); }
 }
@@ -2723,28 +2723,28 @@ fn _2004() { fn is<X: Clone + Copy + Debug + Display + Eq + Hash + PartialEq + S
 
 // ha_conformance::Faults
 #[derive(Debug)]
-struct Own2005;
-impl ha_conformance::Faults for Own2005 {
+struct Own8;
+impl ha_conformance::Faults for Own8 {
     fn offers(self: &Self, _: ha_conformance::FaultKind) -> bool { unimplemented!() }
     fn inject<'life0, 'async_trait>(self: &'life0 Self, _: ha_conformance::Fault) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait { unimplemented!() }
 }
-fn _2006(a0: &Own2006, a1: ha_conformance::FaultKind) -> bool { <Own2006 as ha_conformance::Faults>::offers(a0, a1) }
-fn _2007<'life0, 'async_trait>(a0: &'life0 Own2007, a1: ha_conformance::Fault) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own2007: 'async_trait, 'life0: 'async_trait { <Own2007 as ha_conformance::Faults>::inject(a0, a1) }
+fn _2006(a0: &Own8, a1: ha_conformance::FaultKind) -> bool { <Own8 as ha_conformance::Faults>::offers(a0, a1) }
+fn _2007<'life0, 'async_trait>(a0: &'life0 Own8, a1: ha_conformance::Fault) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own8: 'async_trait, 'life0: 'async_trait { <Own8 as ha_conformance::Faults>::inject(a0, a1) }
 
 // ha_conformance::Harness
 #[derive(Debug)]
-struct Own2008;
-impl ha_conformance::Harness for Own2008 {
+struct Own9;
+impl ha_conformance::Harness for Own9 {
     fn name(self: &Self) -> &str { unimplemented!() }
     fn store(self: &Self) -> Result<Arc<dyn ha_conformance::Store>, ha_conformance::Missing> { unimplemented!() }
     fn ttl(self: &Self) -> Duration { unimplemented!() }
 }
-fn _2009(a0: &Own2009) -> &str { <Own2009 as ha_conformance::Harness>::name(a0) }
-fn _2010(a0: &Own2010) -> Result<Arc<dyn ha_conformance::Store>, ha_conformance::Missing> { <Own2010 as ha_conformance::Harness>::store(a0) }
-fn _2011(a0: &Own2011) -> Duration { <Own2011 as ha_conformance::Harness>::ttl(a0) }
-fn _2012(a0: &Own2012) -> Duration { <Own2012 as ha_conformance::Harness>::margin(a0) }
-fn _2013(a0: &Own2013) -> Duration { <Own2013 as ha_conformance::Harness>::bound(a0) }
-fn _2014(a0: &Own2014, a1: &ha_conformance::Case) -> Option<String> { <Own2014 as ha_conformance::Harness>::exceeded_limit(a0, a1) }
+fn _2009(a0: &Own9) -> &str { <Own9 as ha_conformance::Harness>::name(a0) }
+fn _2010(a0: &Own9) -> Result<Arc<dyn ha_conformance::Store>, ha_conformance::Missing> { <Own9 as ha_conformance::Harness>::store(a0) }
+fn _2011(a0: &Own9) -> Duration { <Own9 as ha_conformance::Harness>::ttl(a0) }
+fn _2012(a0: &Own9) -> Duration { <Own9 as ha_conformance::Harness>::margin(a0) }
+fn _2013(a0: &Own9) -> Duration { <Own9 as ha_conformance::Harness>::bound(a0) }
+fn _2014(a0: &Own9, a1: &ha_conformance::Case) -> Option<String> { <Own9 as ha_conformance::Harness>::exceeded_limit(a0, a1) }
 
 // ha_conformance::MemoryHarness
 fn _2015() -> ha_conformance::MemoryHarness { <ha_conformance::MemoryHarness>::new() }
@@ -2767,14 +2767,14 @@ fn _2027(a: &ha_conformance::Need) -> bool { matches!(a, ha_conformance::Need::C
 
 // ha_conformance::Store
 #[derive(Debug)]
-struct Own2028;
-impl ha_conformance::Store for Own2028 {
+struct Own10;
+impl ha_conformance::Store for Own10 {
     fn connect(self: &Self, _: &ha_core::spi::Name) -> Arc<dyn ha_core::spi::Backend> { unimplemented!() }
     fn faults(self: &Self) -> Option<Arc<dyn ha_conformance::Faults>> { unimplemented!() }
 }
-fn _2029(a0: &Own2029, a1: &ha_core::spi::Name) -> Arc<dyn ha_core::spi::Backend> { <Own2029 as ha_conformance::Store>::connect(a0, a1) }
-fn _2030(a0: &Own2030, a1: &ha_core::spi::Name) -> Arc<dyn ha_core::spi::Backend> { <Own2030 as ha_conformance::Store>::connect_straight(a0, a1) }
-fn _2031(a0: &Own2031) -> Option<Arc<dyn ha_conformance::Faults>> { <Own2031 as ha_conformance::Store>::faults(a0) }
+fn _2029(a0: &Own10, a1: &ha_core::spi::Name) -> Arc<dyn ha_core::spi::Backend> { <Own10 as ha_conformance::Store>::connect(a0, a1) }
+fn _2030(a0: &Own10, a1: &ha_core::spi::Name) -> Arc<dyn ha_core::spi::Backend> { <Own10 as ha_conformance::Store>::connect_straight(a0, a1) }
+fn _2031(a0: &Own10) -> Option<Arc<dyn ha_conformance::Faults>> { <Own10 as ha_conformance::Store>::faults(a0) }
 
 // ha_conformance::Verdict
 fn _2032(a: &ha_conformance::Verdict) -> bool { matches!(a, ha_conformance::Verdict::Passed { .. }) }
@@ -2813,16 +2813,16 @@ fn _2046(a0: &dyn ha_core::spi::Session) -> impl Future<Output = ()> + Send { ha
 
 // ha_conformance::cas::CasSetup
 #[derive(Debug)]
-struct Own2047;
-impl ha_conformance::cas::CasSetup for Own2047 {
+struct Own22;
+impl ha_conformance::cas::CasSetup for Own22 {
     fn store(self: &Self) -> Arc<dyn ha_core::cas::CasStore> { unimplemented!() }
     fn settings(self: &Self) -> ha_core::cas::CasSettings { unimplemented!() }
     fn delete_state<'life0, 'life1, 'async_trait>(self: &'life0 Self, _: &'life1 ha_core::spi::Name) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { unimplemented!() }
 }
-fn _2048(a0: &Own2048) -> Arc<dyn ha_core::cas::CasStore> { <Own2048 as ha_conformance::cas::CasSetup>::store(a0) }
-fn _2049(a0: &Own2049) -> ha_core::cas::CasSettings { <Own2049 as ha_conformance::cas::CasSetup>::settings(a0) }
-fn _2050<'life0, 'life1, 'async_trait>(a0: &'life0 Own2050, a1: &'life1 ha_core::spi::Name) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own2050: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own2050 as ha_conformance::cas::CasSetup>::delete_state(a0, a1) }
-fn _2051(a0: &Own2051) -> Duration { <Own2051 as ha_conformance::cas::CasSetup>::ttl(a0) }
+fn _2048(a0: &Own22) -> Arc<dyn ha_core::cas::CasStore> { <Own22 as ha_conformance::cas::CasSetup>::store(a0) }
+fn _2049(a0: &Own22) -> ha_core::cas::CasSettings { <Own22 as ha_conformance::cas::CasSetup>::settings(a0) }
+fn _2050<'life0, 'life1, 'async_trait>(a0: &'life0 Own22, a1: &'life1 ha_core::spi::Name) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own22: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own22 as ha_conformance::cas::CasSetup>::delete_state(a0, a1) }
+fn _2051(a0: &Own22) -> Duration { <Own22 as ha_conformance::cas::CasSetup>::ttl(a0) }
 
 // ha_conformance::cas::MemorySetup
 fn _2052() { fn is<X: Clone + Debug + Default + Send + Sync + ha_conformance::cas::CasSetup + ha_core::cas::CasStore + ?Sized>() {} is::<ha_conformance::cas::MemorySetup>(); }
@@ -2842,8 +2842,8 @@ use ha_conformance::figures::Failure as _2057;
 
 // ha_conformance::figures::Raw
 #[derive(Debug)]
-struct Own2058;
-impl ha_conformance::figures::Raw for Own2058 {
+struct Own11;
+impl ha_conformance::figures::Raw for Own11 {
     type Turn = ();
     fn connect(_: &str) -> impl Future<Output = Result<Self, ha_conformance::figures::Failure>> + Send { async { unimplemented!() } }
     fn prepare(self: &Self, _: &str) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { async { unimplemented!() } }
@@ -2855,1210 +2855,1219 @@ impl ha_conformance::figures::Raw for Own2058 {
     fn add(self: &Self, _: &[String], _: &[u8]) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { async { unimplemented!() } }
     fn claim_and_complete(self: &Self, _: &[String], _: &[u8]) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { async { unimplemented!() } }
 }
-fn _2059(a0: &str) -> impl Future<Output = Result<Own2059, ha_conformance::figures::Failure>> + Send { <Own2059 as ha_conformance::figures::Raw>::connect(a0) }
-fn _2060(a0: &Own2060, a1: &str) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own2060 as ha_conformance::figures::Raw>::prepare(a0, a1) }
-fn _2061(a0: &Own2061, a1: &str) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own2061 as ha_conformance::figures::Raw>::pair(a0, a1) }
-fn _2062(a0: &Own2062, a1: &str) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own2062 as ha_conformance::figures::Raw>::contended_pair(a0, a1) }
-fn _2063(a0: &Own2063) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own2063 as ha_conformance::figures::Raw>::round_trip(a0) }
-fn _2064(a0: &Own2064) -> impl Future<Output = Result<<Own2064 as ha_conformance::figures::Raw>::Turn, ha_conformance::figures::Failure>> + Send { <Own2064 as ha_conformance::figures::Raw>::await_turn(a0) }
-fn _2065(a0: &Own2065, a1: &Own2065, a2: <Own2065 as ha_conformance::figures::Raw>::Turn) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own2065 as ha_conformance::figures::Raw>::hand_over(a0, a1, a2) }
-fn _2066(a0: &Own2066, a1: &[String], a2: &[u8]) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own2066 as ha_conformance::figures::Raw>::add(a0, a1, a2) }
-fn _2067(a0: &Own2067, a1: &[String], a2: &[u8]) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own2067 as ha_conformance::figures::Raw>::claim_and_complete(a0, a1, a2) }
+fn _2059(a0: &str) -> impl Future<Output = Result<Own11, ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::connect(a0) }
+fn _2060(a0: &Own11, a1: &str) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::prepare(a0, a1) }
+fn _2061(a0: &Own11, a1: &str) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::pair(a0, a1) }
+fn _2062(a0: &Own11, a1: &str) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::contended_pair(a0, a1) }
+fn _2063(a0: &Own11) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::round_trip(a0) }
+fn _2064(a0: &Own11) -> impl Future<Output = Result<<Own11 as ha_conformance::figures::Raw>::Turn, ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::await_turn(a0) }
+fn _2065(a0: &Own11, a1: &Own11, a2: <Own11 as ha_conformance::figures::Raw>::Turn) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::hand_over(a0, a1, a2) }
+fn _2066(a0: &Own11, a1: &[String], a2: &[u8]) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::add(a0, a1, a2) }
+fn _2067(a0: &Own11, a1: &[String], a2: &[u8]) -> impl Future<Output = Result<(), ha_conformance::figures::Failure>> + Send { <Own11 as ha_conformance::figures::Raw>::claim_and_complete(a0, a1, a2) }
 
 // ha_conformance::figures::Subject
 #[derive(Debug)]
-struct Own2068;
-impl ha_conformance::figures::Subject for Own2068 {
+struct Own12;
+impl ha_conformance::figures::Subject for Own12 {
     const NAME: &'static str = unimplemented!();
     const TARGETS: ha_conformance::figures::Targets = unimplemented!();
-    type Raw = Own2068;
+    type Raw = Own11;
     fn backend(_: &str) -> Result<Arc<dyn ha_core::spi::Backend>, ha_core::Error> { unimplemented!() }
 }
-fn _2069(a0: &str) -> Result<Arc<dyn ha_core::spi::Backend>, ha_core::Error> { <Own2069 as ha_conformance::figures::Subject>::backend(a0) }
+fn _2069(a0: &str) -> Result<Arc<dyn ha_core::spi::Backend>, ha_core::Error> { <Own12 as ha_conformance::figures::Subject>::backend(a0) }
+#[derive(Debug)]
+struct Own17;
+impl ha_conformance::figures::Subject for Own17 {
+    const NAME: &'static str = unimplemented!();
+    const TARGETS: ha_conformance::figures::Targets = unimplemented!();
+    type Raw = Own11;
+    fn backend(_: &str) -> Result<Arc<dyn ha_core::spi::Backend>, ha_core::Error> { unimplemented!() }
+}
+fn _2071(a0: &str) -> Result<Arc<dyn ha_core::spi::Backend>, ha_core::Error> { <Own17 as ha_conformance::figures::Subject>::backend(a0) }
 
 // ha_conformance::figures::Targets
-fn _2070(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.uncontended; }
-fn _2071(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.many; }
-fn _2072(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.hand_over; }
-fn _2073(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.contended; }
-fn _2074(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.passed_on; }
-fn _2075(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.work_set; }
-fn _2076(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.failover; }
-fn _2077(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.expiry; }
-fn _2078(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.rescue; }
-fn _2079() { let _: ha_conformance::figures::Targets = <ha_conformance::figures::Targets>::NONE; }
-fn _2080() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::figures::Targets>(); }
+fn _2072(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.uncontended; }
+fn _2073(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.many; }
+fn _2074(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.hand_over; }
+fn _2075(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.contended; }
+fn _2076(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.passed_on; }
+fn _2077(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.work_set; }
+fn _2078(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.failover; }
+fn _2079(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.expiry; }
+fn _2080(a: &ha_conformance::figures::Targets) { let _: &Option<&'static str> = &a.rescue; }
+fn _2081() { let _: ha_conformance::figures::Targets = <ha_conformance::figures::Targets>::NONE; }
+fn _2082() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::figures::Targets>(); }
 
 // ha_conformance::figures::failed
-fn _2081(a0: &'static str) -> ha_conformance::figures::Failure { ha_conformance::figures::failed(a0) }
+fn _2083(a0: &'static str) -> ha_conformance::figures::Failure { ha_conformance::figures::failed(a0) }
 
 // ha_conformance::figures::items_per_second
-async fn _2082(a0: &ha_core::Coordinator, a1: &str, a2: impl AsyncFn(String) -> Result<ha_core::Coordinator, ha_core::Error>) -> Result<f64, ha_conformance::figures::Failure> { ha_conformance::figures::items_per_second(a0, a1, a2).await }
+async fn _2084(a0: &ha_core::Coordinator, a1: &str, a2: impl AsyncFn(String) -> Result<ha_core::Coordinator, ha_core::Error>) -> Result<f64, ha_conformance::figures::Failure> { ha_conformance::figures::items_per_second(a0, a1, a2).await }
 
 // ha_conformance::figures::main
-fn _2083<S: ha_conformance::figures::Subject, T>(a0: impl FnOnce() -> Result<(T, String), ha_conformance::Missing>) -> ExitCode { ha_conformance::figures::main::<S, T>(a0) }
+fn _2085<S: ha_conformance::figures::Subject, T>(a0: impl FnOnce() -> Result<(T, String), ha_conformance::Missing>) -> ExitCode { ha_conformance::figures::main::<S, T>(a0) }
 
 // ha_conformance::figures::peers::Contender
-fn _2084<'a>(a0: &'static str, a1: impl FnMut(usize) -> Result<f64, ha_conformance::figures::Failure> + 'a) -> ha_conformance::figures::peers::Contender<'a> { <ha_conformance::figures::peers::Contender<'a>>::new(a0, a1) }
-fn _2085<'a>(a0: ha_conformance::figures::peers::Contender<'a>, a1: &'static str) -> ha_conformance::figures::peers::Contender<'a> { <ha_conformance::figures::peers::Contender<'a>>::target(a0, a1) }
-fn _2086() { fn is<X: Debug + ?Sized>() {} is::<ha_conformance::figures::peers::Contender<'_>>(); }
+fn _2086<'a>(a0: &'static str, a1: impl FnMut(usize) -> Result<f64, ha_conformance::figures::Failure> + 'a) -> ha_conformance::figures::peers::Contender<'a> { <ha_conformance::figures::peers::Contender<'a>>::new(a0, a1) }
+fn _2087<'a>(a0: ha_conformance::figures::peers::Contender<'a>, a1: &'static str) -> ha_conformance::figures::peers::Contender<'a> { <ha_conformance::figures::peers::Contender<'a>>::target(a0, a1) }
+fn _2088() { fn is<X: Debug + ?Sized>() {} is::<ha_conformance::figures::peers::Contender<'_>>(); }
 
 // ha_conformance::figures::peers::ROUNDS
-fn _2087() { let _: usize = ha_conformance::figures::peers::ROUNDS; }
+fn _2089() { let _: usize = ha_conformance::figures::peers::ROUNDS; }
 
 // ha_conformance::figures::peers::Script
-fn _2088(a0: &mut Command) -> Result<ha_conformance::figures::peers::Script, ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::start(a0) }
-fn _2089(a0: &mut ha_conformance::figures::peers::Script, a1: usize) -> Result<f64, ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::round(a0, a1) }
-fn _2090(a0: &mut ha_conformance::figures::peers::Script, a1: &str) -> Result<(), ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::send(a0, a1) }
-fn _2091(a0: &mut ha_conformance::figures::peers::Script) -> Result<String, ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::receive(a0) }
-fn _2092(a0: &ha_conformance::figures::peers::Script) -> u32 { <ha_conformance::figures::peers::Script>::process_id(a0) }
-fn _2093() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::figures::peers::Script>(); }
+fn _2090(a0: &mut Command) -> Result<ha_conformance::figures::peers::Script, ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::start(a0) }
+fn _2091(a0: &mut ha_conformance::figures::peers::Script, a1: usize) -> Result<f64, ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::round(a0, a1) }
+fn _2092(a0: &mut ha_conformance::figures::peers::Script, a1: &str) -> Result<(), ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::send(a0, a1) }
+fn _2093(a0: &mut ha_conformance::figures::peers::Script) -> Result<String, ha_conformance::figures::Failure> { <ha_conformance::figures::peers::Script>::receive(a0) }
+fn _2094(a0: &ha_conformance::figures::peers::Script) -> u32 { <ha_conformance::figures::peers::Script>::process_id(a0) }
+fn _2095() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::figures::peers::Script>(); }
 
 // ha_conformance::figures::peers::compare
-fn _2094<'a>(a0: &str, a1: &str, a2: ha_conformance::figures::peers::Contender<'a>, a3: impl IntoIterator<Item = ha_conformance::figures::peers::Contender<'a>>) -> Result<(), ha_conformance::figures::Failure> { ha_conformance::figures::peers::compare(a0, a1, a2, a3) }
+fn _2096<'a>(a0: &str, a1: &str, a2: ha_conformance::figures::peers::Contender<'a>, a3: impl IntoIterator<Item = ha_conformance::figures::peers::Contender<'a>>) -> Result<(), ha_conformance::figures::Failure> { ha_conformance::figures::peers::compare(a0, a1, a2, a3) }
 
 // ha_conformance::figures::peers::take_turns
-fn _2095(a0: &str, a1: &mut [ha_conformance::figures::peers::Contender<'_>]) -> Result<Vec<Vec<f64>>, ha_conformance::figures::Failure> { ha_conformance::figures::peers::take_turns(a0, a1) }
+fn _2097(a0: &str, a1: &mut [ha_conformance::figures::peers::Contender<'_>]) -> Result<Vec<Vec<f64>>, ha_conformance::figures::Failure> { ha_conformance::figures::peers::take_turns(a0, a1) }
 
 // ha_conformance::history::Action
-fn _2096(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Get { .. }) }
-fn _2097(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Create { value: _, .. }) }
-fn _2098(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Update { created: _, modified: _, value: _, .. }) }
-fn _2099(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Delete { created: _, .. }) }
-fn _2100() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Action>(); }
-fn _2101<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Action>(); }
+fn _2098(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Get { .. }) }
+fn _2099(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Create { value: _, .. }) }
+fn _2100(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Update { created: _, modified: _, value: _, .. }) }
+fn _2101(a: &ha_conformance::history::Action) -> bool { matches!(a, ha_conformance::history::Action::Delete { created: _, .. }) }
+fn _2102() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Action>(); }
+fn _2103<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Action>(); }
 
 // ha_conformance::history::Addition
-fn _2102(a: &ha_conformance::history::Addition) -> bool { matches!(a, ha_conformance::history::Addition::New { .. }) }
-fn _2103(a: &ha_conformance::history::Addition) -> bool { matches!(a, ha_conformance::history::Addition::Known { .. }) }
-fn _2104() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Addition>(); }
-fn _2105<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Addition>(); }
+fn _2104(a: &ha_conformance::history::Addition) -> bool { matches!(a, ha_conformance::history::Addition::New { .. }) }
+fn _2105(a: &ha_conformance::history::Addition) -> bool { matches!(a, ha_conformance::history::Addition::Known { .. }) }
+fn _2106() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Addition>(); }
+fn _2107<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Addition>(); }
 
 // ha_conformance::history::Answer
-fn _2106(a: &ha_conformance::history::Answer) -> bool { matches!(a, ha_conformance::history::Answer::Accepted { .. }) }
-fn _2107(a: &ha_conformance::history::Answer) -> bool { matches!(a, ha_conformance::history::Answer::Refused { .. }) }
-fn _2108(a: &ha_conformance::history::Answer) -> bool { matches!(a, ha_conformance::history::Answer::Unknown { .. }) }
-fn _2109() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Answer>(); }
-fn _2110<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Answer>(); }
+fn _2108(a: &ha_conformance::history::Answer) -> bool { matches!(a, ha_conformance::history::Answer::Accepted { .. }) }
+fn _2109(a: &ha_conformance::history::Answer) -> bool { matches!(a, ha_conformance::history::Answer::Refused { .. }) }
+fn _2110(a: &ha_conformance::history::Answer) -> bool { matches!(a, ha_conformance::history::Answer::Unknown { .. }) }
+fn _2111() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Answer>(); }
+fn _2112<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Answer>(); }
 
 // ha_conformance::history::Change
-fn _2111(a: &ha_conformance::history::Change) -> bool { matches!(a, ha_conformance::history::Change::Put { key: _, created: _, modified: _, owner: _, .. }) }
-fn _2112(a: &ha_conformance::history::Change) -> bool { matches!(a, ha_conformance::history::Change::Removed { key: _, created: _, .. }) }
-fn _2113(a0: &ha_conformance::history::Change) -> &ha_conformance::history::Key { <ha_conformance::history::Change>::key(a0) }
-fn _2114(a0: &ha_conformance::history::Change) -> u64 { <ha_conformance::history::Change>::created(a0) }
-fn _2115() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Change>(); }
-fn _2116<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Change>(); }
+fn _2113(a: &ha_conformance::history::Change) -> bool { matches!(a, ha_conformance::history::Change::Put { key: _, created: _, modified: _, owner: _, .. }) }
+fn _2114(a: &ha_conformance::history::Change) -> bool { matches!(a, ha_conformance::history::Change::Removed { key: _, created: _, .. }) }
+fn _2115(a0: &ha_conformance::history::Change) -> &ha_conformance::history::Key { <ha_conformance::history::Change>::key(a0) }
+fn _2116(a0: &ha_conformance::history::Change) -> u64 { <ha_conformance::history::Change>::created(a0) }
+fn _2117() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Change>(); }
+fn _2118<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Change>(); }
 
 // ha_conformance::history::EndReason
-fn _2117(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Released { .. }) }
-fn _2118(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Lost { .. }) }
-fn _2119(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Expired { .. }) }
-fn _2120(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Yielded { .. }) }
-fn _2121() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::EndReason>(); }
-fn _2122<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::EndReason>(); }
+fn _2119(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Released { .. }) }
+fn _2120(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Lost { .. }) }
+fn _2121(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Expired { .. }) }
+fn _2122(a: &ha_conformance::history::EndReason) -> bool { matches!(a, ha_conformance::history::EndReason::Yielded { .. }) }
+fn _2123() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::EndReason>(); }
+fn _2124<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::EndReason>(); }
 
 // ha_conformance::history::Event
-fn _2123(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Started { .. }) }
-fn _2124(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Stopped { .. }) }
-fn _2125(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Crashed { .. }) }
-fn _2126(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Frozen { .. }) }
-fn _2127(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Thawed { .. }) }
-fn _2128(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Asked { recipe: _, name: _, call: _, .. }) }
-fn _2129(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Granted { recipe: _, name: _, call: _, grant: _, token: _, .. }) }
-fn _2130(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Shares { grant: _, weight: _, permits: _, .. }) }
-fn _2131(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::GaveUp { call: _, reason: _, .. }) }
-fn _2132(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Withdrawn { call: _, .. }) }
-fn _2133(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::ValidUntil { grant: _, until: _, .. }) }
-fn _2134(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Ended { grant: _, reason: _, .. }) }
-fn _2135(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::LossNoticed { grant: _, .. }) }
-fn _2136(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Released { grant: _, .. }) }
-fn _2137(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Observed { observer: _, name: _, sight: _, .. }) }
-fn _2138(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::ObserverEnded { observer: _, .. }) }
-fn _2139(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Joining { group: _, .. }) }
-fn _2140(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Joined { group: _, incarnation: _, .. }) }
-fn _2141(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Updated { group: _, version: _, .. }) }
-fn _2142(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Leaving { group: _, .. }) }
-fn _2143(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Left { group: _, .. }) }
-fn _2144(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Viewed { watcher: _, group: _, number: _, whole: _, members: _, .. }) }
-fn _2145(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Stepped { name: _, session: _, leader: _, number: _, .. }) }
-fn _2146(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Added { item: _, answer: _, .. }) }
-fn _2147(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Removing { item: _, .. }) }
-fn _2148(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Attempt { grant: _, attempt: _, .. }) }
-fn _2149(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Settling { grant: _, settlement: _, verdict: _, .. }) }
-fn _2150(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Settled { settlement: _, answer: _, .. }) }
-fn _2151(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Filed { item: _, session: _, stage: _, revision: _, .. }) }
-fn _2152(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Wrote { resource: _, token: _, answer: _, .. }) }
-fn _2153(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Incremented { resource: _, token: _, value: _, answer: _, .. }) }
-fn _2154(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::SessionOpened { session: _, ttl: _, .. }) }
-fn _2155(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Renewed { session: _, sent: _, acknowledged: _, .. }) }
-fn _2156(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::SessionEnded { session: _, reason: _, .. }) }
-fn _2157(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Invoked { op: _, key: _, action: _, bytes: _, .. }) }
-fn _2158(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Answered { op: _, outcome: _, .. }) }
-fn _2159(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Committed { revision: _, session: _, op: _, changes: _, .. }) }
-fn _2160(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Discontinuity { generation: _, .. }) }
-fn _2161(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::WatchOpened { watch: _, collection: _, name: _, seen: _, .. }) }
-fn _2162(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::WatchDelivered { watch: _, item: _, .. }) }
-fn _2163(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::WatchEnded { watch: _, .. }) }
-fn _2164(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Leftover { key: _, owner: _, owner_alive: _, .. }) }
-fn _2165(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Fault { fault: _, kind: _, target: _, .. }) }
-fn _2166(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Healed { fault: _, .. }) }
-fn _2167(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Phase { phase: _, .. }) }
-fn _2168() { let _: &'static str = <ha_conformance::history::Event>::OUTAGE; }
-fn _2169() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Event>(); }
-fn _2170<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Event>(); }
+fn _2125(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Started { .. }) }
+fn _2126(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Stopped { .. }) }
+fn _2127(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Crashed { .. }) }
+fn _2128(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Frozen { .. }) }
+fn _2129(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Thawed { .. }) }
+fn _2130(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Asked { recipe: _, name: _, call: _, .. }) }
+fn _2131(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Granted { recipe: _, name: _, call: _, grant: _, token: _, .. }) }
+fn _2132(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Shares { grant: _, weight: _, permits: _, .. }) }
+fn _2133(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::GaveUp { call: _, reason: _, .. }) }
+fn _2134(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Withdrawn { call: _, .. }) }
+fn _2135(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::ValidUntil { grant: _, until: _, .. }) }
+fn _2136(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Ended { grant: _, reason: _, .. }) }
+fn _2137(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::LossNoticed { grant: _, .. }) }
+fn _2138(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Released { grant: _, .. }) }
+fn _2139(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Observed { observer: _, name: _, sight: _, .. }) }
+fn _2140(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::ObserverEnded { observer: _, .. }) }
+fn _2141(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Joining { group: _, .. }) }
+fn _2142(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Joined { group: _, incarnation: _, .. }) }
+fn _2143(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Updated { group: _, version: _, .. }) }
+fn _2144(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Leaving { group: _, .. }) }
+fn _2145(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Left { group: _, .. }) }
+fn _2146(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Viewed { watcher: _, group: _, number: _, whole: _, members: _, .. }) }
+fn _2147(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Stepped { name: _, session: _, leader: _, number: _, .. }) }
+fn _2148(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Added { item: _, answer: _, .. }) }
+fn _2149(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Removing { item: _, .. }) }
+fn _2150(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Attempt { grant: _, attempt: _, .. }) }
+fn _2151(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Settling { grant: _, settlement: _, verdict: _, .. }) }
+fn _2152(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Settled { settlement: _, answer: _, .. }) }
+fn _2153(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Filed { item: _, session: _, stage: _, revision: _, .. }) }
+fn _2154(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Wrote { resource: _, token: _, answer: _, .. }) }
+fn _2155(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Incremented { resource: _, token: _, value: _, answer: _, .. }) }
+fn _2156(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::SessionOpened { session: _, ttl: _, .. }) }
+fn _2157(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Renewed { session: _, sent: _, acknowledged: _, .. }) }
+fn _2158(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::SessionEnded { session: _, reason: _, .. }) }
+fn _2159(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Invoked { op: _, key: _, action: _, bytes: _, .. }) }
+fn _2160(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Answered { op: _, outcome: _, .. }) }
+fn _2161(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Committed { revision: _, session: _, op: _, changes: _, .. }) }
+fn _2162(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Discontinuity { generation: _, .. }) }
+fn _2163(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::WatchOpened { watch: _, collection: _, name: _, seen: _, .. }) }
+fn _2164(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::WatchDelivered { watch: _, item: _, .. }) }
+fn _2165(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::WatchEnded { watch: _, .. }) }
+fn _2166(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Leftover { key: _, owner: _, owner_alive: _, .. }) }
+fn _2167(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Fault { fault: _, kind: _, target: _, .. }) }
+fn _2168(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Healed { fault: _, .. }) }
+fn _2169(a: &ha_conformance::history::Event) -> bool { matches!(a, ha_conformance::history::Event::Phase { phase: _, .. }) }
+fn _2170() { let _: &'static str = <ha_conformance::history::Event>::OUTAGE; }
+fn _2171() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Event>(); }
+fn _2172<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Event>(); }
 
 // ha_conformance::history::History
-fn _2171(a0: &ha_conformance::history::History, a1: impl io::Write) -> io::Result<()> { <ha_conformance::history::History>::write_json_lines(a0, a1) }
-fn _2172(a0: impl io::BufRead) -> Result<ha_conformance::history::History, ha_conformance::history::Malformed> { <ha_conformance::history::History>::read_json_lines(a0) }
-fn _2173() -> ha_conformance::history::History { <ha_conformance::history::History>::new() }
-fn _2174(a0: &mut ha_conformance::history::History, a1: ha_conformance::history::Record) { <ha_conformance::history::History>::push(a0, a1) }
-fn _2175(a0: &ha_conformance::history::History) -> &[ha_conformance::history::Record] { <ha_conformance::history::History>::records(a0) }
-fn _2176(a0: impl IntoIterator<Item = ha_conformance::history::History>) -> ha_conformance::history::History { <ha_conformance::history::History>::merge(a0) }
-fn _2177() { fn is<X: Clone + Debug + Default + Eq + FromIterator<ha_conformance::history::Record> + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::history::History>(); }
+fn _2173(a0: &ha_conformance::history::History, a1: impl io::Write) -> io::Result<()> { <ha_conformance::history::History>::write_json_lines(a0, a1) }
+fn _2174(a0: impl io::BufRead) -> Result<ha_conformance::history::History, ha_conformance::history::Malformed> { <ha_conformance::history::History>::read_json_lines(a0) }
+fn _2175() -> ha_conformance::history::History { <ha_conformance::history::History>::new() }
+fn _2176(a0: &mut ha_conformance::history::History, a1: ha_conformance::history::Record) { <ha_conformance::history::History>::push(a0, a1) }
+fn _2177(a0: &ha_conformance::history::History) -> &[ha_conformance::history::Record] { <ha_conformance::history::History>::records(a0) }
+fn _2178(a0: impl IntoIterator<Item = ha_conformance::history::History>) -> ha_conformance::history::History { <ha_conformance::history::History>::merge(a0) }
+fn _2179() { fn is<X: Clone + Debug + Default + Eq + FromIterator<ha_conformance::history::Record> + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::history::History>(); }
 
 // ha_conformance::history::Item
-fn _2178(a: &ha_conformance::history::Item) -> bool { matches!(a, ha_conformance::history::Item::Snapshot { revision: _, entries: _, .. }) }
-fn _2179(a: &ha_conformance::history::Item) -> bool { matches!(a, ha_conformance::history::Item::Changed { revision: _, changes: _, .. }) }
-fn _2180(a: &ha_conformance::history::Item) -> bool { matches!(a, ha_conformance::history::Item::Interrupted { .. }) }
-fn _2181() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Item>(); }
-fn _2182<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Item>(); }
+fn _2180(a: &ha_conformance::history::Item) -> bool { matches!(a, ha_conformance::history::Item::Snapshot { revision: _, entries: _, .. }) }
+fn _2181(a: &ha_conformance::history::Item) -> bool { matches!(a, ha_conformance::history::Item::Changed { revision: _, changes: _, .. }) }
+fn _2182(a: &ha_conformance::history::Item) -> bool { matches!(a, ha_conformance::history::Item::Interrupted { .. }) }
+fn _2183() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Item>(); }
+fn _2184<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Item>(); }
 
 // ha_conformance::history::Key
-fn _2183(a: &ha_conformance::history::Key) { let _: &String = &a.collection; }
-fn _2184(a: &ha_conformance::history::Key) { let _: &String = &a.name; }
-fn _2185(a0: impl Into<String>, a1: impl Into<String>) -> ha_conformance::history::Key { <ha_conformance::history::Key>::new(a0, a1) }
-fn _2186() { fn is<X: Clone + Debug + Eq + Hash + Ord + PartialEq + PartialOrd + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Key>(); }
-fn _2187<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Key>(); }
+fn _2185(a: &ha_conformance::history::Key) { let _: &String = &a.collection; }
+fn _2186(a: &ha_conformance::history::Key) { let _: &String = &a.name; }
+fn _2187(a0: impl Into<String>, a1: impl Into<String>) -> ha_conformance::history::Key { <ha_conformance::history::Key>::new(a0, a1) }
+fn _2188() { fn is<X: Clone + Debug + Eq + Hash + Ord + PartialEq + PartialOrd + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Key>(); }
+fn _2189<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Key>(); }
 
 // ha_conformance::history::Malformed
-fn _2188(a: &ha_conformance::history::Malformed) { let _: &usize = &a.line; }
-fn _2189(a: &ha_conformance::history::Malformed) { let _: &ha_conformance::history::MalformedKind = &a.kind; }
-fn _2190() { fn is<X: Debug + Display + Send + StdError + Sync + ?Sized>() {} is::<ha_conformance::history::Malformed>(); }
+fn _2190(a: &ha_conformance::history::Malformed) { let _: &usize = &a.line; }
+fn _2191(a: &ha_conformance::history::Malformed) { let _: &ha_conformance::history::MalformedKind = &a.kind; }
+fn _2192() { fn is<X: Debug + Display + Send + StdError + Sync + ?Sized>() {} is::<ha_conformance::history::Malformed>(); }
 
 // ha_conformance::history::MalformedKind
-fn _2191(a: &ha_conformance::history::MalformedKind) -> bool { matches!(a, ha_conformance::history::MalformedKind::Unreadable { 0: _, .. }) }
-fn _2192(a: &ha_conformance::history::MalformedKind) -> bool { matches!(a, ha_conformance::history::MalformedKind::NoRecord { 0: _, .. }) }
-fn _2193() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::history::MalformedKind>(); }
+fn _2193(a: &ha_conformance::history::MalformedKind) -> bool { matches!(a, ha_conformance::history::MalformedKind::Unreadable { 0: _, .. }) }
+fn _2194(a: &ha_conformance::history::MalformedKind) -> bool { matches!(a, ha_conformance::history::MalformedKind::NoRecord { 0: _, .. }) }
+fn _2195() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::history::MalformedKind>(); }
 
 // ha_conformance::history::Outcome
-fn _2194(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Seen { 0: _, .. }) }
-fn _2195(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Applied { revision: _, .. }) }
-fn _2196(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Conflict { .. }) }
-fn _2197(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Refused { .. }) }
-fn _2198(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Failed { .. }) }
-fn _2199(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Unknown { .. }) }
-fn _2200() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Outcome>(); }
-fn _2201<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Outcome>(); }
+fn _2196(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Seen { 0: _, .. }) }
+fn _2197(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Applied { revision: _, .. }) }
+fn _2198(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Conflict { .. }) }
+fn _2199(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Refused { .. }) }
+fn _2200(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Failed { .. }) }
+fn _2201(a: &ha_conformance::history::Outcome) -> bool { matches!(a, ha_conformance::history::Outcome::Unknown { .. }) }
+fn _2202() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Outcome>(); }
+fn _2203<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Outcome>(); }
 
 // ha_conformance::history::Phase
-fn _2202(a: &ha_conformance::history::Phase) -> bool { matches!(a, ha_conformance::history::Phase::Safety { .. }) }
-fn _2203(a: &ha_conformance::history::Phase) -> bool { matches!(a, ha_conformance::history::Phase::Liveness { .. }) }
-fn _2204() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Phase>(); }
-fn _2205<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Phase>(); }
+fn _2204(a: &ha_conformance::history::Phase) -> bool { matches!(a, ha_conformance::history::Phase::Safety { .. }) }
+fn _2205(a: &ha_conformance::history::Phase) -> bool { matches!(a, ha_conformance::history::Phase::Liveness { .. }) }
+fn _2206() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Phase>(); }
+fn _2207<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Phase>(); }
 
 // ha_conformance::history::Recipe
-fn _2206(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Mutex { .. }) }
-fn _2207(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Election { .. }) }
-fn _2208(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Shared { .. }) }
-fn _2209(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Partition { .. }) }
-fn _2210(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Claim { .. }) }
-fn _2211(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Slot { .. }) }
-fn _2212() { fn is<X: Clone + Copy + Debug + Eq + Hash + Ord + PartialEq + PartialOrd + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Recipe>(); }
-fn _2213<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Recipe>(); }
+fn _2208(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Mutex { .. }) }
+fn _2209(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Election { .. }) }
+fn _2210(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Shared { .. }) }
+fn _2211(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Partition { .. }) }
+fn _2212(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Claim { .. }) }
+fn _2213(a: &ha_conformance::history::Recipe) -> bool { matches!(a, ha_conformance::history::Recipe::Slot { .. }) }
+fn _2214() { fn is<X: Clone + Copy + Debug + Eq + Hash + Ord + PartialEq + PartialOrd + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Recipe>(); }
+fn _2215<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Recipe>(); }
 
 // ha_conformance::history::Record
-fn _2214(a: &ha_conformance::history::Record) { let _: &u64 = &a.at; }
-fn _2215(a: &ha_conformance::history::Record) { let _: &String = &a.node; }
-fn _2216(a: &ha_conformance::history::Record) { let _: &u64 = &a.incarnation; }
-fn _2217(a: &ha_conformance::history::Record) { let _: &ha_conformance::history::Event = &a.event; }
-fn _2218(a0: u64, a1: impl Into<String>, a2: u64, a3: ha_conformance::history::Event) -> ha_conformance::history::Record { <ha_conformance::history::Record>::new(a0, a1, a2, a3) }
-fn _2219() { fn is<X: FromIterator<ha_conformance::history::Record> + ?Sized>() {} is::<ha_conformance::history::History>(); }
-fn _2220() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Record>(); }
-fn _2221<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Record>(); }
+fn _2216(a: &ha_conformance::history::Record) { let _: &u64 = &a.at; }
+fn _2217(a: &ha_conformance::history::Record) { let _: &String = &a.node; }
+fn _2218(a: &ha_conformance::history::Record) { let _: &u64 = &a.incarnation; }
+fn _2219(a: &ha_conformance::history::Record) { let _: &ha_conformance::history::Event = &a.event; }
+fn _2220(a0: u64, a1: impl Into<String>, a2: u64, a3: ha_conformance::history::Event) -> ha_conformance::history::Record { <ha_conformance::history::Record>::new(a0, a1, a2, a3) }
+fn _2221() { fn is<X: FromIterator<ha_conformance::history::Record> + ?Sized>() {} is::<ha_conformance::history::History>(); }
+fn _2222() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Record>(); }
+fn _2223<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Record>(); }
 
 // ha_conformance::history::SessionEnd
-fn _2222(a: &ha_conformance::history::SessionEnd) -> bool { matches!(a, ha_conformance::history::SessionEnd::Closed { .. }) }
-fn _2223(a: &ha_conformance::history::SessionEnd) -> bool { matches!(a, ha_conformance::history::SessionEnd::Expired { .. }) }
-fn _2224(a: &ha_conformance::history::SessionEnd) -> bool { matches!(a, ha_conformance::history::SessionEnd::Ended { .. }) }
-fn _2225() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::SessionEnd>(); }
-fn _2226<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::SessionEnd>(); }
+fn _2224(a: &ha_conformance::history::SessionEnd) -> bool { matches!(a, ha_conformance::history::SessionEnd::Closed { .. }) }
+fn _2225(a: &ha_conformance::history::SessionEnd) -> bool { matches!(a, ha_conformance::history::SessionEnd::Expired { .. }) }
+fn _2226(a: &ha_conformance::history::SessionEnd) -> bool { matches!(a, ha_conformance::history::SessionEnd::Ended { .. }) }
+fn _2227() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::SessionEnd>(); }
+fn _2228<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::SessionEnd>(); }
 
 // ha_conformance::history::Settlement
-fn _2227(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Applied { .. }) }
-fn _2228(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Stale { .. }) }
-fn _2229(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Done { token: _, .. }) }
-fn _2230(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Failed { .. }) }
-fn _2231(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Unknown { .. }) }
-fn _2232() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Settlement>(); }
-fn _2233<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Settlement>(); }
+fn _2229(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Applied { .. }) }
+fn _2230(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Stale { .. }) }
+fn _2231(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Done { token: _, .. }) }
+fn _2232(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Failed { .. }) }
+fn _2233(a: &ha_conformance::history::Settlement) -> bool { matches!(a, ha_conformance::history::Settlement::Unknown { .. }) }
+fn _2234() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Settlement>(); }
+fn _2235<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Settlement>(); }
 
 // ha_conformance::history::Shown
-fn _2234(a: &ha_conformance::history::Shown) { let _: &String = &a.node; }
-fn _2235(a: &ha_conformance::history::Shown) { let _: &u64 = &a.process; }
-fn _2236(a: &ha_conformance::history::Shown) { let _: &u64 = &a.incarnation; }
-fn _2237(a: &ha_conformance::history::Shown) { let _: &u64 = &a.version; }
-fn _2238(a0: impl Into<String>, a1: u64, a2: u64, a3: u64) -> ha_conformance::history::Shown { <ha_conformance::history::Shown>::new(a0, a1, a2, a3) }
-fn _2239() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Shown>(); }
-fn _2240<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Shown>(); }
+fn _2236(a: &ha_conformance::history::Shown) { let _: &String = &a.node; }
+fn _2237(a: &ha_conformance::history::Shown) { let _: &u64 = &a.process; }
+fn _2238(a: &ha_conformance::history::Shown) { let _: &u64 = &a.incarnation; }
+fn _2239(a: &ha_conformance::history::Shown) { let _: &u64 = &a.version; }
+fn _2240(a0: impl Into<String>, a1: u64, a2: u64, a3: u64) -> ha_conformance::history::Shown { <ha_conformance::history::Shown>::new(a0, a1, a2, a3) }
+fn _2241() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Shown>(); }
+fn _2242<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Shown>(); }
 
 // ha_conformance::history::Sight
-fn _2241(a: &ha_conformance::history::Sight) -> bool { matches!(a, ha_conformance::history::Sight::Unknown { .. }) }
-fn _2242(a: &ha_conformance::history::Sight) -> bool { matches!(a, ha_conformance::history::Sight::Vacant { .. }) }
-fn _2243(a: &ha_conformance::history::Sight) -> bool { matches!(a, ha_conformance::history::Sight::Leader { term: _, node: _, .. }) }
-fn _2244() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Sight>(); }
-fn _2245<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Sight>(); }
+fn _2243(a: &ha_conformance::history::Sight) -> bool { matches!(a, ha_conformance::history::Sight::Unknown { .. }) }
+fn _2244(a: &ha_conformance::history::Sight) -> bool { matches!(a, ha_conformance::history::Sight::Vacant { .. }) }
+fn _2245(a: &ha_conformance::history::Sight) -> bool { matches!(a, ha_conformance::history::Sight::Leader { term: _, node: _, .. }) }
+fn _2246() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Sight>(); }
+fn _2247<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Sight>(); }
 
 // ha_conformance::history::Stage
-fn _2246(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Ready { from: _, .. }) }
-fn _2247(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Claimed { .. }) }
-fn _2248(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Done { .. }) }
-fn _2249(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Dead { .. }) }
-fn _2250(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Gone { .. }) }
-fn _2251() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Stage>(); }
-fn _2252<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Stage>(); }
+fn _2248(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Ready { from: _, .. }) }
+fn _2249(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Claimed { .. }) }
+fn _2250(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Done { .. }) }
+fn _2251(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Dead { .. }) }
+fn _2252(a: &ha_conformance::history::Stage) -> bool { matches!(a, ha_conformance::history::Stage::Gone { .. }) }
+fn _2253() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Stage>(); }
+fn _2254<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Stage>(); }
 
 // ha_conformance::history::Target
-fn _2253(a: &ha_conformance::history::Target) -> bool { matches!(a, ha_conformance::history::Target::Store { .. }) }
-fn _2254(a: &ha_conformance::history::Target) -> bool { matches!(a, ha_conformance::history::Target::Node { 0: _, .. }) }
-fn _2255() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Target>(); }
-fn _2256<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Target>(); }
+fn _2255(a: &ha_conformance::history::Target) -> bool { matches!(a, ha_conformance::history::Target::Store { .. }) }
+fn _2256(a: &ha_conformance::history::Target) -> bool { matches!(a, ha_conformance::history::Target::Node { 0: _, .. }) }
+fn _2257() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Target>(); }
+fn _2258<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Target>(); }
 
 // ha_conformance::history::Verdict
-fn _2257(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Complete { .. }) }
-fn _2258(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Fail { .. }) }
-fn _2259(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Bury { .. }) }
-fn _2260(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Release { .. }) }
-fn _2261(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Extend { .. }) }
-fn _2262() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Verdict>(); }
-fn _2263<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Verdict>(); }
+fn _2259(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Complete { .. }) }
+fn _2260(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Fail { .. }) }
+fn _2261(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Bury { .. }) }
+fn _2262(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Release { .. }) }
+fn _2263(a: &ha_conformance::history::Verdict) -> bool { matches!(a, ha_conformance::history::Verdict::Extend { .. }) }
+fn _2264() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Verdict>(); }
+fn _2265<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Verdict>(); }
 
 // ha_conformance::history::Version
-fn _2264(a: &ha_conformance::history::Version) { let _: &u64 = &a.created; }
-fn _2265(a: &ha_conformance::history::Version) { let _: &u64 = &a.modified; }
-fn _2266(a: &ha_conformance::history::Version) { let _: &u64 = &a.value; }
-fn _2267(a0: u64, a1: u64, a2: u64) -> ha_conformance::history::Version { <ha_conformance::history::Version>::new(a0, a1, a2) }
-fn _2268() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Version>(); }
-fn _2269<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Version>(); }
+fn _2266(a: &ha_conformance::history::Version) { let _: &u64 = &a.created; }
+fn _2267(a: &ha_conformance::history::Version) { let _: &u64 = &a.modified; }
+fn _2268(a: &ha_conformance::history::Version) { let _: &u64 = &a.value; }
+fn _2269(a0: u64, a1: u64, a2: u64) -> ha_conformance::history::Version { <ha_conformance::history::Version>::new(a0, a1, a2) }
+fn _2270() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::history::Version>(); }
+fn _2271<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::history::Version>(); }
 
 // ha_conformance::invariants::ALL
-fn _2270() { let _: &[ha_conformance::invariants::Invariant] = ha_conformance::invariants::ALL; }
+fn _2272() { let _: &[ha_conformance::invariants::Invariant] = ha_conformance::invariants::ALL; }
 
 // ha_conformance::invariants::Bounds
-fn _2271(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.ttl; }
-fn _2272(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.expiry_slack; }
-fn _2273(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.loss_notice; }
-fn _2274(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.recovery; }
-fn _2275(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.visible; }
-fn _2276(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.commit_time; }
-fn _2277(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.call_order; }
-fn _2278(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.token_base; }
-fn _2279(a: &ha_conformance::invariants::Bounds) { let _: &bool = &a.exclusive_in_time; }
-fn _2280(a: &ha_conformance::invariants::Bounds) { let _: &bool = &a.linearizable_reads; }
-fn _2281(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.value_bytes; }
-fn _2282(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.retention; }
-fn _2283(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.wall_clocks; }
-fn _2284(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.search_steps; }
-fn _2285(a0: Duration) -> ha_conformance::invariants::Bounds { <ha_conformance::invariants::Bounds>::new(a0) }
-fn _2286() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::Bounds>(); }
+fn _2273(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.ttl; }
+fn _2274(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.expiry_slack; }
+fn _2275(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.loss_notice; }
+fn _2276(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.recovery; }
+fn _2277(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.visible; }
+fn _2278(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.commit_time; }
+fn _2279(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.call_order; }
+fn _2280(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.token_base; }
+fn _2281(a: &ha_conformance::invariants::Bounds) { let _: &bool = &a.exclusive_in_time; }
+fn _2282(a: &ha_conformance::invariants::Bounds) { let _: &bool = &a.linearizable_reads; }
+fn _2283(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.value_bytes; }
+fn _2284(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.retention; }
+fn _2285(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.wall_clocks; }
+fn _2286(a: &ha_conformance::invariants::Bounds) { let _: &u64 = &a.search_steps; }
+fn _2287(a0: Duration) -> ha_conformance::invariants::Bounds { <ha_conformance::invariants::Bounds>::new(a0) }
+fn _2288() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::Bounds>(); }
 
 // ha_conformance::invariants::Invariant
-fn _2287(a: &ha_conformance::invariants::Invariant) { let _: &&'static str = &a.id; }
-fn _2288(a: &ha_conformance::invariants::Invariant) { let _: &&'static str = &a.sentence; }
-fn _2289(a: &ha_conformance::invariants::Invariant) { let _: &&'static str = &a.guarantees; }
-fn _2290(a0: &ha_conformance::invariants::Invariant, a1: &ha_conformance::history::History, a2: &ha_conformance::invariants::Bounds) -> Result<(), ha_conformance::invariants::Violation> { <ha_conformance::invariants::Invariant>::check(a0, a1, a2) }
-fn _2291() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::Invariant>(); }
+fn _2289(a: &ha_conformance::invariants::Invariant) { let _: &&'static str = &a.id; }
+fn _2290(a: &ha_conformance::invariants::Invariant) { let _: &&'static str = &a.sentence; }
+fn _2291(a: &ha_conformance::invariants::Invariant) { let _: &&'static str = &a.guarantees; }
+fn _2292(a0: &ha_conformance::invariants::Invariant, a1: &ha_conformance::history::History, a2: &ha_conformance::invariants::Bounds) -> Result<(), ha_conformance::invariants::Violation> { <ha_conformance::invariants::Invariant>::check(a0, a1, a2) }
+fn _2293() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::Invariant>(); }
 
 // ha_conformance::invariants::Violation
-fn _2292(a: &ha_conformance::invariants::Violation) { let _: &&'static str = &a.id; }
-fn _2293(a: &ha_conformance::invariants::Violation) { let _: &String = &a.message; }
-fn _2294(a: &ha_conformance::invariants::Violation) { let _: &bool = &a.undecided; }
-fn _2295(a: &ha_conformance::invariants::Violation) { let _: &Vec<(usize, ha_conformance::history::Record)> = &a.records; }
-fn _2296() { fn is<X: Clone + Debug + Display + Eq + PartialEq + Send + StdError + Sync + ?Sized>() {} is::<ha_conformance::invariants::Violation>(); }
+fn _2294(a: &ha_conformance::invariants::Violation) { let _: &&'static str = &a.id; }
+fn _2295(a: &ha_conformance::invariants::Violation) { let _: &String = &a.message; }
+fn _2296(a: &ha_conformance::invariants::Violation) { let _: &bool = &a.undecided; }
+fn _2297(a: &ha_conformance::invariants::Violation) { let _: &Vec<(usize, ha_conformance::history::Record)> = &a.records; }
+fn _2298() { fn is<X: Clone + Debug + Display + Eq + PartialEq + Send + StdError + Sync + ?Sized>() {} is::<ha_conformance::invariants::Violation>(); }
 
 // ha_conformance::invariants::check_all
-fn _2297(a0: &ha_conformance::history::History, a1: &ha_conformance::invariants::Bounds) -> Result<(), Vec<ha_conformance::invariants::Violation>> { ha_conformance::invariants::check_all(a0, a1) }
+fn _2299(a0: &ha_conformance::history::History, a1: &ha_conformance::invariants::Bounds) -> Result<(), Vec<ha_conformance::invariants::Violation>> { ha_conformance::invariants::check_all(a0, a1) }
 
 // ha_conformance::invariants::linearizability::EntryModel
-fn _2298() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ha_conformance::invariants::linearizability::Model + ?Sized>() {} is::<ha_conformance::invariants::linearizability::EntryModel>(); }
+fn _2300() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ha_conformance::invariants::linearizability::Model + ?Sized>() {} is::<ha_conformance::invariants::linearizability::EntryModel>(); }
 
 // ha_conformance::invariants::linearizability::EntryOperation
-fn _2299(a: &ha_conformance::invariants::linearizability::EntryOperation) { let _: &ha_conformance::history::Action = &a.action; }
-fn _2300(a: &ha_conformance::invariants::linearizability::EntryOperation) { let _: &ha_conformance::history::Outcome = &a.outcome; }
-fn _2301(a0: ha_conformance::history::Action, a1: ha_conformance::history::Outcome) -> ha_conformance::invariants::linearizability::EntryOperation { <ha_conformance::invariants::linearizability::EntryOperation>::new(a0, a1) }
-fn _2302() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::EntryOperation>(); }
+fn _2301(a: &ha_conformance::invariants::linearizability::EntryOperation) { let _: &ha_conformance::history::Action = &a.action; }
+fn _2302(a: &ha_conformance::invariants::linearizability::EntryOperation) { let _: &ha_conformance::history::Outcome = &a.outcome; }
+fn _2303(a0: ha_conformance::history::Action, a1: ha_conformance::history::Outcome) -> ha_conformance::invariants::linearizability::EntryOperation { <ha_conformance::invariants::linearizability::EntryOperation>::new(a0, a1) }
+fn _2304() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::EntryOperation>(); }
 
 // ha_conformance::invariants::linearizability::EntryState
-fn _2303() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::EntryState>(); }
+fn _2305() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::EntryState>(); }
 
 // ha_conformance::invariants::linearizability::FencedMutexModel
-fn _2304() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ha_conformance::invariants::linearizability::Model + ?Sized>() {} is::<ha_conformance::invariants::linearizability::FencedMutexModel>(); }
+fn _2306() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ha_conformance::invariants::linearizability::Model + ?Sized>() {} is::<ha_conformance::invariants::linearizability::FencedMutexModel>(); }
 
 // ha_conformance::invariants::linearizability::Model
 #[derive(Debug)]
-struct Own2305;
-impl ha_conformance::invariants::linearizability::Model for Own2305 {
+struct Own13;
+impl ha_conformance::invariants::linearizability::Model for Own13 {
     type Operation = ();
     type State = ();
     fn initial(self: &Self) -> Self::State { unimplemented!() }
     fn apply(self: &Self, _: &Self::State, _: &Self::Operation) -> Option<Self::State> { unimplemented!() }
 }
-fn _2306(a0: &Own2306) -> <Own2306 as ha_conformance::invariants::linearizability::Model>::State { <Own2306 as ha_conformance::invariants::linearizability::Model>::initial(a0) }
-fn _2307(a0: &Own2307, a1: &<Own2307 as ha_conformance::invariants::linearizability::Model>::State, a2: &<Own2307 as ha_conformance::invariants::linearizability::Model>::Operation) -> Option<<Own2307 as ha_conformance::invariants::linearizability::Model>::State> { <Own2307 as ha_conformance::invariants::linearizability::Model>::apply(a0, a1, a2) }
+fn _2308(a0: &Own13) -> <Own13 as ha_conformance::invariants::linearizability::Model>::State { <Own13 as ha_conformance::invariants::linearizability::Model>::initial(a0) }
+fn _2309(a0: &Own13, a1: &<Own13 as ha_conformance::invariants::linearizability::Model>::State, a2: &<Own13 as ha_conformance::invariants::linearizability::Model>::Operation) -> Option<<Own13 as ha_conformance::invariants::linearizability::Model>::State> { <Own13 as ha_conformance::invariants::linearizability::Model>::apply(a0, a1, a2) }
 
 // ha_conformance::invariants::linearizability::MutexModel
-fn _2308() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ha_conformance::invariants::linearizability::Model + ?Sized>() {} is::<ha_conformance::invariants::linearizability::MutexModel>(); }
+fn _2310() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ha_conformance::invariants::linearizability::Model + ?Sized>() {} is::<ha_conformance::invariants::linearizability::MutexModel>(); }
 
 // ha_conformance::invariants::linearizability::MutexOperation
-fn _2309(a: &ha_conformance::invariants::linearizability::MutexOperation) -> bool { matches!(a, ha_conformance::invariants::linearizability::MutexOperation::Acquire { token: _, .. }) }
-fn _2310(a: &ha_conformance::invariants::linearizability::MutexOperation) -> bool { matches!(a, ha_conformance::invariants::linearizability::MutexOperation::Release { token: _, .. }) }
-fn _2311() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::MutexOperation>(); }
+fn _2311(a: &ha_conformance::invariants::linearizability::MutexOperation) -> bool { matches!(a, ha_conformance::invariants::linearizability::MutexOperation::Acquire { token: _, .. }) }
+fn _2312(a: &ha_conformance::invariants::linearizability::MutexOperation) -> bool { matches!(a, ha_conformance::invariants::linearizability::MutexOperation::Release { token: _, .. }) }
+fn _2313() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::MutexOperation>(); }
 
 // ha_conformance::invariants::linearizability::Timed
-fn _2312<O>(a: &ha_conformance::invariants::linearizability::Timed<O>) { let _: &u64 = &a.invoked; }
-fn _2313<O>(a: &ha_conformance::invariants::linearizability::Timed<O>) { let _: &Option<u64> = &a.returned; }
-fn _2314<O>(a: &ha_conformance::invariants::linearizability::Timed<O>) { let _: &O = &a.operation; }
-fn _2315<O>(a0: u64, a1: u64, a2: O) -> ha_conformance::invariants::linearizability::Timed<O> { <ha_conformance::invariants::linearizability::Timed<O>>::new(a0, a1, a2) }
-fn _2316<O>(a0: u64, a1: O) -> ha_conformance::invariants::linearizability::Timed<O> { <ha_conformance::invariants::linearizability::Timed<O>>::unknown(a0, a1) }
-fn _2317<O: Clone>() { fn is<X: Clone + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
-fn _2318<O: Debug>() { fn is<X: Debug + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
-fn _2319<O>() where O: Send { fn is<X: Send + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
-fn _2320<O>() where O: Sync { fn is<X: Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
+fn _2314<O>(a: &ha_conformance::invariants::linearizability::Timed<O>) { let _: &u64 = &a.invoked; }
+fn _2315<O>(a: &ha_conformance::invariants::linearizability::Timed<O>) { let _: &Option<u64> = &a.returned; }
+fn _2316<O>(a: &ha_conformance::invariants::linearizability::Timed<O>) { let _: &O = &a.operation; }
+fn _2317<O>(a0: u64, a1: u64, a2: O) -> ha_conformance::invariants::linearizability::Timed<O> { <ha_conformance::invariants::linearizability::Timed<O>>::new(a0, a1, a2) }
+fn _2318<O>(a0: u64, a1: O) -> ha_conformance::invariants::linearizability::Timed<O> { <ha_conformance::invariants::linearizability::Timed<O>>::unknown(a0, a1) }
+fn _2319<O: Clone>() { fn is<X: Clone + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
+fn _2320<O: Debug>() { fn is<X: Debug + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
+fn _2321<O>() where O: Send { fn is<X: Send + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
+fn _2322<O>() where O: Sync { fn is<X: Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Timed<O>>(); }
 
 // ha_conformance::invariants::linearizability::Verdict
-fn _2321(a: &ha_conformance::invariants::linearizability::Verdict) -> bool { matches!(a, ha_conformance::invariants::linearizability::Verdict::Linearizable { .. }) }
-fn _2322(a: &ha_conformance::invariants::linearizability::Verdict) -> bool { matches!(a, ha_conformance::invariants::linearizability::Verdict::Impossible { stuck_at: _, .. }) }
-fn _2323(a: &ha_conformance::invariants::linearizability::Verdict) -> bool { matches!(a, ha_conformance::invariants::linearizability::Verdict::Undecided { .. }) }
-fn _2324() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Verdict>(); }
+fn _2323(a: &ha_conformance::invariants::linearizability::Verdict) -> bool { matches!(a, ha_conformance::invariants::linearizability::Verdict::Linearizable { .. }) }
+fn _2324(a: &ha_conformance::invariants::linearizability::Verdict) -> bool { matches!(a, ha_conformance::invariants::linearizability::Verdict::Impossible { stuck_at: _, .. }) }
+fn _2325(a: &ha_conformance::invariants::linearizability::Verdict) -> bool { matches!(a, ha_conformance::invariants::linearizability::Verdict::Undecided { .. }) }
+fn _2326() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::invariants::linearizability::Verdict>(); }
 
 // ha_conformance::invariants::linearizability::check
-fn _2325<M: ha_conformance::invariants::linearizability::Model>(a0: &M, a1: &[ha_conformance::invariants::linearizability::Timed<M::Operation>], a2: u64) -> ha_conformance::invariants::linearizability::Verdict { ha_conformance::invariants::linearizability::check(a0, a1, a2) }
+fn _2327<M: ha_conformance::invariants::linearizability::Model>(a0: &M, a1: &[ha_conformance::invariants::linearizability::Timed<M::Operation>], a2: u64) -> ha_conformance::invariants::linearizability::Verdict { ha_conformance::invariants::linearizability::check(a0, a1, a2) }
 
 // ha_conformance::is_short_run
-fn _2326() -> bool { ha_conformance::is_short_run() }
+fn _2328() -> bool { ha_conformance::is_short_run() }
 
 // ha_conformance::judge
-fn _2327(a0: &'static ha_conformance::Case, a1: &Arc<dyn ha_conformance::Harness>) -> ha_conformance::Verdict { ha_conformance::judge(a0, a1) }
+fn _2329(a0: &'static ha_conformance::Case, a1: &Arc<dyn ha_conformance::Harness>) -> ha_conformance::Verdict { ha_conformance::judge(a0, a1) }
 
 // ha_conformance::kinds::KINDS
-fn _2328() { let _: &[&str] = &ha_conformance::kinds::KINDS; }
+fn _2330() { let _: &[&str] = &ha_conformance::kinds::KINDS; }
 
 // ha_conformance::kinds::collection
-fn _2329() -> ha_core::spi::Collection { ha_conformance::kinds::collection() }
+fn _2331() -> ha_core::spi::Collection { ha_conformance::kinds::collection() }
 
 // ha_conformance::kinds::commit
-fn _2330(a0: &dyn ha_core::spi::Session, a1: &str, a2: ha_core::spi::Txn) -> impl Future<Output = ha_core::spi::Committed> + Send { ha_conformance::kinds::commit(a0, a1, a2) }
+fn _2332(a0: &dyn ha_core::spi::Session, a1: &str, a2: ha_core::spi::Txn) -> impl Future<Output = ha_core::spi::Committed> + Send { ha_conformance::kinds::commit(a0, a1, a2) }
 
 // ha_conformance::kinds::key
-fn _2331(a0: &str) -> ha_core::spi::Key { ha_conformance::kinds::key(a0) }
+fn _2333(a0: &str) -> ha_core::spi::Key { ha_conformance::kinds::key(a0) }
 
 // ha_conformance::kinds::names
-fn _2332(a0: &str) -> [String; 2] { ha_conformance::kinds::names(a0) }
+fn _2334(a0: &str) -> [String; 2] { ha_conformance::kinds::names(a0) }
 
 // ha_conformance::kinds::prepare
-fn _2333(a0: &dyn ha_core::spi::Session, a1: &str, a2: &str) -> impl Future<Output = ha_core::spi::Txn> + Send { ha_conformance::kinds::prepare(a0, a1, a2) }
+fn _2335(a0: &dyn ha_core::spi::Session, a1: &str, a2: &str) -> impl Future<Output = ha_core::spi::Txn> + Send { ha_conformance::kinds::prepare(a0, a1, a2) }
 
 // ha_conformance::kinds::survive_late_copies
-async fn _2334(a0: &dyn ha_core::spi::Session, a1: &dyn ha_core::spi::Session, a2: impl Fn(), a3: impl Future<Output = ()>) { ha_conformance::kinds::survive_late_copies(a0, a1, a2, a3).await }
+async fn _2336(a0: &dyn ha_core::spi::Session, a1: &dyn ha_core::spi::Session, a2: impl Fn(), a3: impl Future<Output = ()>) { ha_conformance::kinds::survive_late_copies(a0, a1, a2, a3).await }
 
 // ha_conformance::kinds::survive_lost_replies
-async fn _2335(a0: &dyn ha_core::spi::Session, a1: impl Fn(), a2: impl Fn() -> bool) { ha_conformance::kinds::survive_lost_replies(a0, a1, a2).await }
+async fn _2337(a0: &dyn ha_core::spi::Session, a1: impl Fn(), a2: impl Fn() -> bool) { ha_conformance::kinds::survive_lost_replies(a0, a1, a2).await }
 
 // ha_conformance::mirror::Mirror
-fn _2336(a0: &dyn ha_core::spi::Session, a1: ha_core::spi::WatchTarget) -> impl Future<Output = ha_conformance::mirror::Mirror> + Send { <ha_conformance::mirror::Mirror>::open(a0, a1) }
-fn _2337(a0: &dyn ha_core::spi::Session, a1: ha_core::spi::WatchTarget) -> ha_conformance::mirror::Mirror { <ha_conformance::mirror::Mirror>::unread(a0, a1) }
-fn _2338(a0: ha_core::spi::WatchStream) -> ha_conformance::mirror::Mirror { <ha_conformance::mirror::Mirror>::follow(a0) }
-fn _2339(a0: &mut ha_conformance::mirror::Mirror) -> impl Future<Output = bool> + Send { <ha_conformance::mirror::Mirror>::step(a0) }
-async fn _2340(a0: &mut ha_conformance::mirror::Mirror, a1: impl FnMut(&ha_conformance::mirror::Mirror) -> bool) { <ha_conformance::mirror::Mirror>::until(a0, a1).await }
-fn _2341<'s>(a0: &'s ha_conformance::mirror::Mirror, a1: &ha_core::spi::Key) -> Option<&'s ha_core::spi::Entry> { <ha_conformance::mirror::Mirror>::entry(a0, a1) }
-fn _2342(a0: &ha_conformance::mirror::Mirror) -> Vec<ha_core::spi::Entry> { <ha_conformance::mirror::Mirror>::entries(a0) }
-fn _2343<'s>(a0: &'s ha_conformance::mirror::Mirror, a1: &ha_core::spi::Key) -> &'s [ha_core::spi::Revision] { <ha_conformance::mirror::Mirror>::incarnations(a0, a1) }
-fn _2344(a0: &ha_conformance::mirror::Mirror, a1: &ha_core::spi::Key) -> Option<ha_core::spi::Revision> { <ha_conformance::mirror::Mirror>::removed(a0, a1) }
-fn _2345(a0: &ha_conformance::mirror::Mirror) -> ha_core::spi::Lineage { <ha_conformance::mirror::Mirror>::lineage(a0) }
-fn _2346(a0: &ha_conformance::mirror::Mirror) -> usize { <ha_conformance::mirror::Mirror>::items(a0) }
-fn _2347(a0: &ha_conformance::mirror::Mirror) -> bool { <ha_conformance::mirror::Mirror>::is_current(a0) }
-fn _2348() { fn is<X: Debug + Send + ?Sized>() {} is::<ha_conformance::mirror::Mirror>(); }
+fn _2338(a0: &dyn ha_core::spi::Session, a1: ha_core::spi::WatchTarget) -> impl Future<Output = ha_conformance::mirror::Mirror> + Send { <ha_conformance::mirror::Mirror>::open(a0, a1) }
+fn _2339(a0: &dyn ha_core::spi::Session, a1: ha_core::spi::WatchTarget) -> ha_conformance::mirror::Mirror { <ha_conformance::mirror::Mirror>::unread(a0, a1) }
+fn _2340(a0: ha_core::spi::WatchStream) -> ha_conformance::mirror::Mirror { <ha_conformance::mirror::Mirror>::follow(a0) }
+fn _2341(a0: &mut ha_conformance::mirror::Mirror) -> impl Future<Output = bool> + Send { <ha_conformance::mirror::Mirror>::step(a0) }
+async fn _2342(a0: &mut ha_conformance::mirror::Mirror, a1: impl FnMut(&ha_conformance::mirror::Mirror) -> bool) { <ha_conformance::mirror::Mirror>::until(a0, a1).await }
+fn _2343<'s>(a0: &'s ha_conformance::mirror::Mirror, a1: &ha_core::spi::Key) -> Option<&'s ha_core::spi::Entry> { <ha_conformance::mirror::Mirror>::entry(a0, a1) }
+fn _2344(a0: &ha_conformance::mirror::Mirror) -> Vec<ha_core::spi::Entry> { <ha_conformance::mirror::Mirror>::entries(a0) }
+fn _2345<'s>(a0: &'s ha_conformance::mirror::Mirror, a1: &ha_core::spi::Key) -> &'s [ha_core::spi::Revision] { <ha_conformance::mirror::Mirror>::incarnations(a0, a1) }
+fn _2346(a0: &ha_conformance::mirror::Mirror, a1: &ha_core::spi::Key) -> Option<ha_core::spi::Revision> { <ha_conformance::mirror::Mirror>::removed(a0, a1) }
+fn _2347(a0: &ha_conformance::mirror::Mirror) -> ha_core::spi::Lineage { <ha_conformance::mirror::Mirror>::lineage(a0) }
+fn _2348(a0: &ha_conformance::mirror::Mirror) -> usize { <ha_conformance::mirror::Mirror>::items(a0) }
+fn _2349(a0: &ha_conformance::mirror::Mirror) -> bool { <ha_conformance::mirror::Mirror>::is_current(a0) }
+fn _2350() { fn is<X: Debug + Send + ?Sized>() {} is::<ha_conformance::mirror::Mirror>(); }
 
 // ha_conformance::mutants::Mutant
-fn _2349(a: &ha_conformance::mutants::Mutant) { let _: &&'static str = &a.name; }
-fn _2350(a: &ha_conformance::mutants::Mutant) { let _: &&'static str = &a.caught_by; }
-fn _2351(a0: &ha_conformance::mutants::Mutant, a1: impl ha_conformance::Harness) -> impl ha_conformance::Harness { <ha_conformance::mutants::Mutant>::of(a0, a1) }
-fn _2352() { fn is<X: Clone + Copy + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::mutants::Mutant>(); }
+fn _2351(a: &ha_conformance::mutants::Mutant) { let _: &&'static str = &a.name; }
+fn _2352(a: &ha_conformance::mutants::Mutant) { let _: &&'static str = &a.caught_by; }
+fn _2353(a0: &ha_conformance::mutants::Mutant, a1: impl ha_conformance::Harness) -> impl ha_conformance::Harness { <ha_conformance::mutants::Mutant>::of(a0, a1) }
+fn _2354() { fn is<X: Clone + Copy + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::mutants::Mutant>(); }
 
 // ha_conformance::mutants::all
-fn _2353() -> impl Iterator<Item = &'static ha_conformance::mutants::Mutant> { ha_conformance::mutants::all() }
+fn _2355() -> impl Iterator<Item = &'static ha_conformance::mutants::Mutant> { ha_conformance::mutants::all() }
 
 // ha_conformance::released::BOOT
-fn _2354() { let _: &str = ha_conformance::released::BOOT; }
+fn _2356() { let _: &str = ha_conformance::released::BOOT; }
 
 // ha_conformance::released::Dump
-fn _2355(a: &ha_conformance::released::Dump) { let _: &&'static str = &a.store; }
-fn _2356(a: &ha_conformance::released::Dump) { let _: &&'static str = &a.entries; }
-fn _2357(a0: &'static str, a1: &'static str) -> ha_conformance::released::Dump { <ha_conformance::released::Dump>::new(a0, a1) }
-fn _2358() { fn is<X: Clone + Copy + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::released::Dump>(); }
+fn _2357(a: &ha_conformance::released::Dump) { let _: &&'static str = &a.store; }
+fn _2358(a: &ha_conformance::released::Dump) { let _: &&'static str = &a.entries; }
+fn _2359(a0: &'static str, a1: &'static str) -> ha_conformance::released::Dump { <ha_conformance::released::Dump>::new(a0, a1) }
+fn _2360() { fn is<X: Clone + Copy + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::released::Dump>(); }
 
 // ha_conformance::released::NAMESPACE
-fn _2359() { let _: &str = ha_conformance::released::NAMESPACE; }
+fn _2361() { let _: &str = ha_conformance::released::NAMESPACE; }
 
 // ha_conformance::released::Scene
-async fn _2360(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>) -> ha_conformance::released::Scene { <ha_conformance::released::Scene>::play(a0).await }
-async fn _2361(a0: &ha_conformance::released::Scene) -> String { <ha_conformance::released::Scene>::entries(a0).await }
-async fn _2362(a0: &ha_conformance::released::Scene) { <ha_conformance::released::Scene>::leave_alone(a0).await }
-fn _2363() { fn is<X: Debug + Send + ?Sized>() {} is::<ha_conformance::released::Scene>(); }
+async fn _2362(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>) -> ha_conformance::released::Scene { <ha_conformance::released::Scene>::play(a0).await }
+async fn _2363(a0: &ha_conformance::released::Scene) -> String { <ha_conformance::released::Scene>::entries(a0).await }
+async fn _2364(a0: &ha_conformance::released::Scene) { <ha_conformance::released::Scene>::leave_alone(a0).await }
+fn _2365() { fn is<X: Debug + Send + ?Sized>() {} is::<ha_conformance::released::Scene>(); }
 
 // ha_conformance::released::Stored
-fn _2364(a: &ha_conformance::released::Stored) { let _: &String = &a.collection; }
-fn _2365(a: &ha_conformance::released::Stored) { let _: &String = &a.name; }
-fn _2366(a: &ha_conformance::released::Stored) { let _: &Option<String> = &a.owner; }
-fn _2367(a: &ha_conformance::released::Stored) { let _: &u64 = &a.created; }
-fn _2368(a: &ha_conformance::released::Stored) { let _: &Vec<u8> = &a.value; }
-fn _2369() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::released::Stored>(); }
+fn _2366(a: &ha_conformance::released::Stored) { let _: &String = &a.collection; }
+fn _2367(a: &ha_conformance::released::Stored) { let _: &String = &a.name; }
+fn _2368(a: &ha_conformance::released::Stored) { let _: &Option<String> = &a.owner; }
+fn _2369(a: &ha_conformance::released::Stored) { let _: &u64 = &a.created; }
+fn _2370(a: &ha_conformance::released::Stored) { let _: &Vec<u8> = &a.value; }
+fn _2371() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::released::Stored>(); }
 
 // ha_conformance::released::TTL
-fn _2370() { let _: Duration = ha_conformance::released::TTL; }
+fn _2372() { let _: Duration = ha_conformance::released::TTL; }
 
 // ha_conformance::released::anonymous
-fn _2371(a0: &str) -> String { ha_conformance::released::anonymous(a0) }
+fn _2373(a0: &str) -> String { ha_conformance::released::anonymous(a0) }
 
 // ha_conformance::released::judge
-async fn _2372(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: &str) { ha_conformance::released::judge(a0, a1).await }
+async fn _2374(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: &str) { ha_conformance::released::judge(a0, a1).await }
 
 // ha_conformance::released::judge_without_sessions
-async fn _2373(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: &str) { ha_conformance::released::judge_without_sessions(a0, a1).await }
+async fn _2375(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: &str) { ha_conformance::released::judge_without_sessions(a0, a1).await }
 
 // ha_conformance::released::text::line
-fn _2374<W: AsRef<[u8]>>(a0: impl IntoIterator<Item = W>) -> String { ha_conformance::released::text::line(a0) }
+fn _2376<W: AsRef<[u8]>>(a0: impl IntoIterator<Item = W>) -> String { ha_conformance::released::text::line(a0) }
 
 // ha_conformance::released::text::lines
-fn _2375(a0: &str) -> impl Iterator<Item = Vec<Vec<u8>>> { ha_conformance::released::text::lines(a0) }
+fn _2377(a0: &str) -> impl Iterator<Item = Vec<Vec<u8>>> { ha_conformance::released::text::lines(a0) }
 
 // ha_conformance::released::write
-fn _2376(a0: &str, a1: &str) { ha_conformance::released::write(a0, a1) }
+fn _2378(a0: &str, a1: &str) { ha_conformance::released::write(a0, a1) }
 
 // ha_conformance::run
-fn _2377(a0: impl ha_conformance::Harness, a1: usize) -> ExitCode { ha_conformance::run(a0, a1) }
+fn _2379(a0: impl ha_conformance::Harness, a1: usize) -> ExitCode { ha_conformance::run(a0, a1) }
 
 // ha_conformance::run_short
-fn _2378(a0: impl ha_conformance::Harness, a1: usize) -> ExitCode { ha_conformance::run_short(a0, a1) }
+fn _2380(a0: impl ha_conformance::Harness, a1: usize) -> ExitCode { ha_conformance::run_short(a0, a1) }
 
 // ha_conformance::servers::Address
-fn _2379(a0: &[u16]) -> ha_conformance::servers::Address { <ha_conformance::servers::Address>::free(a0) }
-fn _2380(a0: &impl Display, a1: &[u16]) -> ha_conformance::servers::Address { <ha_conformance::servers::Address>::as_long_as(a0, a1) }
-fn _2381(a0: ha_conformance::servers::Address) -> Ipv4Addr { <ha_conformance::servers::Address>::ip(a0) }
-fn _2382(a0: ha_conformance::servers::Address, a1: u16) -> SocketAddr { <ha_conformance::servers::Address>::port(a0, a1) }
-fn _2383() { fn is<X: Clone + Copy + Debug + Display + Eq + Hash + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Address>(); }
+fn _2381(a0: &[u16]) -> ha_conformance::servers::Address { <ha_conformance::servers::Address>::free(a0) }
+fn _2382(a0: &impl Display, a1: &[u16]) -> ha_conformance::servers::Address { <ha_conformance::servers::Address>::as_long_as(a0, a1) }
+fn _2383(a0: ha_conformance::servers::Address) -> Ipv4Addr { <ha_conformance::servers::Address>::ip(a0) }
+fn _2384(a0: ha_conformance::servers::Address, a1: u16) -> SocketAddr { <ha_conformance::servers::Address>::port(a0, a1) }
+fn _2385() { fn is<X: Clone + Copy + Debug + Display + Eq + Hash + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Address>(); }
 
 // ha_conformance::servers::Authority
-fn _2384() -> Result<ha_conformance::servers::Authority, ha_conformance::Missing> { <ha_conformance::servers::Authority>::new() }
-fn _2385(a0: &ha_conformance::servers::Authority) -> PathBuf { <ha_conformance::servers::Authority>::certificate(a0) }
-fn _2386(a0: &ha_conformance::servers::Authority, a1: &str, a2: &str) -> ha_conformance::servers::Certificate { <ha_conformance::servers::Authority>::certify(a0, a1, a2) }
-fn _2387(a0: &ha_conformance::servers::Authority, a1: &str, a2: &str) -> PathBuf { <ha_conformance::servers::Authority>::write(a0, a1, a2) }
-fn _2388() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Authority>(); }
+fn _2386() -> Result<ha_conformance::servers::Authority, ha_conformance::Missing> { <ha_conformance::servers::Authority>::new() }
+fn _2387(a0: &ha_conformance::servers::Authority) -> PathBuf { <ha_conformance::servers::Authority>::certificate(a0) }
+fn _2388(a0: &ha_conformance::servers::Authority, a1: &str, a2: &str) -> ha_conformance::servers::Certificate { <ha_conformance::servers::Authority>::certify(a0, a1, a2) }
+fn _2389(a0: &ha_conformance::servers::Authority, a1: &str, a2: &str) -> PathBuf { <ha_conformance::servers::Authority>::write(a0, a1, a2) }
+fn _2390() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Authority>(); }
 
 // ha_conformance::servers::Call
-fn _2389<'a>(a: &ha_conformance::servers::Call<'a>) { let _: &&'a str = &a.path; }
-fn _2390<'a>(a: &ha_conformance::servers::Call<'a>) { let _: &&'a [u8] = &a.message; }
-fn _2391<'a>() { fn is<X: Clone + Copy + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Call<'a>>(); }
+fn _2391<'a>(a: &ha_conformance::servers::Call<'a>) { let _: &&'a str = &a.path; }
+fn _2392<'a>(a: &ha_conformance::servers::Call<'a>) { let _: &&'a [u8] = &a.message; }
+fn _2393<'a>() { fn is<X: Clone + Copy + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Call<'a>>(); }
 
 // ha_conformance::servers::Certificate
-fn _2392(a: &ha_conformance::servers::Certificate) { let _: &PathBuf = &a.certificate; }
-fn _2393(a: &ha_conformance::servers::Certificate) { let _: &PathBuf = &a.key; }
-fn _2394(a0: &ha_conformance::servers::Certificate) -> PathBuf { <ha_conformance::servers::Certificate>::in_one_file(a0) }
-fn _2395() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Certificate>(); }
+fn _2394(a: &ha_conformance::servers::Certificate) { let _: &PathBuf = &a.certificate; }
+fn _2395(a: &ha_conformance::servers::Certificate) { let _: &PathBuf = &a.key; }
+fn _2396(a0: &ha_conformance::servers::Certificate) -> PathBuf { <ha_conformance::servers::Certificate>::in_one_file(a0) }
+fn _2397() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Certificate>(); }
 
 // ha_conformance::servers::Direction
-fn _2396(a: &ha_conformance::servers::Direction) -> bool { matches!(a, ha_conformance::servers::Direction::ToServer { .. }) }
-fn _2397(a: &ha_conformance::servers::Direction) -> bool { matches!(a, ha_conformance::servers::Direction::ToClient { .. }) }
-fn _2398() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Direction>(); }
+fn _2398(a: &ha_conformance::servers::Direction) -> bool { matches!(a, ha_conformance::servers::Direction::ToServer { .. }) }
+fn _2399(a: &ha_conformance::servers::Direction) -> bool { matches!(a, ha_conformance::servers::Direction::ToClient { .. }) }
+fn _2400() { fn is<X: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Direction>(); }
 
 // ha_conformance::servers::Fate
-fn _2399(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Pass { .. }) }
-fn _2400(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::LoseRequest { .. }) }
-fn _2401(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::LoseReply { .. }) }
-fn _2402(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Delay { 0: _, .. }) }
-fn _2403(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::DelayReply { 0: _, .. }) }
-fn _2404(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Hold { 0: _, .. }) }
-fn _2405(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Refuse { 0: _, 1: _, .. }) }
-fn _2406(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Answer { 0: _, .. }) }
-fn _2407(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Twice { .. }) }
-fn _2408() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Fate>(); }
+fn _2401(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Pass { .. }) }
+fn _2402(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::LoseRequest { .. }) }
+fn _2403(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::LoseReply { .. }) }
+fn _2404(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Delay { 0: _, .. }) }
+fn _2405(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::DelayReply { 0: _, .. }) }
+fn _2406(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Hold { 0: _, .. }) }
+fn _2407(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Refuse { 0: _, 1: _, .. }) }
+fn _2408(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Answer { 0: _, .. }) }
+fn _2409(a: &ha_conformance::servers::Fate) -> bool { matches!(a, ha_conformance::servers::Fate::Twice { .. }) }
+fn _2410() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Fate>(); }
 
 // ha_conformance::servers::Folder
-fn _2409(a0: &str) -> ha_conformance::servers::Folder { <ha_conformance::servers::Folder>::new(a0) }
-fn _2410(a0: &ha_conformance::servers::Folder) -> &Path { <ha_conformance::servers::Folder>::path(a0) }
-fn _2411(a0: &ha_conformance::servers::Folder) { <ha_conformance::servers::Folder>::keep(a0) }
-fn _2412() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Folder>(); }
+fn _2411(a0: &str) -> ha_conformance::servers::Folder { <ha_conformance::servers::Folder>::new(a0) }
+fn _2412(a0: &ha_conformance::servers::Folder) -> &Path { <ha_conformance::servers::Folder>::path(a0) }
+fn _2413(a0: &ha_conformance::servers::Folder) { <ha_conformance::servers::Folder>::keep(a0) }
+fn _2414() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Folder>(); }
 
 // ha_conformance::servers::Gate
-fn _2413() -> ha_conformance::servers::Gate { <ha_conformance::servers::Gate>::new() }
-fn _2414(a0: &ha_conformance::servers::Gate) { <ha_conformance::servers::Gate>::open(a0) }
-fn _2415(a0: &ha_conformance::servers::Gate) -> usize { <ha_conformance::servers::Gate>::waiting(a0) }
-fn _2416() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Gate>(); }
+fn _2415() -> ha_conformance::servers::Gate { <ha_conformance::servers::Gate>::new() }
+fn _2416(a0: &ha_conformance::servers::Gate) { <ha_conformance::servers::Gate>::open(a0) }
+fn _2417(a0: &ha_conformance::servers::Gate) -> usize { <ha_conformance::servers::Gate>::waiting(a0) }
+fn _2418() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Gate>(); }
 
 // ha_conformance::servers::Gateway
-fn _2417(a0: SocketAddr, a1: impl Fn(&ha_conformance::servers::Call<'_>) -> ha_conformance::servers::Fate + Send + Sync + 'static) -> ha_conformance::servers::Gateway { <ha_conformance::servers::Gateway>::start(a0, a1) }
-fn _2418(a0: &ha_conformance::servers::Gateway) -> SocketAddr { <ha_conformance::servers::Gateway>::address(a0) }
-fn _2419(a0: &ha_conformance::servers::Gateway, a1: SocketAddr) { <ha_conformance::servers::Gateway>::lead_to(a0, a1) }
-fn _2420() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Gateway>(); }
+fn _2419(a0: SocketAddr, a1: impl Fn(&ha_conformance::servers::Call<'_>) -> ha_conformance::servers::Fate + Send + Sync + 'static) -> ha_conformance::servers::Gateway { <ha_conformance::servers::Gateway>::start(a0, a1) }
+fn _2420(a0: &ha_conformance::servers::Gateway) -> SocketAddr { <ha_conformance::servers::Gateway>::address(a0) }
+fn _2421(a0: &ha_conformance::servers::Gateway, a1: SocketAddr) { <ha_conformance::servers::Gateway>::lead_to(a0, a1) }
+fn _2422() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Gateway>(); }
 
 // ha_conformance::servers::Host
-fn _2421(a0: &ha_conformance::servers::Host) -> &str { <ha_conformance::servers::Host>::name(a0) }
-fn _2422(a0: &ha_conformance::servers::Host) -> &Path { <ha_conformance::servers::Host>::data(a0) }
-fn _2423(a0: &ha_conformance::servers::Host) -> Option<u32> { <ha_conformance::servers::Host>::process_id(a0) }
-fn _2424(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::launch(a0) }
-fn _2425(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::kill(a0) }
-fn _2426(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::end(a0) }
-fn _2427(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::stop(a0) }
-fn _2428(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::resume(a0) }
-fn _2429(a0: &ha_conformance::servers::Host) -> bool { <ha_conformance::servers::Host>::is_running(a0) }
-fn _2430(a0: &ha_conformance::servers::Host) -> bool { <ha_conformance::servers::Host>::is_frozen(a0) }
-fn _2431(a0: &ha_conformance::servers::Host) -> String { <ha_conformance::servers::Host>::log_tail(a0) }
-fn _2432() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Host>(); }
+fn _2423(a0: &ha_conformance::servers::Host) -> &str { <ha_conformance::servers::Host>::name(a0) }
+fn _2424(a0: &ha_conformance::servers::Host) -> &Path { <ha_conformance::servers::Host>::data(a0) }
+fn _2425(a0: &ha_conformance::servers::Host) -> Option<u32> { <ha_conformance::servers::Host>::process_id(a0) }
+fn _2426(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::launch(a0) }
+fn _2427(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::kill(a0) }
+fn _2428(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::end(a0) }
+fn _2429(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::stop(a0) }
+fn _2430(a0: &ha_conformance::servers::Host) { <ha_conformance::servers::Host>::resume(a0) }
+fn _2431(a0: &ha_conformance::servers::Host) -> bool { <ha_conformance::servers::Host>::is_running(a0) }
+fn _2432(a0: &ha_conformance::servers::Host) -> bool { <ha_conformance::servers::Host>::is_frozen(a0) }
+fn _2433(a0: &ha_conformance::servers::Host) -> String { <ha_conformance::servers::Host>::log_tail(a0) }
+fn _2434() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Host>(); }
 
 // ha_conformance::servers::Process
-fn _2433<A: AsRef<OsStr>>(a0: impl Into<String>, a1: &Path, a2: impl IntoIterator<Item = A>, a3: impl Into<PathBuf>) -> ha_conformance::servers::Process { <ha_conformance::servers::Process>::start(a0, a1, a2, a3) }
-fn _2434(a0: &ha_conformance::servers::Process) -> u32 { <ha_conformance::servers::Process>::id(a0) }
-fn _2435(a0: &mut ha_conformance::servers::Process) -> bool { <ha_conformance::servers::Process>::is_running(a0) }
-fn _2436(a0: &mut ha_conformance::servers::Process) -> Option<ExitStatus> { <ha_conformance::servers::Process>::kill(a0) }
-fn _2437(a0: &mut ha_conformance::servers::Process, a1: Duration) -> Option<ExitStatus> { <ha_conformance::servers::Process>::terminate(a0, a1) }
-fn _2438(a0: &mut ha_conformance::servers::Process) { <ha_conformance::servers::Process>::stop(a0) }
-fn _2439(a0: &mut ha_conformance::servers::Process) { <ha_conformance::servers::Process>::resume(a0) }
-fn _2440(a0: &ha_conformance::servers::Process) -> bool { <ha_conformance::servers::Process>::is_frozen(a0) }
-fn _2441(a0: &ha_conformance::servers::Process) -> String { <ha_conformance::servers::Process>::log_tail(a0) }
-fn _2442() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Process>(); }
+fn _2435<A: AsRef<OsStr>>(a0: impl Into<String>, a1: &Path, a2: impl IntoIterator<Item = A>, a3: impl Into<PathBuf>) -> ha_conformance::servers::Process { <ha_conformance::servers::Process>::start(a0, a1, a2, a3) }
+fn _2436(a0: &ha_conformance::servers::Process) -> u32 { <ha_conformance::servers::Process>::id(a0) }
+fn _2437(a0: &mut ha_conformance::servers::Process) -> bool { <ha_conformance::servers::Process>::is_running(a0) }
+fn _2438(a0: &mut ha_conformance::servers::Process) -> Option<ExitStatus> { <ha_conformance::servers::Process>::kill(a0) }
+fn _2439(a0: &mut ha_conformance::servers::Process, a1: Duration) -> Option<ExitStatus> { <ha_conformance::servers::Process>::terminate(a0, a1) }
+fn _2440(a0: &mut ha_conformance::servers::Process) { <ha_conformance::servers::Process>::stop(a0) }
+fn _2441(a0: &mut ha_conformance::servers::Process) { <ha_conformance::servers::Process>::resume(a0) }
+fn _2442(a0: &ha_conformance::servers::Process) -> bool { <ha_conformance::servers::Process>::is_frozen(a0) }
+fn _2443(a0: &ha_conformance::servers::Process) -> String { <ha_conformance::servers::Process>::log_tail(a0) }
+fn _2444() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Process>(); }
 
 // ha_conformance::servers::Program
-fn _2443(a0: &str) -> Result<ha_conformance::servers::Program, ha_conformance::Missing> { <ha_conformance::servers::Program>::find(a0) }
-fn _2444(a0: &ha_conformance::servers::Program) -> &Path { <ha_conformance::servers::Program>::path(a0) }
-fn _2445() { fn is<X: Clone + Debug + Display + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Program>(); }
+fn _2445(a0: &str) -> Result<ha_conformance::servers::Program, ha_conformance::Missing> { <ha_conformance::servers::Program>::find(a0) }
+fn _2446(a0: &ha_conformance::servers::Program) -> &Path { <ha_conformance::servers::Program>::path(a0) }
+fn _2447() { fn is<X: Clone + Debug + Display + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Program>(); }
 
 // ha_conformance::servers::Proxy
-fn _2446(a0: SocketAddr) -> ha_conformance::servers::Proxy { <ha_conformance::servers::Proxy>::start(a0) }
-fn _2447(a0: SocketAddr, a1: SocketAddr) -> ha_conformance::servers::Proxy { <ha_conformance::servers::Proxy>::start_at(a0, a1) }
-fn _2448(a0: &ha_conformance::servers::Proxy) -> SocketAddr { <ha_conformance::servers::Proxy>::address(a0) }
-fn _2449(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::cut(a0) }
-fn _2450(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::refuse(a0) }
-fn _2451(a0: &ha_conformance::servers::Proxy, a1: IpAddr) { <ha_conformance::servers::Proxy>::refuse_from(a0, a1) }
-fn _2452(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::reset(a0) }
-fn _2453(a0: &ha_conformance::servers::Proxy, a1: ha_conformance::servers::Direction) { <ha_conformance::servers::Proxy>::hold(a0, a1) }
-fn _2454(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::swallow_replies(a0) }
-fn _2455(a0: &ha_conformance::servers::Proxy, a1: Duration, a2: Duration) { <ha_conformance::servers::Proxy>::delay(a0, a1, a2) }
-fn _2456(a0: &ha_conformance::servers::Proxy, a1: ha_conformance::servers::Direction, a2: u64) { <ha_conformance::servers::Proxy>::reset_after(a0, a1, a2) }
-fn _2457(a0: &ha_conformance::servers::Proxy, a1: impl Into<Bytes>) { <ha_conformance::servers::Proxy>::answer(a0, a1) }
-fn _2458(a0: &ha_conformance::servers::Proxy, a1: SocketAddr) { <ha_conformance::servers::Proxy>::lead_to(a0, a1) }
-fn _2459(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::heal(a0) }
-fn _2460(a0: &ha_conformance::servers::Proxy) -> u64 { <ha_conformance::servers::Proxy>::connections(a0) }
-fn _2461(a0: &ha_conformance::servers::Proxy, a1: ha_conformance::servers::Direction) -> u64 { <ha_conformance::servers::Proxy>::passed(a0, a1) }
-fn _2462() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Proxy>(); }
+fn _2448(a0: SocketAddr) -> ha_conformance::servers::Proxy { <ha_conformance::servers::Proxy>::start(a0) }
+fn _2449(a0: SocketAddr, a1: SocketAddr) -> ha_conformance::servers::Proxy { <ha_conformance::servers::Proxy>::start_at(a0, a1) }
+fn _2450(a0: &ha_conformance::servers::Proxy) -> SocketAddr { <ha_conformance::servers::Proxy>::address(a0) }
+fn _2451(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::cut(a0) }
+fn _2452(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::refuse(a0) }
+fn _2453(a0: &ha_conformance::servers::Proxy, a1: IpAddr) { <ha_conformance::servers::Proxy>::refuse_from(a0, a1) }
+fn _2454(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::reset(a0) }
+fn _2455(a0: &ha_conformance::servers::Proxy, a1: ha_conformance::servers::Direction) { <ha_conformance::servers::Proxy>::hold(a0, a1) }
+fn _2456(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::swallow_replies(a0) }
+fn _2457(a0: &ha_conformance::servers::Proxy, a1: Duration, a2: Duration) { <ha_conformance::servers::Proxy>::delay(a0, a1, a2) }
+fn _2458(a0: &ha_conformance::servers::Proxy, a1: ha_conformance::servers::Direction, a2: u64) { <ha_conformance::servers::Proxy>::reset_after(a0, a1, a2) }
+fn _2459(a0: &ha_conformance::servers::Proxy, a1: impl Into<Bytes>) { <ha_conformance::servers::Proxy>::answer(a0, a1) }
+fn _2460(a0: &ha_conformance::servers::Proxy, a1: SocketAddr) { <ha_conformance::servers::Proxy>::lead_to(a0, a1) }
+fn _2461(a0: &ha_conformance::servers::Proxy) { <ha_conformance::servers::Proxy>::heal(a0) }
+fn _2462(a0: &ha_conformance::servers::Proxy) -> u64 { <ha_conformance::servers::Proxy>::connections(a0) }
+fn _2463(a0: &ha_conformance::servers::Proxy, a1: ha_conformance::servers::Direction) -> u64 { <ha_conformance::servers::Proxy>::passed(a0, a1) }
+fn _2464() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Proxy>(); }
 
 // ha_conformance::servers::Recorder
-fn _2463(a0: impl Into<PathBuf>, a1: impl Into<String>, a2: u64) -> io::Result<ha_conformance::servers::Recorder> { <ha_conformance::servers::Recorder>::new(a0, a1, a2) }
-fn _2464() -> u64 { <ha_conformance::servers::Recorder>::now() }
-fn _2465(a0: &ha_conformance::servers::Recorder, a1: ha_conformance::history::Event) { <ha_conformance::servers::Recorder>::record(a0, a1) }
-fn _2466(a0: &ha_conformance::servers::Recorder, a1: u64, a2: ha_conformance::history::Event) { <ha_conformance::servers::Recorder>::record_at(a0, a1, a2) }
-fn _2467(a0: &ha_conformance::servers::Recorder, a1: &str, a2: u64, a3: u64, a4: ha_conformance::history::Event) { <ha_conformance::servers::Recorder>::record_of(a0, a1, a2, a3, a4) }
-fn _2468() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Recorder>(); }
+fn _2465(a0: impl Into<PathBuf>, a1: impl Into<String>, a2: u64) -> io::Result<ha_conformance::servers::Recorder> { <ha_conformance::servers::Recorder>::new(a0, a1, a2) }
+fn _2466() -> u64 { <ha_conformance::servers::Recorder>::now() }
+fn _2467(a0: &ha_conformance::servers::Recorder, a1: ha_conformance::history::Event) { <ha_conformance::servers::Recorder>::record(a0, a1) }
+fn _2468(a0: &ha_conformance::servers::Recorder, a1: u64, a2: ha_conformance::history::Event) { <ha_conformance::servers::Recorder>::record_at(a0, a1, a2) }
+fn _2469(a0: &ha_conformance::servers::Recorder, a1: &str, a2: u64, a3: u64, a4: ha_conformance::history::Event) { <ha_conformance::servers::Recorder>::record_of(a0, a1, a2, a3, a4) }
+fn _2470() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Recorder>(); }
 
 // ha_conformance::servers::Scene
-fn _2469(a0: ha_conformance::servers::holder::Site) -> ha_conformance::servers::Scene { <ha_conformance::servers::Scene>::new(a0) }
-fn _2470(a0: &ha_conformance::servers::Scene) -> &str { <ha_conformance::servers::Scene>::url(a0) }
-fn _2471(a0: &ha_conformance::servers::Scene, a1: &str, a2: u64, a3: ha_conformance::servers::holder::Work) -> ha_conformance::servers::holder::Holder { <ha_conformance::servers::Scene>::start(a0, a1, a2, a3) }
-fn _2472(a0: &ha_conformance::servers::Scene, a1: &str, a2: &str, a3: ha_conformance::servers::holder::Work) -> ha_conformance::servers::holder::Holder { <ha_conformance::servers::Scene>::start_at(a0, a1, a2, a3) }
-fn _2473(a0: &ha_conformance::servers::Scene, a1: &str, a2: Option<&str>) -> u64 { <ha_conformance::servers::Scene>::fault(a0, a1, a2) }
-fn _2474(a0: &ha_conformance::servers::Scene, a1: u64) { <ha_conformance::servers::Scene>::healed(a0, a1) }
-fn _2475(a0: &ha_conformance::servers::Scene) { <ha_conformance::servers::Scene>::calm(a0) }
-fn _2476(a0: &ha_conformance::servers::Scene, a1: &dyn ha_core::spi::Backend, a2: Duration) { <ha_conformance::servers::Scene>::find_ghosts(a0, a1, a2) }
-fn _2477(a0: &ha_conformance::servers::Scene) -> ha_conformance::history::History { <ha_conformance::servers::Scene>::history(a0) }
-fn _2478(a0: &ha_conformance::servers::Scene, a1: &ha_conformance::invariants::Bounds) -> ha_conformance::history::History { <ha_conformance::servers::Scene>::judge(a0, a1) }
-fn _2479() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Scene>(); }
-use ha_conformance::servers::Test as _2480;
+fn _2471(a0: ha_conformance::servers::holder::Site) -> ha_conformance::servers::Scene { <ha_conformance::servers::Scene>::new(a0) }
+fn _2472(a0: &ha_conformance::servers::Scene) -> &str { <ha_conformance::servers::Scene>::url(a0) }
+fn _2473(a0: &ha_conformance::servers::Scene, a1: &str, a2: u64, a3: ha_conformance::servers::holder::Work) -> ha_conformance::servers::holder::Holder { <ha_conformance::servers::Scene>::start(a0, a1, a2, a3) }
+fn _2474(a0: &ha_conformance::servers::Scene, a1: &str, a2: &str, a3: ha_conformance::servers::holder::Work) -> ha_conformance::servers::holder::Holder { <ha_conformance::servers::Scene>::start_at(a0, a1, a2, a3) }
+fn _2475(a0: &ha_conformance::servers::Scene, a1: &str, a2: Option<&str>) -> u64 { <ha_conformance::servers::Scene>::fault(a0, a1, a2) }
+fn _2476(a0: &ha_conformance::servers::Scene, a1: u64) { <ha_conformance::servers::Scene>::healed(a0, a1) }
+fn _2477(a0: &ha_conformance::servers::Scene) { <ha_conformance::servers::Scene>::calm(a0) }
+fn _2478(a0: &ha_conformance::servers::Scene, a1: &dyn ha_core::spi::Backend, a2: Duration) { <ha_conformance::servers::Scene>::find_ghosts(a0, a1, a2) }
+fn _2479(a0: &ha_conformance::servers::Scene) -> ha_conformance::history::History { <ha_conformance::servers::Scene>::history(a0) }
+fn _2480(a0: &ha_conformance::servers::Scene, a1: &ha_conformance::invariants::Bounds) -> ha_conformance::history::History { <ha_conformance::servers::Scene>::judge(a0, a1) }
+fn _2481() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::Scene>(); }
+use ha_conformance::servers::Test as _2482;
 
 // ha_conformance::servers::administrator::delete
-fn _2481(a0: &dyn ha_core::spi::Backend, a1: &ha_core::spi::Name, a2: &ha_core::spi::Key) -> impl Future<Output = ()> + Send { ha_conformance::servers::administrator::delete(a0, a1, a2) }
+fn _2483(a0: &dyn ha_core::spi::Backend, a1: &ha_core::spi::Name, a2: &ha_core::spi::Key) -> impl Future<Output = ()> + Send { ha_conformance::servers::administrator::delete(a0, a1, a2) }
 
 // ha_conformance::servers::administrator::end
-fn _2482(a0: &dyn ha_core::spi::Backend, a1: &ha_core::spi::SessionId) -> impl Future<Output = ()> + Send { ha_conformance::servers::administrator::end(a0, a1) }
+fn _2484(a0: &dyn ha_core::spi::Backend, a1: &ha_core::spi::SessionId) -> impl Future<Output = ()> + Send { ha_conformance::servers::administrator::end(a0, a1) }
 
 // ha_conformance::servers::administrator::session
-fn _2483(a0: &dyn ha_core::spi::Backend, a1: &ha_core::spi::Name) -> impl Future<Output = Arc<dyn ha_core::spi::Session>> + Send { ha_conformance::servers::administrator::session(a0, a1) }
+fn _2485(a0: &dyn ha_core::spi::Backend, a1: &ha_core::spi::Name) -> impl Future<Output = Arc<dyn ha_core::spi::Session>> + Send { ha_conformance::servers::administrator::session(a0, a1) }
 
 // ha_conformance::servers::broken::BLIND
-fn _2484() { let _: &str = ha_conformance::servers::broken::BLIND; }
+fn _2486() { let _: &str = ha_conformance::servers::broken::BLIND; }
 
 // ha_conformance::servers::broken::Defect
-fn _2485(a: &ha_conformance::servers::broken::Defect) -> bool { matches!(a, ha_conformance::servers::broken::Defect::Repeats { .. }) }
-fn _2486(a: &ha_conformance::servers::broken::Defect) -> bool { matches!(a, ha_conformance::servers::broken::Defect::PassesOverGaps { .. }) }
-fn _2487(a: &ha_conformance::servers::broken::Defect) -> bool { matches!(a, ha_conformance::servers::broken::Defect::RenewsBlindly { .. }) }
-fn _2488() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::broken::Defect>(); }
+fn _2487(a: &ha_conformance::servers::broken::Defect) -> bool { matches!(a, ha_conformance::servers::broken::Defect::Repeats { .. }) }
+fn _2488(a: &ha_conformance::servers::broken::Defect) -> bool { matches!(a, ha_conformance::servers::broken::Defect::PassesOverGaps { .. }) }
+fn _2489(a: &ha_conformance::servers::broken::Defect) -> bool { matches!(a, ha_conformance::servers::broken::Defect::RenewsBlindly { .. }) }
+fn _2490() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::broken::Defect>(); }
 
 // ha_conformance::servers::broken::failure_of
-fn _2489(a0: impl FnOnce()) -> String { ha_conformance::servers::broken::failure_of(a0) }
+fn _2491(a0: impl FnOnce()) -> String { ha_conformance::servers::broken::failure_of(a0) }
 
 // ha_conformance::servers::broken::with
-fn _2490(a0: ha_conformance::servers::broken::Defect, a1: Arc<dyn ha_core::spi::Backend>) -> Arc<dyn ha_core::spi::Backend> { ha_conformance::servers::broken::with(a0, a1) }
+fn _2492(a0: ha_conformance::servers::broken::Defect, a1: Arc<dyn ha_core::spi::Backend>) -> Arc<dyn ha_core::spi::Backend> { ha_conformance::servers::broken::with(a0, a1) }
 
 // ha_conformance::servers::consul::Consul
-fn _2491() -> Result<ha_conformance::servers::consul::Consul, ha_conformance::Missing> { <ha_conformance::servers::consul::Consul>::start() }
-fn _2492(a0: &ha_conformance::servers::consul::Consul) -> SocketAddr { <ha_conformance::servers::consul::Consul>::address(a0) }
-fn _2493() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::consul::Consul>(); }
+fn _2493() -> Result<ha_conformance::servers::consul::Consul, ha_conformance::Missing> { <ha_conformance::servers::consul::Consul>::start() }
+fn _2494(a0: &ha_conformance::servers::consul::Consul) -> SocketAddr { <ha_conformance::servers::consul::Consul>::address(a0) }
+fn _2495() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::consul::Consul>(); }
 
 // ha_conformance::servers::dropping::acquires
-async fn _2494(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: usize) { ha_conformance::servers::dropping::acquires(a0, a1).await }
+async fn _2496(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: usize) { ha_conformance::servers::dropping::acquires(a0, a1).await }
 
 // ha_conformance::servers::dropping::campaigns
-async fn _2495(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: usize) { ha_conformance::servers::dropping::campaigns(a0, a1).await }
+async fn _2497(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>, a1: usize) { ha_conformance::servers::dropping::campaigns(a0, a1).await }
 
 // ha_conformance::servers::etcd::Etcd
-fn _2496() -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::Etcd>::builder() }
-fn _2497(a0: &ha_conformance::servers::etcd::Etcd) -> Vec<String> { <ha_conformance::servers::etcd::Etcd>::urls(a0) }
-fn _2498(a0: &ha_conformance::servers::etcd::Etcd, a1: usize) -> &ha_conformance::servers::etcd::Member { <ha_conformance::servers::etcd::Etcd>::member(a0, a1) }
-fn _2499(a0: &ha_conformance::servers::etcd::Etcd) -> &[ha_conformance::servers::etcd::Member] { <ha_conformance::servers::etcd::Etcd>::members(a0) }
-fn _2500(a0: &ha_conformance::servers::etcd::Etcd) -> usize { <ha_conformance::servers::etcd::Etcd>::leader(a0) }
-fn _2501(a0: &ha_conformance::servers::etcd::Etcd) { <ha_conformance::servers::etcd::Etcd>::wait_until_ready(a0) }
-fn _2502(a0: &ha_conformance::servers::etcd::Etcd) -> String { <ha_conformance::servers::etcd::Etcd>::logs(a0) }
-fn _2503(a0: &ha_conformance::servers::etcd::Etcd) -> &ha_conformance::servers::Folder { <ha_conformance::servers::etcd::Etcd>::folder(a0) }
-fn _2504() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::etcd::Etcd>(); }
-fn _2505() { fn is<X: Debug + Send + Sync + ha_conformance::servers::testbed::Quorum + ?Sized>() {} is::<ha_conformance::servers::etcd::Etcd>(); }
+fn _2498() -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::Etcd>::builder() }
+fn _2499(a0: &ha_conformance::servers::etcd::Etcd) -> Vec<String> { <ha_conformance::servers::etcd::Etcd>::urls(a0) }
+fn _2500(a0: &ha_conformance::servers::etcd::Etcd, a1: usize) -> &ha_conformance::servers::etcd::Member { <ha_conformance::servers::etcd::Etcd>::member(a0, a1) }
+fn _2501(a0: &ha_conformance::servers::etcd::Etcd) -> &[ha_conformance::servers::etcd::Member] { <ha_conformance::servers::etcd::Etcd>::members(a0) }
+fn _2502(a0: &ha_conformance::servers::etcd::Etcd) -> usize { <ha_conformance::servers::etcd::Etcd>::leader(a0) }
+fn _2503(a0: &ha_conformance::servers::etcd::Etcd) { <ha_conformance::servers::etcd::Etcd>::wait_until_ready(a0) }
+fn _2504(a0: &ha_conformance::servers::etcd::Etcd) -> String { <ha_conformance::servers::etcd::Etcd>::logs(a0) }
+fn _2505(a0: &ha_conformance::servers::etcd::Etcd) -> &ha_conformance::servers::Folder { <ha_conformance::servers::etcd::Etcd>::folder(a0) }
+fn _2506() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::etcd::Etcd>(); }
+fn _2507() { fn is<X: Debug + Send + Sync + ha_conformance::servers::testbed::Quorum + ?Sized>() {} is::<ha_conformance::servers::etcd::Etcd>(); }
 
 // ha_conformance::servers::etcd::EtcdBuilder
-fn _2506(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: impl Into<String>) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::program(a0, a1) }
-fn _2507(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: usize) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::members(a0, a1) }
-fn _2508(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: Duration, a2: Duration) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::timing(a0, a1, a2) }
-fn _2509(a0: ha_conformance::servers::etcd::EtcdBuilder) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::tls(a0) }
-fn _2510(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: impl Into<String>) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::argument(a0, a1) }
-fn _2511(a0: ha_conformance::servers::etcd::EtcdBuilder) -> Result<ha_conformance::servers::etcd::Etcd, ha_conformance::Missing> { <ha_conformance::servers::etcd::EtcdBuilder>::start(a0) }
-fn _2512(a0: ha_conformance::servers::etcd::EtcdBuilder) -> Result<ha_conformance::servers::etcd::Etcd, ha_conformance::Missing> { <ha_conformance::servers::etcd::EtcdBuilder>::prepare(a0) }
-fn _2513() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::etcd::EtcdBuilder>(); }
+fn _2508(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: impl Into<String>) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::program(a0, a1) }
+fn _2509(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: usize) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::members(a0, a1) }
+fn _2510(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: Duration, a2: Duration) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::timing(a0, a1, a2) }
+fn _2511(a0: ha_conformance::servers::etcd::EtcdBuilder) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::tls(a0) }
+fn _2512(a0: ha_conformance::servers::etcd::EtcdBuilder, a1: impl Into<String>) -> ha_conformance::servers::etcd::EtcdBuilder { <ha_conformance::servers::etcd::EtcdBuilder>::argument(a0, a1) }
+fn _2513(a0: ha_conformance::servers::etcd::EtcdBuilder) -> Result<ha_conformance::servers::etcd::Etcd, ha_conformance::Missing> { <ha_conformance::servers::etcd::EtcdBuilder>::start(a0) }
+fn _2514(a0: ha_conformance::servers::etcd::EtcdBuilder) -> Result<ha_conformance::servers::etcd::Etcd, ha_conformance::Missing> { <ha_conformance::servers::etcd::EtcdBuilder>::prepare(a0) }
+fn _2515() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::etcd::EtcdBuilder>(); }
 
 // ha_conformance::servers::etcd::Member
-fn _2514(a0: &ha_conformance::servers::etcd::Member) -> String { <ha_conformance::servers::etcd::Member>::url(a0) }
-fn _2515(a0: &ha_conformance::servers::etcd::Member) -> SocketAddr { <ha_conformance::servers::etcd::Member>::client_address(a0) }
-fn _2516(a0: &ha_conformance::servers::etcd::Member) -> &str { <ha_conformance::servers::etcd::Member>::initial_cluster(a0) }
-fn _2517(a0: &ha_conformance::servers::etcd::Member) { <ha_conformance::servers::etcd::Member>::start(a0) }
-fn _2518(a0: &ha_conformance::servers::etcd::Member) -> bool { <ha_conformance::servers::etcd::Member>::leads(a0) }
-fn _2519(a0: &ha_conformance::servers::etcd::Member) -> bool { <ha_conformance::servers::etcd::Member>::is_healthy(a0) }
-fn _2520(a0: &ha_conformance::servers::etcd::Member) -> Option<String> { <ha_conformance::servers::etcd::Member>::metrics(a0) }
-fn _2521() { fn is<X: Debug + Deref + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::etcd::Member>(); }
+fn _2516(a0: &ha_conformance::servers::etcd::Member) -> String { <ha_conformance::servers::etcd::Member>::url(a0) }
+fn _2517(a0: &ha_conformance::servers::etcd::Member) -> SocketAddr { <ha_conformance::servers::etcd::Member>::client_address(a0) }
+fn _2518(a0: &ha_conformance::servers::etcd::Member) -> &str { <ha_conformance::servers::etcd::Member>::initial_cluster(a0) }
+fn _2519(a0: &ha_conformance::servers::etcd::Member) { <ha_conformance::servers::etcd::Member>::start(a0) }
+fn _2520(a0: &ha_conformance::servers::etcd::Member) -> bool { <ha_conformance::servers::etcd::Member>::leads(a0) }
+fn _2521(a0: &ha_conformance::servers::etcd::Member) -> bool { <ha_conformance::servers::etcd::Member>::is_healthy(a0) }
+fn _2522(a0: &ha_conformance::servers::etcd::Member) -> Option<String> { <ha_conformance::servers::etcd::Member>::metrics(a0) }
+fn _2523() { fn is<X: Debug + Deref + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::etcd::Member>(); }
 
 // ha_conformance::servers::holder::Holder
-fn _2522(a0: &ha_conformance::servers::Folder, a1: &ha_conformance::servers::holder::Site, a2: &str, a3: u64, a4: ha_conformance::servers::holder::Work) -> ha_conformance::servers::holder::Holder { <ha_conformance::servers::holder::Holder>::start(a0, a1, a2, a3, a4) }
-fn _2523(a0: &ha_conformance::servers::holder::Holder) -> &str { <ha_conformance::servers::holder::Holder>::node(a0) }
-fn _2524(a0: &ha_conformance::servers::holder::Holder) -> u32 { <ha_conformance::servers::holder::Holder>::id(a0) }
-fn _2525(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::kill(a0) }
-fn _2526(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::freeze(a0) }
-fn _2527(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::thaw(a0) }
-fn _2528(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::end(a0) }
-fn _2529(a0: &ha_conformance::servers::holder::Holder) -> ha_conformance::history::History { <ha_conformance::servers::holder::Holder>::history(a0) }
-fn _2530(a0: &ha_conformance::servers::holder::Holder, a1: impl Fn(&ha_conformance::history::Event) -> bool) -> usize { <ha_conformance::servers::holder::Holder>::count(a0, a1) }
-fn _2531(a0: &mut ha_conformance::servers::holder::Holder, a1: &str, a2: usize, a3: Duration, a4: impl Fn(&ha_conformance::history::Event) -> bool) { <ha_conformance::servers::holder::Holder>::wait_for(a0, a1, a2, a3, a4) }
-fn _2532(a0: &mut ha_conformance::servers::holder::Holder, a1: usize, a2: Duration) { <ha_conformance::servers::holder::Holder>::wait_for_grant(a0, a1, a2) }
-fn _2533(a0: &ha_conformance::servers::holder::Holder) -> u64 { <ha_conformance::servers::holder::Holder>::incarnation(a0) }
-fn _2534() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::holder::Holder>(); }
+fn _2524(a0: &ha_conformance::servers::Folder, a1: &ha_conformance::servers::holder::Site, a2: &str, a3: u64, a4: ha_conformance::servers::holder::Work) -> ha_conformance::servers::holder::Holder { <ha_conformance::servers::holder::Holder>::start(a0, a1, a2, a3, a4) }
+fn _2525(a0: &ha_conformance::servers::holder::Holder) -> &str { <ha_conformance::servers::holder::Holder>::node(a0) }
+fn _2526(a0: &ha_conformance::servers::holder::Holder) -> u32 { <ha_conformance::servers::holder::Holder>::id(a0) }
+fn _2527(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::kill(a0) }
+fn _2528(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::freeze(a0) }
+fn _2529(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::thaw(a0) }
+fn _2530(a0: &mut ha_conformance::servers::holder::Holder) { <ha_conformance::servers::holder::Holder>::end(a0) }
+fn _2531(a0: &ha_conformance::servers::holder::Holder) -> ha_conformance::history::History { <ha_conformance::servers::holder::Holder>::history(a0) }
+fn _2532(a0: &ha_conformance::servers::holder::Holder, a1: impl Fn(&ha_conformance::history::Event) -> bool) -> usize { <ha_conformance::servers::holder::Holder>::count(a0, a1) }
+fn _2533(a0: &mut ha_conformance::servers::holder::Holder, a1: &str, a2: usize, a3: Duration, a4: impl Fn(&ha_conformance::history::Event) -> bool) { <ha_conformance::servers::holder::Holder>::wait_for(a0, a1, a2, a3, a4) }
+fn _2534(a0: &mut ha_conformance::servers::holder::Holder, a1: usize, a2: Duration) { <ha_conformance::servers::holder::Holder>::wait_for_grant(a0, a1, a2) }
+fn _2535(a0: &ha_conformance::servers::holder::Holder) -> u64 { <ha_conformance::servers::holder::Holder>::incarnation(a0) }
+fn _2536() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::holder::Holder>(); }
 
 // ha_conformance::servers::holder::Site
-fn _2535(a: &ha_conformance::servers::holder::Site) { let _: &String = &a.url; }
-fn _2536(a: &ha_conformance::servers::holder::Site) { let _: &String = &a.namespace; }
-fn _2537(a: &ha_conformance::servers::holder::Site) { let _: &Duration = &a.ttl; }
-fn _2538(a0: impl Into<String>, a1: impl Into<String>, a2: Duration) -> ha_conformance::servers::holder::Site { <ha_conformance::servers::holder::Site>::new(a0, a1, a2) }
-fn _2539() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::holder::Site>(); }
+fn _2537(a: &ha_conformance::servers::holder::Site) { let _: &String = &a.url; }
+fn _2538(a: &ha_conformance::servers::holder::Site) { let _: &String = &a.namespace; }
+fn _2539(a: &ha_conformance::servers::holder::Site) { let _: &Duration = &a.ttl; }
+fn _2540(a0: impl Into<String>, a1: impl Into<String>, a2: Duration) -> ha_conformance::servers::holder::Site { <ha_conformance::servers::holder::Site>::new(a0, a1, a2) }
+fn _2541() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::holder::Site>(); }
 
 // ha_conformance::servers::holder::Work
-fn _2540(a: &ha_conformance::servers::holder::Work) { let _: &ha_conformance::history::Recipe = &a.recipe; }
-fn _2541(a: &ha_conformance::servers::holder::Work) { let _: &String = &a.name; }
-fn _2542(a: &ha_conformance::servers::holder::Work) { let _: &usize = &a.callers; }
-fn _2543(a: &ha_conformance::servers::holder::Work) { let _: &Option<Duration> = &a.hold; }
-fn _2544(a: &ha_conformance::servers::holder::Work) { let _: &Duration = &a.pause; }
-fn _2545(a0: ha_conformance::history::Recipe, a1: impl Into<String>) -> ha_conformance::servers::holder::Work { <ha_conformance::servers::holder::Work>::hold(a0, a1) }
-fn _2546(a0: ha_conformance::history::Recipe, a1: impl Into<String>, a2: usize, a3: Duration, a4: Duration) -> ha_conformance::servers::holder::Work { <ha_conformance::servers::holder::Work>::take_turns(a0, a1, a2, a3, a4) }
-fn _2547() { fn is<X: Clone + Debug + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::servers::holder::Work>(); }
-fn _2548<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::servers::holder::Work>(); }
+fn _2542(a: &ha_conformance::servers::holder::Work) { let _: &ha_conformance::history::Recipe = &a.recipe; }
+fn _2543(a: &ha_conformance::servers::holder::Work) { let _: &String = &a.name; }
+fn _2544(a: &ha_conformance::servers::holder::Work) { let _: &usize = &a.callers; }
+fn _2545(a: &ha_conformance::servers::holder::Work) { let _: &Option<Duration> = &a.hold; }
+fn _2546(a: &ha_conformance::servers::holder::Work) { let _: &Duration = &a.pause; }
+fn _2547(a0: ha_conformance::history::Recipe, a1: impl Into<String>) -> ha_conformance::servers::holder::Work { <ha_conformance::servers::holder::Work>::hold(a0, a1) }
+fn _2548(a0: ha_conformance::history::Recipe, a1: impl Into<String>, a2: usize, a3: Duration, a4: Duration) -> ha_conformance::servers::holder::Work { <ha_conformance::servers::holder::Work>::take_turns(a0, a1, a2, a3, a4) }
+fn _2549() { fn is<X: Clone + Debug + Send + Serialize + Sync + ?Sized>() {} is::<ha_conformance::servers::holder::Work>(); }
+fn _2550<'de>() { fn is<'de, X: Deserialize<'de> + ?Sized>() {} is::<ha_conformance::servers::holder::Work>(); }
 
 // ha_conformance::servers::holder::main
-fn _2549(a0: impl Fn(&str) -> Arc<dyn ha_core::spi::Backend>) -> Option<ExitCode> { ha_conformance::servers::holder::main(a0) }
+fn _2551(a0: impl Fn(&str) -> Arc<dyn ha_core::spi::Backend>) -> Option<ExitCode> { ha_conformance::servers::holder::main(a0) }
 
 // ha_conformance::servers::kubernetes::Kubernetes
-fn _2550() -> Result<ha_conformance::servers::kubernetes::Kubernetes, ha_conformance::Missing> { <ha_conformance::servers::kubernetes::Kubernetes>::start() }
-fn _2551(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> SocketAddr { <ha_conformance::servers::kubernetes::Kubernetes>::address(a0) }
-fn _2552(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> &ha_conformance::servers::Host { <ha_conformance::servers::kubernetes::Kubernetes>::server(a0) }
-fn _2553(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> &ha_conformance::servers::etcd::Etcd { <ha_conformance::servers::kubernetes::Kubernetes>::etcd(a0) }
-fn _2554(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> PathBuf { <ha_conformance::servers::kubernetes::Kubernetes>::authority(a0) }
-fn _2555(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> &Path { <ha_conformance::servers::kubernetes::Kubernetes>::administrator(a0) }
-fn _2556(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str, a2: &str, a3: &str) -> PathBuf { <ha_conformance::servers::kubernetes::Kubernetes>::kubeconfig(a0, a1, a2, a3) }
-fn _2557(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str) -> String { <ha_conformance::servers::kubernetes::Kubernetes>::kubectl(a0, a1) }
-fn _2558(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str, a2: &str) { <ha_conformance::servers::kubernetes::Kubernetes>::install(a0, a1, a2) }
-fn _2559(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str, a2: &str) { <ha_conformance::servers::kubernetes::Kubernetes>::apply(a0, a1, a2) }
-fn _2560() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::kubernetes::Kubernetes>(); }
+fn _2552() -> Result<ha_conformance::servers::kubernetes::Kubernetes, ha_conformance::Missing> { <ha_conformance::servers::kubernetes::Kubernetes>::start() }
+fn _2553(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> SocketAddr { <ha_conformance::servers::kubernetes::Kubernetes>::address(a0) }
+fn _2554(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> &ha_conformance::servers::Host { <ha_conformance::servers::kubernetes::Kubernetes>::server(a0) }
+fn _2555(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> &ha_conformance::servers::etcd::Etcd { <ha_conformance::servers::kubernetes::Kubernetes>::etcd(a0) }
+fn _2556(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> PathBuf { <ha_conformance::servers::kubernetes::Kubernetes>::authority(a0) }
+fn _2557(a0: &ha_conformance::servers::kubernetes::Kubernetes) -> &Path { <ha_conformance::servers::kubernetes::Kubernetes>::administrator(a0) }
+fn _2558(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str, a2: &str, a3: &str) -> PathBuf { <ha_conformance::servers::kubernetes::Kubernetes>::kubeconfig(a0, a1, a2, a3) }
+fn _2559(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str) -> String { <ha_conformance::servers::kubernetes::Kubernetes>::kubectl(a0, a1) }
+fn _2560(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str, a2: &str) { <ha_conformance::servers::kubernetes::Kubernetes>::install(a0, a1, a2) }
+fn _2561(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: &str, a2: &str) { <ha_conformance::servers::kubernetes::Kubernetes>::apply(a0, a1, a2) }
+fn _2562() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::kubernetes::Kubernetes>(); }
 
 // ha_conformance::servers::need
-fn _2561<T>(a0: Result<T, ha_conformance::Missing>) -> T { ha_conformance::servers::need(a0) }
+fn _2563<T>(a0: Result<T, ha_conformance::Missing>) -> T { ha_conformance::servers::need(a0) }
 
 // ha_conformance::servers::or_skip
-fn _2562<T>(a0: Result<T, ha_conformance::Missing>) -> Option<T> { ha_conformance::servers::or_skip(a0) }
+fn _2564<T>(a0: Result<T, ha_conformance::Missing>) -> Option<T> { ha_conformance::servers::or_skip(a0) }
 
 // ha_conformance::servers::postgres::PgBouncer
-fn _2563(a0: &ha_conformance::servers::postgres::Postgres, a1: usize) -> Result<ha_conformance::servers::postgres::PgBouncer, ha_conformance::Missing> { <ha_conformance::servers::postgres::PgBouncer>::start(a0, a1) }
-fn _2564(a0: &ha_conformance::servers::postgres::PgBouncer) -> SocketAddr { <ha_conformance::servers::postgres::PgBouncer>::address(a0) }
-fn _2565() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::postgres::PgBouncer>(); }
+fn _2565(a0: &ha_conformance::servers::postgres::Postgres, a1: usize) -> Result<ha_conformance::servers::postgres::PgBouncer, ha_conformance::Missing> { <ha_conformance::servers::postgres::PgBouncer>::start(a0, a1) }
+fn _2566(a0: &ha_conformance::servers::postgres::PgBouncer) -> SocketAddr { <ha_conformance::servers::postgres::PgBouncer>::address(a0) }
+fn _2567() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::postgres::PgBouncer>(); }
 
 // ha_conformance::servers::postgres::Postgres
-fn _2566() { let _: u32 = <ha_conformance::servers::postgres::Postgres>::OLDEST; }
-fn _2567() { let _: u32 = <ha_conformance::servers::postgres::Postgres>::NEWEST; }
-fn _2568(a0: u32, a1: &[&str]) -> Result<ha_conformance::servers::postgres::Postgres, ha_conformance::Missing> { <ha_conformance::servers::postgres::Postgres>::start(a0, a1) }
-fn _2569(a0: &ha_conformance::servers::postgres::Postgres) -> ha_conformance::servers::postgres::Postgres { <ha_conformance::servers::postgres::Postgres>::copy(a0) }
-fn _2570(a0: &ha_conformance::servers::postgres::Postgres) -> ha_conformance::servers::postgres::Postgres { <ha_conformance::servers::postgres::Postgres>::standby(a0) }
-fn _2571(a0: &ha_conformance::servers::postgres::Postgres, a1: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::follow(a0, a1) }
-fn _2572(a0: &ha_conformance::servers::postgres::Postgres) -> SocketAddr { <ha_conformance::servers::postgres::Postgres>::address(a0) }
-fn _2573(a0: &ha_conformance::servers::postgres::Postgres) -> String { <ha_conformance::servers::postgres::Postgres>::url(a0) }
-fn _2574(a0: &ha_conformance::servers::postgres::Postgres) -> &ha_conformance::servers::Folder { <ha_conformance::servers::postgres::Postgres>::folder(a0) }
-fn _2575(a0: &ha_conformance::servers::postgres::Postgres, a1: &[&str]) { <ha_conformance::servers::postgres::Postgres>::configure(a0, a1) }
-fn _2576(a0: &ha_conformance::servers::postgres::Postgres, a1: &str, a2: &[u8]) { <ha_conformance::servers::postgres::Postgres>::write(a0, a1, a2) }
-fn _2577(a0: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::launch(a0) }
-fn _2578(a0: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::stop(a0) }
-fn _2579(a0: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::crash(a0) }
-fn _2580() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::postgres::Postgres>(); }
-fn _2581(a0: u32) -> Result<ha_conformance::servers::postgres::Postgres, ha_conformance::Missing> { <ha_conformance::servers::postgres::Postgres>::start_on_disk(a0) }
+fn _2568() { let _: u32 = <ha_conformance::servers::postgres::Postgres>::OLDEST; }
+fn _2569() { let _: u32 = <ha_conformance::servers::postgres::Postgres>::NEWEST; }
+fn _2570(a0: u32, a1: &[&str]) -> Result<ha_conformance::servers::postgres::Postgres, ha_conformance::Missing> { <ha_conformance::servers::postgres::Postgres>::start(a0, a1) }
+fn _2571(a0: &ha_conformance::servers::postgres::Postgres) -> ha_conformance::servers::postgres::Postgres { <ha_conformance::servers::postgres::Postgres>::copy(a0) }
+fn _2572(a0: &ha_conformance::servers::postgres::Postgres) -> ha_conformance::servers::postgres::Postgres { <ha_conformance::servers::postgres::Postgres>::standby(a0) }
+fn _2573(a0: &ha_conformance::servers::postgres::Postgres, a1: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::follow(a0, a1) }
+fn _2574(a0: &ha_conformance::servers::postgres::Postgres) -> SocketAddr { <ha_conformance::servers::postgres::Postgres>::address(a0) }
+fn _2575(a0: &ha_conformance::servers::postgres::Postgres) -> String { <ha_conformance::servers::postgres::Postgres>::url(a0) }
+fn _2576(a0: &ha_conformance::servers::postgres::Postgres) -> &ha_conformance::servers::Folder { <ha_conformance::servers::postgres::Postgres>::folder(a0) }
+fn _2577(a0: &ha_conformance::servers::postgres::Postgres, a1: &[&str]) { <ha_conformance::servers::postgres::Postgres>::configure(a0, a1) }
+fn _2578(a0: &ha_conformance::servers::postgres::Postgres, a1: &str, a2: &[u8]) { <ha_conformance::servers::postgres::Postgres>::write(a0, a1, a2) }
+fn _2579(a0: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::launch(a0) }
+fn _2580(a0: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::stop(a0) }
+fn _2581(a0: &ha_conformance::servers::postgres::Postgres) { <ha_conformance::servers::postgres::Postgres>::crash(a0) }
+fn _2582() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::postgres::Postgres>(); }
+fn _2583(a0: u32) -> Result<ha_conformance::servers::postgres::Postgres, ha_conformance::Missing> { <ha_conformance::servers::postgres::Postgres>::start_on_disk(a0) }
 
 // ha_conformance::servers::recorded
-fn _2582(a0: &Path) -> ha_conformance::history::History { ha_conformance::servers::recorded(a0) }
+fn _2584(a0: &Path) -> ha_conformance::history::History { ha_conformance::servers::recorded(a0) }
 
 // ha_conformance::servers::redis::Member
-fn _2583(a0: &ha_conformance::servers::redis::Member) -> SocketAddr { <ha_conformance::servers::redis::Member>::address(a0) }
-fn _2584(a0: &ha_conformance::servers::redis::Member) -> SocketAddr { <ha_conformance::servers::redis::Member>::back_address(a0) }
-fn _2585(a0: &ha_conformance::servers::redis::Member) { <ha_conformance::servers::redis::Member>::cut_off(a0) }
-fn _2586(a0: &ha_conformance::servers::redis::Member) { <ha_conformance::servers::redis::Member>::rejoin(a0) }
-fn _2587(a0: &ha_conformance::servers::redis::Member, a1: i64) { <ha_conformance::servers::redis::Member>::set_clock_ahead(a0, a1) }
-fn _2588(a0: &ha_conformance::servers::redis::Member) { <ha_conformance::servers::redis::Member>::start(a0) }
-fn _2589(a0: &ha_conformance::servers::redis::Member) -> bool { <ha_conformance::servers::redis::Member>::is_healthy(a0) }
-fn _2590(a0: &ha_conformance::servers::redis::Member) -> bool { <ha_conformance::servers::redis::Member>::is_reachable(a0) }
-fn _2591(a0: &ha_conformance::servers::redis::Member) -> bool { <ha_conformance::servers::redis::Member>::is_primary(a0) }
-fn _2592(a0: &ha_conformance::servers::redis::Member, a1: &[&str]) -> Option<Vec<String>> { <ha_conformance::servers::redis::Member>::ask(a0, a1) }
-fn _2593(a0: &ha_conformance::servers::redis::Member, a1: &[&str]) -> Vec<String> { <ha_conformance::servers::redis::Member>::tell(a0, a1) }
-fn _2594() { fn is<X: Debug + Deref + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::Member>(); }
+fn _2585(a0: &ha_conformance::servers::redis::Member) -> SocketAddr { <ha_conformance::servers::redis::Member>::address(a0) }
+fn _2586(a0: &ha_conformance::servers::redis::Member) -> SocketAddr { <ha_conformance::servers::redis::Member>::back_address(a0) }
+fn _2587(a0: &ha_conformance::servers::redis::Member) { <ha_conformance::servers::redis::Member>::cut_off(a0) }
+fn _2588(a0: &ha_conformance::servers::redis::Member) { <ha_conformance::servers::redis::Member>::rejoin(a0) }
+fn _2589(a0: &ha_conformance::servers::redis::Member, a1: i64) { <ha_conformance::servers::redis::Member>::set_clock_ahead(a0, a1) }
+fn _2590(a0: &ha_conformance::servers::redis::Member) { <ha_conformance::servers::redis::Member>::start(a0) }
+fn _2591(a0: &ha_conformance::servers::redis::Member) -> bool { <ha_conformance::servers::redis::Member>::is_healthy(a0) }
+fn _2592(a0: &ha_conformance::servers::redis::Member) -> bool { <ha_conformance::servers::redis::Member>::is_reachable(a0) }
+fn _2593(a0: &ha_conformance::servers::redis::Member) -> bool { <ha_conformance::servers::redis::Member>::is_primary(a0) }
+fn _2594(a0: &ha_conformance::servers::redis::Member, a1: &[&str]) -> Option<Vec<String>> { <ha_conformance::servers::redis::Member>::ask(a0, a1) }
+fn _2595(a0: &ha_conformance::servers::redis::Member, a1: &[&str]) -> Vec<String> { <ha_conformance::servers::redis::Member>::tell(a0, a1) }
+fn _2596() { fn is<X: Debug + Deref + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::Member>(); }
 
 // ha_conformance::servers::redis::Redis
-fn _2595() { let _: &str = <ha_conformance::servers::redis::Redis>::MASTER; }
-fn _2596() -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::Redis>::builder() }
-fn _2597(a0: &ha_conformance::servers::redis::Redis, a1: usize) -> &ha_conformance::servers::redis::Member { <ha_conformance::servers::redis::Redis>::server(a0, a1) }
-fn _2598(a0: &ha_conformance::servers::redis::Redis) -> &[ha_conformance::servers::redis::Member] { <ha_conformance::servers::redis::Redis>::servers(a0) }
-fn _2599(a0: &ha_conformance::servers::redis::Redis) -> &[ha_conformance::servers::redis::Member] { <ha_conformance::servers::redis::Redis>::sentinels(a0) }
-fn _2600(a0: &ha_conformance::servers::redis::Redis) -> Vec<String> { <ha_conformance::servers::redis::Redis>::sentinel_addresses(a0) }
-fn _2601(a0: &ha_conformance::servers::redis::Redis) -> usize { <ha_conformance::servers::redis::Redis>::primary(a0) }
-fn _2602(a0: &ha_conformance::servers::redis::Redis) { <ha_conformance::servers::redis::Redis>::wait_until_ready(a0) }
-fn _2603(a0: &ha_conformance::servers::redis::Redis) -> String { <ha_conformance::servers::redis::Redis>::logs(a0) }
-fn _2604(a0: &ha_conformance::servers::redis::Redis) -> &ha_conformance::servers::Folder { <ha_conformance::servers::redis::Redis>::folder(a0) }
-fn _2605() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::Redis>(); }
+fn _2597() { let _: &str = <ha_conformance::servers::redis::Redis>::MASTER; }
+fn _2598() -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::Redis>::builder() }
+fn _2599(a0: &ha_conformance::servers::redis::Redis, a1: usize) -> &ha_conformance::servers::redis::Member { <ha_conformance::servers::redis::Redis>::server(a0, a1) }
+fn _2600(a0: &ha_conformance::servers::redis::Redis) -> &[ha_conformance::servers::redis::Member] { <ha_conformance::servers::redis::Redis>::servers(a0) }
+fn _2601(a0: &ha_conformance::servers::redis::Redis) -> &[ha_conformance::servers::redis::Member] { <ha_conformance::servers::redis::Redis>::sentinels(a0) }
+fn _2602(a0: &ha_conformance::servers::redis::Redis) -> Vec<String> { <ha_conformance::servers::redis::Redis>::sentinel_addresses(a0) }
+fn _2603(a0: &ha_conformance::servers::redis::Redis) -> usize { <ha_conformance::servers::redis::Redis>::primary(a0) }
+fn _2604(a0: &ha_conformance::servers::redis::Redis) { <ha_conformance::servers::redis::Redis>::wait_until_ready(a0) }
+fn _2605(a0: &ha_conformance::servers::redis::Redis) -> String { <ha_conformance::servers::redis::Redis>::logs(a0) }
+fn _2606(a0: &ha_conformance::servers::redis::Redis) -> &ha_conformance::servers::Folder { <ha_conformance::servers::redis::Redis>::folder(a0) }
+fn _2607() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::Redis>(); }
 
 // ha_conformance::servers::redis::RedisBuilder
-fn _2606(a0: ha_conformance::servers::redis::RedisBuilder, a1: impl Into<String>) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::program(a0, a1) }
-fn _2607(a0: ha_conformance::servers::redis::RedisBuilder, a1: usize) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::replicas(a0, a1) }
-fn _2608(a0: ha_conformance::servers::redis::RedisBuilder, a1: usize) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::sentinels(a0, a1) }
-fn _2609(a0: ha_conformance::servers::redis::RedisBuilder, a1: Duration) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::down_after(a0, a1) }
-fn _2610(a0: ha_conformance::servers::redis::RedisBuilder) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::without_persistence(a0) }
-fn _2611(a0: ha_conformance::servers::redis::RedisBuilder) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::own_clocks(a0) }
-fn _2612(a0: ha_conformance::servers::redis::RedisBuilder, a1: impl Into<String>) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::setting(a0, a1) }
-fn _2613(a0: ha_conformance::servers::redis::RedisBuilder) -> Result<ha_conformance::servers::redis::Redis, ha_conformance::Missing> { <ha_conformance::servers::redis::RedisBuilder>::start(a0) }
-fn _2614(a0: ha_conformance::servers::redis::RedisBuilder, a1: usize) -> Result<ha_conformance::servers::redis::RedisCluster, ha_conformance::Missing> { <ha_conformance::servers::redis::RedisBuilder>::start_cluster(a0, a1) }
-fn _2615() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::RedisBuilder>(); }
+fn _2608(a0: ha_conformance::servers::redis::RedisBuilder, a1: impl Into<String>) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::program(a0, a1) }
+fn _2609(a0: ha_conformance::servers::redis::RedisBuilder, a1: usize) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::replicas(a0, a1) }
+fn _2610(a0: ha_conformance::servers::redis::RedisBuilder, a1: usize) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::sentinels(a0, a1) }
+fn _2611(a0: ha_conformance::servers::redis::RedisBuilder, a1: Duration) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::down_after(a0, a1) }
+fn _2612(a0: ha_conformance::servers::redis::RedisBuilder) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::without_persistence(a0) }
+fn _2613(a0: ha_conformance::servers::redis::RedisBuilder) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::own_clocks(a0) }
+fn _2614(a0: ha_conformance::servers::redis::RedisBuilder, a1: impl Into<String>) -> ha_conformance::servers::redis::RedisBuilder { <ha_conformance::servers::redis::RedisBuilder>::setting(a0, a1) }
+fn _2615(a0: ha_conformance::servers::redis::RedisBuilder) -> Result<ha_conformance::servers::redis::Redis, ha_conformance::Missing> { <ha_conformance::servers::redis::RedisBuilder>::start(a0) }
+fn _2616(a0: ha_conformance::servers::redis::RedisBuilder, a1: usize) -> Result<ha_conformance::servers::redis::RedisCluster, ha_conformance::Missing> { <ha_conformance::servers::redis::RedisBuilder>::start_cluster(a0, a1) }
+fn _2617() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::RedisBuilder>(); }
 
 // ha_conformance::servers::redis::RedisCluster
-fn _2616(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) -> &ha_conformance::servers::redis::Member { <ha_conformance::servers::redis::RedisCluster>::server(a0, a1) }
-fn _2617(a0: &ha_conformance::servers::redis::RedisCluster) -> &[ha_conformance::servers::redis::Member] { <ha_conformance::servers::redis::RedisCluster>::servers(a0) }
-fn _2618(a0: &ha_conformance::servers::redis::RedisCluster) -> Vec<String> { <ha_conformance::servers::redis::RedisCluster>::addresses(a0) }
-fn _2619(a0: &ha_conformance::servers::redis::RedisCluster, a1: &str) -> usize { <ha_conformance::servers::redis::RedisCluster>::primary_of(a0, a1) }
-fn _2620(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) -> Vec<usize> { <ha_conformance::servers::redis::RedisCluster>::replicas_of(a0, a1) }
-fn _2621(a0: &ha_conformance::servers::redis::RedisCluster, a1: &str, a2: usize) { <ha_conformance::servers::redis::RedisCluster>::move_slot_of(a0, a1, a2) }
-fn _2622(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) { <ha_conformance::servers::redis::RedisCluster>::cut_off(a0, a1) }
-fn _2623(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) { <ha_conformance::servers::redis::RedisCluster>::rejoin(a0, a1) }
-fn _2624(a0: &ha_conformance::servers::redis::RedisCluster) { <ha_conformance::servers::redis::RedisCluster>::wait_until_ready(a0) }
-fn _2625(a0: &ha_conformance::servers::redis::RedisCluster) -> String { <ha_conformance::servers::redis::RedisCluster>::logs(a0) }
-fn _2626(a0: &ha_conformance::servers::redis::RedisCluster) -> &ha_conformance::servers::Folder { <ha_conformance::servers::redis::RedisCluster>::folder(a0) }
-fn _2627() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::RedisCluster>(); }
+fn _2618(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) -> &ha_conformance::servers::redis::Member { <ha_conformance::servers::redis::RedisCluster>::server(a0, a1) }
+fn _2619(a0: &ha_conformance::servers::redis::RedisCluster) -> &[ha_conformance::servers::redis::Member] { <ha_conformance::servers::redis::RedisCluster>::servers(a0) }
+fn _2620(a0: &ha_conformance::servers::redis::RedisCluster) -> Vec<String> { <ha_conformance::servers::redis::RedisCluster>::addresses(a0) }
+fn _2621(a0: &ha_conformance::servers::redis::RedisCluster, a1: &str) -> usize { <ha_conformance::servers::redis::RedisCluster>::primary_of(a0, a1) }
+fn _2622(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) -> Vec<usize> { <ha_conformance::servers::redis::RedisCluster>::replicas_of(a0, a1) }
+fn _2623(a0: &ha_conformance::servers::redis::RedisCluster, a1: &str, a2: usize) { <ha_conformance::servers::redis::RedisCluster>::move_slot_of(a0, a1, a2) }
+fn _2624(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) { <ha_conformance::servers::redis::RedisCluster>::cut_off(a0, a1) }
+fn _2625(a0: &ha_conformance::servers::redis::RedisCluster, a1: usize) { <ha_conformance::servers::redis::RedisCluster>::rejoin(a0, a1) }
+fn _2626(a0: &ha_conformance::servers::redis::RedisCluster) { <ha_conformance::servers::redis::RedisCluster>::wait_until_ready(a0) }
+fn _2627(a0: &ha_conformance::servers::redis::RedisCluster) -> String { <ha_conformance::servers::redis::RedisCluster>::logs(a0) }
+fn _2628(a0: &ha_conformance::servers::redis::RedisCluster) -> &ha_conformance::servers::Folder { <ha_conformance::servers::redis::RedisCluster>::folder(a0) }
+fn _2629() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::redis::RedisCluster>(); }
 
 // ha_conformance::servers::run_trials
-fn _2628(a0: usize, a1: Vec<Trial>) -> ExitCode { ha_conformance::servers::run_trials(a0, a1) }
+fn _2630(a0: usize, a1: Vec<Trial>) -> ExitCode { ha_conformance::servers::run_trials(a0, a1) }
 
 // ha_conformance::servers::setup::Deployment
 #[derive(Debug)]
-struct Own2629;
-impl ha_conformance::servers::setup::Deployment for Own2629 {
+struct Own18;
+impl ha_conformance::servers::setup::Deployment for Own18 {
     fn folder(self: &Self) -> &ha_conformance::servers::Folder { unimplemented!() }
     fn url(self: &Self) -> String { unimplemented!() }
     fn connect(self: &Self, _: &str) -> Arc<dyn ha_core::spi::Backend> { unimplemented!() }
     fn route(self: &Self, _: &ha_conformance::servers::setup::RequestFaults) -> ha_conformance::servers::setup::Route { unimplemented!() }
 }
-fn _2630(a0: &Own2630) -> &ha_conformance::servers::Folder { <Own2630 as ha_conformance::servers::setup::Deployment>::folder(a0) }
-fn _2631(a0: &Own2631) -> String { <Own2631 as ha_conformance::servers::setup::Deployment>::url(a0) }
-fn _2632(a0: &Own2632, a1: &str) -> Arc<dyn ha_core::spi::Backend> { <Own2632 as ha_conformance::servers::setup::Deployment>::connect(a0, a1) }
-fn _2633(a0: &Own2633, a1: &ha_conformance::servers::setup::RequestFaults) -> ha_conformance::servers::setup::Route { <Own2633 as ha_conformance::servers::setup::Deployment>::route(a0, a1) }
-fn _2634(a0: &Own2634) -> bool { <Own2634 as ha_conformance::servers::setup::Deployment>::sees_renewals(a0) }
-fn _2635(a0: &Own2635, a1: ha_conformance::FaultKind) -> bool { <Own2635 as ha_conformance::servers::setup::Deployment>::offers(a0, a1) }
-fn _2636<'life0, 'life1, 'life2, 'async_trait>(a0: &'life0 Own2636, a1: &'life1 ha_core::spi::SessionId, a2: &'life2 [ha_core::spi::Name]) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own2636: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait, 'life2: 'async_trait { <Own2636 as ha_conformance::servers::setup::Deployment>::expire(a0, a1, a2) }
-fn _2637<'life0, 'life1, 'async_trait>(a0: &'life0 Own2637, a1: &'life1 ha_conformance::servers::setup::Route) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own2637: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own2637 as ha_conformance::servers::setup::Deployment>::interrupt_watches(a0, a1) }
-fn _2638(a0: &Own2638, a1: &ha_core::spi::Name) { <Own2638 as ha_conformance::servers::setup::Deployment>::record(a0, a1) }
-fn _2639(a0: &Own2639, a1: &ha_core::spi::Name, a2: Duration) { <Own2639 as ha_conformance::servers::setup::Deployment>::forget(a0, a1, a2) }
+fn _2632(a0: &Own18) -> &ha_conformance::servers::Folder { <Own18 as ha_conformance::servers::setup::Deployment>::folder(a0) }
+fn _2633(a0: &Own18) -> String { <Own18 as ha_conformance::servers::setup::Deployment>::url(a0) }
+fn _2634(a0: &Own18, a1: &str) -> Arc<dyn ha_core::spi::Backend> { <Own18 as ha_conformance::servers::setup::Deployment>::connect(a0, a1) }
+fn _2635(a0: &Own18, a1: &ha_conformance::servers::setup::RequestFaults) -> ha_conformance::servers::setup::Route { <Own18 as ha_conformance::servers::setup::Deployment>::route(a0, a1) }
+fn _2636(a0: &Own18) -> bool { <Own18 as ha_conformance::servers::setup::Deployment>::sees_renewals(a0) }
+fn _2637(a0: &Own18, a1: ha_conformance::FaultKind) -> bool { <Own18 as ha_conformance::servers::setup::Deployment>::offers(a0, a1) }
+fn _2638<'life0, 'life1, 'life2, 'async_trait>(a0: &'life0 Own18, a1: &'life1 ha_core::spi::SessionId, a2: &'life2 [ha_core::spi::Name]) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own18: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait, 'life2: 'async_trait { <Own18 as ha_conformance::servers::setup::Deployment>::expire(a0, a1, a2) }
+fn _2639<'life0, 'life1, 'async_trait>(a0: &'life0 Own18, a1: &'life1 ha_conformance::servers::setup::Route) -> Pin<Box<dyn Future<Output = ()> + Send + 'async_trait>> where Own18: 'async_trait, 'life0: 'async_trait, 'life1: 'async_trait { <Own18 as ha_conformance::servers::setup::Deployment>::interrupt_watches(a0, a1) }
+fn _2640(a0: &Own18, a1: &ha_core::spi::Name) { <Own18 as ha_conformance::servers::setup::Deployment>::record(a0, a1) }
+fn _2641(a0: &Own18, a1: &ha_core::spi::Name, a2: Duration) { <Own18 as ha_conformance::servers::setup::Deployment>::forget(a0, a1, a2) }
 
 // ha_conformance::servers::setup::RequestFaults
-fn _2640(a0: &ha_conformance::servers::setup::RequestFaults) -> ha_conformance::CommitFault { <ha_conformance::servers::setup::RequestFaults>::next_commit(a0) }
-fn _2641(a0: &ha_conformance::servers::setup::RequestFaults) -> bool { <ha_conformance::servers::setup::RequestFaults>::renewals_fail(a0) }
-fn _2642() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::setup::RequestFaults>(); }
+fn _2642(a0: &ha_conformance::servers::setup::RequestFaults) -> ha_conformance::CommitFault { <ha_conformance::servers::setup::RequestFaults>::next_commit(a0) }
+fn _2643(a0: &ha_conformance::servers::setup::RequestFaults) -> bool { <ha_conformance::servers::setup::RequestFaults>::renewals_fail(a0) }
+fn _2644() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::setup::RequestFaults>(); }
 
 // ha_conformance::servers::setup::Route
-fn _2643(a0: String, a1: Vec<ha_conformance::servers::Proxy>, a2: impl Any + Send + Sync) -> ha_conformance::servers::setup::Route { <ha_conformance::servers::setup::Route>::new(a0, a1, a2) }
-fn _2644(a0: &ha_conformance::servers::setup::Route) -> &str { <ha_conformance::servers::setup::Route>::url(a0) }
-fn _2645(a0: &ha_conformance::servers::setup::Route) -> &[ha_conformance::servers::Proxy] { <ha_conformance::servers::setup::Route>::proxies(a0) }
-fn _2646() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::setup::Route>(); }
+fn _2645(a0: String, a1: Vec<ha_conformance::servers::Proxy>, a2: impl Any + Send + Sync) -> ha_conformance::servers::setup::Route { <ha_conformance::servers::setup::Route>::new(a0, a1, a2) }
+fn _2646(a0: &ha_conformance::servers::setup::Route) -> &str { <ha_conformance::servers::setup::Route>::url(a0) }
+fn _2647(a0: &ha_conformance::servers::setup::Route) -> &[ha_conformance::servers::Proxy] { <ha_conformance::servers::setup::Route>::proxies(a0) }
+fn _2648() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::setup::Route>(); }
 
 // ha_conformance::servers::setup::Setup
-fn _2647(a0: &'static str, a1: Duration, a2: usize) -> ha_conformance::servers::setup::Setup { <ha_conformance::servers::setup::Setup>::new(a0, a1, a2) }
-fn _2648<D: ha_conformance::servers::setup::Deployment>(a0: ha_conformance::servers::setup::Setup, a1: impl FnOnce() -> Result<D, ha_conformance::Missing>) -> ExitCode { <ha_conformance::servers::setup::Setup>::run(a0, a1) }
-fn _2649() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::setup::Setup>(); }
+fn _2649(a0: &'static str, a1: Duration, a2: usize) -> ha_conformance::servers::setup::Setup { <ha_conformance::servers::setup::Setup>::new(a0, a1, a2) }
+fn _2650<D: ha_conformance::servers::setup::Deployment>(a0: ha_conformance::servers::setup::Setup, a1: impl FnOnce() -> Result<D, ha_conformance::Missing>) -> ExitCode { <ha_conformance::servers::setup::Setup>::run(a0, a1) }
+fn _2651() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::setup::Setup>(); }
 
 // ha_conformance::servers::testbed::LONG
-fn _2650() { let _: Duration = ha_conformance::servers::testbed::LONG; }
+fn _2652() { let _: Duration = ha_conformance::servers::testbed::LONG; }
 
 // ha_conformance::servers::testbed::NAMESPACE
-fn _2651() { let _: &str = ha_conformance::servers::testbed::NAMESPACE; }
+fn _2653() { let _: &str = ha_conformance::servers::testbed::NAMESPACE; }
 
 // ha_conformance::servers::testbed::Quorum
 #[derive(Debug)]
-struct Own2652;
-impl ha_conformance::servers::testbed::Quorum for Own2652 {
+struct Own19;
+impl ha_conformance::servers::testbed::Quorum for Own19 {
     fn host(self: &Self, _: usize) -> &ha_conformance::servers::Host { unimplemented!() }
     fn leader(self: &Self) -> usize { unimplemented!() }
     fn restart(self: &Self, _: usize) { unimplemented!() }
     fn wait_until_ready(self: &Self) { unimplemented!() }
 }
-fn _2653(a0: &Own2653, a1: usize) -> &ha_conformance::servers::Host { <Own2653 as ha_conformance::servers::testbed::Quorum>::host(a0, a1) }
-fn _2654(a0: &Own2654) -> usize { <Own2654 as ha_conformance::servers::testbed::Quorum>::leader(a0) }
-fn _2655(a0: &Own2655, a1: usize) { <Own2655 as ha_conformance::servers::testbed::Quorum>::restart(a0, a1) }
-fn _2656(a0: &Own2656) { <Own2656 as ha_conformance::servers::testbed::Quorum>::wait_until_ready(a0) }
+fn _2655(a0: &Own19, a1: usize) -> &ha_conformance::servers::Host { <Own19 as ha_conformance::servers::testbed::Quorum>::host(a0, a1) }
+fn _2656(a0: &Own19) -> usize { <Own19 as ha_conformance::servers::testbed::Quorum>::leader(a0) }
+fn _2657(a0: &Own19, a1: usize) { <Own19 as ha_conformance::servers::testbed::Quorum>::restart(a0, a1) }
+fn _2658(a0: &Own19) { <Own19 as ha_conformance::servers::testbed::Quorum>::wait_until_ready(a0) }
 
 // ha_conformance::servers::testbed::Testbed
-fn _2657<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::kill_each_member(a0, a1) }
-fn _2658<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::restart_each_member(a0, a1) }
-fn _2659<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S, a2: Duration) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_the_leader(a0, a1, a2) }
-fn _2660<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S, a2: Duration) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_each_member(a0, a1, a2) }
-fn _2661<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_leaders_briefly(a0, a1) }
-fn _2662<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_the_majority(a0, a1) }
-fn _2663<S>(a0: fn(&S) -> String, a1: fn(&str) -> Arc<dyn ha_core::spi::Backend>, a2: Duration) -> ha_conformance::servers::testbed::Testbed<S> { <ha_conformance::servers::testbed::Testbed<S>>::new(a0, a1, a2) }
-fn _2664<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &str) -> Arc<dyn ha_core::spi::Backend> { <ha_conformance::servers::testbed::Testbed<S>>::connect_holder(a0, a1) }
-fn _2665<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) -> ha_conformance::servers::Scene { <ha_conformance::servers::testbed::Testbed<S>>::scene(a0, a1) }
-fn _2666<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: impl Into<String>) -> ha_conformance::servers::Scene { <ha_conformance::servers::testbed::Testbed<S>>::scene_at(a0, a1) }
-fn _2667<S>(a0: &ha_conformance::servers::testbed::Testbed<S>) -> ha_conformance::invariants::Bounds { <ha_conformance::servers::testbed::Testbed<S>>::bounds(a0) }
-fn _2668<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &ha_conformance::servers::Scene, a2: &mut [ha_conformance::servers::holder::Holder]) { <ha_conformance::servers::testbed::Testbed<S>>::finish(a0, a1, a2) }
-fn _2669<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &ha_conformance::servers::Scene, a2: &mut [ha_conformance::servers::holder::Holder]) { <ha_conformance::servers::testbed::Testbed<S>>::end(a0, a1, a2) }
-fn _2670<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::drop_acquires(a0, a1) }
-fn _2671<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::drop_campaigns(a0, a1) }
-fn _2672<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::kill_and_freeze_holders(a0, a1) }
-fn _2673<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::catch_blind_renewals(a0, a1) }
-fn _2674<S: Debug>() { fn is<X: Debug + ?Sized>() {} is::<ha_conformance::servers::testbed::Testbed<S>>(); }
-fn _2675<S>() { fn is<X: Send + Sync + ?Sized>() {} is::<ha_conformance::servers::testbed::Testbed<S>>(); }
-use ha_conformance::servers::testbed::Wrap as _2676;
+fn _2659<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::kill_each_member(a0, a1) }
+fn _2660<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::restart_each_member(a0, a1) }
+fn _2661<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S, a2: Duration) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_the_leader(a0, a1, a2) }
+fn _2662<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S, a2: Duration) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_each_member(a0, a1, a2) }
+fn _2663<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_leaders_briefly(a0, a1) }
+fn _2664<S: ha_conformance::servers::testbed::Quorum>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::freeze_the_majority(a0, a1) }
+fn _2665<S>(a0: fn(&S) -> String, a1: fn(&str) -> Arc<dyn ha_core::spi::Backend>, a2: Duration) -> ha_conformance::servers::testbed::Testbed<S> { <ha_conformance::servers::testbed::Testbed<S>>::new(a0, a1, a2) }
+fn _2666<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &str) -> Arc<dyn ha_core::spi::Backend> { <ha_conformance::servers::testbed::Testbed<S>>::connect_holder(a0, a1) }
+fn _2667<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) -> ha_conformance::servers::Scene { <ha_conformance::servers::testbed::Testbed<S>>::scene(a0, a1) }
+fn _2668<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: impl Into<String>) -> ha_conformance::servers::Scene { <ha_conformance::servers::testbed::Testbed<S>>::scene_at(a0, a1) }
+fn _2669<S>(a0: &ha_conformance::servers::testbed::Testbed<S>) -> ha_conformance::invariants::Bounds { <ha_conformance::servers::testbed::Testbed<S>>::bounds(a0) }
+fn _2670<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &ha_conformance::servers::Scene, a2: &mut [ha_conformance::servers::holder::Holder]) { <ha_conformance::servers::testbed::Testbed<S>>::finish(a0, a1, a2) }
+fn _2671<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &ha_conformance::servers::Scene, a2: &mut [ha_conformance::servers::holder::Holder]) { <ha_conformance::servers::testbed::Testbed<S>>::end(a0, a1, a2) }
+fn _2672<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::drop_acquires(a0, a1) }
+fn _2673<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::drop_campaigns(a0, a1) }
+fn _2674<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::kill_and_freeze_holders(a0, a1) }
+fn _2675<S>(a0: &ha_conformance::servers::testbed::Testbed<S>, a1: &S) { <ha_conformance::servers::testbed::Testbed<S>>::catch_blind_renewals(a0, a1) }
+fn _2676<S: Debug>() { fn is<X: Debug + ?Sized>() {} is::<ha_conformance::servers::testbed::Testbed<S>>(); }
+fn _2677<S>() { fn is<X: Send + Sync + ?Sized>() {} is::<ha_conformance::servers::testbed::Testbed<S>>(); }
+use ha_conformance::servers::testbed::Wrap as _2678;
 
 // ha_conformance::servers::testbed::grants
-fn _2677(a0: &ha_conformance::servers::holder::Holder) -> usize { ha_conformance::servers::testbed::grants(a0) }
+fn _2679(a0: &ha_conformance::servers::holder::Holder) -> usize { ha_conformance::servers::testbed::grants(a0) }
 
 // ha_conformance::servers::testbed::run
-fn _2678<T>(a0: impl Future<Output = T>) -> T { ha_conformance::servers::testbed::run(a0) }
+fn _2680<T>(a0: impl Future<Output = T>) -> T { ha_conformance::servers::testbed::run(a0) }
 
 // ha_conformance::servers::testbed::run_on_one_thread
-fn _2679<T>(a0: impl Future<Output = T>) -> T { ha_conformance::servers::testbed::run_on_one_thread(a0) }
+fn _2681<T>(a0: impl Future<Output = T>) -> T { ha_conformance::servers::testbed::run_on_one_thread(a0) }
 
 // ha_conformance::servers::testbed::runtime
-fn _2680() -> Runtime { ha_conformance::servers::testbed::runtime() }
+fn _2682() -> Runtime { ha_conformance::servers::testbed::runtime() }
 
 // ha_conformance::servers::testbed::session
-fn _2681(a0: &dyn ha_core::spi::Backend, a1: &str) -> impl Future<Output = Arc<dyn ha_core::spi::Session>> + Send { ha_conformance::servers::testbed::session(a0, a1) }
+fn _2683(a0: &dyn ha_core::spi::Backend, a1: &str) -> impl Future<Output = Arc<dyn ha_core::spi::Session>> + Send { ha_conformance::servers::testbed::session(a0, a1) }
 
 // ha_conformance::servers::testbed::turns
-fn _2682(a0: ha_conformance::history::Recipe) -> ha_conformance::servers::holder::Work { ha_conformance::servers::testbed::turns(a0) }
+fn _2684(a0: ha_conformance::history::Recipe) -> ha_conformance::servers::holder::Work { ha_conformance::servers::testbed::turns(a0) }
 
 // ha_conformance::servers::testbed::wait_for_more_grants
-fn _2683(a0: &mut [ha_conformance::servers::holder::Holder], a1: usize) { ha_conformance::servers::testbed::wait_for_more_grants(a0, a1) }
+fn _2685(a0: &mut [ha_conformance::servers::holder::Holder], a1: usize) { ha_conformance::servers::testbed::wait_for_more_grants(a0, a1) }
 
 // ha_conformance::servers::trial
-fn _2684(a0: impl Into<String>, a1: &'static [&'static str], a2: impl FnOnce() + Send + 'static) -> Trial { ha_conformance::servers::trial(a0, a1, a2) }
+fn _2686(a0: impl Into<String>, a1: &'static [&'static str], a2: impl FnOnce() + Send + 'static) -> Trial { ha_conformance::servers::trial(a0, a1, a2) }
 
 // ha_conformance::servers::trials
-fn _2685(a0: &'static [&'static str], a1: &[&[ha_conformance::servers::Test]]) -> Vec<Trial> { ha_conformance::servers::trials(a0, a1) }
+fn _2687(a0: &'static [&'static str], a1: &[&[ha_conformance::servers::Test]]) -> Vec<Trial> { ha_conformance::servers::trials(a0, a1) }
 
 // ha_conformance::servers::zookeeper::Fate
-fn _2686(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Pass { .. }) }
-fn _2687(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::LoseRequest { .. }) }
-fn _2688(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::LoseReply { .. }) }
-fn _2689(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Delay { 0: _, .. }) }
-fn _2690(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Hold { 0: _, .. }) }
-fn _2691(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Silence { .. }) }
-fn _2692() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Fate>(); }
+fn _2688(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Pass { .. }) }
+fn _2689(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::LoseRequest { .. }) }
+fn _2690(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::LoseReply { .. }) }
+fn _2691(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Delay { 0: _, .. }) }
+fn _2692(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Hold { 0: _, .. }) }
+fn _2693(a: &ha_conformance::servers::zookeeper::Fate) -> bool { matches!(a, ha_conformance::servers::zookeeper::Fate::Silence { .. }) }
+fn _2694() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Fate>(); }
 
 // ha_conformance::servers::zookeeper::Gate
-fn _2693(a0: &ha_conformance::servers::zookeeper::Gate) { <ha_conformance::servers::zookeeper::Gate>::open(a0) }
-fn _2694(a0: &ha_conformance::servers::zookeeper::Gate) -> usize { <ha_conformance::servers::zookeeper::Gate>::waiting(a0) }
-fn _2695() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Gate>(); }
+fn _2695(a0: &ha_conformance::servers::zookeeper::Gate) { <ha_conformance::servers::zookeeper::Gate>::open(a0) }
+fn _2696(a0: &ha_conformance::servers::zookeeper::Gate) -> usize { <ha_conformance::servers::zookeeper::Gate>::waiting(a0) }
+fn _2697() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Gate>(); }
 
 // ha_conformance::servers::zookeeper::Gateway
-fn _2696(a0: SocketAddr, a1: impl Fn(&[u8]) -> ha_conformance::servers::zookeeper::Fate + Send + Sync + 'static) -> ha_conformance::servers::zookeeper::Gateway { <ha_conformance::servers::zookeeper::Gateway>::start(a0, a1) }
-fn _2697(a0: &ha_conformance::servers::zookeeper::Gateway) -> SocketAddr { <ha_conformance::servers::zookeeper::Gateway>::address(a0) }
-fn _2698() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Gateway>(); }
+fn _2698(a0: SocketAddr, a1: impl Fn(&[u8]) -> ha_conformance::servers::zookeeper::Fate + Send + Sync + 'static) -> ha_conformance::servers::zookeeper::Gateway { <ha_conformance::servers::zookeeper::Gateway>::start(a0, a1) }
+fn _2699(a0: &ha_conformance::servers::zookeeper::Gateway) -> SocketAddr { <ha_conformance::servers::zookeeper::Gateway>::address(a0) }
+fn _2700() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Gateway>(); }
 
 // ha_conformance::servers::zookeeper::Member
-fn _2699(a0: &ha_conformance::servers::zookeeper::Member) -> SocketAddr { <ha_conformance::servers::zookeeper::Member>::client_address(a0) }
-fn _2700(a0: &ha_conformance::servers::zookeeper::Member) -> SocketAddr { <ha_conformance::servers::zookeeper::Member>::secure_address(a0) }
-fn _2701(a0: &ha_conformance::servers::zookeeper::Member) { <ha_conformance::servers::zookeeper::Member>::start(a0) }
-fn _2702(a0: &ha_conformance::servers::zookeeper::Member) -> bool { <ha_conformance::servers::zookeeper::Member>::leads(a0) }
-fn _2703(a0: &ha_conformance::servers::zookeeper::Member) -> bool { <ha_conformance::servers::zookeeper::Member>::is_healthy(a0) }
-fn _2704(a0: &ha_conformance::servers::zookeeper::Member, a1: &str) -> Option<String> { <ha_conformance::servers::zookeeper::Member>::ask(a0, a1) }
-fn _2705() { fn is<X: Debug + Deref + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Member>(); }
+fn _2701(a0: &ha_conformance::servers::zookeeper::Member) -> SocketAddr { <ha_conformance::servers::zookeeper::Member>::client_address(a0) }
+fn _2702(a0: &ha_conformance::servers::zookeeper::Member) -> SocketAddr { <ha_conformance::servers::zookeeper::Member>::secure_address(a0) }
+fn _2703(a0: &ha_conformance::servers::zookeeper::Member) { <ha_conformance::servers::zookeeper::Member>::start(a0) }
+fn _2704(a0: &ha_conformance::servers::zookeeper::Member) -> bool { <ha_conformance::servers::zookeeper::Member>::leads(a0) }
+fn _2705(a0: &ha_conformance::servers::zookeeper::Member) -> bool { <ha_conformance::servers::zookeeper::Member>::is_healthy(a0) }
+fn _2706(a0: &ha_conformance::servers::zookeeper::Member, a1: &str) -> Option<String> { <ha_conformance::servers::zookeeper::Member>::ask(a0, a1) }
+fn _2707() { fn is<X: Debug + Deref + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::Member>(); }
 
 // ha_conformance::servers::zookeeper::ZooKeeper
-fn _2706() -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeper>::builder() }
-fn _2707(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> Vec<String> { <ha_conformance::servers::zookeeper::ZooKeeper>::addresses(a0) }
-fn _2708(a0: &ha_conformance::servers::zookeeper::ZooKeeper, a1: usize) -> &ha_conformance::servers::zookeeper::Member { <ha_conformance::servers::zookeeper::ZooKeeper>::member(a0, a1) }
-fn _2709(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> &[ha_conformance::servers::zookeeper::Member] { <ha_conformance::servers::zookeeper::ZooKeeper>::members(a0) }
-fn _2710(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> usize { <ha_conformance::servers::zookeeper::ZooKeeper>::leader(a0) }
-fn _2711(a0: &ha_conformance::servers::zookeeper::ZooKeeper) { <ha_conformance::servers::zookeeper::ZooKeeper>::wait_until_ready(a0) }
-fn _2712(a0: &ha_conformance::servers::zookeeper::ZooKeeper, a1: usize) { <ha_conformance::servers::zookeeper::ZooKeeper>::cut_off(a0, a1) }
-fn _2713(a0: &ha_conformance::servers::zookeeper::ZooKeeper) { <ha_conformance::servers::zookeeper::ZooKeeper>::rejoin(a0) }
-fn _2714(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> String { <ha_conformance::servers::zookeeper::ZooKeeper>::logs(a0) }
-fn _2715(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> &ha_conformance::servers::Folder { <ha_conformance::servers::zookeeper::ZooKeeper>::folder(a0) }
-fn _2716() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::ZooKeeper>(); }
-fn _2717() { fn is<X: Debug + Send + Sync + ha_conformance::servers::testbed::Quorum + ?Sized>() {} is::<ha_conformance::servers::zookeeper::ZooKeeper>(); }
+fn _2708() -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeper>::builder() }
+fn _2709(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> Vec<String> { <ha_conformance::servers::zookeeper::ZooKeeper>::addresses(a0) }
+fn _2710(a0: &ha_conformance::servers::zookeeper::ZooKeeper, a1: usize) -> &ha_conformance::servers::zookeeper::Member { <ha_conformance::servers::zookeeper::ZooKeeper>::member(a0, a1) }
+fn _2711(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> &[ha_conformance::servers::zookeeper::Member] { <ha_conformance::servers::zookeeper::ZooKeeper>::members(a0) }
+fn _2712(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> usize { <ha_conformance::servers::zookeeper::ZooKeeper>::leader(a0) }
+fn _2713(a0: &ha_conformance::servers::zookeeper::ZooKeeper) { <ha_conformance::servers::zookeeper::ZooKeeper>::wait_until_ready(a0) }
+fn _2714(a0: &ha_conformance::servers::zookeeper::ZooKeeper, a1: usize) { <ha_conformance::servers::zookeeper::ZooKeeper>::cut_off(a0, a1) }
+fn _2715(a0: &ha_conformance::servers::zookeeper::ZooKeeper) { <ha_conformance::servers::zookeeper::ZooKeeper>::rejoin(a0) }
+fn _2716(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> String { <ha_conformance::servers::zookeeper::ZooKeeper>::logs(a0) }
+fn _2717(a0: &ha_conformance::servers::zookeeper::ZooKeeper) -> &ha_conformance::servers::Folder { <ha_conformance::servers::zookeeper::ZooKeeper>::folder(a0) }
+fn _2718() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::ZooKeeper>(); }
+fn _2719() { fn is<X: Debug + Send + Sync + ha_conformance::servers::testbed::Quorum + ?Sized>() {} is::<ha_conformance::servers::zookeeper::ZooKeeper>(); }
 
 // ha_conformance::servers::zookeeper::ZooKeeperBuilder
-fn _2718(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: usize) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::members(a0, a1) }
-fn _2719(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: Duration) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::tick(a0, a1) }
-fn _2720(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: impl Into<String>, a2: impl Into<String>) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::setting(a0, a1, a2) }
-fn _2721(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: impl Into<String>) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::java(a0, a1) }
-fn _2722(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: &Path, a2: &Path) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::tls(a0, a1, a2) }
-fn _2723(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::separable(a0) }
-fn _2724(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder) -> Result<ha_conformance::servers::zookeeper::ZooKeeper, ha_conformance::Missing> { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::start(a0) }
-fn _2725(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder) -> Result<ha_conformance::servers::zookeeper::ZooKeeper, ha_conformance::Missing> { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::prepare(a0) }
-fn _2726() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::ZooKeeperBuilder>(); }
+fn _2720(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: usize) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::members(a0, a1) }
+fn _2721(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: Duration) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::tick(a0, a1) }
+fn _2722(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: impl Into<String>, a2: impl Into<String>) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::setting(a0, a1, a2) }
+fn _2723(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: impl Into<String>) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::java(a0, a1) }
+fn _2724(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder, a1: &Path, a2: &Path) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::tls(a0, a1, a2) }
+fn _2725(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder) -> ha_conformance::servers::zookeeper::ZooKeeperBuilder { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::separable(a0) }
+fn _2726(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder) -> Result<ha_conformance::servers::zookeeper::ZooKeeper, ha_conformance::Missing> { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::start(a0) }
+fn _2727(a0: ha_conformance::servers::zookeeper::ZooKeeperBuilder) -> Result<ha_conformance::servers::zookeeper::ZooKeeper, ha_conformance::Missing> { <ha_conformance::servers::zookeeper::ZooKeeperBuilder>::prepare(a0) }
+fn _2728() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::zookeeper::ZooKeeperBuilder>(); }
 
 // ha_conformance::sim::Clock
-fn _2727(a: &ha_conformance::sim::Clock) { let _: &Duration = &a.offset; }
-fn _2728(a: &ha_conformance::sim::Clock) { let _: &i64 = &a.rate_ppm; }
-fn _2729() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Clock>(); }
+fn _2729(a: &ha_conformance::sim::Clock) { let _: &Duration = &a.offset; }
+fn _2730(a: &ha_conformance::sim::Clock) { let _: &i64 = &a.rate_ppm; }
+fn _2731() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Clock>(); }
 
 // ha_conformance::sim::Counter
-fn _2730(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LostRequest { .. }) }
-fn _2731(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LostReply { .. }) }
-fn _2732(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Duplicate { .. }) }
-fn _2733(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LateCopyKilled { .. }) }
-fn _2734(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ResolvedApplied { .. }) }
-fn _2735(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ResolvedAbsent { .. }) }
-fn _2736(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SlowMessage { .. }) }
-fn _2737(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutBoth { .. }) }
-fn _2738(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutRequests { .. }) }
-fn _2739(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutReplies { .. }) }
-fn _2740(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutData { .. }) }
-fn _2741(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Frozen { .. }) }
-fn _2742(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::FrozenLong { .. }) }
-fn _2743(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Suspended { .. }) }
-fn _2744(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ShutDown { .. }) }
-fn _2745(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Deleted { .. }) }
-fn _2746(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Crashed { .. }) }
-fn _2747(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Restarted { .. }) }
-fn _2748(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Replaced { .. }) }
-fn _2749(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Joined { .. }) }
-fn _2750(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Rejoined { .. }) }
-fn _2751(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Resynced { .. }) }
-fn _2752(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Expired { .. }) }
-fn _2753(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::WatchGap { .. }) }
-fn _2754(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Older { .. }) }
-fn _2755(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Forgotten { .. }) }
-fn _2756(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Lost { .. }) }
-fn _2757(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Shortened { .. }) }
-fn _2758(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Misled { .. }) }
-fn _2759(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Dropped { .. }) }
-fn _2760(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::DroppedAtPoll { .. }) }
-fn _2761(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Granted { .. }) }
-fn _2762(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LostWhileHeld { .. }) }
-fn _2763(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::MovedNode { .. }) }
-fn _2764(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StaleWrite { .. }) }
-fn _2765(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Reopened { .. }) }
-fn _2766(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Transferred { .. }) }
-fn _2767(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Downgraded { .. }) }
-fn _2768(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Vanished { .. }) }
-fn _2769(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Revoked { .. }) }
-fn _2770(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::MemberLeft { .. }) }
-fn _2771(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LastActFirst { .. }) }
-fn _2772(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LastAct { .. }) }
-fn _2773(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Announced { .. }) }
-fn _2774(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Completed { .. }) }
-fn _2775(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::DeadLetter { .. }) }
-fn _2776(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SleeperWoken { .. }) }
-fn _2777(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ForgottenItem { .. }) }
-fn _2778(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::GivenBack { .. }) }
-fn _2779(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StaleClaim { .. }) }
-fn _2780(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ChosenByStore { .. }) }
-fn _2781(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ChosenByWorker { .. }) }
-fn _2782(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SlotTaken { .. }) }
-fn _2783(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Failed { .. }) }
-fn _2784(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LetGo { .. }) }
-fn _2785(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Drained { .. }) }
-fn _2786(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Paused { .. }) }
-fn _2787(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::WishRefused { .. }) }
-fn _2788(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::WishUnknown { .. }) }
-fn _2789(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobRun { .. }) }
-fn _2790() { let _: &'static [ha_conformance::sim::Counter] = <ha_conformance::sim::Counter>::ALL; }
-fn _2791(a0: ha_conformance::sim::Counter) -> &'static str { <ha_conformance::sim::Counter>::text(a0) }
-fn _2792() { fn is<X: Clone + Copy + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Counter>(); }
-fn _2793(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::PartitionRestarted { .. }) }
-fn _2794(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::PartitionsDeleted { .. }) }
-fn _2795(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::BacklogCompared { .. }) }
-fn _2796(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CancelledWhileRunning { .. }) }
-fn _2797(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::FinishedInShutdown { .. }) }
-fn _2798(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LimitReached { .. }) }
-fn _2799(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::RateReached { .. }) }
-fn _2800(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::DeadLetterExpired { .. }) }
-fn _2801(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SetDeleted { .. }) }
-fn _2802(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobRequested { .. }) }
-fn _2803(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobPaused { .. }) }
-fn _2804(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobDeleted { .. }) }
-fn _2805(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::IoBlocked { .. }) }
-fn _2806(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ServicePanicked { .. }) }
-fn _2807(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Succeeded { .. }) }
+fn _2732(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LostRequest { .. }) }
+fn _2733(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LostReply { .. }) }
+fn _2734(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Duplicate { .. }) }
+fn _2735(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LateCopyKilled { .. }) }
+fn _2736(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ResolvedApplied { .. }) }
+fn _2737(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ResolvedAbsent { .. }) }
+fn _2738(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SlowMessage { .. }) }
+fn _2739(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutBoth { .. }) }
+fn _2740(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutRequests { .. }) }
+fn _2741(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutReplies { .. }) }
+fn _2742(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CutData { .. }) }
+fn _2743(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Frozen { .. }) }
+fn _2744(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::FrozenLong { .. }) }
+fn _2745(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Suspended { .. }) }
+fn _2746(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ShutDown { .. }) }
+fn _2747(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Deleted { .. }) }
+fn _2748(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Crashed { .. }) }
+fn _2749(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Restarted { .. }) }
+fn _2750(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Replaced { .. }) }
+fn _2751(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Joined { .. }) }
+fn _2752(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Rejoined { .. }) }
+fn _2753(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Resynced { .. }) }
+fn _2754(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Expired { .. }) }
+fn _2755(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::WatchGap { .. }) }
+fn _2756(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Older { .. }) }
+fn _2757(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Forgotten { .. }) }
+fn _2758(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Lost { .. }) }
+fn _2759(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Shortened { .. }) }
+fn _2760(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Misled { .. }) }
+fn _2761(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Dropped { .. }) }
+fn _2762(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::DroppedAtPoll { .. }) }
+fn _2763(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Granted { .. }) }
+fn _2764(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LostWhileHeld { .. }) }
+fn _2765(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::MovedNode { .. }) }
+fn _2766(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StaleWrite { .. }) }
+fn _2767(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Reopened { .. }) }
+fn _2768(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Transferred { .. }) }
+fn _2769(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Downgraded { .. }) }
+fn _2770(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Vanished { .. }) }
+fn _2771(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Revoked { .. }) }
+fn _2772(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::MemberLeft { .. }) }
+fn _2773(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LastActFirst { .. }) }
+fn _2774(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LastAct { .. }) }
+fn _2775(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Announced { .. }) }
+fn _2776(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Completed { .. }) }
+fn _2777(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::DeadLetter { .. }) }
+fn _2778(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SleeperWoken { .. }) }
+fn _2779(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ForgottenItem { .. }) }
+fn _2780(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::GivenBack { .. }) }
+fn _2781(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StaleClaim { .. }) }
+fn _2782(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ChosenByStore { .. }) }
+fn _2783(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ChosenByWorker { .. }) }
+fn _2784(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SlotTaken { .. }) }
+fn _2785(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Failed { .. }) }
+fn _2786(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LetGo { .. }) }
+fn _2787(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Drained { .. }) }
+fn _2788(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Paused { .. }) }
+fn _2789(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::WishRefused { .. }) }
+fn _2790(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::WishUnknown { .. }) }
+fn _2791(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobRun { .. }) }
+fn _2792() { let _: &'static [ha_conformance::sim::Counter] = <ha_conformance::sim::Counter>::ALL; }
+fn _2793(a0: ha_conformance::sim::Counter) -> &'static str { <ha_conformance::sim::Counter>::text(a0) }
+fn _2794() { fn is<X: Clone + Copy + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Counter>(); }
+fn _2795(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::PartitionRestarted { .. }) }
+fn _2796(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::PartitionsDeleted { .. }) }
+fn _2797(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::BacklogCompared { .. }) }
+fn _2798(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CancelledWhileRunning { .. }) }
+fn _2799(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::FinishedInShutdown { .. }) }
+fn _2800(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LimitReached { .. }) }
+fn _2801(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::RateReached { .. }) }
+fn _2802(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::DeadLetterExpired { .. }) }
+fn _2803(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::SetDeleted { .. }) }
+fn _2804(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobRequested { .. }) }
+fn _2805(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobPaused { .. }) }
+fn _2806(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::JobDeleted { .. }) }
+fn _2807(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::IoBlocked { .. }) }
+fn _2808(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ServicePanicked { .. }) }
+fn _2809(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::Succeeded { .. }) }
 
 // ha_conformance::sim::Counters
-fn _2808(a0: &ha_conformance::sim::Counters, a1: ha_conformance::sim::Counter) { <ha_conformance::sim::Counters>::add(a0, a1) }
-fn _2809(a0: &ha_conformance::sim::Counters, a1: ha_conformance::sim::Counter) -> u64 { <ha_conformance::sim::Counters>::get(a0, a1) }
-fn _2810(a0: &ha_conformance::sim::Counters, a1: &ha_conformance::sim::Counters) { <ha_conformance::sim::Counters>::merge(a0, a1) }
-fn _2811(a0: &ha_conformance::sim::Counters, a1: impl IntoIterator<Item = ha_conformance::sim::Counter>) -> Vec<ha_conformance::sim::Counter> { <ha_conformance::sim::Counters>::missing(a0, a1) }
-fn _2812() { fn is<X: Debug + Default + Display + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Counters>(); }
+fn _2810(a0: &ha_conformance::sim::Counters, a1: ha_conformance::sim::Counter) { <ha_conformance::sim::Counters>::add(a0, a1) }
+fn _2811(a0: &ha_conformance::sim::Counters, a1: ha_conformance::sim::Counter) -> u64 { <ha_conformance::sim::Counters>::get(a0, a1) }
+fn _2812(a0: &ha_conformance::sim::Counters, a1: &ha_conformance::sim::Counters) { <ha_conformance::sim::Counters>::merge(a0, a1) }
+fn _2813(a0: &ha_conformance::sim::Counters, a1: impl IntoIterator<Item = ha_conformance::sim::Counter>) -> Vec<ha_conformance::sim::Counter> { <ha_conformance::sim::Counters>::missing(a0, a1) }
+fn _2814() { fn is<X: Debug + Default + Display + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Counters>(); }
 
 // ha_conformance::sim::Defect
-fn _2813(a: &ha_conformance::sim::Defect) -> bool { matches!(a, ha_conformance::sim::Defect::Core { 0: _, .. }) }
-fn _2814(a: &ha_conformance::sim::Defect) -> bool { matches!(a, ha_conformance::sim::Defect::Store { 0: _, .. }) }
-fn _2815(a: &ha_conformance::sim::Defect) -> bool { matches!(a, ha_conformance::sim::Defect::ClockStopsInSuspend { .. }) }
-fn _2816() -> impl Iterator<Item = ha_conformance::sim::Defect> { <ha_conformance::sim::Defect>::all() }
-fn _2817(a0: &str) -> Option<ha_conformance::sim::Defect> { <ha_conformance::sim::Defect>::named(a0) }
-fn _2818() { fn is<X: Clone + Copy + Debug + Display + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Defect>(); }
-use ha_conformance::sim::NodeId as _2819;
+fn _2815(a: &ha_conformance::sim::Defect) -> bool { matches!(a, ha_conformance::sim::Defect::Core { 0: _, .. }) }
+fn _2816(a: &ha_conformance::sim::Defect) -> bool { matches!(a, ha_conformance::sim::Defect::Store { 0: _, .. }) }
+fn _2817(a: &ha_conformance::sim::Defect) -> bool { matches!(a, ha_conformance::sim::Defect::ClockStopsInSuspend { .. }) }
+fn _2818() -> impl Iterator<Item = ha_conformance::sim::Defect> { <ha_conformance::sim::Defect>::all() }
+fn _2819(a0: &str) -> Option<ha_conformance::sim::Defect> { <ha_conformance::sim::Defect>::named(a0) }
+fn _2820() { fn is<X: Clone + Copy + Debug + Display + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Defect>(); }
+use ha_conformance::sim::NodeId as _2821;
 
 // ha_conformance::sim::Random
-fn _2820(a0: u64) -> ha_conformance::sim::Random { <ha_conformance::sim::Random>::new(a0) }
-fn _2821(a0: &mut ha_conformance::sim::Random) -> u64 { <ha_conformance::sim::Random>::draw(a0) }
-fn _2822(a0: &mut ha_conformance::sim::Random, a1: u64) -> u64 { <ha_conformance::sim::Random>::below(a0, a1) }
-fn _2823(a0: &mut ha_conformance::sim::Random, a1: u64, a2: u64) -> u64 { <ha_conformance::sim::Random>::between(a0, a1, a2) }
-fn _2824(a0: &mut ha_conformance::sim::Random, a1: u64) -> bool { <ha_conformance::sim::Random>::chance(a0, a1) }
-fn _2825(a0: &mut ha_conformance::sim::Random) -> ha_conformance::sim::Random { <ha_conformance::sim::Random>::fork(a0) }
-fn _2826() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Random>(); }
+fn _2822(a0: u64) -> ha_conformance::sim::Random { <ha_conformance::sim::Random>::new(a0) }
+fn _2823(a0: &mut ha_conformance::sim::Random) -> u64 { <ha_conformance::sim::Random>::draw(a0) }
+fn _2824(a0: &mut ha_conformance::sim::Random, a1: u64) -> u64 { <ha_conformance::sim::Random>::below(a0, a1) }
+fn _2825(a0: &mut ha_conformance::sim::Random, a1: u64, a2: u64) -> u64 { <ha_conformance::sim::Random>::between(a0, a1, a2) }
+fn _2826(a0: &mut ha_conformance::sim::Random, a1: u64) -> bool { <ha_conformance::sim::Random>::chance(a0, a1) }
+fn _2827(a0: &mut ha_conformance::sim::Random) -> ha_conformance::sim::Random { <ha_conformance::sim::Random>::fork(a0) }
+fn _2828() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Random>(); }
 
 // ha_conformance::sim::Report
-fn _2827(a: &ha_conformance::sim::Report) { let _: &u64 = &a.seed; }
-fn _2828(a: &ha_conformance::sim::Report) { let _: &u64 = &a.trace; }
-fn _2829(a: &ha_conformance::sim::Report) { let _: &Arc<ha_conformance::sim::Counters> = &a.counters; }
-fn _2830(a: &ha_conformance::sim::Report) { let _: &ha_conformance::history::History = &a.history; }
-fn _2831(a: &ha_conformance::sim::Report) { let _: &Vec<String> = &a.violations; }
-fn _2832(a: &ha_conformance::sim::Report) { let _: &u64 = &a.polls; }
-fn _2833() { fn is<X: Debug + Display + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Report>(); }
+fn _2829(a: &ha_conformance::sim::Report) { let _: &u64 = &a.seed; }
+fn _2830(a: &ha_conformance::sim::Report) { let _: &u64 = &a.trace; }
+fn _2831(a: &ha_conformance::sim::Report) { let _: &Arc<ha_conformance::sim::Counters> = &a.counters; }
+fn _2832(a: &ha_conformance::sim::Report) { let _: &ha_conformance::history::History = &a.history; }
+fn _2833(a: &ha_conformance::sim::Report) { let _: &Vec<String> = &a.violations; }
+fn _2834(a: &ha_conformance::sim::Report) { let _: &u64 = &a.polls; }
+fn _2835() { fn is<X: Debug + Display + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Report>(); }
 
 // ha_conformance::sim::Settings
-fn _2834(a: &ha_conformance::sim::Settings) { let _: &usize = &a.nodes; }
-fn _2835(a: &ha_conformance::sim::Settings) { let _: &Duration = &a.span; }
-fn _2836(a: &ha_conformance::sim::Settings) { let _: &Option<ha_conformance::sim::Defect> = &a.defect; }
-fn _2837() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Settings>(); }
+fn _2836(a: &ha_conformance::sim::Settings) { let _: &usize = &a.nodes; }
+fn _2837(a: &ha_conformance::sim::Settings) { let _: &Duration = &a.span; }
+fn _2838(a: &ha_conformance::sim::Settings) { let _: &Option<ha_conformance::sim::Defect> = &a.defect; }
+fn _2839() { fn is<X: Clone + Copy + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Settings>(); }
 
 // ha_conformance::sim::SimRuntime
-fn _2838() { fn is<X: Debug + Send + Sync + ha_core::runtime::Runtime + ?Sized>() {} is::<ha_conformance::sim::SimRuntime>(); }
+fn _2840() { fn is<X: Debug + Send + Sync + ha_core::runtime::Runtime + ?Sized>() {} is::<ha_conformance::sim::SimRuntime>(); }
 
 // ha_conformance::sim::Sleep
-fn _2839() { fn is<X: Debug + Future + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Sleep>(); }
+fn _2841() { fn is<X: Debug + Future + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Sleep>(); }
 
 // ha_conformance::sim::StoreBug
-fn _2840(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::NoKill { .. }) }
-fn _2841(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::ReadConcludes { .. }) }
-fn _2842(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::RepeatWithoutLook { .. }) }
-fn _2843(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::LostReplyIsAnError { .. }) }
-fn _2844(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::RenewalFromCache { .. }) }
-fn _2845(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::OldPrimaryRenews { .. }) }
-fn _2846(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::LineageHidden { .. }) }
-fn _2847(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::LossUnnoticed { .. }) }
-fn _2848(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::CreateReplaces { .. }) }
-fn _2849(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::ReadBackBefore { .. }) }
-fn _2850(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::WatchLosesRemovals { .. }) }
-fn _2851(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::NoSnapshotAfterGap { .. }) }
-fn _2852(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::DroppedCommitLeavesGhost { .. }) }
-fn _2853(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::RelaxedPageForgets { .. }) }
-fn _2854() { let _: &'static [ha_conformance::sim::StoreBug] = <ha_conformance::sim::StoreBug>::ALL; }
-fn _2855() { fn is<X: Clone + Copy + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::StoreBug>(); }
+fn _2842(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::NoKill { .. }) }
+fn _2843(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::ReadConcludes { .. }) }
+fn _2844(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::RepeatWithoutLook { .. }) }
+fn _2845(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::LostReplyIsAnError { .. }) }
+fn _2846(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::RenewalFromCache { .. }) }
+fn _2847(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::OldPrimaryRenews { .. }) }
+fn _2848(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::LineageHidden { .. }) }
+fn _2849(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::LossUnnoticed { .. }) }
+fn _2850(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::CreateReplaces { .. }) }
+fn _2851(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::ReadBackBefore { .. }) }
+fn _2852(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::WatchLosesRemovals { .. }) }
+fn _2853(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::NoSnapshotAfterGap { .. }) }
+fn _2854(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::DroppedCommitLeavesGhost { .. }) }
+fn _2855(a: &ha_conformance::sim::StoreBug) -> bool { matches!(a, ha_conformance::sim::StoreBug::RelaxedPageForgets { .. }) }
+fn _2856() { let _: &'static [ha_conformance::sim::StoreBug] = <ha_conformance::sim::StoreBug>::ALL; }
+fn _2857() { fn is<X: Clone + Copy + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::StoreBug>(); }
 
 // ha_conformance::sim::Subject
-fn _2856(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Mutex { .. }) }
-fn _2857(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Election { .. }) }
-fn _2858(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Shared { .. }) }
-fn _2859(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Group { .. }) }
-fn _2860(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Partitions { .. }) }
-fn _2861(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Work { .. }) }
-fn _2862(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Store { .. }) }
-fn _2863(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Steering { .. }) }
-fn _2864() { let _: &'static [ha_conformance::sim::Subject] = <ha_conformance::sim::Subject>::ALL; }
-fn _2865(a0: ha_conformance::sim::Subject) -> &'static str { <ha_conformance::sim::Subject>::name(a0) }
-fn _2866() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Subject>(); }
-fn _2867(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Workers { .. }) }
-fn _2868(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Service { .. }) }
+fn _2858(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Mutex { .. }) }
+fn _2859(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Election { .. }) }
+fn _2860(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Shared { .. }) }
+fn _2861(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Group { .. }) }
+fn _2862(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Partitions { .. }) }
+fn _2863(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Work { .. }) }
+fn _2864(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Store { .. }) }
+fn _2865(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Steering { .. }) }
+fn _2866() { let _: &'static [ha_conformance::sim::Subject] = <ha_conformance::sim::Subject>::ALL; }
+fn _2867(a0: ha_conformance::sim::Subject) -> &'static str { <ha_conformance::sim::Subject>::name(a0) }
+fn _2868() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::Subject>(); }
+fn _2869(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Workers { .. }) }
+fn _2870(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Service { .. }) }
 
 // ha_conformance::sim::World
-fn _2869(a0: u64) -> Arc<ha_conformance::sim::World> { <ha_conformance::sim::World>::new(a0) }
-fn _2870(a0: &ha_conformance::sim::World) -> u64 { <ha_conformance::sim::World>::now(a0) }
-fn _2871(a0: &ha_conformance::sim::World) -> u64 { <ha_conformance::sim::World>::polls(a0) }
-fn _2872(a0: &ha_conformance::sim::World) -> u64 { <ha_conformance::sim::World>::trace(a0) }
-fn _2873(a0: &ha_conformance::sim::World, a1: u64) { <ha_conformance::sim::World>::note(a0, a1) }
-fn _2874<T>(a0: &ha_conformance::sim::World, a1: impl FnOnce(&mut ha_conformance::sim::Random) -> T) -> T { <ha_conformance::sim::World>::draw(a0, a1) }
-fn _2875(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::Clock) -> ha_conformance::sim::NodeId { <ha_conformance::sim::World>::add_node(a0, a1) }
-fn _2876(a0: &Arc<ha_conformance::sim::World>, a1: ha_conformance::sim::NodeId) -> Arc<ha_conformance::sim::SimRuntime> { <ha_conformance::sim::World>::runtime(a0, a1) }
-fn _2877(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) -> bool { <ha_conformance::sim::World>::is_crashed(a0, a1) }
-fn _2878(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) { <ha_conformance::sim::World>::freeze(a0, a1) }
-fn _2879(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId, a2: bool) { <ha_conformance::sim::World>::suspend(a0, a1, a2) }
-fn _2880(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) { <ha_conformance::sim::World>::thaw(a0, a1) }
-fn _2881(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) { <ha_conformance::sim::World>::crash(a0, a1) }
-fn _2882(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId, a2: ha_core::runtime::BoxFuture<'static, ()>) { <ha_conformance::sim::World>::spawn(a0, a1, a2) }
-fn _2883(a0: &Arc<ha_conformance::sim::World>, a1: u64) { <ha_conformance::sim::World>::run_until(a0, a1) }
-fn _2884(a0: &Arc<ha_conformance::sim::World>, a1: Duration) -> ha_conformance::sim::Sleep { <ha_conformance::sim::World>::sleep(a0, a1) }
-fn _2885(a0: &Arc<ha_conformance::sim::World>, a1: u64) -> ha_conformance::sim::Sleep { <ha_conformance::sim::World>::sleep_until(a0, a1) }
-fn _2886(a0: &ha_conformance::sim::World) { <ha_conformance::sim::World>::end(a0) }
-fn _2887() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::World>(); }
+fn _2871(a0: u64) -> Arc<ha_conformance::sim::World> { <ha_conformance::sim::World>::new(a0) }
+fn _2872(a0: &ha_conformance::sim::World) -> u64 { <ha_conformance::sim::World>::now(a0) }
+fn _2873(a0: &ha_conformance::sim::World) -> u64 { <ha_conformance::sim::World>::polls(a0) }
+fn _2874(a0: &ha_conformance::sim::World) -> u64 { <ha_conformance::sim::World>::trace(a0) }
+fn _2875(a0: &ha_conformance::sim::World, a1: u64) { <ha_conformance::sim::World>::note(a0, a1) }
+fn _2876<T>(a0: &ha_conformance::sim::World, a1: impl FnOnce(&mut ha_conformance::sim::Random) -> T) -> T { <ha_conformance::sim::World>::draw(a0, a1) }
+fn _2877(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::Clock) -> ha_conformance::sim::NodeId { <ha_conformance::sim::World>::add_node(a0, a1) }
+fn _2878(a0: &Arc<ha_conformance::sim::World>, a1: ha_conformance::sim::NodeId) -> Arc<ha_conformance::sim::SimRuntime> { <ha_conformance::sim::World>::runtime(a0, a1) }
+fn _2879(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) -> bool { <ha_conformance::sim::World>::is_crashed(a0, a1) }
+fn _2880(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) { <ha_conformance::sim::World>::freeze(a0, a1) }
+fn _2881(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId, a2: bool) { <ha_conformance::sim::World>::suspend(a0, a1, a2) }
+fn _2882(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) { <ha_conformance::sim::World>::thaw(a0, a1) }
+fn _2883(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId) { <ha_conformance::sim::World>::crash(a0, a1) }
+fn _2884(a0: &ha_conformance::sim::World, a1: ha_conformance::sim::NodeId, a2: ha_core::runtime::BoxFuture<'static, ()>) { <ha_conformance::sim::World>::spawn(a0, a1, a2) }
+fn _2885(a0: &Arc<ha_conformance::sim::World>, a1: u64) { <ha_conformance::sim::World>::run_until(a0, a1) }
+fn _2886(a0: &Arc<ha_conformance::sim::World>, a1: Duration) -> ha_conformance::sim::Sleep { <ha_conformance::sim::World>::sleep(a0, a1) }
+fn _2887(a0: &Arc<ha_conformance::sim::World>, a1: u64) -> ha_conformance::sim::Sleep { <ha_conformance::sim::World>::sleep_until(a0, a1) }
+fn _2888(a0: &ha_conformance::sim::World) { <ha_conformance::sim::World>::end(a0) }
+fn _2889() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::World>(); }
 
 // ha_conformance::sim::batch::Batch
-fn _2888(a: &ha_conformance::sim::batch::Batch) { let _: &u64 = &a.from; }
-fn _2889(a: &ha_conformance::sim::batch::Batch) { let _: &u64 = &a.count; }
-fn _2890(a: &ha_conformance::sim::batch::Batch) { let _: &Option<Duration> = &a.limit; }
-fn _2891(a: &ha_conformance::sim::batch::Batch) { let _: &u64 = &a.threads; }
-fn _2892(a: &ha_conformance::sim::batch::Batch) { let _: &Vec<ha_conformance::sim::Subject> = &a.subjects; }
-fn _2893() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::batch::Batch>(); }
+fn _2890(a: &ha_conformance::sim::batch::Batch) { let _: &u64 = &a.from; }
+fn _2891(a: &ha_conformance::sim::batch::Batch) { let _: &u64 = &a.count; }
+fn _2892(a: &ha_conformance::sim::batch::Batch) { let _: &Option<Duration> = &a.limit; }
+fn _2893(a: &ha_conformance::sim::batch::Batch) { let _: &u64 = &a.threads; }
+fn _2894(a: &ha_conformance::sim::batch::Batch) { let _: &Vec<ha_conformance::sim::Subject> = &a.subjects; }
+fn _2895() { fn is<X: Clone + Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::batch::Batch>(); }
 
 // ha_conformance::sim::batch::Catch
-fn _2894(a: &ha_conformance::sim::batch::Catch) { let _: &u64 = &a.seed; }
-fn _2895(a: &ha_conformance::sim::batch::Catch) { let _: &&'static str = &a.subject; }
-fn _2896(a: &ha_conformance::sim::batch::Catch) { let _: &Vec<String> = &a.invariants; }
-fn _2897() { fn is<X: Clone + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::batch::Catch>(); }
+fn _2896(a: &ha_conformance::sim::batch::Catch) { let _: &u64 = &a.seed; }
+fn _2897(a: &ha_conformance::sim::batch::Catch) { let _: &&'static str = &a.subject; }
+fn _2898(a: &ha_conformance::sim::batch::Catch) { let _: &Vec<String> = &a.invariants; }
+fn _2899() { fn is<X: Clone + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::batch::Catch>(); }
 
 // ha_conformance::sim::batch::Outcome
-fn _2898(a: &ha_conformance::sim::batch::Outcome) { let _: &u64 = &a.seeds; }
-fn _2899(a: &ha_conformance::sim::batch::Outcome) { let _: &Duration = &a.took; }
-fn _2900(a: &ha_conformance::sim::batch::Outcome) { let _: &ha_conformance::sim::Counters = &a.counters; }
-fn _2901(a: &ha_conformance::sim::batch::Outcome) { let _: &Vec<ha_conformance::sim::Report> = &a.failed; }
-fn _2902(a: &ha_conformance::sim::batch::Outcome) { let _: &Vec<ha_conformance::sim::Counter> = &a.missing; }
-fn _2903(a: &ha_conformance::sim::batch::Outcome) { let _: &u64 = &a.digest; }
-fn _2904() { fn is<X: Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::batch::Outcome>(); }
+fn _2900(a: &ha_conformance::sim::batch::Outcome) { let _: &u64 = &a.seeds; }
+fn _2901(a: &ha_conformance::sim::batch::Outcome) { let _: &Duration = &a.took; }
+fn _2902(a: &ha_conformance::sim::batch::Outcome) { let _: &ha_conformance::sim::Counters = &a.counters; }
+fn _2903(a: &ha_conformance::sim::batch::Outcome) { let _: &Vec<ha_conformance::sim::Report> = &a.failed; }
+fn _2904(a: &ha_conformance::sim::batch::Outcome) { let _: &Vec<ha_conformance::sim::Counter> = &a.missing; }
+fn _2905(a: &ha_conformance::sim::batch::Outcome) { let _: &u64 = &a.digest; }
+fn _2906() { fn is<X: Debug + Default + Send + Sync + ?Sized>() {} is::<ha_conformance::sim::batch::Outcome>(); }
 
 // ha_conformance::sim::batch::catch
-fn _2905(a0: &ha_conformance::sim::batch::Batch, a1: ha_conformance::sim::Defect) -> Option<ha_conformance::sim::batch::Catch> { ha_conformance::sim::batch::catch(a0, a1) }
+fn _2907(a0: &ha_conformance::sim::batch::Batch, a1: ha_conformance::sim::Defect) -> Option<ha_conformance::sim::batch::Catch> { ha_conformance::sim::batch::catch(a0, a1) }
 
 // ha_conformance::sim::batch::run_all
-fn _2906(a0: &ha_conformance::sim::batch::Batch, a1: ha_conformance::sim::Subject, a2: ha_conformance::sim::Settings) -> ha_conformance::sim::batch::Outcome { ha_conformance::sim::batch::run_all(a0, a1, a2) }
+fn _2908(a0: &ha_conformance::sim::batch::Batch, a1: ha_conformance::sim::Subject, a2: ha_conformance::sim::Settings) -> ha_conformance::sim::batch::Outcome { ha_conformance::sim::batch::run_all(a0, a1, a2) }
 
 // ha_conformance::sim::batch::run_plain
-fn _2907(a0: &ha_conformance::sim::batch::Batch, a1: ha_conformance::sim::Subject) -> ha_conformance::sim::batch::Outcome { ha_conformance::sim::batch::run_plain(a0, a1) }
+fn _2909(a0: &ha_conformance::sim::batch::Batch, a1: ha_conformance::sim::Subject) -> ha_conformance::sim::batch::Outcome { ha_conformance::sim::batch::run_plain(a0, a1) }
 
 // ha_conformance::sim::run
-fn _2908(a0: ha_conformance::sim::Subject, a1: u64, a2: ha_conformance::sim::Settings) -> ha_conformance::sim::Report { ha_conformance::sim::run(a0, a1, a2) }
-use ha_conformance::tests as _2909;
+fn _2910(a0: ha_conformance::sim::Subject, a1: u64, a2: ha_conformance::sim::Settings) -> ha_conformance::sim::Report { ha_conformance::sim::run(a0, a1, a2) }
+use ha_conformance::tests as _2911;
 
 // ha_conformance::verbs::Verbs
 #[derive(Debug)]
-struct Own2910;
-impl ha_conformance::verbs::Verbs for Own2910 {
+struct Own14;
+impl ha_conformance::verbs::Verbs for Own14 {
     fn apply(self: &Self, _: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::spi::Committed> { unimplemented!() }
     fn refuse(self: &Self, _: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::spi::Conflict> { unimplemented!() }
     fn fail(self: &Self, _: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::Error> { unimplemented!() }
@@ -4067,22 +4076,22 @@ impl ha_conformance::verbs::Verbs for Own2910 {
     fn read(self: &Self, _: &ha_core::spi::Key) -> ha_core::runtime::BoxFuture<'_, Option<ha_core::spi::Entry>> { unimplemented!() }
     fn all(self: &Self, _: &ha_core::spi::Collection) -> ha_core::runtime::BoxFuture<'_, Vec<ha_core::spi::Entry>> { unimplemented!() }
 }
-fn _2911(a0: &Own2911, a1: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::spi::Committed> { <Own2911 as ha_conformance::verbs::Verbs>::apply(a0, a1) }
-fn _2912(a0: &Own2912, a1: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::spi::Conflict> { <Own2912 as ha_conformance::verbs::Verbs>::refuse(a0, a1) }
-fn _2913(a0: &Own2913, a1: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::Error> { <Own2913 as ha_conformance::verbs::Verbs>::fail(a0, a1) }
-fn _2914<'s>(a0: &'s Own2914, a1: &ha_core::spi::Key, a2: &'static str) -> ha_core::runtime::BoxFuture<'s, ha_core::spi::Stamp> { <Own2914 as ha_conformance::verbs::Verbs>::put(a0, a1, a2) }
-fn _2915<'s>(a0: &'s Own2915, a1: &ha_core::spi::Key, a2: &'static str) -> ha_core::runtime::BoxFuture<'s, ha_core::spi::Stamp> { <Own2915 as ha_conformance::verbs::Verbs>::own(a0, a1, a2) }
-fn _2916<'s>(a0: &'s Own2916, a1: &ha_core::spi::Key) -> ha_core::runtime::BoxFuture<'s, Option<ha_core::spi::Entry>> { <Own2916 as ha_conformance::verbs::Verbs>::read(a0, a1) }
-fn _2917<'s>(a0: &'s Own2917, a1: &ha_core::spi::Collection) -> ha_core::runtime::BoxFuture<'s, Vec<ha_core::spi::Entry>> { <Own2917 as ha_conformance::verbs::Verbs>::all(a0, a1) }
+fn _2913(a0: &Own14, a1: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::spi::Committed> { <Own14 as ha_conformance::verbs::Verbs>::apply(a0, a1) }
+fn _2914(a0: &Own14, a1: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::spi::Conflict> { <Own14 as ha_conformance::verbs::Verbs>::refuse(a0, a1) }
+fn _2915(a0: &Own14, a1: ha_core::spi::Txn) -> ha_core::runtime::BoxFuture<'_, ha_core::Error> { <Own14 as ha_conformance::verbs::Verbs>::fail(a0, a1) }
+fn _2916<'s>(a0: &'s Own14, a1: &ha_core::spi::Key, a2: &'static str) -> ha_core::runtime::BoxFuture<'s, ha_core::spi::Stamp> { <Own14 as ha_conformance::verbs::Verbs>::put(a0, a1, a2) }
+fn _2917<'s>(a0: &'s Own14, a1: &ha_core::spi::Key, a2: &'static str) -> ha_core::runtime::BoxFuture<'s, ha_core::spi::Stamp> { <Own14 as ha_conformance::verbs::Verbs>::own(a0, a1, a2) }
+fn _2918<'s>(a0: &'s Own14, a1: &ha_core::spi::Key) -> ha_core::runtime::BoxFuture<'s, Option<ha_core::spi::Entry>> { <Own14 as ha_conformance::verbs::Verbs>::read(a0, a1) }
+fn _2919<'s>(a0: &'s Own14, a1: &ha_core::spi::Collection) -> ha_core::runtime::BoxFuture<'s, Vec<ha_core::spi::Entry>> { <Own14 as ha_conformance::verbs::Verbs>::all(a0, a1) }
 
 // ha_conformance::verbs::names
-fn _2918(a0: &[ha_core::spi::Entry]) -> Vec<&str> { ha_conformance::verbs::names(a0) }
+fn _2920(a0: &[ha_core::spi::Entry]) -> Vec<&str> { ha_conformance::verbs::names(a0) }
 
 // ha_conformance::verbs::only_stamp
-fn _2919(a0: ha_core::spi::Committed) -> ha_core::spi::Stamp { ha_conformance::verbs::only_stamp(a0) }
+fn _2921(a0: ha_core::spi::Committed) -> ha_core::spi::Stamp { ha_conformance::verbs::only_stamp(a0) }
 
 // ha_conformance::verbs::refused
-fn _2920<T: Debug>(a0: Result<T, ha_core::Error>, a1: ha_core::ErrorKind) -> ha_core::Error { ha_conformance::verbs::refused(a0, a1) }
+fn _2922<T: Debug>(a0: Result<T, ha_core::Error>, a1: ha_core::ErrorKind) -> ha_core::Error { ha_conformance::verbs::refused(a0, a1) }
 }
 
 #[cfg(feature = "postgres")]
@@ -4090,20 +4099,20 @@ mod ha_backend_postgres_items {
 use super::*;
 
 // ha_backend_postgres::Examination
-fn _2921(a: &ha_backend_postgres::Examination) { let _: &bool = &a.is_verified; }
-fn _2922(a: &ha_backend_postgres::Examination) { let _: &bool = &a.is_replicated; }
-fn _2923(a: &ha_backend_postgres::Examination) { let _: &bool = &a.needs_upgrade; }
-fn _2924() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_backend_postgres::Examination>(); }
+fn _2923(a: &ha_backend_postgres::Examination) { let _: &bool = &a.is_verified; }
+fn _2924(a: &ha_backend_postgres::Examination) { let _: &bool = &a.is_replicated; }
+fn _2925(a: &ha_backend_postgres::Examination) { let _: &bool = &a.needs_upgrade; }
+fn _2926() { fn is<X: Clone + Copy + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_backend_postgres::Examination>(); }
 
 // ha_backend_postgres::PostgresBackend
-fn _2925(a0: ha_backend_postgres::PostgresConfig) -> ha_backend_postgres::PostgresBackend { <ha_backend_postgres::PostgresBackend>::new(a0) }
-fn _2926() { fn is<X: Clone + Debug + Send + Sync + ha_core::spi::Backend + ?Sized>() {} is::<ha_backend_postgres::PostgresBackend>(); }
-fn _2927(a0: &ha_backend_postgres::PostgresBackend, a1: Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Result<ha_backend_postgres::Examination, ha_core::Error>> + Send { <ha_backend_postgres::PostgresBackend>::examine(a0, a1) }
+fn _2927(a0: ha_backend_postgres::PostgresConfig) -> ha_backend_postgres::PostgresBackend { <ha_backend_postgres::PostgresBackend>::new(a0) }
+fn _2928() { fn is<X: Clone + Debug + Send + Sync + ha_core::spi::Backend + ?Sized>() {} is::<ha_backend_postgres::PostgresBackend>(); }
+fn _2929(a0: &ha_backend_postgres::PostgresBackend, a1: Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Result<ha_backend_postgres::Examination, ha_core::Error>> + Send { <ha_backend_postgres::PostgresBackend>::examine(a0, a1) }
 
 // ha_backend_postgres::PostgresConfig
-fn _2928(a0: &ha_core::StoreUrl) -> Result<ha_backend_postgres::PostgresConfig, ha_core::Error> { <ha_backend_postgres::PostgresConfig>::from_url(a0) }
-fn _2929(a0: &ha_backend_postgres::PostgresConfig) -> String { <ha_backend_postgres::PostgresConfig>::schema_sql(a0) }
-fn _2930(a0: &ha_backend_postgres::PostgresConfig, a1: &str) -> String { <ha_backend_postgres::PostgresConfig>::grants_sql(a0, a1) }
-fn _2931() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_backend_postgres::PostgresConfig>(); }
-fn _2932(a0: &ha_backend_postgres::PostgresConfig) -> String { <ha_backend_postgres::PostgresConfig>::upgrade_sql(a0) }
+fn _2930(a0: &ha_core::StoreUrl) -> Result<ha_backend_postgres::PostgresConfig, ha_core::Error> { <ha_backend_postgres::PostgresConfig>::from_url(a0) }
+fn _2931(a0: &ha_backend_postgres::PostgresConfig) -> String { <ha_backend_postgres::PostgresConfig>::schema_sql(a0) }
+fn _2932(a0: &ha_backend_postgres::PostgresConfig, a1: &str) -> String { <ha_backend_postgres::PostgresConfig>::grants_sql(a0, a1) }
+fn _2933() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_backend_postgres::PostgresConfig>(); }
+fn _2934(a0: &ha_backend_postgres::PostgresConfig) -> String { <ha_backend_postgres::PostgresConfig>::upgrade_sql(a0) }
 }

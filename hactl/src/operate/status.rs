@@ -582,7 +582,13 @@ fn command_table(commands: &Report<Vec<Command>>) -> Table {
             Action::Pause => "pause".into(),
             _ => continue,
         };
-        table.row(&[&action, &command.kind, &command.name, &command.by, &age(Some(command.since), commands.as_of.time)]);
+        table.row(&[
+            &action,
+            &command.kind,
+            &command.name,
+            &command.by,
+            &age(Some(command.since), commands.as_of.time),
+        ]);
     }
     table
 }

@@ -137,7 +137,8 @@ mod tests {
 
     #[test]
     fn the_shipped_files_are_accepted() {
-        let inputs = Inputs::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/data")).unwrap();
+        let inputs =
+            Inputs::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/data")).unwrap();
         assert!(inputs.timers.len() >= 3 && inputs.sensors.len() >= 4);
     }
 

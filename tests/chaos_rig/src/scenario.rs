@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ha_core::Coordinator;
-use ha_core::election::{Observation, LeaderObserver};
+use ha_core::election::{LeaderObserver, Observation};
 use ha_core::group::{Change, Group, View};
 
 use super::clock::Moment;

@@ -55,7 +55,7 @@ fn stood_still(last: Moment, now: Moment) -> Option<Moment> {
 #[cfg(test)]
 mod tests {
     use super::{BEAT, REST, stood_still};
-    use crate::chaos_rig::clock::Moment;
+    use crate::clock::Moment;
     use std::time::Duration;
 
     #[test]

@@ -25,7 +25,7 @@ pub(super) struct Row {
 #[derive(Debug)]
 pub(super) struct Series {
     pub(super) library: String,
-    /// Of our ratio to this library, such as `>= 2`.
+    /// The values of the rounds of each run.
     pub(super) runs: Vec<Vec<f64>>,
 }
 

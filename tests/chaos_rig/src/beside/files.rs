@@ -7,7 +7,7 @@ use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
 
-use crate::chaos_rig::failure::Failure;
+use crate::failure::Failure;
 
 /// The size limit of a file.
 const BYTES_MAX: u64 = 32 * 1024;

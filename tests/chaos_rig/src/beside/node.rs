@@ -10,17 +10,17 @@ use tokio::sync::oneshot;
 
 use super::resource::Resource;
 use super::wire::{Answer, FromNode, NodeConfig, Question, ToNode};
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::options::NODE;
-use crate::chaos_rig::process::Process;
-use crate::chaos_rig::scenario::{self, PATIENCE};
-use crate::chaos_rig::site::Site;
-use crate::chaos_rig::store::Store;
-use crate::chaos_rig::timeline::{Event, Fault, Timeline};
+use crate::failure::Failure;
+use crate::options::NODE;
+use crate::process::Process;
+use crate::scenario::{self, PATIENCE};
+use crate::site::Site;
+use crate::store::Store;
+use crate::timeline::{Event, Fault, Timeline};
 
 /// A node. Its process is killed when this is dropped.
 #[derive(Debug)]
-pub(in crate::chaos_rig) struct Node {
+pub(crate) struct Node {
     name: &'static str,
     process: Process,
     freeze: Arc<Mutex<Option<oneshot::Sender<()>>>>,

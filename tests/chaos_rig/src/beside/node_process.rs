@@ -15,11 +15,11 @@ use tokio::sync::{mpsc, oneshot};
 use super::resource::Stale;
 use super::wire::{Answer, FromNode, NodeConfig, Question, ToNode};
 use super::{in_a_child, listen, services};
-use crate::chaos_rig::clock::Clock;
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::records::{PLATFORM, TIMERS, Write};
-use crate::chaos_rig::schedule::Emitted;
-use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig};
+use crate::clock::Clock;
+use crate::failure::Failure;
+use crate::records::{PLATFORM, TIMERS, Write};
+use crate::schedule::Emitted;
+use crate::timeline::{Event, EventRecord, forward_events, send_to_rig};
 
 /// How long a shutdown waits for the node's own work to end.
 const SHUTDOWN: Duration = Duration::from_secs(1);

@@ -9,14 +9,14 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::chaos_rig::clock::{Clock, Moment};
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::records::{
+use crate::clock::{Clock, Moment};
+use crate::failure::Failure;
+use crate::records::{
     COUNTER, MAINTENANCE, OutputFile, POLLS, PollRecord, REFUSED, RefusedRecord, SECTIONS, SectionRecord,
     TICKS, TIMERS, TickRecord, Write, read_lines,
 };
-use crate::chaos_rig::schedule::Emitted;
-use crate::chaos_rig::timeline::{Event, Timeline};
+use crate::schedule::Emitted;
+use crate::timeline::{Event, Timeline};
 
 pub(super) struct Resource {
     state: Mutex<State>,
@@ -185,7 +185,7 @@ impl fmt::Display for Stale {
 }
 
 /// Reads the number in the counter file.
-pub(in crate::chaos_rig) fn read_counter(folder: &Path) -> Result<u64, Failure> {
+pub(crate) fn read_counter(folder: &Path) -> Result<u64, Failure> {
     let path = folder.join(COUNTER);
     let text = std::fs::read_to_string(&path).map_err(|error| Failure::at("read", &path, error))?;
     text.trim().parse().map_err(|error| Failure::at("read the number in", &path, error))

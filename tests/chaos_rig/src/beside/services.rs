@@ -8,12 +8,12 @@ use ha_core::partition::Partition;
 use ha_core::{Error, Grant, Standing};
 
 use super::node_process::{Member, Outbox};
-use crate::chaos_rig::clock::{Clock, Moment};
-use crate::chaos_rig::inputs::Sensor;
-use crate::chaos_rig::options::Sabotage;
-use crate::chaos_rig::records::{MAINTENANCE, Poll, SENSORS, Section, TIMERS, Write, sensor_thing};
-use crate::chaos_rig::schedule::{Schedule, Tick};
-use crate::chaos_rig::timeline::Event;
+use crate::clock::{Clock, Moment};
+use crate::inputs::Sensor;
+use crate::options::Sabotage;
+use crate::records::{MAINTENANCE, Poll, SENSORS, Section, TIMERS, Write, sensor_thing};
+use crate::schedule::{Schedule, Tick};
+use crate::timeline::Event;
 
 /// The time between the two reads of a poll, in which a changing target settles.
 const SETTLE: Duration = Duration::from_millis(20);

@@ -14,10 +14,10 @@ use tokio::task::JoinSet;
 use super::trackers::{WORK, is_transient};
 use super::wire::{FromTracker, ToTracker, TrackerConfig};
 use super::{files, in_a_child, listen};
-use crate::chaos_rig::clock::Clock;
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::records::{Execution, ExecutionRecord, Hashed, Outcome, Step};
-use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig};
+use crate::clock::Clock;
+use crate::failure::Failure;
+use crate::records::{Execution, ExecutionRecord, Hashed, Outcome, Step};
+use crate::timeline::{Event, EventRecord, forward_events, send_to_rig};
 
 /// How many files a tracker works on at once.
 const IN_FLIGHT: usize = 8;

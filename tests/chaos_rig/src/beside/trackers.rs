@@ -16,15 +16,15 @@ use tokio::sync::mpsc;
 
 use super::files;
 use super::wire::{FromTracker, ToTracker, TrackerConfig};
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::options::TRACKER;
-use crate::chaos_rig::process::Process;
-use crate::chaos_rig::records::{
+use crate::clock::Moment;
+use crate::failure::Failure;
+use crate::options::TRACKER;
+use crate::process::Process;
+use crate::records::{
     EXECUTIONS, ExecutionRecord, FILES, Hashed, Outcome, OutputFile, RESULTS, ResultRecord, Step,
 };
-use crate::chaos_rig::site::{INTAKE, Site, TRACKERS};
-use crate::chaos_rig::timeline::{Event, Fault, Timeline};
+use crate::site::{INTAKE, Site, TRACKERS};
+use crate::timeline::{Event, Fault, Timeline};
 
 /// The name of the work-set.
 pub(super) const WORK: &str = "hashes";
@@ -396,9 +396,9 @@ fn listen(name: &str, output: ChildStdout, timeline: &Timeline, forward: impl Fn
 #[cfg(test)]
 mod tests {
     use super::Progress;
-    use crate::chaos_rig::clock::Moment;
-    use crate::chaos_rig::records::{Execution, ExecutionRecord, Outcome, Step};
-    use crate::chaos_rig::timeline::Event;
+    use crate::clock::Moment;
+    use crate::records::{Execution, ExecutionRecord, Outcome, Step};
+    use crate::timeline::Event;
     use std::time::Duration;
 
     fn step(tracker: &str, item: &str, millis: u64, step: Step) -> ExecutionRecord {

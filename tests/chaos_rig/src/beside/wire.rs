@@ -10,12 +10,12 @@ use std::time::Duration;
 use ha_core::runtime::Instant;
 use serde::{Deserialize, Serialize};
 
-use crate::chaos_rig::inputs::Inputs;
-use crate::chaos_rig::options::Sabotage;
-use crate::chaos_rig::records::{ExecutionRecord, Write};
-use crate::chaos_rig::schedule::Emitted;
-use crate::chaos_rig::timeline::EventRecord;
-use crate::chaos_rig::world::Targets;
+use crate::inputs::Inputs;
+use crate::options::Sabotage;
+use crate::records::{ExecutionRecord, Write};
+use crate::schedule::Emitted;
+use crate::timeline::EventRecord;
+use crate::world::Targets;
 
 /// A message from the rig to a node.
 #[derive(Debug, Serialize, Deserialize)]

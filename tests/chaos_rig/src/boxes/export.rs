@@ -6,12 +6,12 @@ use serde_json::Value;
 
 use super::role::ORPHANS;
 use super::{Shared, plain};
-use crate::chaos_rig::records::{
+use crate::records::{
     COUNTER, Done, MAINTENANCE, OutputFile, POLLS, Poll, PollRecord, REFUSED, RefusedRecord, SECTIONS,
     Section, SectionRecord, Seen, TICKS, TickRecord, WORK, WorkRecord, Write,
 };
-use crate::chaos_rig::scenario::box_of;
-use crate::chaos_rig::schedule::{Tick, number_at};
+use crate::scenario::box_of;
+use crate::schedule::{Tick, number_at};
 use ha_daemons::service::database::Row;
 use ha_daemons::sql;
 

@@ -12,12 +12,12 @@ use anyhow::{Context as _, Result};
 use tokio::sync::oneshot;
 
 use super::{DAEMON, SETTINGS, Shared, plain};
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::process::Process;
-use crate::chaos_rig::records::{SENSOR, TIMERS, sensor_thing};
-use crate::chaos_rig::scenario::{Node, wait_for};
-use crate::chaos_rig::store::Store;
-use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
+use crate::failure::Failure;
+use crate::process::Process;
+use crate::records::{SENSOR, TIMERS, sensor_thing};
+use crate::scenario::{Node, wait_for};
+use crate::store::Store;
+use crate::timeline::{Event, EventRecord, Fault};
 use ha_daemons::daemons::ROLES;
 use ha_daemons::daemons::http::Client;
 use ha_daemons::service::Settings;
@@ -26,7 +26,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A host. Its processes are killed when this is dropped.
 #[derive(Debug)]
-pub(in crate::chaos_rig) struct Host {
+pub(crate) struct Host {
     name: &'static str,
     shared: Arc<Shared>,
     daemons: BTreeMap<&'static str, Daemon>,

@@ -12,8 +12,8 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedRwLockWriteGuard, RwLock};
 
-use crate::chaos_rig::site::{BOXES, Site};
-use crate::chaos_rig::store::with_hosts;
+use crate::site::{BOXES, Site};
+use crate::store::with_hosts;
 use ha_daemons::service::database::Change;
 use ha_daemons::sql;
 

@@ -18,19 +18,19 @@ use tracing::field::{Field, Visit};
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-use crate::chaos_rig::clock::Clock;
-use crate::chaos_rig::inputs::Sensor;
-use crate::chaos_rig::options::Sabotage;
-use crate::chaos_rig::records::{Poll, PollRecord, TIMERS, sensor_thing};
-use crate::chaos_rig::site::Site;
-use crate::chaos_rig::timeline::{Event, EventRecord, forward_events, send_to_rig};
-use crate::chaos_rig::world::Targets;
+use crate::clock::Clock;
+use crate::inputs::Sensor;
+use crate::options::Sabotage;
+use crate::records::{Poll, PollRecord, TIMERS, sensor_thing};
+use crate::site::Site;
+use crate::timeline::{Event, EventRecord, forward_events, send_to_rig};
+use crate::world::Targets;
 use ha_daemons::service::{self, child};
 
 /// `--daemon ROLE START FLAGS…`
-pub(in crate::chaos_rig) const DAEMON: &str = "--daemon";
+pub(crate) const DAEMON: &str = "--daemon";
 /// `--sensor CONFIG`
-pub(in crate::chaos_rig) const SENSOR: &str = "--sensor";
+pub(crate) const SENSOR: &str = "--sensor";
 /// The file in which the orphaned sensors of `--sabotage ignore-loss` record their polls.
 pub(super) const ORPHANS: &str = "strays.jsonl";
 

@@ -18,9 +18,9 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::{Shared, plain};
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::records::{MAINTENANCE, Seen};
-use crate::chaos_rig::site::BOXES;
+use crate::failure::Failure;
+use crate::records::{MAINTENANCE, Seen};
+use crate::site::BOXES;
 use ha_daemons::daemons::http::Client;
 use ha_daemons::daemons::stream;
 

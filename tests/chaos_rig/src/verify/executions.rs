@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::Check;
 use super::outputs::Outputs;
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::records::{Hashed, Outcome, Step};
-use crate::chaos_rig::timeline::Event;
+use crate::clock::Moment;
+use crate::records::{Hashed, Outcome, Step};
+use crate::timeline::Event;
 
 /// One execution, from its first step to its last.
 #[derive(Debug)]
@@ -181,10 +181,10 @@ fn has_died(outputs: &Outputs, run: &Run<'_>, by: Moment) -> bool {
 #[cfg(test)]
 mod tests {
     use super::{check_duplicates, check_rescue, check_results};
-    use crate::chaos_rig::records::{ExecutionRecord, Outcome, Step};
-    use crate::chaos_rig::timeline::{Event, EventRecord};
-    use crate::chaos_rig::verify::outputs::Outputs;
-    use crate::chaos_rig::verify::sample::{at, complains, sample};
+    use crate::records::{ExecutionRecord, Outcome, Step};
+    use crate::timeline::{Event, EventRecord};
+    use crate::verify::outputs::Outputs;
+    use crate::verify::sample::{at, complains, sample};
 
     const ACCEPTED: Step = Step::Ended(Outcome::Accepted);
 

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use super::Check;
 use super::outputs::Outputs;
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::records::{MAINTENANCE, TIMERS, sensor_thing};
-use crate::chaos_rig::timeline::Fault;
+use crate::clock::Moment;
+use crate::records::{MAINTENANCE, TIMERS, sensor_thing};
+use crate::timeline::Fault;
 
 /// Checks that no accepted write has a smaller token than an earlier one.
 pub(super) fn check_accepted(outputs: &Outputs) -> Check {
@@ -66,7 +66,7 @@ fn resumed(outputs: &Outputs) -> Vec<(&str, Moment)> {
 #[cfg(test)]
 mod tests {
     use super::{check_accepted, check_late_writes};
-    use crate::chaos_rig::verify::sample::{complains, sample};
+    use crate::verify::sample::{complains, sample};
 
     #[test]
     fn a_stale_write_that_was_taken_is_found() {

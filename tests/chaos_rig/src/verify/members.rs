@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::Check;
 use super::outputs::{Injection, Outputs};
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::timeline::{Event, Fault};
+use crate::clock::Moment;
+use crate::timeline::{Event, Fault};
 
 pub(super) fn check(outputs: &Outputs) -> Check {
     let mut problems = Vec::new();
@@ -71,8 +71,8 @@ fn bound(outputs: &Outputs, node: &str, at: Moment, fault: Fault) -> Option<Dura
 #[cfg(test)]
 mod tests {
     use super::check;
-    use crate::chaos_rig::timeline::{Event, EventRecord};
-    use crate::chaos_rig::verify::sample::{at, complains, sample};
+    use crate::timeline::{Event, EventRecord};
+    use crate::verify::sample::{at, complains, sample};
 
     #[test]
     fn a_node_that_is_seen_for_too_long_after_its_death_is_found() {

@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::chaos_rig::beside::{hash_all, read_counter};
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::failure::Failure;
-use crate::chaos_rig::records::{
+use crate::beside::{hash_all, read_counter};
+use crate::clock::Moment;
+use crate::failure::Failure;
+use crate::records::{
     Change, EVENTS, EXECUTIONS, ExecutionRecord, FILES, POLLS, PollRecord, REFUSED, RESULTS, RUN,
     RefusedRecord, ResultRecord, RunRecord, SECTIONS, SectionRecord, TICKS, TickRecord, WORK, WORLD,
     WorkRecord, Write, read_lines,
 };
-use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
+use crate::timeline::{Event, EventRecord, Fault};
 
 /// The allowance for a busy machine, on top of the ttl, until a crashed node is replaced.
 const SLACK: Duration = Duration::from_secs(1);

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::Check;
 use super::outputs::{Injection, Outputs};
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::records::PollRecord;
-use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
+use crate::clock::Moment;
+use crate::records::PollRecord;
+use crate::timeline::{Event, EventRecord, Fault};
 
 /// How long the process of a sensor may take to start.
 const START_UP: Duration = Duration::from_secs(1);
@@ -162,8 +162,8 @@ fn by_sensor(polls: &[PollRecord]) -> BTreeMap<&str, Vec<&PollRecord>> {
 #[cfg(test)]
 mod tests {
     use super::{check_gaps, check_overlap, check_readings, check_tokens};
-    use crate::chaos_rig::records::{Reading, RefusedRecord, Write};
-    use crate::chaos_rig::verify::sample::{at, complains, sample};
+    use crate::records::{Reading, RefusedRecord, Write};
+    use crate::verify::sample::{at, complains, sample};
 
     #[test]
     fn an_overlap_of_a_microsecond_is_found() {

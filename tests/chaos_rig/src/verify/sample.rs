@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::Check;
 use super::outputs::Outputs;
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::records::{
+use crate::clock::Moment;
+use crate::records::{
     Change, Execution, ExecutionRecord, Hashed, Outcome, Poll, PollRecord, Reading, RefusedRecord,
     ResultRecord, RunRecord, Section, SectionRecord, Step, TickRecord, Write,
 };
-use crate::chaos_rig::schedule::Tick;
-use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
+use crate::schedule::Tick;
+use crate::timeline::{Event, EventRecord, Fault};
 
 /// Returns the moment `millis` after the start.
 pub(super) fn at(millis: u64) -> Moment {
@@ -151,7 +151,7 @@ fn refused() -> RefusedRecord {
 
 mod tests {
     use super::sample;
-    use crate::chaos_rig::verify::judge;
+    use crate::verify::judge;
     use std::path::Path;
 
     #[test]

@@ -41,7 +41,7 @@ pub(super) fn check(outputs: &Outputs) -> Check {
 #[cfg(test)]
 mod tests {
     use super::check;
-    use crate::chaos_rig::verify::sample::{complains, sample};
+    use crate::verify::sample::{complains, sample};
 
     #[test]
     fn a_lost_update_is_found() {

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::Check;
 use super::outputs::{Injection, Outputs};
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::records::{SENSOR, TIMERS};
-use crate::chaos_rig::timeline::{Event, Fault};
+use crate::clock::Moment;
+use crate::records::{SENSOR, TIMERS};
+use crate::timeline::{Event, Fault};
 
 /// How late a process may report a loss that it has noticed, because the reporting thread is one of
 /// several. The checks of polls and tokens prove to the microsecond that it did no work meanwhile.
@@ -229,8 +229,8 @@ fn terms(outputs: &Outputs) -> BTreeMap<&str, Vec<Term<'_>>> {
 #[cfg(test)]
 mod tests {
     use super::{TakeOver, check, check_order, find};
-    use crate::chaos_rig::timeline::{Event, EventRecord, Fault};
-    use crate::chaos_rig::verify::sample::{at, complains, sample};
+    use crate::timeline::{Event, EventRecord, Fault};
+    use crate::verify::sample::{at, complains, sample};
     use std::time::Duration;
 
     /// Checks the sample with `b` succeeding `a` at `millis`. The kill is at 3 s, and the ttl is 2

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::Check;
 use super::outputs::Outputs;
-use crate::chaos_rig::clock::Moment;
-use crate::chaos_rig::schedule::{due_at, number_at};
+use crate::clock::Moment;
+use crate::schedule::{due_at, number_at};
 
 /// How late the last tick before the end may be. No fault is active by then.
 const LATE_AT_THE_END: Duration = Duration::from_secs(1);
@@ -56,7 +56,7 @@ pub(super) fn check(outputs: &Outputs) -> Check {
 #[cfg(test)]
 mod tests {
     use super::check;
-    use crate::chaos_rig::verify::sample::{complains, sample};
+    use crate::verify::sample::{complains, sample};
 
     #[test]
     fn a_tick_that_comes_twice_is_found() {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Check;
-use crate::chaos_rig::records::{Done, WorkRecord};
+use crate::records::{Done, WorkRecord};
 
 pub(super) fn checks(work: &WorkRecord) -> [Check; 5] {
     [triggers(work), executions(work), notifications(work), stream(work), collections(work)]

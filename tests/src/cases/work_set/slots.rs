@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use ha_core::spi::Collection;
 use ha_core::slots::{Slot, Slots};
+use ha_core::spi::Collection;
 use ha_core::{Coordinator, ErrorKind, LossReason};
 
 use crate::cases::common::{

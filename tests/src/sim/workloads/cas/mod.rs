@@ -219,17 +219,16 @@ impl Node {
                 let note = "x".repeat(bytes);
                 let take =
                     async |number: u32| node.mutex(&number.to_string())?.note(&note)?.try_acquire().await;
-                let refusal = loop {
+                let mut refusal = None;
+                while refusal.is_none() {
                     number += 10;
                     let (taken, refusals): (Vec<_>, Vec<_>) =
                         join_all((number..number + 10).map(take)).await.into_iter().partition(Result::is_ok);
                     held.extend(taken.into_iter().flatten().flatten());
-                    if let Some(Err(refusal)) = refusals.into_iter().next() {
-                        break refusal;
-                    }
+                    refusal = refusals.into_iter().find_map(Result::err);
                     self.rest(Duration::from_millis(10)).await;
-                };
-                is_full = refusal.kind() == ErrorKind::TooLarge;
+                }
+                is_full = refusal.is_some_and(|refusal| refusal.kind() == ErrorKind::TooLarge);
             }
             if is_full {
                 self.cluster.counters.add(Counter::StateFilled);
