@@ -313,10 +313,12 @@ impl Run {
     }
 
     fn command(self, workspace: &Workspace, tier: Tier, threads: Option<&str>) -> Result<Command, Failure> {
-        let mut program =
-            executables::command_on(self.transport, workspace, workspace.program(self.program)?)?;
+        let source = workspace.program(self.program)?;
+        let mut program = executables::command_on(self.transport, workspace, source)?;
         program.args(threads.iter().flat_map(|threads| ["--test-threads", threads]));
-        program.envs(self.share(tier).is_long().then_some(ALL)).envs(self.variable);
+        // In `ci`, the stage `test` has run the short selection.
+        let all = if tier == Tier::Ci && source.is_quick { (ALL.0, "rest") } else { ALL };
+        program.envs(self.share(tier).is_long().then_some(all)).envs(self.variable);
         Ok(program)
     }
 }

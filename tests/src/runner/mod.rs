@@ -55,6 +55,8 @@ pub fn run_short(harness: impl Harness, ignored: usize) -> ExitCode {
     let selection = if is_short_run() {
         eprintln!("{}: one case for each guarantee; {}=1 runs all", harness.name(), selection::ALL);
         Selection::OnePerGuarantee
+    } else if std::env::var_os(selection::ALL).is_some_and(|value| value == "rest") {
+        Selection::Rest
     } else {
         Selection::All
     };
@@ -104,7 +106,7 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, igno
     // Cases with faults on links wait longest, so they start first.
     chosen.sort_by_key(|case| !case.has_link_faults());
     let pace = Pace::of(store, threads);
-    let takes = selection == Selection::All && backend.capabilities().takes;
+    let takes = selection != Selection::OnePerGuarantee && backend.capabilities().takes;
     let without = trials_without_takes(harness, &pace, takes);
     let judged = chosen.into_iter().map(|case| {
         let (harness, pace, reason) = (Arc::clone(harness), Arc::clone(&pace), unmet(case));

@@ -1,4 +1,4 @@
-//! Chooses the cases of a run: all of them, or one for each guarantee.
+//! Chooses the cases of a run: all of them, one for each guarantee, or the rest.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,8 @@ use libtest_mimic::Arguments;
 use crate::case::Case;
 use crate::cases;
 
-/// With this variable set to `1`, a program that has a short selection runs all its tests.
+/// With this variable set to `1`, a program that has a short selection runs all its tests. With
+/// `rest`, the suite leaves out the short selection, which `cargo xtask test` runs.
 pub(crate) const ALL: &str = "HA_TEST_ALL";
 
 /// The cases that a run covers.
@@ -15,6 +16,7 @@ pub(crate) const ALL: &str = "HA_TEST_ALL";
 pub(super) enum Selection {
     All,
     OnePerGuarantee,
+    Rest,
 }
 
 impl Selection {
@@ -23,6 +25,10 @@ impl Selection {
         match self {
             Self::All => cases::all().collect(),
             Self::OnePerGuarantee => one_per_guarantee(cases::all(), can_run),
+            Self::Rest => {
+                let short = one_per_guarantee(cases::all(), can_run);
+                cases::all().filter(|case| short.iter().all(|it| it.name != case.name)).collect()
+            }
         }
     }
 }
@@ -32,7 +38,8 @@ impl Selection {
 /// This is true unless the environment has `HA_TEST_ALL=1` or the command line names tests.
 #[must_use]
 pub fn is_short_run() -> bool {
-    std::env::var_os(ALL).is_none_or(|value| value != "1") && Arguments::from_args().filter.is_none()
+    std::env::var_os(ALL).is_none_or(|value| value != "1" && value != "rest")
+        && Arguments::from_args().filter.is_none()
 }
 
 /// Chooses the first case of each guarantee that `can_run`. If none can, it chooses the first one,
@@ -64,6 +71,14 @@ mod tests {
             let chosen = one_per_guarantee(cases::all(), |_| can_run);
             assert!(chosen.iter().map(|case| case.guarantee).eq(guarantees.iter().copied()));
         }
+    }
+
+    #[test]
+    fn the_short_selection_and_the_rest_have_each_case_once() {
+        let parts = [Selection::OnePerGuarantee, Selection::Rest].map(|it| it.cases(|_| true));
+        let mut names: Vec<&str> = parts.iter().flatten().map(|case| case.name).collect();
+        names.sort_unstable();
+        assert_eq!(names, Vec::from_iter(BTreeSet::from_iter(cases::all().map(|case| case.name))));
     }
 
     #[test]
