@@ -33,7 +33,6 @@ mod javascript;
 mod kerberos;
 mod licences;
 mod lints;
-mod manifest;
 mod manual;
 mod markdown;
 mod model;

@@ -12,7 +12,6 @@ use std::process::Command;
 use crate::apt::create_directory;
 use crate::command;
 use crate::failure::Failure;
-use crate::manifest::Manifest;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
 
@@ -50,8 +49,9 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
 
 /// The minor versions of rusqlite that the workspace's `manifest` accepts.
 fn minors_of_rusqlite(manifest: &str) -> Option<Range<u32>> {
-    let manifest = Manifest::parse(manifest);
-    let requirement = *manifest.strings("workspace.dependencies", "rusqlite").first()?;
+    let manifest: toml::Table = manifest.parse().ok()?;
+    let requirement =
+        manifest.get("workspace")?.get("dependencies")?.get("rusqlite")?.get("version")?.as_str()?;
     let (oldest, end) = requirement.strip_prefix(">=0.")?.split_once(", <0.")?;
     Some(oldest.parse().ok()?..end.parse().ok()?)
 }

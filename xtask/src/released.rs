@@ -4,10 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use toml::{Table, Value};
+
 use crate::apt::create_directory;
 use crate::docs::FEATURES_WITH_TOOLS;
 use crate::failure::Failure;
-use crate::manifest::Manifest;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
 use crate::{command, setup};
@@ -97,14 +98,16 @@ pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure
         )?;
         let members: Vec<String> =
             release.programs.iter().map(|it| format!("{}/{it}", release.commit)).collect();
-        let today = read(&workspace.root().join("Cargo.toml"))?;
         let then =
             command::capture(git(workspace).args(["show", &format!("{}:Cargo.toml", release.commit)]))?;
-        write(&folder.join("Cargo.toml"), &manifest(&today, &then, &members, workspace.root()))?;
+        write(
+            &folder.join("Cargo.toml"),
+            &manifest(&workspace.manifest()?, &parse(&then)?, &members, workspace.root()).to_string(),
+        )?;
         write(&folder.join("Cargo.lock"), &read(&workspace.root().join("Cargo.lock"))?)?;
         let mut check = workspace.cargo(["check", "--workspace"]);
         for member in &members {
-            check.args(feature_flags(&Manifest::parse(&read(&folder.join(member).join("Cargo.toml"))?)));
+            check.args(feature_flags(&parse(&read(&folder.join(member).join("Cargo.toml"))?)?));
         }
         command::run(check.current_dir(&folder).env("CARGO_TARGET_DIR", workspace.target()))?;
     }
@@ -112,29 +115,38 @@ pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure
 }
 
 /// The flags that enable each feature of `package` that builds without extra tools.
-fn feature_flags(package: &Manifest) -> Vec<String> {
-    let name = package.package_name().unwrap_or_default();
-    let features = package.table("features").filter(|(feature, _)| !FEATURES_WITH_TOOLS.contains(feature));
-    features.map(|(feature, _)| format!("--features={name}/{feature}")).collect()
+fn feature_flags(package: &Table) -> Vec<String> {
+    let name = package["package"]["name"].as_str().unwrap_or_default();
+    let features = package.get("features").and_then(Value::as_table).into_iter().flat_map(Table::keys);
+    let features = features.filter(|feature| !FEATURES_WITH_TOOLS.contains(&feature.as_str()));
+    features.map(|feature| format!("--features={name}/{feature}")).collect()
 }
 
 /// A root manifest for the `members` of a release: its own dependencies, but the current libraries
 /// and profiles.
-fn manifest(today: &str, then: &str, members: &[String], root: &Path) -> String {
-    let (today, then) = (Manifest::parse(today), Manifest::parse(then));
-    let table = |manifest: &Manifest, name: &str| {
-        manifest
-            .table(name)
-            .fold(format!("\n[{name}]\n"), |table, (key, value)| table + &format!("{key} = {value}\n"))
-    };
-    let dependencies =
-        table(&then, "workspace.dependencies").replace("path = \"", &format!("path = \"{}/", root.display()));
-    // A later release may deprecate what these programs use.
-    let lints = "\n[workspace.lints.rust]\nwarnings = \"allow\"\n";
-    let head = format!("[workspace]\nresolver = \"3\"\nmembers = {members:?}\n");
-    [&head, &table(&then, "workspace.package"), &dependencies, lints, &table(&today, "profile.dev")]
-        .map(AsRef::<str>::as_ref)
-        .concat()
+fn manifest(today: &Table, then: &Table, members: &[String], root: &Path) -> Table {
+    let (package, mut dependencies) =
+        (then["workspace"]["package"].clone(), then["workspace"]["dependencies"].clone());
+    let declared = dependencies.as_table_mut().into_iter().flatten();
+    for path in declared.filter_map(|(_, dependency)| dependency.get_mut("path")) {
+        *path = root.join(path.as_str().unwrap_or_default()).display().to_string().into();
+    }
+    let (members, dev) = (members.to_vec(), today["profile"]["dev"].clone());
+    toml::toml! {
+        [workspace]
+        resolver = "3"
+        members = members
+        package = package
+        dependencies = dependencies
+        // A later release may deprecate what these programs use.
+        lints.rust.warnings = "allow"
+        [profile]
+        dev = dev
+    }
+}
+
+fn parse(manifest: &str) -> Result<Table, Failure> {
+    manifest.parse().map_err(Failure::because("parse a manifest of a release"))
 }
 
 impl Release {
@@ -215,8 +227,9 @@ impl Release {
 /// The root manifest of a release with a version such as `0.1.0+a4be32a`. With the current version,
 /// cargo would confuse the crates of the two trees.
 fn with_commit_in_version(root: &str, commit: &str) -> Result<String, Failure> {
-    let manifest = Manifest::parse(root);
-    let Some(version) = manifest.strings("workspace.package", "version").pop() else {
+    let manifest = parse(root)?;
+    let Some(version) = manifest["workspace"].get("package").and_then(|it| it.get("version")?.as_str())
+    else {
         return Err(Failure::new(format!("the root manifest of {commit} has no version of the workspace")));
     };
     Ok(root.replacen(
@@ -246,14 +259,15 @@ mod tests {
 
     #[test]
     fn old_programs_keep_their_own_dependencies_and_get_the_libraries_of_today() {
-        let then = "[workspace.dependencies]\nha-core = { path = \"ha-core\" }\ntoml = \"0.8\"\n";
+        let then =
+            "[workspace.package]\n[workspace.dependencies]\nha-core.path = \"ha-core\"\ntoml = \"0.8\"\n";
         let today = "[workspace.dependencies]\ntoml = \"1\"\n[profile.dev]\ndebug = false\n";
         let written =
-            Manifest::parse(&manifest(today, then, &["old/examples".to_owned()], Path::new("/today")));
-        assert_eq!(written.strings("workspace", "members"), ["old/examples"]);
-        assert_eq!(written.strings("workspace.dependencies", "ha-core"), ["/today/ha-core"]);
-        assert_eq!(written.strings("workspace.dependencies", "toml"), ["0.8"]);
-        assert_eq!(written.value("profile.dev", "debug"), Some("false"));
+            manifest(&parse(today).unwrap(), &parse(then).unwrap(), &["old".into()], Path::new("/today"));
+        assert_eq!(written["workspace"]["members"][0].as_str(), Some("old"));
+        assert_eq!(written["workspace"]["dependencies"]["ha-core"]["path"].as_str(), Some("/today/ha-core"));
+        assert_eq!(written["workspace"]["dependencies"]["toml"].as_str(), Some("0.8"));
+        assert_eq!(written["profile"]["dev"]["debug"].as_bool(), Some(false));
     }
 
     #[test]
@@ -266,7 +280,7 @@ mod tests {
 
     #[test]
     fn old_programs_are_checked_with_each_feature_that_needs_no_tool() {
-        let package = Manifest::parse("[package]\nname = \"p\"\n[features]\nkerberos = []\nzk = []\n");
+        let package = parse("[package]\nname = \"p\"\n[features]\nkerberos = []\nzk = []\n").unwrap();
         assert_eq!(feature_flags(&package), ["--features=p/zk"]);
     }
 }

@@ -6,7 +6,6 @@ use std::sync::OnceLock;
 
 use crate::command;
 use crate::failure::Failure;
-use crate::manifest::Manifest;
 use crate::packages::{Kind, Package, Program};
 
 /// The workspace that xtask was started in.
@@ -40,9 +39,20 @@ impl Workspace {
 
     /// A string from `[workspace.package]`, such as `version`. It is empty if it is not set.
     pub(crate) fn setting(&self, key: &str) -> Result<String, Failure> {
-        let text =
-            fs::read_to_string(self.root.join("Cargo.toml")).map_err(Failure::because("read Cargo.toml"))?;
-        Ok(Manifest::parse(&text).strings("workspace.package", key).concat())
+        let manifest = self.manifest()?;
+        Ok(manifest["workspace"]["package"]
+            .get(key)
+            .and_then(toml::Value::as_str)
+            .unwrap_or_default()
+            .to_owned())
+    }
+
+    /// The root manifest.
+    pub(crate) fn manifest(&self) -> Result<toml::Table, Failure> {
+        let text = fs::read_to_string(self.root.join("Cargo.toml"));
+        text.map_err(Failure::because("read Cargo.toml"))?
+            .parse()
+            .map_err(Failure::because("parse Cargo.toml"))
     }
 
     /// `cargo` in the root of the workspace.

@@ -15,7 +15,7 @@
     unused_qualifications,
     reason = "what was released stays as it is"
 )]
-#![allow(clippy::unwrap_used, clippy::wildcard_imports, reason = "as above")]
+#![allow(clippy::unimplemented, clippy::unwrap_used, clippy::wildcard_imports, reason = "as above")]
 
 #[rustfmt::skip]
 mod api;

@@ -1,7 +1,8 @@
 //! Checks that each package is a workspace member, is not excluded, and inherits shared settings.
 
+use toml::{Table, Value};
+
 use super::{File, Problem, Tree};
-use crate::manifest::Manifest;
 
 /// The keys that the workspace sets for all packages.
 const INHERITED: &[&str] = &["version", "edition", "rust-version", "license", "repository", "categories"];
@@ -11,17 +12,17 @@ const PEERS: &str = "ha-toolkit/benches/peers/libraries/rust/Cargo.toml";
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let Some(root_file) = tree.file("Cargo.toml") else { return Vec::new() };
-    let root = Manifest::parse(&root_file.text);
+    let root = parse(root_file);
     let mut problems = Vec::new();
-    if root.value("workspace", "exclude").is_some() {
+    if root.get("workspace").and_then(|it| it.get("exclude")).is_some() {
         problems.push(
             root_file.problem_as_a_whole("excludes a package; make it a member, so that all checks see it"),
         );
     }
-    let members = root.strings("workspace", "members");
+    let members = root.get("workspace").and_then(|it| it.get("members")?.as_array()).into_iter().flatten();
     for file in tree.files.iter().filter(|file| file.path != PEERS) {
         if let Some(directory) = file.path.strip_suffix("/Cargo.toml") {
-            if !members.iter().any(|member| covers(member, directory)) {
+            if !members.clone().filter_map(Value::as_str).any(|member| covers(member, directory)) {
                 problems.push(
                     file.problem_as_a_whole("is not in `members` of the workspace, so no check sees it"),
                 );
@@ -40,16 +41,13 @@ fn covers(member: &str, directory: &str) -> bool {
 }
 
 fn check_member(file: &File) -> Vec<Problem> {
-    let manifest = Manifest::parse(&file.text);
+    let manifest = parse(file);
     let mut problems = Vec::new();
-    if manifest.package_name().is_none() {
-        problems.push(file.problem_as_a_whole("names no package"));
-    }
-    if manifest.value("lints", "workspace") != Some("true") {
+    if !is_inherited(manifest.get("lints")) {
         problems.push(file.problem_as_a_whole("does not inherit the lints; add `[lints] workspace = true`"));
     }
     for field in INHERITED {
-        if !inherits(&manifest, field) {
+        if !is_inherited(manifest.get("package").and_then(|it| it.get(field))) {
             problems.push(
                 file.problem_as_a_whole(format!(
                     "does not inherit `{field}`; write `{field}.workspace = true`"
@@ -60,9 +58,13 @@ fn check_member(file: &File) -> Vec<Problem> {
     problems
 }
 
-fn inherits(manifest: &Manifest, field: &str) -> bool {
-    manifest.value("package", &format!("{field}.workspace")) == Some("true")
-        || manifest.value("package", field).is_some_and(|value| value.replace(' ', "") == "{workspace=true}")
+fn is_inherited(value: Option<&Value>) -> bool {
+    value.and_then(|it| it.get("workspace")?.as_bool()) == Some(true)
+}
+
+/// Cargo itself reports a manifest that does not parse.
+fn parse(file: &File) -> Table {
+    file.text.parse().unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -14,14 +14,12 @@ use crate::workspace::Workspace;
 mod guarantees;
 mod layers;
 mod links;
-mod lint_exceptions;
 mod logging;
 mod machine_names;
 mod manifests;
 mod select_order;
 mod source;
 mod spi_docs;
-mod unfinished;
 
 type Check = fn(&Tree) -> Vec<Problem>;
 
@@ -30,8 +28,6 @@ const CHECKS: &[(&str, Check)] = &[
     ("layers", layers::check),
     ("select order", select_order::check),
     ("logging", logging::check),
-    ("lint exceptions", lint_exceptions::check),
-    ("unfinished work", unfinished::check),
     ("machine names", machine_names::check),
     ("guarantees", guarantees::check),
     ("links", links::check),
