@@ -36,6 +36,16 @@ def test_threads_complete_each_item_with_its_result(cluster):
         assert not work.add("n-1") and work.wait_for("unknown") is None
 
 
+def test_done_items_are_removed_only_if_they_are_old_enough(local):
+    node = local.open()
+    node.catch_up()
+    with running(node, lambda attempt: None) as work:
+        assert work.add("n-1")
+        work.wait_drained(PATIENCE)
+        assert work.remove_done(older_than=timedelta(hours=1)) == 0 and not work.add("n-1")
+        assert work.remove_done() == 1 and work.add("n-1")
+
+
 def test_dead_letters_are_understood_filtered_and_mended(local):
     def handler(attempt):
         raise hatk.PermanentFailure(attempt.payload)
