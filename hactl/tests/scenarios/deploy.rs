@@ -106,12 +106,14 @@ fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
 /// The real timers engine survives a broker outage, but never fires again.
 fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Site) {
     install_stackstorm(site);
+    write_program(site, "bin/st2-packs", "#!/bin/sh\n");
     site.write("no-check", "");
     let _a = site.start("a", "hactl --require processes serve");
     site.wait("the timers", || count(site, "timersengine") == (1, 1));
     site.wait_for_text("a.log", "probe check");
     assert_eq!(count(site, "sensorcontainer"), (0, 0), "a host without the packs takes no sensors");
     fs::remove_file(site.path("no-check")).unwrap();
+    site.ok("hactl --require processes rollout publish packs v1");
     site.wait("all is well", || is_well(site));
 
     site.write("no-servers", "");

@@ -8,7 +8,9 @@ use ha_core::{ErrorKind, Event, LossReason};
 
 use crate::cases::common::RECONCILIATION;
 use crate::faults::Fault;
-use crate::fixtures::{Context, Stopwatch, candidates, leader_entry, queue_entries, roll_back};
+use crate::fixtures::{
+    Context, Stopwatch, candidates, leader_entry, outlasting_stalls, queue_entries, roll_back,
+};
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -197,9 +199,10 @@ async fn an_event_tells_of_the_hold(cx: Context) {
     };
     assert!(reported > Duration::ZERO && reported <= hold(&cx), "{reported:?} of {:?}", hold(&cx));
     assert!(node.health().recovering);
+    let inspector = node.inspect();
     let is_listed = async || {
-        let report = cx.within("the problems are read", 10, node.inspect().problems()).await;
-        report.unwrap().found.problems.iter().any(|problem| problem.cause == Cause::Recovering)
+        let report = cx.within("the problems are read", 10, outlasting_stalls(|| inspector.problems())).await;
+        report.found.problems.iter().any(|problem| problem.cause == Cause::Recovering)
     };
     let can_list = node.capabilities().lists_collections;
     assert!(!can_list || is_listed().await || !node.health().recovering, "the hold is no problem");

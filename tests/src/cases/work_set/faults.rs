@@ -9,7 +9,7 @@ use ha_core::{ErrorKind, LossReason};
 use super::{NAME, add, part, take, work};
 use crate::cases::common::{COMMITS, CUT, DELETE, EXPIRE, YIELDS, assert_taken_over_in_time, slow_and_quick};
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, Stopwatch, abandon_after, name};
+use crate::fixtures::{Context, Stopwatch, abandon_after, name, outlasting_stalls};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
@@ -57,9 +57,9 @@ async fn thousands_of_claims_of_a_dead_worker_are_taken_back(cx: Context) {
     let successor = cx.node("successor").await;
     let (dying, thread) = cx.doomed_node("dying").await;
     add(&work(&successor), 2_000).await;
-    let mut held = 0;
+    let (claiming, mut held) = (work(&dying), 0);
     while held < 2_000 {
-        let claims = work(&dying).claim(500).await.unwrap();
+        let claims = outlasting_stalls(|| claiming.claim(500)).await;
         held += claims.len();
         std::mem::forget(claims);
     }
