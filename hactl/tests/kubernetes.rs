@@ -15,6 +15,7 @@ fn main() -> ExitCode {
     let tests: &[Test] = ha_conformance::tests!("kubernetes":
         doctor_names_the_missing_rule_and_then_a_command_leads,
         short_programs_run_on_a_new_store_and_after_a_kill,
+        a_dependency_is_not_met_by_a_dead_member,
         a_missing_store_and_a_wrong_address_are_reported_briefly,
     );
     run_trials(1, trials(&[], &[tests]))
@@ -70,6 +71,7 @@ fn short_programs_run_on_a_new_store_and_after_a_kill() {
         said
     };
     succeeds("--namespace first work-set add mails a");
+    succeeds("--namespace second run --lock migration --try -- /bin/true");
     assert!(succeeds("run --job backup --once-per 1s -- /bin/echo ran").contains("ran"));
 
     for grant in ["--job sync --once-per 1s", "--lock migration --try", "--lock migration --wait 1s"] {
@@ -82,6 +84,30 @@ fn short_programs_run_on_a_new_store_and_after_a_kill() {
         assert!(!is_well && said.contains("silent"), "{said}");
         assert!(succeeds(&format!("run {grant} -- /bin/echo ran")).contains("ran"), "{grant}");
     }
+}
+
+fn a_dependency_is_not_met_by_a_dead_member() {
+    let cluster = need(Kubernetes::start());
+    let start = |line: &str, script: &str| {
+        let mut hactl = command(cluster.administrator(), &format!("{line} -- /bin/sh -c"));
+        hactl.arg(script).stdout(Stdio::piped()).spawn().unwrap()
+    };
+    let shows = |words: &str| {
+        let has_words = |_| {
+            std::thread::sleep(Duration::from_millis(500));
+            hactl(cluster.administrator(), "--json status").1.replace(": ", ":").contains(words)
+        };
+        assert!((0..120).any(has_words), "the status does not show {words:?}");
+    };
+    let mut source = start("run --join source", "echo; exec /bin/sleep 60");
+    source.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+    shows(r#""ready":true"#);
+    source.kill().and_then(|()| source.wait()).unwrap();
+    shows("silent");
+    let mut engine = start("--node engine run --lead engine --after source", "echo started");
+    shows("has no ready member");
+    engine.kill().unwrap();
+    assert_eq!(engine.wait_with_output().unwrap().stdout, b"");
 }
 
 fn a_missing_store_and_a_wrong_address_are_reported_briefly() {

@@ -17,6 +17,7 @@ use crate::listen::Entry;
 /// The groups that one task depends on.
 #[derive(Debug)]
 pub(super) struct Dependencies {
+    node: Coordinator,
     groups: Vec<Dependency>,
     seen: watch::Sender<Vec<Seen>>,
 }
@@ -47,11 +48,15 @@ impl Dependencies {
             groups
                 .push(Dependency { group: node.group(name)?, restarts: options.restart_with.contains(name) });
         }
-        Ok(Self { seen: watch::Sender::new(vec![Seen::default(); groups.len()]), groups })
+        Ok(Self { node: node.clone(), seen: watch::Sender::new(vec![Seen::default(); groups.len()]), groups })
     }
 
     /// Watches the groups, and reports a group without a ready member as a problem of `entry`.
     pub(super) async fn follow(&self, entry: &Entry) {
+        if !self.groups.is_empty() {
+            // On Kubernetes a listed member may be long dead.
+            drop(self.node.catch_up().await);
+        }
         let follow = async |(at, Dependency { group, .. }): (usize, &Dependency)| {
             let ready = |view: &View| view.members().filter(|it| it.ready).map(|it| it.incarnation).collect();
             let mut known = None::<BTreeSet<Token>>;

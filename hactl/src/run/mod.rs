@@ -245,10 +245,13 @@ impl Unit<'_> {
             }
         };
         // On Kubernetes the holder may be long dead. If every run gave up within the ttl, none
-        // would expire its session. So refusals and the timeout count only after catching up.
+        // would expire its session, or end a hold. So refusals and the timeout count only after
+        // catching up.
         let stand = async {
             let answer = stand().await;
-            let may_change = matches!(answer, Ok(Answer::Busy)) && node.capabilities().expiry_needs_session;
+            let is_refused =
+                matches!(answer, Ok(Answer::Busy)) || (answer.is_err() && node.health().recovering);
+            let may_change = is_refused && node.capabilities().expiry_needs_session;
             if may_change && node.catch_up().await.is_ok() { stand().await } else { answer }
         };
         let patience = options.tries().then(|| self.daemon.settings.patience());

@@ -220,6 +220,12 @@ impl Term<'_> {
             self.set_serving(false);
             if has_moved.get() && last.is_some_and(|ended| ended.reason != Reason::Deadline) {
                 self.passed_by.set(None);
+                // A group that keeps changing, as in a cycle of tasks, must not cause a storm.
+                if clock::now() > began + Backoff::LONGEST {
+                    backoff.reset();
+                } else {
+                    self.unless_ended(tokio::time::sleep(backoff.next())).await;
+                }
                 continue;
             }
             let failed = last.filter(|ended| self.has_failed(*ended));

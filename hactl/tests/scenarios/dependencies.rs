@@ -7,6 +7,7 @@ use crate::site::{Running, Site, text};
 crate::scenarios! {
     a_command_starts_after_a_ready_member_and_restarts_when_that_moves on BOTH,
     a_probe_does_not_count_while_the_check_fails_or_a_dependency_is_away on FILE,
+    a_group_that_keeps_changing_restarts_a_command_ever_later on FILE,
     a_dependency_that_cannot_work_is_refused on FILE,
 }
 
@@ -69,6 +70,15 @@ fn a_probe_does_not_count_while_the_check_fails_or_a_dependency_is_away(site: &S
     // A command that does not recover with its dependency is restarted.
     let _second = source(site, "second");
     site.wait("the restart", || site.lines("engine").len() > 1);
+}
+
+fn a_group_that_keeps_changing_restarts_a_command_ever_later(site: &Site) {
+    let _cycle = [("p", "q"), ("q", "p")]
+        .map(|(name, other)| dependent(site, name, &format!("--restart --restart-with {other}")));
+    let _trigger = site.start("trigger", "hactl run --join p -- sleep 3600");
+    site.wait("a restart", || site.lines("q").len() > 1);
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    assert!(site.lines("q").len() <= 4, "pauses of 1, 2 and 4 s allow no more starts");
 }
 
 fn a_dependency_that_cannot_work_is_refused(site: &Site) {
