@@ -115,13 +115,16 @@ pub(super) async fn of_store(
 
 /// Names the work-set with the most done items, which are the usual cause of a full store.
 async fn way_to_shrink(reading: &Reading) -> Result<String, Error> {
+    const OTHERWISE: &str = "delete waiting items or stored values";
     let names = all_names(reading, Kind::WorkSet).await?;
     let counts = each(&names, |name| Box::pin(backlog::count_done(reading, name))).await?;
     Ok(match counts.into_iter().zip(&names).max().filter(|(done, _)| *done > 0) {
         Some((done, name)) => {
-            format!("`hactl work-set remove {name:?} --done` deletes its done items, of which it has {done}")
+            format!(
+                "`hactl work-set remove {name:?} --done` deletes its done items, of which it has {done}; or {OTHERWISE}"
+            )
         }
-        None => "delete items or stored values".to_owned(),
+        None => OTHERWISE.to_owned(),
     })
 }
 
