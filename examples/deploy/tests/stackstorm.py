@@ -21,7 +21,7 @@ class {name}(PollingSensor):
         with open("{notes}", "a") as notes:
             notes.write(f"poll {{time.time()}} {{socket.gethostname()}} {{os.getpid()}} {name}\\n")
 
-    def setup(self, *_): pass
+    def setup(self, *_, **__): pass
     cleanup = add_trigger = update_trigger = remove_trigger = setup
 """
 
@@ -69,6 +69,8 @@ class Platform:
         command = f"mkdir -p {SCRATCH}/mongodb; exec mongod --dbpath {SCRATCH}/mongodb --bind_ip {SERVERS} --nounixsocket"
         self.database = lab.Server("mongodb", command, 27017, logs)
         lab.run(f"ssh-keygen -q -t ed25519 -N '' -f {SCRATCH}/key; cp -r {installation}/packs {PACKS}")
+        # The stock sensor of this pack needs a library that no package index has.
+        lab.run(f"rm -rf {PACKS}/linux/sensors")
         write_pack()
         self.hosts = [Host(number, logs) for number in (1, 2)]
         self.broker.wait()
