@@ -47,7 +47,7 @@ def query(statement: str, *values: object) -> list[Any]:
 
 
 def connect_to_broker() -> Any:
-    import pika  # type: ignore[import-untyped]
+    import pika  # type: ignore[import-not-found]
 
     settings = json.loads(BROKER_SETTINGS.read_text())
     login = pika.PlainCredentials(settings["broker_username"], settings["broker_password"])

@@ -4,6 +4,7 @@
     st2-ha servers    RabbitMQ and MongoDB answer
     st2-ha timers     a timer fires, and reaches RabbitMQ
     st2-ha sensors    each enabled sensor of this host's containers has a process
+    st2-ha recover    restarts the services of systemd after each outage of RabbitMQ, and never ends
     st2-ha prune      deletes the rules, sensors and so on whose files are no longer in the packs
 
 The first three run every few seconds, so they avoid StackStorm's own modules, which load slowly.
@@ -13,6 +14,7 @@ import configparser
 import contextlib
 import os
 import re
+import subprocess
 import sys
 import time
 from pathlib import Path
@@ -27,6 +29,8 @@ SECONDS = 5
 # The timer that `timers` creates and waits for. It has no rule.
 HEARTBEAT = {"pack": "core", "name": "ha_heartbeat"}
 HEARTBEAT_SECONDS = 15
+# If one of these publishes during an outage of RabbitMQ, it can never publish again.
+PUBLISHERS = ["st2api", "st2rulesengine", "st2scheduler", "st2workflowengine", "st2actionrunner", "st2notifier"]
 
 
 def setting(section: str, name: str, default: str = "") -> str:
@@ -53,6 +57,21 @@ def broker() -> Any:
 def servers() -> None:
     broker().close()
     database().command("ping")
+
+
+def recover() -> None:
+    was_away = False
+    while True:
+        try:
+            broker().close()
+        except Exception:  # noqa: BLE001
+            was_away = True
+        else:
+            if was_away:
+                print(f"RabbitMQ is back; restarting {', '.join(PUBLISHERS)}", flush=True)
+                subprocess.run(["systemctl", "try-restart", *PUBLISHERS], check=False)
+            was_away = False
+        time.sleep(2)
 
 
 def set_up_st2() -> None:
@@ -122,7 +141,7 @@ def prune() -> None:
                     triggers.cleanup_trigger_db_for_rule(it)
 
 
-COMMANDS = {"servers": servers, "timers": timers, "sensors": sensors, "prune": prune}
+COMMANDS = {"servers": servers, "timers": timers, "sensors": sensors, "recover": recover, "prune": prune}
 
 if len(sys.argv) != 2 or sys.argv[1] not in COMMANDS:
     sys.exit(__doc__)

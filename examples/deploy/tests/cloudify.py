@@ -121,10 +121,10 @@ class Platform:
         create = "CREATE DATABASE cloudify_db OWNER cloudify ENCODING 'UTF8' TEMPLATE template0"
         host.run(f"""{psql} -c "CREATE USER cloudify PASSWORD 'PASSWORD'" -c "{create}" """)
         self.broker.wait()
-        host.write("/root/config.yaml", shipped("cloudify/config.yaml"))
+        host.write("/run/config.yaml", shipped("cloudify/config.yaml"))
         host.run(f"""
             cd {self.installation}/migrations; ../bin/python -B -m alembic upgrade head
-            ../bin/python -m manager_rest.configure_manager -c /root/config.yaml
+            ../bin/python -m manager_rest.configure_manager -c /run/config.yaml
         """)
 
     def deploy(self) -> None:
@@ -163,7 +163,7 @@ class Platform:
         """The README names an operation that runs again after its worker was lost."""
         scheduled = executions("scheduled")
         first = api("execution-schedules/minutely?deployment_id=scheduled")["since"]
-        seconds = lambda text: time.mktime(time.strptime(text[:19], "%Y-%m-%dT%H:%M:%S"))  # noqa: E731
+        seconds = lambda text: time.mktime(time.strptime(text[:19], "%Y-%m-%dT%H:%M:%S"))
         minutes = Counter((seconds(it["created_at"]) - seconds(first)) // 60 for it in scheduled)
         if max(minutes.values()) > 1:
             raise Failed(f"an occurrence of the schedule ran twice: {scheduled}")

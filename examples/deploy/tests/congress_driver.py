@@ -4,7 +4,10 @@ import os
 import socket
 import time
 
-from congress.datasources.datasource_driver import ExecutionDriver, PollingDataSourceDriver
+from congress.datasources.datasource_driver import (
+    ExecutionDriver,
+    PollingDataSourceDriver,
+)
 
 ALARMS = {
     "translation-type": "LIST",

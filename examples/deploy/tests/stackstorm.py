@@ -13,6 +13,9 @@ PACKS = SCRATCH / "packs"
 # The services that stay with systemd.
 SERVICES = ["rulesengine", "scheduler", "workflowengine", "actionrunner", "notifier"]
 
+# Stands in for `systemctl try-restart`. The lab starts a service again when it ends.
+SYSTEMCTL = "#!/bin/sh\nfor unit; do [ ! -e /run/$unit.pid ] || kill $(cat /run/$unit.pid); done\n"
+
 SENSOR = """import os, socket, time
 from st2reactor.sensor.base import PollingSensor
 
@@ -80,23 +83,25 @@ class Platform:
         wait("the packs", 300, lambda: self.hosts[0].run(f"st2-packs publish {PACKS}"))
         for host in self.hosts:
             for name in SERVICES:
-                host.enable(name, f"/opt/stackstorm/st2/bin/st2{name} --config-file /etc/st2/st2.conf")
+                command = f"/opt/stackstorm/st2/bin/st2{name} --config-file /etc/st2/st2.conf"
+                host.enable(name, f"sh -c 'echo $$ >/run/st2{name}.pid; exec {command}'")
 
     def install(self, host: Host) -> None:
         host.run(f"""
             id st2 || useradd --system st2
-            mkdir -p /etc/st2 /var/lib/st2-packs /opt/stackstorm/packs /root/.ssh; cp {self.installation}/etc/* /etc/st2
+            mkdir -p /etc/st2 /var/lib/st2-packs /opt/stackstorm/packs ~root/.ssh; cp {self.installation}/etc/* /etc/st2
             install -d -o st2 /var/log/st2 /opt/stackstorm/configs /opt/stackstorm/overrides
             [ -e /opt/stackstorm/st2 ] || ln -s {self.installation}/st2 /opt/stackstorm
             ln -sf /opt/stackstorm/st2/bin/st2ctl /opt/stackstorm/st2/bin/st2-register-content /usr/local/bin
             # The lab reaches no package index, so the pack's virtualenv is built here.
             /opt/stackstorm/st2/bin/python -m venv --without-pip /opt/stackstorm/virtualenvs/soak
             touch /opt/stackstorm/virtualenvs/soak/built-for
-            cd /root/.ssh; chmod go= ..; cp {SCRATCH}/key id_ed25519; cp {SCRATCH}/key.pub authorized_keys
+            cd ~root/.ssh; chmod go= ..; cp {SCRATCH}/key id_ed25519; cp {SCRATCH}/key.pub authorized_keys
             echo "host-* $(cat authorized_keys)" >known_hosts; rm -f config
         """)
         for name in "st2-ha", "st2-packs":
             host.write(f"/usr/local/bin/{name}", shipped(f"stackstorm/{name}.py"), "755")
+        host.write("/usr/local/bin/systemctl", SYSTEMCTL, "755")
         sections = (self.installation / "etc/st2.conf").read_text().split("\n[")
         own = ("coordination]", "database]", "messaging]", "system_user]")
         settings = "\n[".join(it for it in sections if not it.startswith(own))

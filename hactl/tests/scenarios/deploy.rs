@@ -73,6 +73,7 @@ fn running(site: &Site) -> Vec<String> {
 fn install_stackstorm(site: &Site) {
     let programs = ["timersengine", "garbagecollector", "sensorcontainer"];
     let [timers, garbage, sensors] = programs.map(|name| format!("opt/stackstorm/st2/bin/st2{name}"));
+    write_program(site, "bin/st2-ha", "#!/bin/sh\necho $1 >>$SITE/watchers\nexec sleep 3600\n");
     let file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/");
     install(site, &file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot", "bin/st2-packs"]);
 }
@@ -118,6 +119,7 @@ fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Si
 
     site.write("no-servers", "");
     site.wait("the stop", || count(site, "timersengine") == (1, 0) && !is_well(site));
+    assert_eq!(site.lines("watchers"), ["recover"], "the other services are watched throughout");
     fs::remove_file(site.path("no-servers")).unwrap();
     site.wait("one new engine", || count(site, "timersengine") == (2, 1) && is_well(site));
 
