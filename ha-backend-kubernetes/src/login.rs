@@ -79,7 +79,7 @@ async fn keep_current(
         };
         match timeout(PLUGIN_TIMEOUT, check).await.unwrap_or_else(|_late| Err(error::no_credentials())) {
             Ok(next) => drop(header.send_replace(next)),
-            Err(error) => tracing::warn!(%error, "the previous credentials stay in use"),
+            Err(error) => ha_core::log::warn!(%error, "the previous credentials stay in use"),
         }
     }
 }

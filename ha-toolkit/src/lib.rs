@@ -77,10 +77,10 @@
 //!
 //! | module | what it has |
 //! |---|---|
-//! | [`cas`](ha_core::cas) | an engine for any store that can compare and swap |
-//! | [`spi`](ha_core::spi) | the contract between the recipes and a store |
-//! | [`backend`](ha_core::backend) | the parts that backends share, and the registration of a URL scheme |
-//! | [`runtime`](ha_core::runtime), [`setting`](ha_core::setting) | clocks and tasks; parsers of settings |
+//! | [`ha_core::cas`] | an engine for any store that can compare and swap |
+//! | [`ha_core::spi`] | the contract between the recipes and a store |
+//! | [`ha_core::backend`] | the parts that backends share, and the registration of a URL scheme |
+//! | [`ha_core::runtime`], [`ha_core::setting`] | clocks and tasks; parsers of settings |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod backends;
