@@ -3,7 +3,7 @@
 
     st2-ha servers    RabbitMQ and MongoDB answer
     st2-ha timers     a timer fires, and reaches RabbitMQ
-    st2-ha sensors    each enabled sensor of this host's containers has a process
+    st2-ha sensors    each enabled sensor of this host's containers has a process; ends a second one
     st2-ha recover    restarts the services of systemd after each outage of RabbitMQ, and never ends
     st2-ha prune      deletes the rules, sensors and so on whose files are no longer in the packs
 
@@ -14,6 +14,7 @@ import configparser
 import contextlib
 import os
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -111,9 +112,26 @@ def processes(program: str) -> list[Path]:
     return found
 
 
+def end_twins() -> None:
+    """A container that reloads a sensor while it restarts it starts two, and forgets the older one."""
+    containers = {it.name for it in processes("bin/st2sensorcontainer")}
+    started: dict[tuple[str, str], list[tuple[int, int]]] = {}
+    for process in processes("sensor_wrapper.py"):
+        with contextlib.suppress(OSError):
+            fields = (process / "stat").read_text().rpartition(")")[2].split()
+            parent, start = fields[1], int(fields[19])
+            sensor = re.findall(r"--(?:pack|class-name)=[^\0]*", (process / "cmdline").read_text())
+            if parent in containers:
+                started.setdefault((parent, str(sensor)), []).append((start, int(process.name)))
+    for twins in started.values():
+        for _, pid in sorted(twins)[:-1]:
+            os.kill(pid, signal.SIGKILL)
+
+
 def sensors() -> None:
     from st2reactor.container.hash_partitioner import HashPartitioner  # type: ignore[import-not-found]
 
+    end_twins()
     environments = b"".join((it / "environ").read_bytes() for it in processes("bin/st2sensorcontainer"))
     ranges = {it.decode() for it in re.findall(rb"hash_ranges:(\d+\.\.\d+)", environments)}
     running = [(it / "cmdline").read_text().split("\0") for it in processes("sensor_wrapper.py")]

@@ -92,10 +92,10 @@ class Soak:
             faults["database"] = lambda: self.outage(database, database.stop, database.start)
         return faults
 
-    def check_pollers(self) -> None:
+    def check_pollers(self, since: float) -> None:
         """A poller never follows its successor, except in the moment after a thaw."""
         processes: dict[str, list[tuple[str, str]]] = {}
-        for note in lab.notes("poll"):
+        for note in lab.notes("poll", since):
             known, process = processes.setdefault(note.subject, []), (note.host, note.process)
             if process not in known:
                 known.append(process)
@@ -105,12 +105,13 @@ class Soak:
     def run(self, chosen: list[str]) -> None:
         threading.Thread(target=self.keep_busy, daemon=True).start()
         self.settle()
-        faults = self.faults()
+        # StackStorm's README names a second sensor just after a new pack.
+        since, faults = time.time() + 20, self.faults()
         for name in chosen or faults:
             print(f"{time.strftime('%T')} {name}: ", end="")
             print(faults[name]())
             self.settle()
-        self.check_pollers()
+        self.check_pollers(since)
         print(f"passed: {self.platform.judge()}")
 
 
