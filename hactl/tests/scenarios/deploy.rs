@@ -75,6 +75,7 @@ fn install_stackstorm(site: &Site) {
     let [timers, garbage, sensors] = programs.map(|name| format!("opt/stackstorm/st2/bin/st2{name}"));
     write_program(site, "bin/st2-ha", "#!/bin/sh\necho $1 >>$SITE/watchers\nexec sleep 3600\n");
     let file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/");
+    let file = file.replace("\"st2-ha recover\"", r#"["$SITE/bin/st2-ha", "recover"]"#);
     install(site, &file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot", "bin/st2-packs"]);
 }
 
