@@ -58,6 +58,7 @@ const RECORDING: Duration = Duration::from_secs(2);
 /// can do the work.
 ///
 /// ```
+/// # use ha_core as ha;
 /// use std::time::Duration;
 /// use ha::Failure;
 /// use ha::job::{Occurrence, Schedule};

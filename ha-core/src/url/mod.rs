@@ -66,7 +66,7 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 ///   have its password anywhere.
 ///
 /// ```
-/// # mod ha { pub use ha_core::{self as config, *}; }
+/// # mod ha { pub use ha_core::Error; pub mod config { pub use ha_core::*; } }
 /// use ha::config::{Scheme, StoreUrl};
 ///
 /// let url = StoreUrl::parse("redis+sentinel://app:s%40crt@10.0.0.1,[::1]:26380/main?db=2")?;

@@ -50,7 +50,7 @@ type Supply = Box<dyn Fn(BoxFuture<'static, ()>) -> Result<String, Cause> + Send
 /// converts into a source that never changes.
 ///
 /// ```
-/// # mod ha { pub use ha_core::{self as config, *}; }
+/// # mod ha { pub use ha_core::Error; pub mod config { pub use ha_core::*; } }
 /// use ha::config::{PasswordSource, StoreUrl};
 ///
 /// # async fn token_from_vault() -> std::io::Result<String> { Ok("token".into()) }
