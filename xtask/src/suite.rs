@@ -162,7 +162,10 @@ pub(crate) const SUITES: &[Suite] = &[
         &[&[only_in_full("etcd_platform"), only_in_full("etcd_daemons"), only_in_full("etcd_deployment")]],
     ),
     // One lane each: on two cores, several JVMs use so much CPU that sessions would expire.
-    suite("zk-single", &[&[all("zk_conformance"), all("zk_faults")]]),
+    suite(
+        "zk-single",
+        &[&[all("zk_conformance"), Run { in_ci: Share::Except("members::"), ..all("zk_faults") }]],
+    ),
     suite("zk-setups", &[&[only_in_full("zk_conformance_ensemble")]]),
     suite(
         "zk-client",
