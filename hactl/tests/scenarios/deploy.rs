@@ -25,8 +25,9 @@ const CONGRESS: &str = include_str!("../../../examples/deploy/congress/congress.
 /// A stub that logs its PID, its name, and the settings that assign its work.
 const STAND_IN: &str = "#!/bin/sh\necho \"$$ ${0##*/} $ST2_SENSORCONTAINER__PARTITION_PROVIDER $*\" >>$SITE/runs\nexec sleep 3600\n";
 
-/// A stub for every check and probe. It fails while a file such as `no-servers` names its command.
-const PROBE: &str = "#!/bin/sh\n! test -e $SITE/no-$1\n";
+/// A stub for every check and probe. It fails while a file such as `no-servers` names its command,
+/// and otherwise creates one such as `passed-servers`.
+const PROBE: &str = "#!/bin/sh\n! test -e $SITE/no-$1 && touch $SITE/passed-$1\n";
 
 fn write_program(site: &Site, path: &str, script: &str) {
     fs::create_dir_all(site.path(path).parent().unwrap()).unwrap();
@@ -121,9 +122,11 @@ fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Si
     site.write("no-servers", "");
     site.wait("the stop", || count(site, "timersengine") == (1, 0) && !is_well(site));
     assert_eq!(site.lines("watchers"), ["recover"], "the other services are watched throughout");
-    fs::remove_file(site.path("no-servers")).unwrap();
+    site.ok("rm -f passed-timers no-servers");
     site.wait("one new engine", || count(site, "timersengine") == (2, 1) && is_well(site));
 
+    // Until its first success, a probe may fail for all of `probe_start`.
+    site.wait("its first probe", || site.path("passed-timers").exists());
     site.write("no-timers", "");
     site.wait("the probe replaces a silent engine", || count(site, "timersengine").0 == 3);
 }
