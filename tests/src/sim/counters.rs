@@ -24,6 +24,7 @@ macro_rules! counters {
     };
 }
 
+// New counters go at the end, because programs can cast a counter to its number.
 counters! {
     /// A request never arrived.
     LostRequest = "requests lost before their effect",
@@ -57,10 +58,6 @@ counters! {
     ShutDown = "nodes shut down cleanly",
     /// An administrator deleted an entry.
     Deleted = "entries deleted by an administrator",
-    /// A process on the same host ended the session of a process that had exited.
-    CrashReported = "crashes reported by a neighbour",
-    /// The request to end a crashed process's session arrived after the node had restarted.
-    CrashReportedLate = "crashes reported after the restart",
     /// A node crashed.
     Crashed = "nodes crashed",
     /// A crashed node came back under its name.
@@ -197,6 +194,10 @@ counters! {
     StateOverwritten = "states overwritten with a copy",
     /// The locks of one node filled the state.
     StateFilled = "states filled by one node",
+    /// A process on the same host ended the session of a process that had exited.
+    CrashReported = "crashes reported by a neighbour",
+    /// The request to end a crashed process's session arrived after the node had restarted.
+    CrashReportedLate = "crashes reported after the restart",
 }
 
 impl Counter {
