@@ -300,7 +300,9 @@ async fn a_panic_of_a_conversion_or_a_destructor_fails_its_item_alone(cx: Contex
 }
 
 async fn a_handler_is_dropped_before_another_worker_gets_its_item(cx: Context) {
-    let (cut, successor) = (cx.mortal_node("cut").await, cx.node("successor").await);
+    // The runner must get the CPU within the session's margin, which is 100 ms at a ttl of 1 s.
+    let cut = cx.builder("cut").ttl(cx.ttl().max(Duration::from_secs(1))).connect().await.unwrap();
+    let successor = cx.node("successor").await;
     let rescuing = work(&successor);
     add(&rescuing, 1).await;
     let mut handlers = Handlers::new(&cx);
