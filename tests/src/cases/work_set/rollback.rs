@@ -20,7 +20,8 @@ crate::case::cases! {
 }
 
 async fn claims_that_were_forgotten_are_lost_at_once(cx: Context) {
-    let node = cx.mortal_node("node").await;
+    // The session outlasts a stall of the store, and still renews within the hold.
+    let node = cx.builder("node").ttl(cx.ttl() * 3).connect().await.unwrap();
     let work = work(&node);
     add(&work, 3).await;
     let kept = take(&work).await;
@@ -60,13 +61,15 @@ async fn the_fence_of_a_claim_that_was_forgotten_does_not_hold(cx: Context) {
 }
 
 async fn claims_that_were_not_forgotten_stay(cx: Context) {
-    let (node, other) = (cx.mortal_node("node").await, cx.node("other").await);
+    let node = cx.builder("node").ttl(cx.ttl() * 3).connect().await.unwrap();
+    let other = cx.node("other").await;
     add(&work(&node), 3).await;
     let claims = work(&node).claim(3).await.unwrap();
     cx.inject(Fault::Record).await;
     assert!(work(&other).add("forgotten", &1).await.unwrap().is_new());
     cx.inject(Fault::Forget(cx.ttl())).await;
-    tokio::time::sleep(cx.ttl() * 3).await;
+    // This outlasts the node's ttl, so the claims depend on renewals after the rollback.
+    tokio::time::sleep(cx.ttl() * 4).await;
     assert!(claims.iter().all(|claim| claim.is_valid()));
     assert!(cx.within("the other node's claim returns", 20, work(&other).claim(3)).await.unwrap().is_empty());
     for settled in work(&node).complete_all(claims.iter().map(|claim| (claim, ()))).await {
