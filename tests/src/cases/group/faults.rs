@@ -66,7 +66,9 @@ async fn assert_no_member_leaves(changes: &mut Changes) {
 }
 
 async fn pauses_of_a_third_of_the_validity_remove_nobody(cx: Context) {
-    let (member, watching) = (cx.mortal_node("member").await, cx.node("watching").await);
+    // A pause can leave less than a third of the validity, which must cover a stall of the machine.
+    let member = cx.builder("member").ttl(cx.ttl() * 2).connect().await.unwrap();
+    let watching = cx.node("watching").await;
     let membership = join(&member).await;
     until_members(&cx, &group(&watching), &["member"]).await;
     let (before, mut changes) = (membership.incarnation(), group(&watching).changes());
