@@ -265,6 +265,9 @@ fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move
     assert_eq!(count(site, "--policy-engine"), (0, 0));
     fs::remove_file(site.path("no-datasources")).unwrap();
     site.wait("the engines", || count(site, "--policy-engine") == (2, 2));
+    site.wait("a second candidate", || {
+        !site.json("--require processes status elections")["elections"][0]["candidates"][0].is_null()
+    });
     site.ok("hactl --require processes transfer datasources");
     site.wait("new engines", || count(site, "--policy-engine") == (4, 2));
 }
