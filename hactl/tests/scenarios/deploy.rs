@@ -118,6 +118,7 @@ fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Si
     fs::remove_file(site.path("no-check")).unwrap();
     site.ok("hactl --require processes rollout publish packs v1");
     site.wait("all is well", || is_well(site));
+    site.wait_for_text("watchers", "recover");
 
     site.write("no-servers", "");
     site.wait("the stop", || count(site, "timersengine") == (1, 0) && !is_well(site));
