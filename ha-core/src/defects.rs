@@ -290,6 +290,8 @@ defects! {
     TimeoutIgnoresTtl,
     /// A session that loses races tries again at once.
     LosersHurry,
+    /// Nodes take turns as on a fast store, and check any number of leases at once.
+    LoadIgnored,
     /// The entries of sessions may fill the room that is reserved for new processes.
     NoRoomForNewcomers,
     /// A short program does not wait for dead sessions to expire.

@@ -35,6 +35,8 @@ struct Retries {
     /// For how long a denied request is repeated.
     denial_grace: Duration,
     is_denied: bool,
+    /// How long the latest read took that the store has answered.
+    latency: Duration,
 }
 
 impl Client {
@@ -51,11 +53,11 @@ impl Client {
     }
 
     pub(super) async fn read(&self, id: &ObjectId) -> Result<Option<Object>, Error> {
-        self.send_until_allowed(READ, || self.objects.read(id)).await
+        self.send_until_allowed(READ, || self.timed(self.objects.read(id))).await
     }
 
     pub(super) async fn version(&self, id: &ObjectId) -> Result<Option<Version>, Error> {
-        self.send_until_allowed(READ, || self.objects.version(id)).await
+        self.send_until_allowed(READ, || self.timed(self.objects.version(id))).await
     }
 
     pub(super) async fn swap(
@@ -88,6 +90,11 @@ impl Client {
         self.send("watch objects", self.objects.watch(watched)).await
     }
 
+    /// How long a read takes at present. Unlike a write it passes no webhook, so this shows the load.
+    pub(super) fn latency(&self) -> Duration {
+        if planted(Bug::LoadIgnored) { Duration::ZERO } else { lock(&self.retries).latency }
+    }
+
     /// A random time below `limit`, so that nodes do not act in step.
     pub(super) fn jitter(&self, limit: Duration) -> Duration {
         limit * (self.runtime.random() % 1_000) as u32 / 1_000
@@ -95,6 +102,11 @@ impl Client {
 
     pub(super) async fn sleep(&self, pause: Duration) {
         self.runtime.sleep_until(self.runtime.now() + pause).await;
+    }
+
+    async fn timed<T>(&self, read: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        let sent = self.runtime.now();
+        read.await.inspect(|_| lock(&self.retries).latency = self.runtime.now().saturating_since(sent))
     }
 
     /// The store has not executed a denied request, so any request is safe to repeat.

@@ -23,12 +23,12 @@ const ACTIVE: Duration = Duration::from_secs(10);
 /// So many sessions that wait to join are a crowd. Pauses then start without a lost race.
 const CROWD: usize = 4;
 
-/// The limits of a slot. A longer round trip comes from the crowd itself, or from a slow webhook, and
-/// a longer pause would leave the store idle.
+/// The limits of a slot. In a window, a longer round trip counts if reads are as slow, which shows an
+/// overloaded store. Otherwise it comes from a webhook, and a longer pause would leave the store idle.
 const SLOT_MIN: Duration = Duration::from_millis(1);
 const SLOT_MAX: Duration = Duration::from_millis(50);
 
-const WINDOW_MAX: Duration = Duration::from_secs(5);
+const WINDOW_MAX: Duration = Duration::from_secs(15);
 
 /// The pauses end once a session has lost no race for this time and one window.
 const CALM: Duration = Duration::from_secs(1);
@@ -55,6 +55,8 @@ pub(super) struct Contention {
     /// When the last swap was answered, if the next one has to wait.
     paused_at: Option<Instant>,
     round_trip: Option<Duration>,
+    /// How long a read takes at present.
+    latency: Duration,
     /// The part of the window that this session waits, in thousandths.
     share: u32,
 }
@@ -71,6 +73,16 @@ impl Contention {
 
     pub(super) fn set_joining(&mut self, sessions: Vec<SessionId>) {
         self.joining = sessions;
+    }
+
+    /// Counts the turns from `now`. This session's first read may be long ago.
+    pub(super) fn line_up(&mut self, joining: Vec<SessionId>, now: Instant) {
+        self.joining = joining;
+        self.latest = self.latest.map(|(revision, _)| (revision, now));
+    }
+
+    pub(super) fn set_latency(&mut self, latency: Duration) {
+        self.latency = latency;
     }
 
     /// Notes the answer to a swap that was `sent` then.
@@ -93,12 +105,13 @@ impl Contention {
         turn.filter(|_| !planted(Bug::LosersHurry)).map_or(Duration::ZERO, |turn| turn.saturating_since(now))
     }
 
-    /// Each revision shuffles the order, so a dead process in it delays few others.
+    /// Each revision shuffles the order, so a dead process in it delays few others. The first turns are
+    /// short for the same reason. Later ones are ever further apart, which suits a store of any speed.
     fn turn_to_join(&self, session: &SessionId) -> Option<Instant> {
         let (revision, seen_at) = self.latest?;
         let lot = |id: &SessionId| BuildHasherDefault::<DefaultHasher>::default().hash_one((id, revision));
         let ahead = self.joining.iter().filter(|other| lot(other) < lot(session)).count();
-        Some(seen_at + self.slots(ahead))
+        Some(seen_at + self.slots(ahead + ahead * ahead / 8, SLOT_MAX))
     }
 
     fn turn(&self, urgency: Urgency) -> Option<Instant> {
@@ -107,17 +120,18 @@ impl Contention {
         self.paused_at.filter(|_| has_to_wait).map(|at| at + self.window(urgency) * self.share / 1_000)
     }
 
-    fn is_crowded(&self) -> bool {
+    pub(super) fn is_crowded(&self) -> bool {
         self.joining.len() >= CROWD
     }
 
-    fn window(&self, urgency: Urgency) -> Duration {
-        let contenders = self.writers.len().max(4) + 3 * self.joining.len();
-        self.slots(if urgency == Urgency::Urgent { contenders } else { 2 * contenders })
+    pub(super) fn window(&self, urgency: Urgency) -> Duration {
+        let contenders = self.writers.len().max(4) + 6 * self.joining.len();
+        let count = if urgency == Urgency::Urgent { contenders } else { 2 * contenders };
+        self.slots(count, SLOT_MAX.max(self.latency))
     }
 
-    fn slots(&self, count: usize) -> Duration {
-        let slot = self.round_trip.unwrap_or(SLOT_MAX).clamp(SLOT_MIN, SLOT_MAX);
+    fn slots(&self, count: usize, longest: Duration) -> Duration {
+        let slot = self.round_trip.unwrap_or(longest).clamp(SLOT_MIN, longest);
         slot.saturating_mul(u32::try_from(count).unwrap_or(u32::MAX)).min(WINDOW_MAX)
     }
 }
@@ -149,9 +163,19 @@ mod tests {
     }
 
     #[test]
-    fn sessions_that_join_take_one_slot_each() {
+    fn sessions_that_join_take_turns_that_are_ever_further_apart() {
         let mut waits: Vec<Duration> = (1..=50).map(|session| wait_after(1, 50, session)).collect();
         waits.sort();
-        assert_eq!(waits, Vec::from_iter((0..50).map(|slots| ROUND_TRIP * slots)));
+        assert_eq!(waits[..3], [Duration::ZERO, ROUND_TRIP, ROUND_TRIP * 2]);
+        assert!(waits.is_sorted_by(|a, b| a < b) && waits[49] - waits[48] > ROUND_TRIP * 10, "{waits:?}");
+    }
+
+    #[test]
+    fn a_slow_swap_lengthens_the_pause_only_if_reads_are_slow_too() {
+        let (mut contention, slow) = (Contention::default(), Duration::from_secs(1));
+        contention.raced(false, Instant::from_start(Duration::ZERO), Instant::from_start(slow), 0);
+        assert_eq!(contention.window(Urgency::Urgent), SLOT_MAX * 4);
+        contention.set_latency(slow);
+        assert_eq!(contention.window(Urgency::Urgent), slow * 4);
     }
 }

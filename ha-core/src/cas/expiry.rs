@@ -3,13 +3,17 @@
 //! A renewal is sent, then stored, then seen here. Once a version has been seen for a ttl, this task
 //! swaps *that version* for one that says "expired". The swap succeeds only if no renewal followed, so
 //! the holder's deadline has passed. A stale watch can delay an expiry, but never cause one.
+//!
+//! If every node acted on every lease, a hundred nodes would overload the store, and lose their own
+//! sessions. So each node waits for its turn, and skips what the watch shows as done by then. The slower
+//! the store answers, the further apart the turns are.
 
 use std::collections::BTreeMap;
 use std::future::{pending, ready};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::{StreamExt, stream};
 use tokio::sync::Notify;
 
 use super::format::{LeaseRecord, wall_ms};
@@ -19,7 +23,7 @@ use super::{Object, ObjectId, Update, Version, Watched};
 use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::log;
-use crate::runtime::{Backoff, Instant};
+use crate::runtime::{Backoff, Instant, within};
 use crate::spi::SessionId;
 use crate::sync::lock;
 
@@ -31,12 +35,21 @@ const GRACE: Duration = Duration::from_millis(250);
 /// Spreads the nodes over this time for each session, so that few of them act on the same lease.
 const SPREAD: Duration = Duration::from_millis(4);
 
+/// About so many nodes have their turn within one round trip of a slow store.
+const NODES_PER_ROUND_TRIP: u32 = 4;
+
+/// The most leases that a node checks at once. Each check may need a connection of its own.
+const CHECKS_MAX: usize = 4;
+
 /// What is known about the leases of the namespace.
 #[derive(Debug, Default)]
 pub(super) struct Expiry {
     leases: Mutex<BTreeMap<SessionId, Sighting>>,
     changed: Notify,
 }
+
+/// A session whose lease is due, and since when that lease has been unchanged.
+type Due = (SessionId, Instant);
 
 #[derive(Clone, Debug)]
 struct Sighting {
@@ -62,6 +75,8 @@ enum Status {
     /// A read found no lease. No renewal can succeed any more, but the last one may just have.
     Missing,
     Expired,
+    /// It has expired, and was then deleted.
+    Deleted,
 }
 
 impl Expiry {
@@ -70,7 +85,7 @@ impl Expiry {
         let leases = lock(&self.leases);
         leases
             .iter()
-            .filter(|(_, it)| matches!(it.lease, Status::Expired))
+            .filter(|(_, it)| matches!(it.lease, Status::Expired | Status::Deleted))
             .map(|(id, _)| id.clone())
             .collect()
     }
@@ -97,6 +112,23 @@ impl Expiry {
         }
     }
 
+    /// Learns who else waits to join. Once the watch shows the new lease of this session, it has shown
+    /// all earlier ones. This waits for that for at most `limit`.
+    pub(super) async fn line_up(&self, replica: &Replica, limit: Duration) {
+        let shown = async {
+            loop {
+                let changed = self.changed.notified();
+                if lock(&self.leases).contains_key(replica.context.id()) {
+                    return;
+                }
+                changed.await;
+            }
+        };
+        within(&*replica.client.runtime, limit, shown).await;
+        let joining = self.joining(&replica.latest().state);
+        replica.contention().line_up(joining, replica.context.now());
+    }
+
     /// Follows the leases, for as long as it is polled.
     pub(super) async fn follow(&self, replica: &Replica) {
         let handle = |update| {
@@ -114,11 +146,11 @@ impl Expiry {
     /// Acts on each lease when it is due, for as long as it is polled.
     pub(super) async fn run(&self, replica: &Replica) {
         let (runtime, mut backoff) = (&**replica.context.runtime(), Backoff::urgent());
-        let spread = replica.client.jitter(SPREAD);
+        let share = (runtime.random() % 1_000) as u32;
         loop {
             let (state_changed, lease_changed) = (replica.changed(), self.changed.notified());
             let (state, hold) = (&replica.latest().state, replica.lineage().hold_until());
-            let delay = spread * u32::try_from(state.sessions.len()).unwrap_or(0).min(100);
+            let delay = self.window(replica) * share / 1_000;
             let (due, next) = self.due(state, runtime.now(), delay);
             let joining = self.joining(state);
             replica.contention().set_joining(joining);
@@ -144,6 +176,13 @@ impl Expiry {
         }
     }
 
+    /// The time over which the turns of all nodes are spread.
+    fn window(&self, replica: &Replica) -> Duration {
+        let nodes = u32::try_from(lock(&self.leases).len()).unwrap_or(u32::MAX);
+        let for_load = replica.client.latency().saturating_mul(nodes / NODES_PER_ROUND_TRIP);
+        (SPREAD * nodes.min(100)).max(for_load.min(replica.context.ttl().unwrap_or_default()))
+    }
+
     /// The sessions that have a lease, and have yet to join `state`.
     fn joining(&self, state: &State) -> Vec<SessionId> {
         let is_new = |(id, it): &(&SessionId, &Sighting)| {
@@ -152,13 +191,8 @@ impl Expiry {
         lock(&self.leases).iter().filter(is_new).map(|(id, _)| id.clone()).collect()
     }
 
-    /// The leases to act on `now`, and when the next one is due. Expiries wait for `delay` more.
-    fn due(
-        &self,
-        state: &State,
-        now: Instant,
-        delay: Duration,
-    ) -> (Vec<(SessionId, Status)>, Option<Instant>) {
+    /// The leases to act on `now`, and when the next one is due. This node's turn comes after `delay`.
+    fn due(&self, state: &State, now: Instant, delay: Duration) -> (Vec<Due>, Option<Instant>) {
         let mut leases = lock(&self.leases);
         for id in state.sessions.keys() {
             leases.entry(id.clone()).or_insert(Sighting {
@@ -169,59 +203,70 @@ impl Expiry {
         }
         // A lease without a session is left from an opening or a closing that was interrupted.
         leases.retain(|id, it| {
-            state.sessions.contains_key(id) || !matches!(it.lease, Status::Unread | Status::Missing)
+            state.sessions.contains_key(id) || matches!(it.lease, Status::Live(..) | Status::Expired)
         });
         let due_at = |id, sighting: &Sighting| {
             let ttl = state.sessions.get(id).map(|row| row.ttl).unwrap_or_default();
             sighting.since
+                + delay
                 + match &sighting.lease {
                     Status::Missing if planted(Bug::MissingLeaseIsExpired) => Duration::ZERO,
-                    Status::Unread | Status::Expired => GRACE,
-                    Status::Live(_, record) => ttl.max(record.ttl()) + delay,
-                    Status::Missing => ttl + delay,
+                    Status::Unread | Status::Expired | Status::Deleted => GRACE,
+                    Status::Live(_, record) => ttl.max(record.ttl()),
+                    Status::Missing => ttl,
                 }
         };
         let due = leases.iter().filter(|(id, it)| due_at(id, it) <= now);
         let next = leases.iter().map(|(id, it)| due_at(id, it)).min();
-        (due.map(|(id, it)| (id.clone(), it.lease.clone())).collect(), next)
+        (due.map(|(id, it)| (id.clone(), it.since)).collect(), next)
     }
 
     /// Checks the leases that are `due`. One write then removes the expired sessions, and ends the hold.
-    async fn act(&self, replica: &Replica, due: Vec<(SessionId, Status)>) -> Result<(), Error> {
-        let checks = join_all(due.into_iter().map(|(id, status)| self.check(replica, id, status))).await;
-        let expired = self.expired();
-        if !expired.is_empty() || !replica.latest().state.hold.is_zero() {
+    async fn act(&self, replica: &Replica, due: Vec<Due>) -> Result<(), Error> {
+        let checks = stream::iter(due).map(|due| self.check(replica, due));
+        let at_once = if planted(Bug::LoadIgnored) { usize::MAX } else { CHECKS_MAX };
+        let checks: Vec<_> = checks.buffer_unordered(at_once).collect().await;
+        let to_remove: Vec<&SessionId> = checks.iter().flatten().flatten().collect();
+        if !to_remove.is_empty() || !replica.latest().state.hold.is_zero() {
+            let expired = self.expired();
             let edit = |state: &mut State| {
                 let ended = expired.iter().filter(|id| state.end_session(id)).count();
                 !std::mem::take(&mut state.hold).is_zero() || ended > 0
             };
             replica.edit(EXPIRE, edit).await?;
         }
-        expired.iter().for_each(|id| drop(lock(&self.leases).remove(id)));
-        expired.into_iter().for_each(|id| delete_lease(replica, id));
-        checks.into_iter().collect()
+        for id in to_remove {
+            let sighting = lock(&self.leases).remove(id);
+            if sighting.is_some_and(|it| matches!(it.lease, Status::Expired)) {
+                delete_lease(replica, id.clone());
+            }
+        }
+        checks.into_iter().try_for_each(|check| check.map(drop))
     }
 
-    async fn check(&self, replica: &Replica, session: SessionId, status: Status) -> Result<(), Error> {
-        let id = ObjectId::Lease(session);
-        let is_expired = match status {
+    /// Returns the session if it has expired, and this node is the one to remove it.
+    async fn check(&self, replica: &Replica, (session, since): Due) -> Result<Option<SessionId>, Error> {
+        let sighting = lock(&self.leases).get(&session).filter(|it| it.since == since).cloned();
+        let Some(sighting) = sighting else { return Ok(None) };
+        let id = ObjectId::Lease(session.clone());
+        let is_expired = match sighting.lease {
             Status::Unread => false,
             Status::Live(..) if planted(Bug::ExpiredWithoutMark) => true,
             Status::Live(version, record) => {
                 let mark = LeaseRecord { expired: true, ..record }.encode();
                 replica.client.swap(&id, Some(&version), mark).await?.is_some()
             }
-            Status::Missing | Status::Expired => true,
+            Status::Missing | Status::Expired | Status::Deleted => true,
         };
         if is_expired {
             self.note(id, Status::Expired, replica.context.now());
-            return Ok(());
+            return Ok(Some(session));
         }
         match replica.client.read(&id).await? {
             Some(lease) => self.saw(lease, replica.context.now()),
             None => self.note(id, Status::Missing, replica.context.now()),
         }
-        Ok(())
+        Ok(None)
     }
 
     fn saw(&self, lease: Object, now: Instant) {
@@ -236,6 +281,11 @@ impl Expiry {
     fn note(&self, id: ObjectId, lease: Status, now: Instant) {
         let ObjectId::Lease(session) = id else { return };
         let mut leases = lock(&self.leases);
+        if let (Some(known @ Sighting { lease: Status::Expired, .. }), Status::Unread) =
+            (leases.get_mut(&session), &lease)
+        {
+            known.lease = Status::Deleted;
+        }
         let known = leases.get(&session);
         let was_renewed = known.is_some_and(|known| match (&known.lease, &lease) {
             (Status::Live(_, before), Status::Live(_, after)) => {
@@ -244,7 +294,7 @@ impl Expiry {
             _ => false,
         });
         let is_news = match (known.map(|known| &known.lease), &lease) {
-            (Some(Status::Expired), _) => false,
+            (Some(Status::Expired | Status::Deleted), _) => false,
             (Some(Status::Missing), lease) => matches!(lease, Status::Expired),
             (Some(Status::Live(known, _)), Status::Live(version, _)) => known != version,
             _ => true,

@@ -111,7 +111,9 @@ impl Replica {
     }
 
     pub(super) fn contention(&self) -> MutexGuard<'_, Contention> {
-        lock(&self.contention)
+        let mut contention = lock(&self.contention);
+        contention.set_latency(self.client.latency());
+        contention
     }
 
     /// Completes at the next change after this call, even if it is first polled later.

@@ -129,6 +129,13 @@ impl CasSession {
                 return Err(Error::new(ErrorKind::Unavailable, OPEN)
                     .because("creating its lease took longer than the ttl; is the ttl long enough?"));
             }
+            let round_trip = context.now().saturating_since(sent);
+            self.expiry.line_up(&self.replica, settings.timeout.min(round_trip * 8)).await;
+            if self.replica.contention().is_crowded() {
+                request.attempt_failed(Error::new(ErrorKind::Unavailable, OPEN).because(
+                    "many processes are connecting at once; start again, or set a longer connect timeout",
+                ));
+            }
             retried(context, request, || self.replica.edit(OPEN, add)).await?;
             let is_member = self.replica.latest().state.sessions.contains_key(context.id());
             if is_member { context.end().check(OPEN) } else { Err(EndReason::Lost.error(OPEN)) }

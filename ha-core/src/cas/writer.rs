@@ -293,7 +293,9 @@ impl Writer {
         }
         if Arc::ptr_eq(&replica.latest(), &plan.base) {
             // The first of the waiting nodes writes, and the others see that before they try.
-            let wait = wait + replica.client.jitter(settings.time_for(plan.bytes as u64));
+            let window =
+                settings.time_for(plan.bytes as u64).max(replica.contention().window(plan.urgency()));
+            let wait = wait + replica.client.jitter(window);
             tokio::select! {
                 biased;
                 _ = within(&**replica.context.runtime(), wait.min(settings.timeout), changed) => {}
@@ -309,10 +311,9 @@ impl Writer {
     /// Like [`wait_for_budget`](Self::wait_for_budget), for the pause between two races.
     async fn wait_for_turn(&mut self, plan: &Plan) -> bool {
         let replica = Arc::clone(&self.replica);
-        let urgency = if plan.has_take_over { Urgency::Urgent } else { Urgency::Ordinary };
         let (changed, wait) = (
             replica.changed(),
-            replica.contention().wait(replica.context.id(), urgency, replica.context.now()),
+            replica.contention().wait(replica.context.id(), plan.urgency(), replica.context.now()),
         );
         if !wait.is_zero() && Arc::ptr_eq(&replica.latest(), &plan.base) {
             // Another node may make the batch needless, as with the record of a new namespace.
@@ -438,6 +439,10 @@ impl Writer {
 impl Plan {
     fn writes_nothing(&self) -> bool {
         self.next.revision == self.base.state.revision
+    }
+
+    fn urgency(&self) -> Urgency {
+        if self.has_take_over { Urgency::Urgent } else { Urgency::Ordinary }
     }
 
     /// Applies `txn` by the rules of the memory backend, within the size limits.

@@ -201,6 +201,7 @@ impl Defect {
             Bug::TimeoutIgnoresTtl => Some((Subject::Cas, 17)),
             Bug::DenialIsFinal => Some((Subject::Cas, 18)),
             Bug::LosersHurry => Some((Subject::Cas, 19)),
+            Bug::LoadIgnored => Some((Subject::Cas, 39)),
             _ => None,
         }
     }
@@ -261,6 +262,7 @@ fn is_of_cas(bug: Bug) -> bool {
         Bug::DenialIsFinal,
         Bug::TimeoutIgnoresTtl,
         Bug::LosersHurry,
+        Bug::LoadIgnored,
         Bug::NoRoomForNewcomers,
         Bug::DeadSessionsNotAwaited,
         Bug::TokenBaseForgotten,

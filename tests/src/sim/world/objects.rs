@@ -27,10 +27,12 @@ pub(crate) struct ObjectStore {
     objects: BTreeMap<ObjectId, Object>,
     writes: u64,
     watchers: Vec<(Watched, mpsc::UnboundedSender<Update>)>,
-    /// The server handles one swap of the state at a time, until this instant.
+    /// The server handles one costly request at a time, until this instant.
     busy_until: u64,
-    /// How long it is busy with each of them.
+    /// How long it is busy with a swap of the state.
     pub(crate) swap_cost: Duration,
+    /// How long it is busy with any other request. If that is not zero, watches queue up too.
+    pub(crate) request_cost: Duration,
     /// How long each write waits for an admission webhook.
     pub(crate) write_delay: Duration,
     /// It denies all requests until this instant.
@@ -149,14 +151,21 @@ impl SimObjects {
         let Cluster { world, network, .. } = &*self.cluster;
         let webhook = written.map_or(Duration::ZERO, |_| self.store().write_delay);
         world.sleep(network.delay() + webhook).await;
-        if written == Some(&ObjectId::State) {
-            let done = {
-                let mut store = self.store();
-                store.busy_until = store.busy_until.max(world.now()) + nanos(store.swap_cost);
-                store.busy_until
-            };
-            world.sleep_until(done).await;
+        let is_swap = written == Some(&ObjectId::State);
+        let cost = if is_swap { self.store().swap_cost } else { self.store().request_cost };
+        if is_swap || !cost.is_zero() {
+            self.queue(cost).await;
         }
+    }
+
+    /// Waits until the server has worked off its backlog, and has then been busy for `cost`.
+    async fn queue(&self, cost: Duration) {
+        let done = {
+            let mut store = self.store();
+            store.busy_until = store.busy_until.max(self.cluster.world.now()) + nanos(cost);
+            store.busy_until
+        };
+        self.cluster.world.sleep_until(done).await;
     }
 
     fn draw_flaw(&self) -> Flaw {
@@ -226,6 +235,9 @@ impl Objects for SimObjects {
             batch.extend(std::iter::from_fn(|| updates.try_recv().ok()));
             let lag = if flaw == Flaw::Lags { plan.ttl / 2 } else { Duration::ZERO };
             world.sleep(network.delay() + lag).await;
+            if !this.store().request_cost.is_zero() {
+                this.queue(Duration::ZERO).await;
+            }
             if flaw == Flaw::Silent || !this.link.replies_pass(Channel::Data) {
                 drop(updates);
                 return pending().await;

@@ -24,8 +24,10 @@ impl Scene {
         let direct = async move {
             scene.break_store(&shared).await;
             scene.expect_service(&shared).await;
-            if scene.trouble != Trouble::Crowd {
-                scene.expect_newcomer(&shared).await;
+            match scene.trouble {
+                Trouble::Crowd => {}
+                Trouble::Overload => scene.expect_mass_expiry(&shared).await,
+                _ => scene.expect_newcomer(&shared).await,
             }
             drop(finished);
         };
@@ -47,6 +49,11 @@ impl Scene {
     async fn break_store(&self, cluster: &Cluster) {
         match self.trouble {
             Trouble::Crowd => lock(&self.store).swap_cost = Duration::from_millis(20),
+            Trouble::Overload => {
+                let mut store = lock(&self.store);
+                (store.swap_cost, store.request_cost) =
+                    (Duration::from_millis(20), Duration::from_millis(10));
+            }
             Trouble::SlowWrites | Trouble::Denials => {}
             _ => lock(&self.store).bad_watches = cluster.world.draw(|random| random.below(600)),
         }
@@ -112,15 +119,27 @@ impl Scene {
                 && !lock(&self.referee).has_served(process)
         };
         let (began, first_waiter) = (cluster.world.now(), || cluster.processes().iter().find(waits).cloned());
+        let patience = if self.trouble == Trouble::Overload { PATIENCE * 4 } else { PATIENCE };
         // The final node faults can last up to three ttls.
         if !self.trouble.is_mild() {
             cluster.world.sleep(cluster.plan.ttl * 3).await;
         }
         while let Some(waiter) = first_waiter() {
-            if cluster.world.now() > began + nanos(PATIENCE) {
+            if cluster.world.now() > began + nanos(patience) {
                 return cluster.recorder.violation(format!("X5: {} never gets the lock", waiter.name));
             }
             cluster.world.sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    /// Kills a third of the nodes. The others must expire them, and check X8 meanwhile.
+    async fn expect_mass_expiry(&self, cluster: &Arc<Cluster>) {
+        let victims: Vec<Process> = cluster.processes().iter().step_by(3).cloned().collect();
+        victims.iter().for_each(|process| cluster.crash(process, None));
+        cluster.world.sleep(cluster.plan.ttl * 2).await;
+        let left = lock(&self.store).leases().len();
+        if left != cluster.plan.nodes - victims.len() {
+            cluster.recorder.violation(format!("X8: {left} leases are left after {} deaths", victims.len()));
         }
     }
 

@@ -12,6 +12,7 @@
 //! | X5 | after the faults, each live node gets the lock |
 //! | X6 | then a new process connects, leads, inspects and deletes, even if the state is full or all nodes have died |
 //! | X7 | slow writes, brief denials and many nodes cause no grant, call or connection to fail |
+//! | X8 | on an overloaded server every node connects in the end, and none loses its grant, even when many others die |
 
 mod director;
 mod referee;
@@ -57,6 +58,8 @@ pub(crate) enum Trouble {
     Denials,
     /// Only fifty nodes that start together, on a server that needs 20 ms for a swap.
     Crowd,
+    /// Only a hundred nodes that start together, on a server that is slow at everything. Then a third die.
+    Overload,
 }
 
 impl Trouble {
@@ -69,24 +72,34 @@ impl Trouble {
             14..=16 => Self::Full,
             17 => Self::SlowWrites,
             18 => Self::Denials,
+            _ if seed % 200 == 39 => Self::Overload,
             _ => Self::Crowd,
         }
     }
 
     /// Whether the nodes must survive this scenario without any failure.
     fn is_mild(self) -> bool {
-        matches!(self, Self::SlowWrites | Self::Denials | Self::Crowd)
+        matches!(self, Self::SlowWrites | Self::Denials | Self::Crowd | Self::Overload)
+    }
+
+    /// The number of nodes in a mild scenario.
+    fn nodes(self) -> usize {
+        match self {
+            Self::Crowd => 50,
+            Self::Overload => 100,
+            _ => 2,
+        }
     }
 
     /// Adapts the plan of a run to this scenario.
     pub(crate) fn shape(self, plan: &mut Plan) {
         plan.ttl = plan.ttl.max(Duration::from_secs(2));
-        if self == Self::Crowd {
+        if matches!(self, Self::Crowd | Self::Overload) {
             plan.safety = Duration::from_secs(1);
         }
         if self.is_mild() {
             (plan.faults, plan.conditions, plan.leave_one_broken) = (Vec::new(), Conditions::ideal(), false);
-            (plan.ttl, plan.nodes) = (Duration::from_secs(30), if self == Self::Crowd { 50 } else { 2 });
+            (plan.ttl, plan.nodes) = (Duration::from_secs(30), self.nodes());
         }
     }
 }
@@ -126,6 +139,9 @@ impl Node {
             self.referee().serve(&self.process);
             return std::future::pending().await;
         }
+        if trouble == Trouble::Overload {
+            return self.hold_own_lock(&node).await;
+        }
         if trouble == Trouble::Full && index == 0 {
             return self.hoard(&node).await;
         }
@@ -159,11 +175,17 @@ impl Node {
     }
 
     async fn connect(&self) -> Coordinator {
+        let mut failures = 0;
         loop {
             match self.builder().connect().await {
                 Ok(node) => return node,
+                // A kubelet waits that long before it restarts a container.
+                Err(_) if self.scene.trouble == Trouble::Overload => {
+                    self.cluster.world.sleep(Duration::from_secs(10) * 2_u32.pow(failures.min(3))).await;
+                }
                 Err(error) => self.failed(&error).await,
             }
+            failures += 1;
         }
     }
 
@@ -188,6 +210,19 @@ impl Node {
         self.referee().released(&self.process);
         drop(guard.release().await);
         self.rest(Duration::from_secs(1)).await;
+    }
+
+    /// Checks X8.
+    async fn hold_own_lock(&self, node: &Coordinator) {
+        let guard = loop {
+            match async { node.mutex(node.node())?.acquire().await }.await {
+                Ok(guard) => break guard,
+                Err(error) => self.failed(&error).await,
+            }
+        };
+        self.referee().serve(&self.process);
+        guard.lost().await;
+        self.cluster.recorder.violation(format!("X8: {} has lost its lock", self.process.name));
     }
 
     async fn append(&self, node: &Coordinator) {
@@ -244,7 +279,7 @@ impl Node {
     }
 
     fn harmed(&self, how: &str) {
-        if self.scene.trouble.is_mild() {
+        if self.scene.trouble.is_mild() && self.scene.trouble != Trouble::Overload {
             self.cluster.recorder.violation(format!("X7: {} {how}", self.process.name));
         }
     }
