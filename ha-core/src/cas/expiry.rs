@@ -16,6 +16,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use tokio::sync::Notify;
 
+use super::budget::Purpose;
 use super::format::{LeaseRecord, wall_ms};
 use super::replica::Replica;
 use super::state::State;
@@ -149,12 +150,17 @@ impl Expiry {
         let share = (runtime.random() % 1_000) as u32;
         loop {
             let (state_changed, lease_changed) = (replica.changed(), self.changed.notified());
-            let (state, hold) = (&replica.latest().state, replica.lineage().hold_until());
+            let (latest, hold) = (replica.latest(), replica.lineage().hold_until());
+            let state = &latest.state;
+            // A session that waits to join saves its requests for that, unless it has to make room.
+            let is_in_charge = state.writes_of(replica.context.id()).is_some()
+                || latest.bytes > replica.settings.limit(Purpose::Session);
             let delay = self.window(replica) * share / 1_000;
             let (due, next) = self.due(state, runtime.now(), delay);
             let joining = self.joining(state);
             replica.contention().set_joining(joining);
-            if hold.is_none() && !(due.is_empty() && state.hold.is_zero()) {
+            let has_work = !(due.is_empty() && state.hold.is_zero());
+            if hold.is_none() && has_work && is_in_charge {
                 match self.act(replica, due).await {
                     Ok(()) => backoff = Backoff::urgent(),
                     Err(error) => {
@@ -165,7 +171,7 @@ impl Expiry {
                 continue;
             }
             // No session expires during the hold.
-            let next = hold.or(next);
+            let next = hold.or(next).filter(|_| is_in_charge);
             let timer = next.map_or_else(|| Box::pin(pending()) as _, |next| runtime.sleep_until(next));
             tokio::select! {
                 biased;
