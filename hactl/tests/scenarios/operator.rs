@@ -28,9 +28,10 @@ crate::scenarios! {
 }
 
 pub(crate) fn five_crontabs_run_a_job_once_in_each_interval(site: &Site) {
+    // Without `--wait` a node gives up after one interval, which a slow store can exceed.
     site.write(
         "crontab",
-        "while hactl run --job j --once-per 2s -- sh -c 'echo $HA_DUE >>runs'; do sleep 0.7; done\n",
+        "while hactl run --job j --once-per 2s --wait 1m -- sh -c 'echo $HA_DUE >>runs'; do sleep 0.7; done\n",
     );
     let mut nodes = Vec::new();
     for number in 0..5 {
