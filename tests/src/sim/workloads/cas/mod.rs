@@ -12,7 +12,7 @@
 //! | X5 | after the faults, each live node gets the lock |
 //! | X6 | then a new process connects, leads, inspects and deletes, even if the state is full or all nodes have died |
 //! | X7 | slow writes, brief denials and many nodes cause no grant, call or connection to fail |
-//! | X8 | on an overloaded server every node connects in the end, and none loses its grant, even when many others die |
+//! | X8 | under overload every node connects in the end and keeps its grant, even if many die |
 
 mod director;
 mod referee;
