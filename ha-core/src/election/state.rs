@@ -42,6 +42,9 @@ use crate::view::View;
 
 /// How much later each rank tries than the rank before it. The better candidates may be dead.
 const RANK_DELAY: Duration = Duration::from_millis(100);
+/// How much longer the others wait if the last leader has named a successor. An operator chose that
+/// node, so a short pause of it must not hand the lead to another.
+const SUCCESSOR_DELAY: Duration = Duration::from_secs(1);
 /// How long a better candidate has to campaign before the leader hands over. A candidate that comes
 /// and goes therefore ends no term.
 const PREEMPT_AFTER: Duration = Duration::from_millis(500);
@@ -785,7 +788,10 @@ impl State {
         }
         let own_rank = rank(own, hint);
         let better = candidates.entries().filter(|entry| rank(entry, hint) < own_rank).count();
-        let delay = RANK_DELAY * u32::try_from(better).unwrap_or(u32::MAX);
+        let mut delay = RANK_DELAY * u32::try_from(better).unwrap_or(u32::MAX);
+        if hint != Some(own.created()) && candidates.entries().any(|entry| hint == Some(entry.created())) {
+            delay += SUCCESSOR_DELAY;
+        }
         Some(self.watches.vacant_since? + delay)
     }
 

@@ -112,6 +112,20 @@ fn a_late_resignation_deletes_its_own_term_and_no_other() {
 }
 
 #[test]
+fn a_named_successor_may_pause_for_a_second_before_another_candidate_tries() {
+    let mut scene = standing(3);
+    transfer(&mut scene, 0, 2, 2);
+    scene.settle();
+    scene.let_go(0, 3);
+    scene.execute(0, 0);
+    scene.hear_all(1);
+    scene.wait(Duration::from_secs(1));
+    assert_eq!(scene.in_flight(1), 0);
+    scene.wait(Duration::from_millis(200));
+    assert_eq!(scene.in_flight(1), 1);
+}
+
+#[test]
 fn a_hint_to_a_candidate_that_is_gone_is_ignored() {
     let mut scene = standing(3);
     transfer(&mut scene, 0, 2, 1);
