@@ -31,6 +31,22 @@ pub(crate) fn succeeds(command: &mut Command) -> bool {
         .is_ok_and(|status| status.success())
 }
 
+/// A copy of `command` that gets only the processor time which other programs leave over.
+pub(crate) fn at_lowest_priority(command: &Command) -> Command {
+    let mut nice = Command::new("nice");
+    nice.args(["-n", "19"]).arg(command.get_program()).args(command.get_args());
+    for (name, value) in command.get_envs() {
+        match value {
+            Some(value) => nice.env(name, value),
+            None => nice.env_remove(name),
+        };
+    }
+    if let Some(folder) = command.get_current_dir() {
+        nice.current_dir(folder);
+    }
+    nice
+}
+
 pub(crate) fn check(command: &Command, status: ExitStatus) -> Result<(), Failure> {
     if status.success() {
         return Ok(());
@@ -60,6 +76,14 @@ fn quoted(word: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_lowest_priority_keeps_the_folder_and_the_variables() {
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo $(nice) $(pwd) $SET ${HOME-removed}"]).current_dir("/");
+        command.env("SET", "set").env_remove("HOME");
+        assert_eq!(capture(&mut at_lowest_priority(&command)).unwrap(), "19 / set removed\n");
+    }
 
     #[test]
     fn a_command_is_shown_as_it_would_be_typed() {

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::Write as _;
-use std::path::Path;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::thread;
 use std::time::Duration;
 
 use crate::failure::Failure;
@@ -12,31 +13,39 @@ use crate::outcome::{self, Outcome};
 use crate::packages::Program;
 use crate::stage::{Verdict, now};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{executables, second_try, setup};
+use crate::{command, executables, second_try, setup};
 
 /// One row of the table.
 #[derive(Debug)]
 struct Part {
     name: &'static str,
     programs: &'static [&'static str],
-    /// Whether its tests wait for ttls in real time, and so are retried once.
-    is_in_real_time: bool,
+    pace: Pace,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Pace {
+    Ordinary,
+    /// The tests wait for ttls in real time, and so are retried once.
+    RealTime,
+    /// The tests only compute. They run at the lowest priority while the others wait.
+    Background,
 }
 
 /// The row for all programs that belong to no other part.
-const UNIT_TESTS: Part = Part { name: "unit tests", programs: &[], is_in_real_time: false };
-const DOCS: Part = Part { name: "examples in docs", programs: &[], is_in_real_time: false };
+const UNIT_TESTS: Part = Part { name: "unit tests", programs: &[], pace: Pace::Ordinary };
+const DOCS: Part = Part { name: "examples in docs", programs: &[], pace: Pace::Background };
 
 const PARTS: &[Part] = &[
     UNIT_TESTS,
-    Part { name: "suite in memory", programs: &["memory"], is_in_real_time: true },
-    Part { name: "simulator", programs: &["sim"], is_in_real_time: false },
-    Part { name: "on a file", programs: &["local_conformance"], is_in_real_time: true },
-    Part { name: "on etcd", programs: &["etcd_conformance"], is_in_real_time: true },
-    Part { name: "on ZooKeeper", programs: &["zk_conformance"], is_in_real_time: true },
-    Part { name: "on Redis", programs: &["redis_conformance"], is_in_real_time: true },
-    Part { name: "on PostgreSQL", programs: &["postgres_conformance"], is_in_real_time: true },
-    Part { name: "hactl", programs: &["hactl_scenarios"], is_in_real_time: true },
+    Part { name: "suite in memory", programs: &["memory"], pace: Pace::RealTime },
+    Part { name: "on a file", programs: &["local_conformance"], pace: Pace::RealTime },
+    Part { name: "on etcd", programs: &["etcd_conformance"], pace: Pace::RealTime },
+    Part { name: "on ZooKeeper", programs: &["zk_conformance"], pace: Pace::RealTime },
+    Part { name: "on Redis", programs: &["redis_conformance"], pace: Pace::RealTime },
+    Part { name: "on PostgreSQL", programs: &["postgres_conformance"], pace: Pace::RealTime },
+    Part { name: "hactl", programs: &["hactl_scenarios"], pace: Pace::RealTime },
+    Part { name: "simulator", programs: &["sim"], pace: Pace::Background },
 ];
 
 /// The server that a program needs.
@@ -61,23 +70,33 @@ pub(crate) fn run(
     programs: &[&Program],
     docs: Option<&[&Path]>,
 ) -> Result<Verdict, Failure> {
+    let start = now();
     let mut report = prepare(workspace, programs)?;
     let mut programs = programs.to_vec();
     programs.sort_by_key(|program| part_of(program));
-    let steps = programs.len() + usize::from(docs.is_some());
-    for (done, program) in programs.iter().enumerate() {
-        let part = &PARTS[part_of(program)];
-        print!("[{:>2}/{steps}] {}: {} ", done + 1, part.name, program.name);
-        report.run(workspace, part, || executables::command(workspace, program))?;
-    }
-    if let Some(folders) = docs {
-        print!("[{steps:>2}/{steps}] {} ", DOCS.name);
-        report.run(workspace, &DOCS, || {
-            let mut cargo = workspace.cargo_on_all(&["test", "--doc", "--no-fail-fast"]);
-            cargo.arg("--").args(folders);
-            Ok(cargo)
-        })?;
-    }
+    let steps: Vec<Step<'_>> = programs.into_iter().map(Step::Program).chain(docs.map(Step::Docs)).collect();
+    let (background, foreground): (Vec<Step<'_>>, Vec<Step<'_>>) =
+        steps.iter().partition(|step| step.part().pace == Pace::Background);
+    let mut numbers = 1..;
+    let mut announce = |step: Step<'_>| {
+        print!("[{:>2}/{}] {} ", numbers.next().unwrap_or_default(), steps.len(), step.title());
+        io::stdout().flush().ok();
+    };
+    thread::scope(|scope| {
+        let beside =
+            scope.spawn(|| background.iter().map(|step| step.run(workspace, |_| {})).collect::<Vec<_>>());
+        for &step in &foreground {
+            announce(step);
+            report.conclude(workspace, step, step.run(workspace, dots())?);
+        }
+        let runs = beside.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        for (&step, run) in background.iter().zip(runs) {
+            announce(step);
+            report.conclude(workspace, step, run?);
+        }
+        Ok::<_, Failure>(())
+    })?;
+    report.took = now() - start;
     println!("\n{}", report.table());
     if report.failures.is_empty() {
         Ok(Verdict::passed_with(report.late))
@@ -111,9 +130,71 @@ fn part_of(program: &Program) -> usize {
     PARTS.iter().position(|part| part.programs.contains(&program.name.as_str())).unwrap_or(0)
 }
 
+/// Returns a function that takes lines of output, and prints a dot for every few tests.
+fn dots() -> impl FnMut(&str) {
+    let mut tests = 0;
+    move |line| {
+        tests += usize::from(outcome::verdict(line).is_some());
+        if tests == TESTS_PER_DOT {
+            tests = 0;
+            print!(".");
+            io::stdout().flush().ok();
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Step<'a> {
+    Program(&'a Program),
+    /// The examples in the docs below these folders, or all of them.
+    Docs(&'a [&'a Path]),
+}
+
+impl Step<'_> {
+    fn part(self) -> &'static Part {
+        match self {
+            Self::Program(program) => &PARTS[part_of(program)],
+            Self::Docs(_) => &DOCS,
+        }
+    }
+
+    fn title(self) -> String {
+        match self {
+            Self::Program(program) => format!("{}: {}", self.part().name, program.name),
+            Self::Docs(_) => DOCS.name.to_owned(),
+        }
+    }
+
+    fn command(self, workspace: &Workspace) -> Result<Command, Failure> {
+        let command = match self {
+            Self::Program(program) => executables::command(workspace, program)?,
+            Self::Docs(folders) => {
+                let mut cargo = workspace.cargo_on_all(&["test", "--doc", "--no-fail-fast"]);
+                cargo.arg("--").args(folders);
+                cargo
+            }
+        };
+        Ok(if self.part().pace == Pace::Background { command::at_lowest_priority(&command) } else { command })
+    }
+
+    /// The file that receives the step's standard error.
+    fn log(self, workspace: &Workspace) -> PathBuf {
+        workspace.log(&format!("test-{}", self.part().name.replace(' ', "-")))
+    }
+
+    fn run(self, workspace: &Workspace, show: impl FnMut(&str)) -> Result<(Outcome, Duration), Failure> {
+        let (start, log) = (now(), self.log(workspace));
+        let errors = File::create(&log).map_err(Failure::because(format!("create {}", log.display())))?;
+        let outcome = Outcome::of(self.command(workspace)?.stderr(errors), show)?;
+        Ok((outcome, now() - start))
+    }
+}
+
 #[derive(Debug, Default)]
 struct Report {
     rows: Vec<Row>,
+    /// The time from start to end. It is less than the sum of the rows, because some overlap.
+    took: Duration,
     /// The missing servers, each with instructions to get it.
     left_out: Vec<String>,
     /// The tests that passed only when retried.
@@ -131,40 +212,23 @@ struct Row {
 }
 
 impl Report {
-    /// Runs one program, and shows its output only if it fails.
-    fn run(
-        &mut self,
-        workspace: &Workspace,
-        part: &Part,
-        program: impl Fn() -> Result<Command, Failure>,
-    ) -> Result<(), Failure> {
-        let (start, log) = (now(), workspace.log("test-errors"));
-        let errors = File::create(&log).map_err(Failure::because(format!("create {}", log.display())))?;
-        let mut tests = 0;
-        std::io::stdout().flush().ok();
-        let mut outcome = Outcome::of(program()?.stderr(errors), |line| {
-            tests += usize::from(outcome::verdict(line).is_some());
-            if tests == TESTS_PER_DOT {
-                tests = 0;
-                print!(".");
-                std::io::stdout().flush().ok();
-            }
-        })?;
-        println!(" {} passed in {:.0} s", outcome.passed, (now() - start).as_secs_f64());
+    /// Records a step that has run. If it failed, this shows its output, and may retry its tests.
+    fn conclude(&mut self, workspace: &Workspace, step: Step<'_>, (mut outcome, took): (Outcome, Duration)) {
+        let (start, part) = (now(), step.part());
+        println!(" {} passed in {:.0} s", outcome.passed, took.as_secs_f64());
         if outcome.failure.is_some() {
             let is_news =
                 |line: &&String| outcome::verdict(line).is_none_or(|(_, verdict)| verdict == "FAILED");
             outcome.lines.iter().filter(is_news).for_each(|line| println!("{line}"));
-            print!("{}", String::from_utf8_lossy(&fs::read(&log).unwrap_or_default()));
+            print!("{}", String::from_utf8_lossy(&fs::read(step.log(workspace)).unwrap_or_default()));
         }
-        if part.is_in_real_time {
-            match second_try::run(&mut outcome, program) {
+        if part.pace == Pace::RealTime {
+            match second_try::run(&mut outcome, || step.command(workspace)) {
                 Ok(late) => self.late.extend(late.iter().map(|name| format!("{}: {name}", part.name))),
                 Err(failure) => outcome.failure = Some(failure),
             }
         }
-        self.add(part.name, outcome, now() - start);
-        Ok(())
+        self.add(part.name, outcome, took + (now() - start));
     }
 
     fn add(&mut self, name: &'static str, outcome: Outcome, took: Duration) {
@@ -184,11 +248,10 @@ impl Report {
     fn table(&self) -> String {
         let mut lines =
             vec![format!("{:<17} {:>6} {:>6} {:>7} {:>7}", "", "passed", "failed", "ignored", "minutes")];
-        let (mut total, mut notes) = (Row { name: "total", ..Row::default() }, Vec::new());
+        let (mut total, mut notes) = (Row { name: "total", took: self.took, ..Row::default() }, Vec::new());
         for row in &self.rows {
             lines.push(row.line());
             (total.passed, total.failed) = (total.passed + row.passed, total.failed + row.failed);
-            total.took += row.took;
             for (reason, count) in &row.ignored {
                 *total.ignored.entry(reason.clone()).or_default() += count;
                 notes.push(format!("{}, {count} ignored: {reason}", row.name));
@@ -236,6 +299,7 @@ mod tests {
     fn the_table_shows_what_was_left_out_and_counts_a_crash_as_a_failure() {
         let mut report = Report { left_out: vec!["etcd: install it".to_owned()], ..Report::default() };
         let minute = Duration::from_secs(60);
+        report.took = minute * 5 / 2;
         report.add("unit tests", Outcome { passed: 5, ..Outcome::default() }, minute);
         report.add(
             "unit tests",
@@ -250,7 +314,7 @@ mod tests {
         let expected = "                  passed failed ignored minutes\n\
                         unit tests             5      1       -     2.0\n\
                         on etcd                -      -       3     1.0\n\
-                        total                  5      1       3     3.0\n\n\
+                        total                  5      1       3     2.5\n\n\
                         on etcd, 3 ignored: no etcd\n\
                         LEFT OUT: etcd: install it\n\
                         5 passed, 1 failed, 3 skipped";

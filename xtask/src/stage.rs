@@ -190,8 +190,8 @@ impl Row {
 fn run_in_background(workspace: &Workspace, name: &str) -> Result<Verdict, Failure> {
     let attempt = || Failure::because(format!("run the stage {name} beside others"));
     let output = File::create(workspace.log(name)).map_err(attempt())?;
-    let mut nice = Command::new("nice");
-    nice.args(["-n", "19"]).arg(std::env::current_exe().map_err(attempt())?).args(["ci", name]);
+    let xtask = std::env::current_exe().map_err(attempt())?;
+    let mut nice = command::at_lowest_priority(Command::new(xtask).args(["ci", name]));
     nice.stderr(output.try_clone().map_err(attempt())?);
     let status = nice.stdout(output).status().map_err(attempt())?;
     command::check(&nice, status)?;
