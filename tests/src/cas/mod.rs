@@ -100,10 +100,6 @@ impl Harness for CasHarness {
         Duration::from_secs(4)
     }
 
-    fn bound(&self) -> Duration {
-        self.ttl() * 40 + Duration::from_secs(60)
-    }
-
     fn exceeded_limit(&self, case: &Case) -> Option<String> {
         if self.too_large().contains(&case.name) {
             return Some("its items exceed the size of the state on this store".to_owned());

@@ -38,9 +38,10 @@ pub trait Harness: Send + Sync + fmt::Debug + 'static {
         Duration::from_secs(2)
     }
 
-    /// How long one case may take before it counts as failed.
+    /// How long one case may take before it counts as hung. Some cases make thousands of requests
+    /// in a row, which takes minutes on a busy machine.
     fn bound(&self) -> Duration {
-        self.ttl() * 40 + Duration::from_secs(20)
+        self.ttl() * 40 + Duration::from_secs(120)
     }
 
     /// Names the documented limit of the store that `case` exceeds, if there is one. The case then

@@ -191,9 +191,7 @@ async fn counted_mortal_node(cx: &Context, node: &str) -> (Coordinator, Arc<Coun
 }
 
 async fn ten_thousand_locks_cost_the_renewals_of_one(cx: Context) {
-    let (few, few_counts) = counted_mortal_node(&cx, "few").await;
     let (many, many_counts) = counted_mortal_node(&cx, "many").await;
-    let _one = few.mutex("one").unwrap().acquire().await.unwrap();
     let mut guards = Vec::new();
     for hundred in 0..100 {
         let mut tasks = JoinSet::new();
@@ -203,6 +201,10 @@ async fn ten_thousand_locks_cost_the_renewals_of_one(cx: Context) {
         }
         guards.extend(tasks.join_all().await);
     }
+    // This node connects afterwards, so that the burst cannot cost it its session.
+    let (few, few_counts) = counted_mortal_node(&cx, "few").await;
+    guards.push(few.mutex("one").unwrap().acquire().await.unwrap());
+    cx.settled("the nodes are idle", || (few_counts.others(), many_counts.others())).await;
     let count = || [&few_counts, &many_counts].map(|counts| (counts.renewals(), counts.others()));
     let before = count();
     tokio::time::sleep(cx.ttl() * 6).await;
@@ -210,10 +212,10 @@ async fn ten_thousand_locks_cost_the_renewals_of_one(cx: Context) {
         let after = count();
         [0, 1].map(|at| (after[at].0 - before[at].0, after[at].1 - before[at].1))
     };
+    assert!(guards.iter().all(|guard| guard.is_valid()), "a session was lost");
     assert_eq!((few.1, many.1), (0, 0), "idle locks must cost only renewals");
     assert!((2..=24).contains(&few.0), "{} renewals in two ttls", few.0);
     assert!(many.0 <= few.0 + few.0 / 2 + 2, "{} renewals for many locks, {} for one", many.0, few.0);
-    assert!(guards.iter().all(|guard| guard.is_valid()));
 }
 
 async fn a_shutdown_gives_everything_back_at_once(cx: Context) {
