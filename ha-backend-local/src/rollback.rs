@@ -3,7 +3,7 @@
 //! The processes that use the old files notice that later than a process that opens the new ones.
 //! The folder beside the database stays, with the deadlines of holders that may still believe in
 //! their grants. The file `mark` in it names the files that were used last. From it a process
-//! learns whether to hold grants back, above which revision to go on, and whether the files belong
+//! learns whether to hold grants back, above which revision to resume, and whether the files belong
 //! together.
 //!
 //! A backup that is written over the database keeps its inode. The writer finds that by the

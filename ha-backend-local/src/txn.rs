@@ -83,7 +83,7 @@ impl<'a> WriteTxn<'a> {
         self.state.revision
     }
 
-    /// Makes a restored database go on from `predecessor`, its own later state.
+    /// Makes a restored database resume from `predecessor`, its own later state.
     pub(crate) fn resume(&mut self, predecessor: Predecessor) -> rusqlite::Result<()> {
         schema::resume(self.connection, predecessor)?;
         self.state = State::load(self.connection)?;

@@ -11,7 +11,7 @@ use std::task::{Context, Poll};
 pub(crate) struct Panic(Box<dyn Any + Send>);
 
 impl Panic {
-    /// Lets the panic go on in this thread.
+    /// Resumes the panic in this thread.
     pub(crate) fn resume(self) -> ! {
         std::panic::resume_unwind(self.0)
     }

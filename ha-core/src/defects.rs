@@ -92,7 +92,7 @@ defects! {
     DeletedMemberStaysOut,
     /// A finished update counts for all later changes of the profile too.
     UpdateOvertaken,
-    /// A join goes on after its caller has left.
+    /// A join continues after its caller has left.
     DroppedJoinStays,
     /// Entries of members that a rollback restored stay.
     MemberStraysKept,
@@ -108,7 +108,7 @@ defects! {
     LateStepAssumedLost,
     /// An assignor that is elected again keeps its old table, and does not guard the plan (X1).
     OldTableKept,
-    /// Steps guard neither the leader nor the plan, and a deposed assignor goes on (X2).
+    /// Steps guard neither the leader nor the plan, and a deposed assignor keeps working (X2).
     LeaderNotCompared,
     /// The partitions of an evicted member move at once (X3).
     EvictedAtOnce,
@@ -154,7 +154,7 @@ defects! {
     PutOffUnlisted,
     /// A delayed item that is due waits behind all ready items, also younger ones.
     DueItemsLast,
-    /// The runner lets a handler go on after its claim was lost.
+    /// The runner lets a handler keep running after its claim was lost.
     HandlerOutlivesClaim,
     /// A worker ignores that its item was cancelled.
     CancellationUntold,
@@ -244,7 +244,7 @@ defects! {
     // Jobs.
     /// A node whose clock is behind runs a time that is older than the last run.
     SlowClockRepeatsRun,
-    /// A pause is reported as done while a run that was recorded before it goes on.
+    /// A pause is reported as done while a run that was recorded before it is still running.
     JobPauseSkipsRun,
     /// A run leaves the request that it serves in the store.
     JobRequestKept,
@@ -338,7 +338,7 @@ mod present {
     }
 
     /// Makes the state machines of this thread check their invariants, also in a release build.
-    /// They record a broken one and go on, so that the history can be judged too.
+    /// They record a broken one and continue, so that the history can be judged too.
     pub fn begin_run() {
         IS_SIMULATED.set(true);
         FIRST_BROKEN.set(None);

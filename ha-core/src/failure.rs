@@ -38,7 +38,7 @@ impl Failure {
         Self::new(reason, Next::Never)
     }
 
-    /// The item comes again after `delay`. That counts as no failure, so it can go on for ever.
+    /// The item comes again after `delay`. That counts as no failure, so it can repeat forever.
     pub fn retry_after(delay: Duration, reason: impl fmt::Display) -> Self {
         Self::new(reason, Next::After(delay))
     }

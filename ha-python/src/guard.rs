@@ -289,7 +289,7 @@ impl Guard {
     }
 }
 
-/// The runtime for [`Guard::interrupted_by`], whose timers go on while the I/O thread is stuck.
+/// The runtime for [`Guard::interrupted_by`]. Its timers fire even if the I/O thread is stuck.
 pub(crate) fn watchdog_of(node: &Coordinator) -> Arc<dyn Runtime> {
     let runtime = node.runtime();
     runtime.watchdog().cloned().unwrap_or(runtime)

@@ -329,7 +329,7 @@ def test_an_item_is_not_completed_by_a_handler_that_returns_because_of_ctrl_c(lo
     def handler(attempt):
         both.wait()
         attempt.wait_lost(PATIENCE)
-        # The runner goes on meanwhile, and would complete the other item.
+        # The runner keeps running meanwhile, and would complete the other item.
         time.sleep(attempt.payload)
 
     work = local.open().work_set("mails")

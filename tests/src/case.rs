@@ -70,7 +70,7 @@ pub enum Need {
     Touches,
     /// The harness can inject this fault.
     Fault(FaultKind),
-    /// The harness can make the store forget commits, and the backend's sessions go on after that.
+    /// The harness can make the store forget commits, and the backend's sessions survive that.
     Reconciliation,
     /// The backend can read a clock of the store.
     Clock,

@@ -251,7 +251,7 @@ impl fmt::Debug for SessionInner {
 
 // The filter for stale events.
 //
-// A frozen member goes on where it was, and sends its watches one old event after the other. The
+// A frozen member resumes where it was, and sends its watches one old event after the other. The
 // release of a lock may then be seconds old, and the waiter's session may have ended since. So each
 // event is compared with what the session knew a while ago from other requests.
 

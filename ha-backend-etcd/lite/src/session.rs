@@ -89,7 +89,7 @@ impl SessionProtocol for SessionInner {
         self.context.close_with(closing).await
     }
 
-    /// The watch dispatcher goes on until the last stream is dropped too.
+    /// The watch dispatcher keeps running until the last stream is dropped too.
     fn dropped(self: &Arc<Self>) {
         lock(&self.watch_commands).take();
     }

@@ -202,7 +202,7 @@ fn copied_folder() {
     });
 }
 
-/// The revision goes on, and the lease lives. Only the record of the session shows the restore.
+/// The revision keeps rising and the lease lives. Only the session's record shows the restore.
 fn copied_keys() {
     let etcd = site::start(Etcd::builder());
     site::runtime().block_on(async {

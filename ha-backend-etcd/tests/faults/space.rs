@@ -1,4 +1,4 @@
-//! A full store: holders keep their grants, a new request is told why it fails, and work goes on
+//! A full store: holders keep their grants, a new request is told why it fails, and work resumes
 //! once there is room.
 
 use std::time::Duration;

@@ -58,7 +58,7 @@ fn silent() {
     });
 }
 
-/// As from a member that was frozen and goes on where it was.
+/// As from a member that was frozen and resumes where it was.
 fn late() {
     let etcd = site::start(Etcd::builder());
     site::runtime().block_on(async {
@@ -150,7 +150,7 @@ fn refused() {
         let session =
             site::session(&*site::connect(&format!("etcd://app:secret-of-app@{}", way.address())), "node")
                 .await;
-        // The user may still write, so that the session goes on, and not read.
+        // The user can no longer read, but can still write, so the session stays alive.
         Operator::root(&etcd).does("role revoke-permission app --prefix=true /ha/");
         let watch = session.watch(WatchTarget::Collection(collection()));
         tokio::time::sleep(Duration::from_secs(3)).await;

@@ -15,8 +15,8 @@ use ha_core::spi::{Backend, Name, SessionId};
 
 use super::{bare, url, wire};
 
-/// The cases that need a store that forgets and goes on, or watches of touches. A restored cluster
-/// ends all sessions instead, and its watches tell what was written.
+/// The cases that need a store that keeps sessions after a rollback, or watches of touches. A
+/// restored cluster ends all sessions instead, and its watches tell what was written.
 const IGNORED: usize = 49;
 
 /// The path of a renewal.

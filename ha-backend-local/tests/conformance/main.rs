@@ -13,8 +13,8 @@ use ha_conformance::{Fault, FaultInjector, FaultKind, Faults, Harness, Missing, 
 use ha_core::spi::{Backend, Name};
 use rusqlite::Connection;
 
-/// The ignored cases need a store that forgets commits and goes on, or watches that report touches.
-/// A file that goes back ends all sessions instead: `faults` tests a loss of power, and deleted or
+/// The ignored cases need a store that keeps sessions after a rollback, or watches of touches. A
+/// file that goes back ends all sessions instead: `faults` tests a loss of power, and deleted or
 /// replaced files. Watches report values, since reading them costs no round trip.
 const IGNORED: usize = 49;
 

@@ -21,7 +21,7 @@ pub(crate) const TESTS: &[Test] = &[
 /// The ttl of a process that is cut off for longer.
 const TTL: Duration = Duration::from_secs(2);
 
-/// Lets the process go on when a write fails.
+/// Keeps the process alive when a write fails.
 const SHELL: &str = "trap '' XFSZ; exec \"$@\"";
 
 /// Lets every write of this process to a file fail, or no longer.

@@ -33,7 +33,7 @@ pub(crate) fn parent() -> Option<ExitCode> {
     let take = |name: &str| Txn::new().create_owned(site::key(name), "", Naming::Reusable);
     assert!(in_parent.block_on(session.commit(take("before"))).unwrap().is_committed());
     let own = getpid();
-    // Handled by this thread before it goes on.
+    // Handled by this thread before it continues.
     kill_process(own, Signal::USR2).unwrap();
     if getpid() == own {
         wait(WaitOptions::empty()).unwrap();

@@ -34,8 +34,8 @@ pub(crate) const NAME: &str = "HA_TEST_NAME";
 /// The first argument of a process that is cut off from one for a while.
 const CUT_OFF: &str = "--cut-off";
 
-/// When it is told to (SIGUSR1), forks a child that has every descriptor of its parent, and goes on
-/// for a while. By SIGUSR2 the child goes on with what the thread was doing.
+/// On SIGUSR1, forks a child that has every descriptor of its parent and stays alive for a while.
+/// On SIGUSR2, the child instead continues what the thread was doing.
 const FORKING: &str = r#"
 #include <signal.h>
 #include <unistd.h>

@@ -46,7 +46,7 @@ impl PostgresBackend {
         capabilities.operations_max = 220;
         capabilities.takes = true;
         capabilities.settles_with_takes = true;
-        // A promoted standby may lack commits, and the old primary may go on answering.
+        // A promoted standby may lack commits, and the old primary may keep answering.
         let is_lossless = config.failover != Failover::Async;
         capabilities.linearizable_reads = is_lossless;
         capabilities.survives_failover = is_lossless;

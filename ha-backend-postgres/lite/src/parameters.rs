@@ -34,8 +34,8 @@ const USED: &[(&str, &str)] = &[
     ("prepared_statements", ""), ("trust_server_certificate", ""), ("check_certificate_revocation", ""),
 ];
 
-/// The parameters that ask for a check or a credential that the client lacks, each with its variable.
-/// Going on without it would weaken security.
+/// The parameters that ask for a check or a credential that the client lacks, each with its
+/// variable. Connecting without it would weaken security.
 #[rustfmt::skip]
 const REFUSED: &[(&str, &str)] = &[
     ("requirepeer", "PGREQUIREPEER"), ("assume_role", ""),

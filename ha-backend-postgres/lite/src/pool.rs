@@ -100,8 +100,8 @@ impl Pool {
         }
     }
 
-    /// Adds a connection to the idle ones. The login goes on if the caller is served otherwise, or a
-    /// busy session would never get its second connection.
+    /// Adds a connection to the idle ones. The login continues if the caller is served otherwise,
+    /// or a busy session would never get its second connection.
     async fn open_another(&self, operation: &'static str) -> Result<(), Error> {
         let (dialer, idle) = (Arc::clone(&self.dialer), Arc::downgrade(&self.idle));
         let (report, outcome) = oneshot::channel();

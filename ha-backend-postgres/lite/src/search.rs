@@ -15,8 +15,8 @@ pub(crate) type Attempt<'a, T> = BoxFuture<'a, Result<T, Error>>;
 
 /// Returns the first success, or else all failures.
 ///
-/// An attempt begins when an earlier one fails, or has had its head start. The earlier one goes on,
-/// so a slow server can still win.
+/// An attempt begins when an earlier one fails, or has had its head start. The earlier one
+/// continues, so a slow server can still win.
 pub(crate) async fn first_success<T>(
     runtime: &dyn Runtime,
     attempts: Vec<Attempt<'_, T>>,

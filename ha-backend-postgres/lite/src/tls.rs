@@ -39,7 +39,7 @@ impl Reloading {
         Ok(Self { latest: Mutex::new(settings.load()?), settings: settings.clone() })
     }
 
-    /// A file may be half written, so a session goes on with the last ones that could be read.
+    /// A file may be half written, so a session falls back to the last ones that could be read.
     fn current(&self) -> TlsClient {
         match self.settings.load() {
             Ok(client) => *lock(&self.latest) = client,

@@ -143,7 +143,7 @@ async fn work(server: &Postgres, name: &str, life: usize, skipped: &AtomicUsize)
             }
             done.push((claim, &7));
         }
-        // A worker that has lost its session goes on in the next one.
+        // A worker that has lost its session continues in the next one.
         drop(jobs.complete_all(done).await);
     }
 }

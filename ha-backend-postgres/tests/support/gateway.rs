@@ -101,7 +101,7 @@ async fn answers(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, is_mute: &Atom
         match from.read(&mut bytes).await? {
             0 => return Ok(()),
             _ if is_mute.load(Ordering::SeqCst) => {}
-            // A late call goes on although its sender is gone.
+            // A late call is still forwarded although its sender is gone.
             count => drop(to.write_all(&bytes[..count]).await),
         }
     }

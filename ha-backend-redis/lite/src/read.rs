@@ -76,6 +76,6 @@ pub(crate) fn page_arguments(call: &mut Call, collection: &Collection, page: &Pa
     call.add(order);
     call.add(place);
     call.add(bound);
-    // One more entry shows whether the collection goes on.
+    // One extra entry shows whether another page follows.
     call.add(page.limit().saturating_add(1).to_string());
 }

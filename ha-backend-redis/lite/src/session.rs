@@ -285,7 +285,7 @@ impl SessionInner {
         ))
     }
 
-    /// Ends this session on the server. The work goes on if the caller stops waiting.
+    /// Ends this session on the server. The work continues if the caller stops waiting.
     pub(crate) async fn close(self: &Arc<Self>) -> Result<(), Error> {
         let Some(ttl) = self.context.ttl().filter(|_| self.context.end().reason().is_none()) else {
             self.end(EndReason::Closed);
@@ -295,7 +295,7 @@ impl SessionInner {
         let session = Arc::clone(self);
         let closing = async move {
             let call = Call::new(Script::End, session.caller()).with(session.id().as_str());
-            // It goes on past the local end, which an earlier close may have set without an answer.
+            // This outlasts the local end, which an earlier close may have set without an answer.
             let ending = async {
                 let mut backoff = Backoff::urgent();
                 while let Err(failure) = session.call(&session.requests, &call).await {

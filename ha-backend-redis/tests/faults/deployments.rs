@@ -99,7 +99,7 @@ const STEP_BACK: i64 = 3_600_000;
 /// How often an overlap is to be shown, on a machine that may be too busy for it.
 const TRIES: usize = 3;
 
-/// How long two hold the same thing, once they do, where that goes on until it is healed.
+/// How long two holders are left to overlap, in cases where only healing the fault ends that.
 const OVERLAP: Duration = Duration::from_millis(500);
 
 /// By how much a busy machine may be late.
@@ -344,7 +344,7 @@ impl Setup {
         match self {
             Self::One | Self::Acknowledged | Self::Cluster => url.to_owned(),
             Self::Unacknowledged => format!("{url}&acks=0"),
-            // The longest ttl, and how long a primary goes on without its replicas.
+            // The longest ttl, and how long a primary keeps serving without its replicas.
             Self::Limited => format!("{url}&acks=0&hold={}s", TTL.as_secs() + 3),
         }
     }

@@ -28,7 +28,7 @@ fn cluster() {
     replaced(Topology::Cluster);
 }
 
-/// Kills the primary, then freezes the next one, which goes on once it was replaced, and has the
+/// Kills the primary, then freezes the next one, which resumes once it was replaced, and has the
 /// third one replaced as planned.
 fn replaced(topology: Topology) {
     let servers = site::start(topology, Redis::builder());

@@ -73,7 +73,7 @@ fn restored(members: usize) {
     site::runtime().block_on(async {
         let (first, other) = (node(&zookeeper, "first").await, node(&zookeeper, "other").await);
         let known = first.mutex("known").unwrap().acquire().await.unwrap();
-        // All nodes go on after the backup. One of them only renews.
+        // All nodes keep running after the backup. One of them only renews.
         back_up(&zookeeper);
         let late = node(&zookeeper, "late").await;
         let forgotten = first.mutex("forgotten").unwrap().acquire().await.unwrap();

@@ -16,8 +16,8 @@ use super::{url, wire};
 /// A grant is valid for half of it.
 const TTL: Duration = Duration::from_secs(3);
 
-/// The cases that need a store that forgets and goes on. A restored ensemble ends all sessions
-/// instead.
+/// The cases that need a store that keeps sessions after a rollback. A restored ensemble ends all
+/// sessions instead.
 const IGNORED: usize = 48;
 
 /// Judges the backend on so many servers.

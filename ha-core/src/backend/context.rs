@@ -179,7 +179,7 @@ impl SessionContext {
     /// `Unavailable` without a confirmation in time.
     ///
     /// # Cancel safety
-    /// `closing` goes on.
+    /// `closing` keeps running.
     pub async fn close_with(
         &self,
         closing: impl Future<Output = bool> + Send + 'static,

@@ -214,7 +214,7 @@ mod tests {
     use crate::cas::ObjectId;
     use crate::cas::state::tests::sample;
 
-    /// Format 1. Later releases must go on reading these bytes.
+    /// Format 1. Later releases must still read these bytes.
     const STORED: &[u8] = b"\x01\x03uid\x64\x66\x00\x07\x02\x01a\xd0\x0f\x03\x01b\xd0\x0f\x03\x01\x01c\x03\
         \x01\x02\x01x\x01y\x02\x04kept\x00\x65\x00\x012\x05owned\x01\x65\x00\x011";
 

@@ -34,7 +34,7 @@ impl Lease {
 
     /// Writes the lease, and checks that the state still lists the session.
     ///
-    /// Without that read, a holder would go on after the state was deleted or its session was ended.
+    /// Without that read, a holder would miss the deletion of the state or the end of its session.
     pub(super) async fn renew(&self, replica: &Replica) -> Result<Renewal, Error> {
         let read = async {
             if planted(Bug::RenewalSkipsState) {

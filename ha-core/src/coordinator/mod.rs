@@ -379,8 +379,8 @@ impl Coordinator {
     /// 1. **No new work begins.** Leaderships, slots, partitions and memberships end at once. Their
     ///    holders see `lost()` with the reason `Shutdown`, and should drop their guards. Callers
     ///    that wait for one of them, or for an item, get `Closed`. Handlers of [`WorkSet::run_with`] and
-    ///    [runs](crate::job::Run) of jobs go on. Locks, rate limits, the store, and adding or
-    ///    changing items work as before.
+    ///    [runs](crate::job::Run) of jobs keep running. Locks, rate limits, the store, and adding
+    ///    or changing items work as before.
     /// 2. **The session closes.** Locks are lost, and all waiting callers get `Closed`. The
     ///    shutdown waits until all guards are dropped. At `deadline` it closes the session in any
     ///    case.

@@ -162,7 +162,7 @@ impl Election {
     }
 
     /// Resigns and does not campaign while `heartbeat` is not fed. A hung service then loses
-    /// leadership, although its renewals go on. This applies to all handles of this election in
+    /// leadership, although its renewals continue. This applies to all handles of this election in
     /// this coordinator.
     #[must_use]
     pub fn heartbeat(self, heartbeat: &Heartbeat) -> Self {

@@ -80,7 +80,7 @@ impl Default for Candidacy {
 pub(super) enum OnDrain {
     /// The node steps down and does not campaign.
     StepDown,
-    /// The node goes on as before.
+    /// The node continues as before.
     Ignore,
 }
 
@@ -958,7 +958,7 @@ impl State {
         }
         let creates = matches!(purpose, Purpose::Join | Purpose::JoinAndGrant(_) | Purpose::Grant(_));
         match error.until().filter(|until| creates && *until > now) {
-            // A hold stops only the creation of entries. Deletions go on.
+            // A hold stops only the creation of entries. Deletions proceed.
             Some(until) => self.session.extend_hold(until),
             None => self.session.back_off_until(now + BACK_OFF),
         }

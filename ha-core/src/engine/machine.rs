@@ -74,7 +74,7 @@ pub(crate) trait Machine: Send + 'static {
 /// claims, and a visit of all after each input would take quadratic time.
 pub(crate) const SAMPLE: usize = 32;
 
-/// Asserts that `statement` holds. The simulator records a failure and goes on.
+/// Asserts that `statement` holds. The simulator records a failure and continues.
 #[track_caller]
 pub(crate) fn invariant(holds: bool, statement: &'static str) {
     if !holds && !defects::record_broken(statement) {

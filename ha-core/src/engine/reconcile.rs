@@ -78,7 +78,7 @@ impl Reconciler {
 }
 
 /// The first page of a scan. It begins with the [unique names](super::Context::unique_name) of
-/// `session`, and may go on with entries of other sessions.
+/// `session`, and may continue with entries of other sessions.
 pub(crate) fn scan_page(session: &SessionId, limit: usize) -> Page {
     Page::after(Name::internal(format!("{session}-")), limit)
 }

@@ -686,7 +686,7 @@ impl State {
         }
         self.undo(purpose);
         match error.until().filter(|until| is_join && *until > now) {
-            // A hold stops only the creation of entries. Updates and deletions go on.
+            // A hold stops only the creation of entries. Updates and deletions proceed.
             Some(until) => self.session.extend_hold(until),
             None => self.session.back_off_until(now + if is_lasting { LONG_BACK_OFF } else { BACK_OFF }),
         }

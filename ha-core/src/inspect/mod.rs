@@ -369,7 +369,7 @@ impl Inspector {
     ///
     /// # Errors
     /// `InvalidInput` for an interval below a millisecond, and `Unsupported` if the backend cannot
-    /// list collections. The call logs other errors, and goes on.
+    /// list collections. The call logs other errors and continues.
     ///
     /// # Cancel safety
     /// It only reads.

@@ -86,7 +86,7 @@ const RECORDING: Duration = Duration::from_secs(2);
 ///   begin it. An edited schedule and a new cron job make up for no time that is over a minute ago.
 /// * A drain and a shutdown wait for a run. It can still lock, add items, use the store and take a
 ///   rate.
-/// * An error, a panic or a [timeout](Self::with_deadline) of the work is recorded, and the job goes on.
+/// * The job records errors, panics and [timeouts](Self::with_deadline) of the work, and continues.
 /// * Operators can [ask for a run](crate::steer::Steering::run_job), and
 ///   [pause](crate::steer::Steering::pause_job) the job. The service needs no code for that.
 /// * A run that was cut short is not repeated. The next one learns of it through [`Run::previous`].
@@ -269,7 +269,7 @@ impl Job {
     ///
     /// A run that an operator has requested is due too. Returns `None` if no run is due, another
     /// node begins it, the job is paused, or this node is drained. It waits while an earlier run
-    /// goes on.
+    /// is in progress.
     ///
     /// # Errors
     /// As [`next`](Self::next).
@@ -296,7 +296,7 @@ impl Job {
     /// Forgets the last run and the history, as if the job were new. Call it after a node with a
     /// clock far ahead has recorded a run, because no earlier time is begun after that.
     ///
-    /// A run that goes on is forgotten too. Its end is not recorded, and a pause does not wait for
+    /// A run in progress is forgotten too. Its end is not recorded, and a pause does not wait for
     /// it.
     ///
     /// # Errors

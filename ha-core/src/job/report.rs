@@ -24,7 +24,7 @@ pub struct JobInfo {
     pub holder: Option<Holder>,
     /// The nodes that would take over.
     pub candidates: Vec<Candidate>,
-    /// Whether `last_run` still goes on. If not, a run without an end was cut short.
+    /// Whether `last_run` is still in progress. If not, a run without an end was cut short.
     pub running: bool,
     /// The last ten runs, the newest first. The first one is `last_run`.
     pub history: Vec<LastRun>,

@@ -316,7 +316,7 @@ fn end_grant(engine: &Engine<State>, entry: u64, reason: LossReason) {
     }
 }
 
-/// A caller that waits for its release. The release goes on if this is dropped.
+/// A caller that waits for its release. The release continues if this is dropped.
 struct PendingRelease {
     engine: Arc<Engine<State>>,
     caller: u64,

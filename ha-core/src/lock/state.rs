@@ -532,7 +532,7 @@ impl State {
         }
         self.waiters.reject_tries(error, out);
         match hold_until {
-            // A hold stops only the creation of entries. Deletions go on.
+            // A hold stops only the creation of entries. Deletions proceed.
             Some(until) => self.session.extend_hold(until),
             None => self.session.back_off_until(now + BACK_OFF),
         }
@@ -974,7 +974,7 @@ impl State {
 
     fn finish_downgrade(&mut self, id: u64, stamp: Stamp, out: &mut Outputs) {
         let Some(entry) = self.entries.get_mut(id) else { return };
-        // An entry that was released meanwhile has no downgrade, and goes on leaving.
+        // An entry that was released meanwhile has no downgrade, and its removal continues.
         let Some(downgrade) = entry.downgrade.take() else { return };
         entry.share = Share::Read;
         entry.status = Status::Granted { stamp: stamp.clone() };

@@ -264,7 +264,7 @@ async fn campaign_and_assign(
             log::error!(%partitions, %reason, "the planner has failed; this member resigns as assignor");
             shared.emit(Event::PlannerFailed { name: name.to_owned(), cause: cause.clone() });
         }
-        // The result does not matter: a resignation that cannot reach the store goes on by itself.
+        // Ignore the result: a resignation that cannot reach the store continues by itself.
         drop(leadership.resign().await);
         if failure.is_some() {
             planner.back_off().await;

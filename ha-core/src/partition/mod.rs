@@ -2,7 +2,7 @@
 //!
 //! Each partition has at most one owner. One elected member, the *assignor*, moves partitions to
 //! the members that a [planner] chooses. A live owner stops a partition before the next one starts
-//! it, and owners go on while there is no assignor. Start with [`Partitions`].
+//! it, and owners keep working while there is no assignor. Start with [`Partitions`].
 
 // The assignor and the owners communicate only through the store. The assignor writes one record
 // for each member, and each member answers in its acknowledgement.
@@ -98,7 +98,7 @@ use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
 ///   those of all earlier grants of that partition.
 /// * A partition leaves a live owner only after the owner has ended its work, or has been asked to
 ///   and no longer holds a valid grant.
-/// * Owners go on while there is no assignor. Nothing is written while nothing changes.
+/// * Owners keep working while there is no assignor. Nothing is written while nothing changes.
 /// * If an owner dies, its partitions have new owners within the granted ttl and the backend's
 ///   expiry slack.
 /// * A member gets only partitions below its count, or below the count that a member has passed to
@@ -185,7 +185,7 @@ impl Partitions {
     }
 
     /// Makes [`run`](Self::run) call the work of a partition again if it returns before a
-    /// revocation, or panics. The other partitions go on.
+    /// revocation, or panics. The other partitions keep running.
     ///
     /// The first pause is about `after`, which counts as at least 10 ms and at most a day. It
     /// doubles with each restart of that partition, up to a minute or `after`, whichever is longer.
@@ -452,7 +452,7 @@ pub enum DrainPolicy {
     /// The member loses all of its partitions of this name: its grants end at once, and it joins
     /// again. The partitions move once the member has seen the eviction or has lost its session.
     Evict,
-    /// The partition moves at once, even if its owner goes on. This is only for
+    /// The partition moves at once, even if its owner is still working. This is only for
     /// [fenced resources](Partitions::fenced), which refuse the smaller token of the old owner.
     Force,
 }

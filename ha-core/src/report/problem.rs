@@ -137,7 +137,7 @@ causes! {
     Paused = "paused", Notice;
     /// The time of a job has been over for a minute, and no node has begun the run.
     Overdue = "overdue", Critical;
-    /// The run of a job goes on a minute beyond the time of the next one.
+    /// A run of a job is still in progress a minute after the next one was due.
     Overrunning = "overrunning", Warning;
     /// The last run of a job has failed.
     Failed = "failed", Critical;

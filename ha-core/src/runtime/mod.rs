@@ -61,7 +61,7 @@ pub trait Runtime: Send + Sync + fmt::Debug + 'static {
         self.spawn(name, Box::pin(async move { call() }));
     }
 
-    /// A second runtime with the same clock, which goes on while this one is stuck.
+    /// A second runtime with the same clock, which keeps running while this one is stuck.
     ///
     /// The core uses it only to end grants and work at their deadlines. Its tasks must not block or
     /// log, because a subscriber of `tracing` can block. Without a watchdog, the timers of this

@@ -1,8 +1,8 @@
 //! Sends single requests on the current session, for callers that need no state machine: the store,
 //! reports and operator commands.
 //!
-//! A commit runs on the coordinator's runtime, so it goes on when its caller is dropped (R5). Each
-//! answer also informs the coordinator of a rollback or of the loss of the session.
+//! A commit runs on the coordinator's runtime, so it continues when its caller is dropped (R5).
+//! Each answer also informs the coordinator of a rollback or of the loss of the session.
 
 use std::future::Future;
 use std::pin::pin;
@@ -46,7 +46,7 @@ impl Client {
         &self.shared
     }
 
-    /// Commits `txn`. The commit goes on if the future is dropped.
+    /// Commits `txn`. The commit continues if the future is dropped.
     pub(crate) async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
         if self.shared.identity().observer {
             return Err(Error::new(ErrorKind::Unsupported, "commit")
@@ -154,7 +154,7 @@ impl Client {
             .because("the server still answers with data from before a rollback; try again later"))
     }
 
-    /// The coordinator closes a session that it has lost, and goes on with the next one. A caller
+    /// The coordinator closes a session that it has lost, and continues with the next one. A caller
     /// would take the `Closed` of that session for a shutdown, and stop.
     fn for_caller(&self, error: Error) -> Error {
         if error.kind() != ErrorKind::Closed || self.shared.is_closing() {

@@ -100,8 +100,8 @@ pub enum Event {
         /// Why it ended.
         reason: LossReason,
     },
-    /// Work guarded by a grant went on after the grant was lost, up to the instant at which others
-    /// may hold it.
+    /// Work guarded by a grant kept running after the grant was lost, up to the instant at which
+    /// others may hold it.
     Overrun {
         /// The grant that guarded the work.
         what: String,
@@ -297,7 +297,7 @@ mod tests {
     use std::sync::mpsc::{Receiver, Sender, channel};
     use std::sync::{Arc, Mutex};
 
-    /// Forwards each event, then blocks until the test lets it go on.
+    /// Forwards each event, then blocks until the test lets it proceed.
     struct Gated {
         told: Sender<Event>,
         go_on: Mutex<Receiver<()>>,

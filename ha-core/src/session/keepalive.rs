@@ -49,7 +49,7 @@ impl Keepalive {
 
     /// Adopts a shorter ttl, which the answer to a renewal may have brought.
     ///
-    /// Grants then end earlier, and renewals come more often. The session goes on, because a new
+    /// Grants then end earlier, and renewals come more often. The session stays open, because a new
     /// one would get the same ttl.
     fn adopt_shorter_ttl(&mut self, shared: &Shared, sent: Instant) {
         let (Some(ttl), Some(known), Some(schedule)) =

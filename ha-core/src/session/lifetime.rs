@@ -37,11 +37,11 @@ pub enum LossReason {
     Unhealthy,
     /// The coordinator shuts down.
     Shutdown,
-    /// Its holder went on as a reader.
+    /// Its holder downgraded it to a read lock.
     Downgraded,
     /// It was not settled before its own deadline, and was given back.
     Overdue,
-    /// This process is a fork of the holder, which goes on.
+    /// This process is a fork of the holder, which keeps the grant.
     Forked,
     /// An operator [asked](crate::steer::Steering::let_go) for it. Others get it once the guard is
     /// dropped.

@@ -1,4 +1,4 @@
-//! Notices guarded work that goes on after its grant was lost.
+//! Notices guarded work that keeps running after its grant was lost.
 
 use std::sync::Arc;
 

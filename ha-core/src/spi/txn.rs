@@ -345,8 +345,8 @@ impl Lineage {
     /// one.
     ///
     /// Guards cannot catch this, because a rollback may have restored the entries that they
-    /// compare. A frozen process or a delayed request would then go on as if nothing had been lost.
-    /// It would use numbers that are below the lost ones.
+    /// compare. A frozen process or a delayed request would then proceed as if nothing had been
+    /// lost. It would use numbers that are below the lost ones.
     ///
     /// # Errors
     /// `Recovering`, which carries [this lineage](Error::lineage). Nothing was applied.

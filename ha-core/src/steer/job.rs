@@ -266,7 +266,7 @@ impl Call<'_> {
         }
     }
 
-    /// Names the run that goes on, if one does.
+    /// Names the run in progress, if there is one.
     async fn run_under_way(&self) -> Result<Option<String>, Error> {
         let info = job::report::read(&self.reading(), &self.name).await?;
         let run = info.filter(|info| info.running).and_then(|info| info.last_run);

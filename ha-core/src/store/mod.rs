@@ -170,9 +170,9 @@ impl Store {
     /// * `Closed` after a shutdown.
     ///
     /// # Cancel safety
-    /// Nothing is sent before the first poll. If the future is dropped after that, the commit goes
-    /// on. It is soon applied as a whole or not at all, and its writes stay. A shutdown waits for
-    /// it.
+    /// Nothing is sent before the first poll. If the future is dropped after that, the commit
+    /// continues. It is soon applied as a whole or not at all, and its writes stay. A shutdown
+    /// waits for it.
     ///
     /// # Not promised
     /// The call may not return while the node is cut off. It waits until the backend knows the

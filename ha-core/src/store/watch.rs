@@ -21,8 +21,8 @@ use crate::time::Instant;
 ///
 /// # Guarantees
 /// * The first item is a `Snapshot`, perhaps after `Interrupted`.
-/// * The watch goes on through outages and losses of the session. It then yields `Interrupted`, and
-///   a new `Snapshot` once it knows the state again.
+/// * The watch continues through outages and losses of the session. It then yields `Interrupted`,
+///   and a new `Snapshot` once it knows the state again.
 /// * `Discontinuity` reports a rollback. A `Snapshot` of the new generation follows.
 /// * Every committed state is delivered, or a later state of the same entry is. An entry that was
 ///   deleted and created again has a greater [`created`](super::Entry::created).

@@ -33,7 +33,7 @@ pub fn run(mut target: impl FnMut(&mut Random)) {
 }
 
 /// Runs the calling test in a child process with limits on memory and processor time. Returns
-/// `true` once the child has passed, and `false` in the child, which goes on with the test.
+/// `true` once the child has passed, and `false` in the child, which then runs the test.
 ///
 /// A parser that asks for gigabytes then fails one test, and leaves the machine alone.
 ///

@@ -32,7 +32,7 @@ use crate::spi::{Entry, Lineage, Naming, Page, Txn};
 /// The operation in errors.
 const DELETE: &str = "delete work-set";
 const REMOVE: &str = "remove done items";
-/// How often the steps are repeated while other processes go on writing.
+/// How often the steps are repeated while other processes keep writing.
 const ROUNDS: usize = 6;
 
 impl<T> WorkSet<T> {

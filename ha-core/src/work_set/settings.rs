@@ -199,8 +199,8 @@ impl<T> WorkSet<T> {
     /// Lets all workers together hold at most `most` items at once. `None` lifts the limit.
     ///
     /// # Guarantees
-    /// After this call, no worker gets an item while `most` are claimed. Items that already run go
-    /// on. The items of a dead worker count until they are rescued.
+    /// After this call, no worker gets an item while `most` are claimed. Running items continue.
+    /// The items of a dead worker count until they are rescued.
     ///
     /// # Not promised
     /// An item that is cancelled or removed stops counting at once, before its handler is dropped.

@@ -76,7 +76,7 @@ pub(crate) async fn assert_gauges_follow_the_store(recorded: &Recorded) {
         backend.faults().heal("box-1");
         until(&reader, "the recovery", || is_one(READY) && recorded.gauge(READ_AT) > last_reading).await;
 
-        // A corrupt job loses its gauges, and the others go on.
+        // A corrupt job loses its gauges, and the others keep theirs.
         corrupt_last_run(&backend, &reader).await;
         let is_named = || is_one("ha_job_unreadable{job_name=backup}") && is_one(CORRUPT);
         until(&reader, "the notice", || is_named() && is_unknown(SUCCESS) && is_one(READY)).await;

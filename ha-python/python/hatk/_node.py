@@ -457,7 +457,7 @@ class Node(Handle[M]):
         """
         limit = span(timeout)
         self._stop_deadline.set(limit.total_seconds())
-        # The shutdown goes on in the background after its first poll.
+        # The shutdown continues in the background after its first poll.
         with contextlib.suppress(Timeout):
             self._node.shutdown(limit).poll(_native.Bell(), 0)
 

@@ -30,7 +30,7 @@ pub(super) const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
 
 /// The harness can roll the store back. The sessions of the backend may end with that.
 pub(super) const ROLLBACK: Need = Need::Fault(FaultKind::Forget);
-/// The harness can roll the store back, and the sessions of the backend go on after that.
+/// The harness can roll the store back, and the sessions of the backend survive that.
 pub(super) const RECONCILIATION: Need = Need::Reconciliation;
 
 /// Connects a node whose requests are counted.

@@ -1,7 +1,7 @@
 //! The members of the cluster: which one to ask, and how long to avoid one that failed.
 //!
 //! The client stays with one member as long as that answers. The balancer of `tonic` does not fit:
-//! it picks any member that accepts connections, and goes on sending to a silent one.
+//! it picks any member that accepts connections, and keeps sending to a silent one.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -99,7 +99,7 @@ impl Member {
         Ok((state.number, connection))
     }
 
-    /// Stops using the connection with this number. Its requests go on.
+    /// Stops using the connection with this number. Requests in flight continue.
     pub(crate) fn leave(&self, lane: Lane, number: u64) {
         let mut state = lock(self.lane(lane));
         if state.number == number {

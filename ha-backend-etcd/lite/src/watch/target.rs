@@ -132,7 +132,7 @@ impl Target {
         self.stage = opening(Opening::Reading, Some(baseline));
     }
 
-    /// Notes that the range is read again while the watch goes on. Returns false if it is being
+    /// Notes that the range is read again while the watch stays open. Returns false if it is being
     /// read anyway.
     pub(super) fn refresh(&mut self) -> bool {
         if !self.is_live() {

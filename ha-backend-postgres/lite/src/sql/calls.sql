@@ -124,7 +124,7 @@ begin
 end $$;
 
 -- The server may have forgotten grants. Nothing is granted until their holders have given up, and
--- revisions go on above the forgotten ones. Returns the watchers to notify.
+-- revisions continue above the forgotten ones. Returns the watchers to notify.
 create or replace function ha.next_generation(caller ha.caller) returns bigint[] language plpgsql as $$
 declare
     ttl interval := ha.span(caller.hold);

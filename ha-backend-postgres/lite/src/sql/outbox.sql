@@ -484,8 +484,8 @@ end $$;
 -- Admits rows for the call that reads `pages`. It begins and ends with the namespace locked in `mode`.
 --
 -- A commit has a page of the sort `commit`, and one for each tail that it writes and each item that it
--- creates. It admits one batch, so that a worker goes on at its pace. Other calls admit for a
--- quarter of a second.
+-- creates. It admits one batch, so that a worker keeps its pace. Other calls admit for a quarter of
+-- a second.
 create or replace procedure ha.admit(caller ha.caller, base bytea, mode text, inout state ha.call_state,
     fence_locks bigint[], pages ha.page[]) language plpgsql as $$
 declare

@@ -75,7 +75,7 @@ begin
 end $$;
 
 -- Answers with the segments that follow `prefix`, from the place `start` on: one descent of the index
--- for each. Commits go on meanwhile. A segment that has entries all the time is found in any case.
+-- for each. Commits continue meanwhile. A segment that has entries throughout is always found.
 create or replace procedure ha.list_collections(caller ha.caller, prefix bytea, start bytea, names_max int,
     out answer record) language plpgsql as $$
 declare state ha.call_state; status ha.status; rest bytea; segment bytea; segments bytea[] := '{}';

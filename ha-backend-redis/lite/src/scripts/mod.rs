@@ -133,7 +133,7 @@ const CHECKED_FOR: u64 = 100_000;
 pub(crate) struct Known {
     pub(crate) generation: u64,
     pub(crate) revision: u64,
-    /// For how long a forgotten holder may go on believing in its grant, in microseconds.
+    /// For how long a forgotten holder may still consider its grant valid, in microseconds.
     pub(crate) hold: u64,
     /// How many replicas have to follow the primary before it ends an expired session.
     pub(crate) replicas: usize,

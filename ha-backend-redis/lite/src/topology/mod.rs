@@ -147,7 +147,7 @@ impl Topology {
         }
     }
 
-    /// Asks a random sentinel or node whether the primary has changed. An old primary may go on
+    /// Asks a random sentinel or node whether the primary has changed. An old primary may keep
     /// answering.
     pub(crate) async fn check(&self, dialer: &Dialer) {
         let Some(question) = &self.question else { return };

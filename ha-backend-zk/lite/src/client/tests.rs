@@ -195,7 +195,7 @@ async fn answers_with_absurd_lengths_are_refused_and_cost_nothing() {
         });
         assert_eq!(node.unwrap_err().kind, FailureKind::Unknown, "{count}");
     }
-    // The session goes on.
+    // The session stays open.
     let (gone, ()) = tokio::join!(connection.get("/a"), async {
         let asked = client.asked().await;
         client.answer(asked.number, -101, &[]).await;

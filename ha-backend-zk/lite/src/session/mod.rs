@@ -341,8 +341,8 @@ impl SessionInner {
         }
     }
 
-    /// Why the session cannot go on in this `state`. Each connection negotiates the ttl again. With
-    /// a shorter one, the servers would end the session before its grants run out.
+    /// Why the session cannot continue in this `state`. Each connection negotiates the ttl again.
+    /// With a shorter one, the servers would end the session before its grants run out.
     fn reason_to_end(&self, state: &State) -> Option<EndReason> {
         let ttl = self.context.ttl();
         match state.status {

@@ -32,7 +32,7 @@ pub use sticky::{Requirement, Sticky};
 /// Chooses the owner of each partition.
 ///
 /// The plan must depend on the [`Problem`] alone. Each node has its own copy of the planner, and
-/// the next assignor has to go on where the last one stopped. If the plan changes although the
+/// the next assignor has to resume where the last one stopped. If the plan changes although the
 /// problem does not, partitions move forever.
 ///
 /// A planner runs on a thread of its own, and no partition moves meanwhile. If it panics, or takes

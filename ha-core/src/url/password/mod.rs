@@ -2,8 +2,8 @@
 //!
 //! A file can hang, and a function is code of the service. So each call has a thread of its own
 //! (R6), and a login waits for it only briefly. After that, or after a failure, the login uses the
-//! last password, which the server probably still accepts. The call goes on, and a later login
-//! gets its result.
+//! last password, which the server probably still accepts. The call keeps running, and a later
+//! login gets its result.
 
 #[cfg(test)]
 mod tests;
@@ -152,7 +152,7 @@ impl PasswordSource {
     /// `Unavailable` if the source has never supplied a password, and fails or is late.
     ///
     /// # Cancel safety
-    /// The call of the source goes on, and a later login gets its result.
+    /// The call of the source keeps running, and a later login gets its result.
     pub async fn current(&self, runtime: &Arc<dyn Runtime>) -> Result<Secret, Error> {
         let supplier = match &self.0 {
             Kind::Fixed(password) => return Ok(password.clone()),

@@ -3,7 +3,7 @@
 //! The adder creates the items of all callers in one request, without reading first. The store
 //! refuses to create an id that exists, so each id is added once, however often it is sent. After
 //! such a conflict the adder reads the next ids of one caller, and sends those that are missing. It
-//! goes on reading before it writes for as long as it finds known ids.
+//! keeps reading before it writes for as long as it finds known ids.
 //!
 //! Items with keys need one more request, which reads the tails of their queues.
 

@@ -2,8 +2,8 @@
 //!
 //! A claim takes two requests. The *search* reads the first lists of `ready` and `later`. The
 //! *claim* moves ids from some of them into a new claim list, and reads their items. It requires
-//! the lists to be unchanged, so only one worker gets each id. The loser of a conflict goes on with
-//! the other lists of its search. A store that can choose does both in one request: see [`take`].
+//! the lists to be unchanged, so only one worker gets each id. The loser of a conflict tries the
+//! other lists of its search. A store that can choose does both in one request: see [`take`].
 //!
 //! If the search finds nothing, the claimer sends no more requests. It searches again when the
 //! watch shows a list in `ready`, when a worker announces a delayed item, or when such an item is

@@ -3,7 +3,7 @@
 //! Each worker reads the oldest dead letters and their items, deletes those that have expired, and
 //! sets a timer for the next one. The deletion requires both entries to be unchanged, so it never
 //! hits an item that was redriven meanwhile. It requires that of the settings too, because the
-//! watch may not yet show that the retention was lifted. A key that the dead letter has blocked goes on.
+//! watch may not yet show that the retention was lifted. The dead letter's key is unblocked.
 
 use std::time::Duration;
 

@@ -95,7 +95,7 @@ impl Recheck {
         let (worker, tally) = (entries.next().flatten(), entries.next().flatten());
         let Some(me) = &mut core.workers.me else { return };
         if let Some(worker) = worker.filter(|entry| entry.stamp().is_same_incarnation(&me.stamp)) {
-            // Only this process writes these entries, so it goes on from their stored values.
+            // Only this process writes these entries, so it resumes from their stored values.
             me.stamp = worker.stamp().clone();
             me.record = Worker::decode(worker.value()).unwrap_or_default();
             let tally = tally.filter(|entry| *entry.key().name() == me.name);

@@ -239,7 +239,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):
 
     def unwatch_elected_as_leader(self, group_id: bytes, callback: Any) -> None:
         super().unwatch_elected_as_leader(group_id, callback)
-        # A leader goes on until it stands down, but a candidate would win with no one to tell.
+        # A leader stays until it stands down, but a candidate would win with no one to tell.
         is_watched = group_id in self._hooks_elected_leader
         if self._state is not None and not is_watched and self.leader_token(group_id) is None:
             self._report_lost_terms()

@@ -9,7 +9,7 @@
 //! |---|---|---|
 //! | [`mutex`] | `mutex::` | exclusion, order, tries and releases |
 //! | [`rw_lock`] | `rw_lock::` | readers and writers |
-//! | [`downgrade`] | `downgrade::` | a writer that goes on as a reader |
+//! | [`downgrade`] | `downgrade::` | a writer that downgrades to a reader |
 //! | [`semaphore`] | `semaphore::` | permits |
 //! | [`shared_faults`] | `sharing::` | read-write locks and semaphores under faults |
 //! | [`schedulers`] | `schedulers::` | a semaphore among processes that are killed |

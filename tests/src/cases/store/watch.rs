@@ -1,4 +1,4 @@
-//! Watches on the entries of a service go on through gaps, lost sessions and rollbacks.
+//! Watches on the entries of a service continue through gaps, lost sessions and rollbacks.
 
 use ha_core::spi::{Change, Entry, WatchEvent, WatchStream};
 use ha_core::store::Watch;

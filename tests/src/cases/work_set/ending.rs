@@ -112,7 +112,7 @@ async fn a_deleted_work_set_leaves_nothing_and_its_name_can_be_used_again(cx: Co
     assert_eq!(admin.inspect().work_set(NAME).await.unwrap().found, None);
     assert_eq!(producer.settings().await.unwrap(), Settings::default());
 
-    // The same handles go on, with the same ids, without the pause and the limits.
+    // The same handles still work, with the same ids, without the pause and the limits.
     add(&producer, 3).await;
     handlers.spawn(worker, 3);
     for handler in handlers.take(3).await {
@@ -175,7 +175,7 @@ async fn run_for<T>(mut wakes: usize, mut future: Pin<&mut impl Future<Output = 
     .await
 }
 
-/// Halts a deletion after `wakes`, and adds an item. Then the deletion goes on, or is dropped.
+/// Halts a deletion after `wakes`, and adds an item. Then the deletion resumes, or is dropped.
 async fn add_during_deletion(deleting: WorkSet<u32>, producer: WorkSet<u32>, wakes: usize, goes_on: bool) {
     add(&producer, 1).await;
     assert!(producer.cancel("i-00000").await.unwrap().is_applied());
@@ -222,7 +222,7 @@ async fn more_entries_than_fit_into_a_request_are_deleted(cx: Context) {
     assert_eq!(counts(&work).await, [130, 0, 210, 0]);
     assert!(work.delete_with_items().await.unwrap());
     assert_nothing_is_left(&cx).await;
-    // The process that has deleted its own entries goes on too.
+    // The process that has deleted its own entries can continue too.
     add(&work, 1).await;
     assert_eq!(counts(&work).await, [1, 0, 0, 0]);
 }

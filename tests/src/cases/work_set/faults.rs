@@ -209,7 +209,7 @@ async fn a_worker_whose_entry_is_deleted_learns_it(cx: Context) {
         claims.extend(cx.within("both items are claimed", 20, work(&successor).next(2)).await.unwrap());
     }
     drop(claims);
-    // The node goes on under a new worker id.
+    // The node continues under a new worker id.
     assert!(!cx.within("the node claims again", 20, work(&node).next(1)).await.unwrap().is_empty());
 }
 

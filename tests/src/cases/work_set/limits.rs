@@ -202,7 +202,7 @@ async fn a_limit_holds_for_the_next_claim_by_hand(cx: Context) {
     let (worker, admin) = (work(&a), work(&b));
     add(&admin, 9).await;
     let mut held = worker.claim(2).await.unwrap();
-    // The limit is below the number of items that run, and they go on.
+    // The limit is below the number of items that run, and they keep running.
     admin.set_max_running(Some(1)).await.unwrap();
     assert!(worker.claim(9).await.unwrap().is_empty());
     assert!(held.iter().all(|claim| claim.is_valid()));

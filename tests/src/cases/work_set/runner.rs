@@ -312,7 +312,7 @@ async fn a_handler_is_dropped_before_another_worker_gets_its_item(cx: Context) {
     let claim = cx.within("the successor has the item", 20, rescuing.next(1)).await.unwrap().pop().unwrap();
     assert!(handler.is_dropped(), "two workers are at one item");
     assert_eq!(claim.abandonments(), 1);
-    // The runner goes on in its next session.
+    // The runner resumes in its next session.
     cx.inject(Fault::Heal(name("cut"))).await;
     assert!(rescuing.add("later", &1).await.unwrap().is_new());
     assert_eq!(handlers.next().await.attempt.id(), "later");

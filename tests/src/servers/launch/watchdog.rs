@@ -105,7 +105,7 @@ impl Watchdog {
     fn send(&self, line: &str) {
         let mut commands = self.commands.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = commands.write_all(line.as_bytes()) {
-            // Going on without the watchdog could leave processes behind.
+            // Continuing without the watchdog could leave processes behind.
             panic!("send a command to the watchdog: {error}");
         }
     }
