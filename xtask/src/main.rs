@@ -110,7 +110,7 @@ cargo xtask <command>
   soak upgrade [workers] [release ..] [store ..]
                       runs the platform and hactl beside those of earlier releases, such as a4be32a, on
                       local, etcd, zk, redis and postgres; with `workers`, only released workers beside new ones
-  soak deployment     kills, freezes and cuts off a box of the reference deployment in 30 rounds; needs root
+  soak deployment     kills, freezes and cuts off a host of the reference deployment in 30 rounds; needs root
   soak failover       breaks the primary of ha-postgres in 50 rounds; needs root for its network namespaces
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak kubernetes     lets twenty writers exhaust the write budget on an API server for ten minutes

@@ -1,4 +1,4 @@
-"""Fails unless each daemon of this box is healthy. The ports are those of platform.toml."""
+"""Fails unless each daemon of this host is healthy. The ports are those of platform.toml."""
 
 from urllib.request import urlopen
 

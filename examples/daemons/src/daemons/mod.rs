@@ -8,7 +8,7 @@
 //! api ─────┘                          ▲
 //!  └──────────────────────────────────┘        stream shows events; collector deletes old records
 //!
-//! workflows requests executions, one stage after the other; files keeps uploads on every box
+//! workflows requests executions, one stage after the other; files keeps uploads on every host
 //! ```
 //!
 //! The database holds everything that must not be lost. The store decides which node does which

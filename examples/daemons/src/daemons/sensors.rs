@@ -7,7 +7,7 @@
 //!
 //! [sensors.run.disk]
 //! command = ["/usr/local/bin/watch-disk"]
-//! requires = { runner = "yes" }    # labels of the box, from [service.labels]
+//! requires = { runner = "yes" }    # labels of the host, from [service.labels]
 //! ```
 //!
 //! | strategy | which host runs a sensor | when that host dies |

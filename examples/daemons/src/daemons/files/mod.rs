@@ -3,7 +3,7 @@
 //! ```toml
 //! [files]
 //! folder = "/var/lib/platform/files"    # default: files
-//! remote = "rsync://{host}/files"       # that folder on another box; {box} is the name of the box
+//! remote = "rsync://{host}/files"       # that folder on another host; {box} is its node name
 //! rsync = ["rsync", "--fsync", "--timeout=10"]
 //! max_bytes = 1_073_741_824
 //! ```
