@@ -130,7 +130,7 @@ impl Reader {
         if has_audience { PAUSE } else { PAUSE_WITHOUT_BROWSER }
     }
 
-    /// A failed round updates no facts, so the next round still detects every change.
+    /// Lists all names and reads a subset. A failure keeps the old facts, so no change is missed.
     async fn round(&mut self, shared: &Shared, turns: usize) -> Result<Round, Error> {
         let (kind, coordinator) = (self.kind, &shared.coordinator);
         let names = self.list(shared).await?;
@@ -203,7 +203,7 @@ impl Reader {
             _ if !has_audience => 20,
             // ZooKeeper lists a dead node for another minute, so only a read detects it.
             Kind::Node => 100,
-            // Each takes up to twenty requests, or has a record for each node.
+            // Reading one of these takes up to twenty requests, or returns a record per node.
             Kind::WorkSet | Kind::Partitions | Kind::Job | Kind::Group => 10,
             _ => 40,
         }

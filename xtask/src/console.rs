@@ -80,8 +80,8 @@ pub(crate) fn benchmark(workspace: &Workspace, stores: &[&str]) -> Result<Comman
     Ok(node)
 }
 
-/// Builds the programs and fetches the browser meanwhile. Returns `node` with the variables of
-/// `tests/browser/harness.mjs`.
+/// Builds the test binaries while it downloads the browser. Returns a Node.js command with the
+/// environment variables that `tests/browser/harness.mjs` reads.
 fn node(workspace: &Workspace) -> Result<Command, Failure> {
     // Building an example makes cargo use the features of the tests, so nothing is recompiled.
     let mut cargo = workspace.cargo_on_all(&["build", "--profile", "test"]);

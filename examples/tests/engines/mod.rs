@@ -7,7 +7,7 @@ use crate::site::rules::SERVING;
 use crate::site::{BOXES, LONG, Site, until};
 use crate::with_api;
 
-/// Without these triggers the version never changes, so an engine keeps its stale copy.
+/// Drops the SQL triggers that raise the rules' version, so an engine keeps its stale copy.
 const STOP_THE_VERSION: &str = "DROP TRIGGER rules_version_insert; DROP TRIGGER rules_version_update;
                                 DROP TRIGGER rules_version_delete;";
 

@@ -121,7 +121,7 @@ pub(crate) fn is_told(variable: &str) -> bool {
     TOLD.contains(&variable) || variable.starts_with(HEADER_PREFIX)
 }
 
-/// Prepares `line` for [`spawn_unguarded`], so that it runs in `place`.
+/// Builds the command for [`spawn_unguarded`], with the user and working directory of `place`.
 pub(crate) fn unguarded(line: &CommandLine, place: Place) -> io::Result<tokio::process::Command> {
     let mut command = Command::new(&line.program);
     if place.identity.is_some() {

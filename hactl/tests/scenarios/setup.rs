@@ -179,7 +179,7 @@ fn bad_input_names_its_remedy_and_starts_nothing(site: &Site) {
         site.write("hactl.toml", &text);
         site.fails("hactl serve", 2, remedy);
     }
-    // A reload checks the file while the service has the port.
+    // `--check` must accept a port in use: a reload runs it while the service is still listening.
     site.ok("hactl serve --check");
     assert!(!site.path("store.db").exists() && !site.path("ran").exists());
 }

@@ -8,7 +8,7 @@
 //! api ─────┘                          ▲
 //!  └──────────────────────────────────┘        stream shows events; collector deletes old records
 //!
-//! workflows requests executions, one stage after the other; files keeps uploads on every host
+//! not shown: `workflows` requests executions stage by stage; `files` copies uploads to every host
 //! ```
 //!
 //! The database holds everything that must not be lost. The store decides which node does which

@@ -37,7 +37,7 @@ pub struct Child {
 struct Guard {
     process: tokio::process::Child,
     grant: Grant,
-    /// The last deadline that was sent to the guard, on the clock of grants.
+    /// The last deadline that was sent to the guard, as time since boot (`CLOCK_BOOTTIME`).
     deadline: Duration,
 }
 

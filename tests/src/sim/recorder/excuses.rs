@@ -150,8 +150,8 @@ impl Recorder {
     /// An administrator revoked the partitions or claims of a process with tokens up to `upto`, so
     /// others may now receive them.
     ///
-    /// The process must notice that soon after `late` at the latest. Until it does, no invariant
-    /// expects another process to receive them.
+    /// The process must notice within `REPLY_TIMEOUT` of the time `late`, or of now if that is
+    /// later. Until it does, no invariant expects another process to receive them.
     pub(crate) fn excuse_up_to(self: &Arc<Self>, process: &Process, upto: u64, late: u64) {
         let theirs: Vec<(u64, Grant)> = {
             let mut state = self.state();
@@ -193,9 +193,9 @@ impl Recorder {
 
     /// An administrator deleted the queue entry of this session in a lock.
     ///
-    /// A waiter notices that only when the entry ahead of it is removed, and then queues again at
-    /// the end. So its node counts as faulty until its next grant. Returns the number of that
-    /// fault, which [`Recorder::recovered`] ends at the latest.
+    /// A waiter notices only when the entry ahead of it is removed, and then rejoins at the back of
+    /// the queue. So this records a fault for its node, and returns the fault's id. The fault ends
+    /// at the node's next grant or at [`Recorder::recovered`], whichever comes first.
     pub(crate) fn displace_waiter(&self, session: &str) -> Option<u64> {
         let node = self.state().sessions.get(session).cloned()?;
         let trouble = self.number();

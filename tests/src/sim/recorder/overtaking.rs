@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use crate::sim::world::cluster::nanos;
 use crate::sim::world::node::{EPOCH, WALL_CLOCKS};
 
-/// How often one session may skip an item if the store chooses. One request may have been in flight
-/// since before the item was due.
+/// How often one session may skip an item when the store selects the items to claim (the `takes`
+/// capability). One request may have been sent before the item was due.
 const WHERE_THE_STORE_CHOOSES: u32 = 1;
-/// How often one session may skip an item if the workers choose. Each worker prefers its own share
-/// of the items for its first few reads.
+/// How often one session may skip an item when workers select the items to claim. Each worker
+/// prefers its own share of the items for its first few reads.
 const WHERE_WORKERS_CHOOSE: u32 = 24;
 
 /// How often each session has skipped each list.

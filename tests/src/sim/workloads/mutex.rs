@@ -38,7 +38,7 @@ async fn run(cluster: Arc<Cluster>, process: Process) {
             }
         });
     }
-    // Keep the session open. The callers finish their turns, and then it must own no entry.
+    // Keep the session open, to check that it owns no entries once the callers have finished.
     std::future::pending::<()>().await;
     drop(coordinator);
 }
