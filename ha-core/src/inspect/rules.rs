@@ -165,14 +165,15 @@ impl Judged for (Backlog, Samples) {
     const KIND: Kind = Kind::WorkSet;
 
     fn judge(&self, found: &mut Findings<'_>) {
-        let (Backlog { ready, claimed, dead, since, workers, paused, .. }, samples) = (self.0, &self.1);
+        let (Backlog { ready, queued, claimed, dead, since, workers, paused, .. }, samples) =
+            (self.0, &self.1);
         if samples.has_unreadable_settings {
             found.add(Cause::Unreadable, None, "has unreadable settings, so no worker claims".to_owned());
         }
         if paused {
             found.add(Cause::Paused, None, format!("is paused, with {}", counted(ready, "ready item")));
         } else if workers == 0 && ready + claimed > 0 {
-            let items = counted(ready + claimed, "open item");
+            let items = counted(ready + queued + claimed, "open item");
             found.add(Cause::NoWorker, since, format!("has {items} and no worker"));
         } else if found.has_lasted(since, LONG_WAIT) {
             let (items, workers) = (counted(ready, "ready item"), counted(workers, "worker"));

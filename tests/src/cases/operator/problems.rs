@@ -11,7 +11,7 @@ use ha_core::inspect::{Cause, TaskInfo, TaskState};
 use ha_core::job::Schedule;
 use ha_core::spi::Collection;
 use ha_core::steer::Answer;
-use ha_core::work_set::{DeadLetterFilter, Retry};
+use ha_core::work_set::{DeadLetterFilter, Item, OnDeadLetter, Retry};
 use tokio::sync::mpsc;
 
 use crate::cases::common::{COLLECTIONS, COMMITS, EXPIRE, counted_node, script_commits};
@@ -88,7 +88,13 @@ async fn of_a_work_set(cx: Context) {
     assert_eq!(node.steer().pause("w").await.unwrap(), Answer::Done);
     assert_eq!(work.redrive_dead_letters(&DeadLetterFilter::new()).await.unwrap(), 1);
     clock.advance(HOUR);
-    shows(&cx, &node, &[(Cause::Paused, "1 ready item")]).await;
+    let paused = (Cause::Paused, "1 ready item");
+    shows(&cx, &node, &[paused]).await;
+    // Items that wait for their key count as open.
+    let keyed = node.work_set::<u8>("keyed").unwrap();
+    keyed.enable_keys(OnDeadLetter::Block).await.unwrap();
+    keyed.add_all(["1", "2", "3"].map(|id| Item::new(id, 0).key("shop"))).await.unwrap();
+    shows(&cx, &node, &[(Cause::NoWorker, "3 open items"), paused]).await;
 }
 
 async fn of_a_job(cx: Context) {
