@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use croner::errors::CronError;
 use croner::parser::{CronParser, FixedTimeRule};
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 
@@ -9,6 +10,8 @@ use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::setting::trimmed;
 use crate::time::Timestamp;
+
+const EXAMPLE: &str = r#"write it like "30 2 * * mon-fri""#;
 
 /// An expression in a time zone.
 #[derive(Clone, Debug)]
@@ -39,7 +42,7 @@ impl Cron {
         let expression = fields.join(" ");
         let pattern = parser(&fields)
             .parse(&expression)
-            .map_err(|error| refuse(&format_args!("{error}; write it like \"30 2 * * mon-fri\"")))?;
+            .map_err(|error| refuse(&format_args!("{}; {EXAMPLE}", reason(&error))))?;
         if let Some(doubt) = doubt(&fields) {
             log::warn!(expression, "{doubt}");
         }
@@ -95,6 +98,18 @@ fn parser(fields: &[&str]) -> CronParser {
     let needs_both_days = date.iter().step_by(2).take(2).any(|field| field.starts_with('*'));
     let rule = if is_fixed_time { FixedTimeRule::All } else { FixedTimeRule::NoWildcard };
     CronParser::builder().fixed_time_rule(rule).dom_and_dow(needs_both_days).build()
+}
+
+/// Turns an error of croner into a clause, without the names of croner's types.
+fn reason(error: &CronError) -> String {
+    let sentence = match error {
+        CronError::EmptyPattern => return "it is empty".to_owned(),
+        CronError::InvalidPattern(text)
+        | CronError::IllegalCharacters(text)
+        | CronError::ComponentError(text) => text.replace("CronPattern", "it"),
+        other => other.to_string(),
+    };
+    sentence.trim_end_matches('.').to_owned()
 }
 
 /// Why a valid expression may not mean what its author thinks.

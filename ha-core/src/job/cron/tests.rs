@@ -54,8 +54,11 @@ fn utc_needs_no_zone_files_and_other_zones_name_the_package() {
 fn a_refusal_names_its_cause() {
     let refusal = |text, zone| Cron::parse(text, zone).unwrap_err().to_string();
     assert!(refusal("0 0 30 2 *", "UTC").contains("never fires"));
-    assert!(refusal("61 * * * *", "UTC").contains("write it like"));
-    assert!(refusal("", "UTC").contains("write it like"));
+    for wrong in ["61 * * * *", "5-61 * * * *", "a * * * *", "* *", ""] {
+        let message = refusal(wrong, "UTC");
+        let is_raw = [".;", "Component", "CronPattern"].iter().any(|raw| message.contains(raw));
+        assert!(message.contains("; write it like") && !is_raw, "{message}");
+    }
     assert!(refusal("CRON_TZ=UTC 0 0 * * *", "UTC").contains("--time-zone"));
     assert!(refusal("* * * * *", "Mars/Base").contains("find time zone \"Mars/Base\""));
 }
