@@ -63,7 +63,7 @@ impl fmt::Display for Timing {
         let [stop, kill] = [self.stop_before, self.kill_before].map(|it| self.proven.saturating_sub(it));
         write!(
             f,
-            "if the store is silent, the command is stopped after {stop:.1?} and killed after {kill:.1?}"
+            "if the store is silent, the command is stopped within {stop:.1?} and killed within {kill:.1?}"
         )
     }
 }
@@ -233,7 +233,7 @@ mod tests {
 
     #[test]
     fn the_log_counts_the_deadlines_from_the_last_renewal() {
-        assert!(timing(10, None).unwrap().to_string().ends_with("stopped after 8.0s and killed after 9.5s"));
+        assert!(timing(10, None).unwrap().to_string().ends_with("within 8.0s and killed within 9.5s"));
     }
 
     #[test]
