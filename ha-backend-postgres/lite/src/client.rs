@@ -226,22 +226,25 @@ impl Dialer {
     }
 
     async fn dial_primary(&self, target: Target<'_>) -> Result<Connection, Error> {
-        const CHECK: &str = "select current_setting('transaction_read_only')::bool, \
-                             current_setting('server_version_num')::int, \
+        const CHECK: &str = "select current_setting('transaction_read_only')::bool as is_read_only, \
+                             current_setting('server_version_num')::int as version, \
                              inet_client_addr(), inet_client_port(), inet_server_addr(), inet_server_port()";
         let (Target { operation, endpoint, .. }, mut connection) = (target, self.log_in(target).await?);
         let check = connection.client.query_typed_one(CHECK, &[]);
         let row = check.await.map_err(|error| translate(operation, endpoint, error))?;
-        let (Ok(is_read_only), Ok(version)) = (row.try_get::<_, bool>(0), row.try_get::<_, i32>(1)) else {
+        let (Ok(is_read_only), Ok(version)) =
+            (row.try_get::<_, bool>("is_read_only"), row.try_get::<_, i32>("version"))
+        else {
             return Err(malformed(operation, "it has no version"));
         };
         // A server that sees both ends of this socket as they are has no pooler in front of it.
-        let end = |column: usize| {
-            let (ip, port) =
-                (row.try_get::<_, IpAddr>(column).ok()?, row.try_get::<_, i32>(column + 1).ok()?);
+        let end = |ip: &str, port: &str| {
+            let (ip, port) = (row.try_get::<_, IpAddr>(ip).ok()?, row.try_get::<_, i32>(port).ok()?);
             Some(SocketAddr::new(ip.to_canonical(), port.try_into().ok()?))
         };
-        let is_direct = connection.ends.is_some() && connection.ends == end(2).zip(end(4));
+        let ends =
+            end("inet_client_addr", "inet_client_port").zip(end("inet_server_addr", "inet_server_port"));
+        let is_direct = connection.ends.is_some() && connection.ends == ends;
         connection.needs_settings = AtomicBool::new(is_direct);
         connection.prepared = self.config().prepares.unwrap_or(is_direct).then(Mutex::default);
         if version < VERSION_MIN {
