@@ -1,4 +1,7 @@
 //! An order and its invoice, each in one transaction with the work-set that connects them.
+//!
+//! Run it with `cargo run -p ha-backend-postgres --example once -- postgres://app@localhost/shop`.
+//! A service imports the same names from `ha`.
 
 use std::sync::Arc;
 
