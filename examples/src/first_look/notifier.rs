@@ -144,7 +144,7 @@ impl Notifier {
     /// Sends the notifications that are due, regardless of which node scheduled them.
     async fn send(self) -> Result<(), Error> {
         let mail = &self.mail;
-        let sending = self.work.run(4, |attempt| async move {
+        let sending = self.work.run_with(4, (), |(), attempt| async move {
             mail.deliver(attempt.id(), attempt.item(), attempt.failures())?;
             Ok("sent")
         });

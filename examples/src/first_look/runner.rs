@@ -103,7 +103,7 @@ async fn live(name: &'static str, process: StandIn, shared: Shared) -> Result<()
             biased;
             // The handlers are dropped with the configuration, and their actions are given back.
             _ = slot.lost() => {}
-            ended = work.run(4, |attempt| run(name, &node, &process, &shared, attempt)) => return ended,
+            ended = work.run_with(4, (), |(), attempt| run(name, &node, &process, &shared, attempt)) => return ended,
         }
     }
 }

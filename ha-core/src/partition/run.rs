@@ -27,8 +27,8 @@ impl Partitions {
     /// Returns `Ok` after a shutdown, once all handlers have ended.
     ///
     /// It is like [`run`](Self::run), except for a handler that returns an error or panics. That is
-    /// logged, and the handler is called again after a pause, while the other partitions go on. The
-    /// first pause is that of [`restart_work`](Self::restart_work), or else a second.
+    /// logged, and the handler is called again after a pause, while the other partitions keep
+    /// running. The first pause is that of [`restart_work`](Self::restart_work), or else a second.
     ///
     /// ```no_run
     /// # use ha_core as ha;

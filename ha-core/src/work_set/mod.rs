@@ -7,7 +7,7 @@
 // `driver` brings the answers back. Its calls that only read go to the store directly.
 //
 // `state/mod.rs`          the protocol, beginning with the life of an item
-// `runner.rs`             `run`, with `attempt.rs`, `failure.rs`, and `service.rs` for tower
+// `runner.rs`             `run_with`, with `attempt.rs`, `failure.rs`, and `service.rs` for tower
 // `options.rs`            `Retry` with the back-off of a failed item, and `Retention`
 // `settings.rs`           what is stored with the work-set: its limits, and whether it has keys
 // `claim.rs`, `stream.rs` a claimed item; a stream of them. `unstarted.rs` has those that wait

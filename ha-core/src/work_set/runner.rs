@@ -84,12 +84,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     }
 
     /// Like [`run_with`](Self::run_with), for a closure that needs no state.
-    ///
-    /// # Errors
-    /// As [`run_with`](Self::run_with).
-    ///
-    /// # Cancel safety
-    /// As [`run_with`](Self::run_with).
+    #[doc(hidden)]
     pub async fn run<F, Fut, R>(&self, concurrency: usize, handler: F) -> Result<(), Error>
     where
         F: FnMut(Attempt<T>) -> Fut,
