@@ -162,19 +162,18 @@ impl Defect {
             _ => return None,
         };
         match bug {
-            Bug::WithdrawnWhileGranted => Some((Subject::Election, 3_435)),
-            Bug::UnwantedLeadershipKept => Some((Subject::Election, 233)),
+            Bug::WithdrawnWhileGranted | Bug::UnwantedLeadershipKept => Some((Subject::Election, 81)),
             Bug::ResignsWhatItSees => Some((Subject::Election, 4_029)),
             Bug::EvictedUnheard => Some((Subject::Partitions, 561)),
             Bug::OwnersForgotten => Some((Subject::Partitions, 283)),
-            Bug::DeadlineFromReply => Some((Subject::Election, 593)),
+            Bug::DeadlineFromReply => Some((Subject::Election, 1_290)),
             Bug::WatchEndIgnored => Some((Subject::Election, 888)),
             Bug::UpdateOvertaken => Some((Subject::Group, 765)),
             Bug::OrdersNotAwaited => Some((Subject::Steering, 94)),
-            Bug::SlowClockRepeatsRun => Some((Subject::Steering, 11)),
-            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 11)),
+            Bug::SlowClockRepeatsRun | Bug::WithdrawnWishObeyed | Bug::JobDeletionUnguarded => {
+                Some((Subject::Steering, 11))
+            }
             Bug::DrainUnconfirmed => Some((Subject::Steering, 162)),
-            Bug::JobDeletionUnguarded => Some((Subject::Steering, 63)),
             Bug::NamedMeansOpen | Bug::DueItemsLast | Bug::TakenFromTheLiving => Some((Subject::Work, 45)),
             Bug::DeadWorkersKept => Some((Subject::Work, 9)),
             Bug::ForgottenClaimsKept => Some((Subject::Work, 35)),
