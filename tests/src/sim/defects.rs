@@ -163,7 +163,7 @@ impl Defect {
         };
         match bug {
             Bug::WithdrawnWhileGranted | Bug::UnwantedLeadershipKept => Some((Subject::Election, 81)),
-            Bug::ResignsWhatItSees => Some((Subject::Election, 4_029)),
+            Bug::ResignsWhatItSees => Some((Subject::Election, 28_850)),
             Bug::EvictedUnheard => Some((Subject::Partitions, 561)),
             Bug::OwnersForgotten => Some((Subject::Partitions, 283)),
             Bug::DeadlineFromReply => Some((Subject::Election, 1_290)),
