@@ -40,7 +40,7 @@ fn campaign_in(node: &Coordinator, election: &str, priority: i32) -> JoinHandle<
 
 /// Waits until one of `waiting` leads, and returns its leadership if it is `expected`.
 ///
-/// The last leader began to step down at `since`. Returns `None` if the store was so slow that
+/// No candidate saw a vacancy before `since`. Returns `None` if the store was so slow that
 /// another candidate was allowed to win.
 async fn best_leads(
     cx: &Context,

@@ -126,8 +126,10 @@ async fn best_leads_each_time(cx: &Context, nodes: &[Coordinator; 5], election: 
         let stands = async || candidates(&*judge, election).await.len() == waiting.len() + 1;
         cx.until("the candidate stands", 20, stands).await;
     }
+    // A watch that polls can miss these short terms. Its candidate then counts from the first vacancy.
+    let since = Stopwatch::start();
     for expected in [1, 3, 0, 2] {
-        let (old, since) = (leading.grant(), Stopwatch::start());
+        let old = leading.grant();
         leading.resign().await.unwrap();
         let Some(best) = best_leads(cx, &mut waiting, expected, since).await else { return false };
         assert!(best.token() > old.token());
