@@ -108,6 +108,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
         let end = poll_fn(|cx| {
             let mut ended = Vec::new();
             loop {
+                // A refill can arrive while every handler is busy, and it wakes this task only once.
+                runner.poll_claims(cx);
                 while running.len() < concurrency
                     && let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx)
                 {
@@ -210,7 +212,6 @@ impl<T: DeserializeOwned> Runner<T> {
         handler: &mut impl Handler<T>,
         cx: &mut Context<'_>,
     ) -> Option<(Ticket, Attempt<T>)> {
-        self.poll_claims(cx);
         while self.waiting.may_begin() && self.is_ready(handler, cx) {
             let ticket = self.waiting.pop()?;
             if let Some(item) = ticket.decode() {

@@ -8,9 +8,9 @@ use tokio::sync::watch;
 
 use super::handlers::Handlers;
 use super::{add, beside, counts, drained, seen, work};
-use crate::cases::common::{COMMITS, counted_node, panic_quietly, script_commits};
-use crate::faults::CommitFault;
-use crate::fixtures::{Context, HOUR};
+use crate::cases::common::{COMMITS, CUT, counted_node, panic_quietly, script_commits};
+use crate::faults::{CommitFault, Fault};
+use crate::fixtures::{Context, HOUR, name};
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -19,6 +19,7 @@ crate::case::cases! {
     the_counts_stay_exact_if_such_requests_are_lost { guarantee: "G334", needs: [COMMITS] }
     prefetched_items_wait_for_a_handler_and_a_shutdown_gives_them_back { guarantee: "G335" }
     a_runner_refills_once_half_of_its_prefetch_has_begun { guarantee: "G335" }
+    a_refill_that_arrives_while_the_last_handler_runs_is_used { guarantee: "G335", needs: [CUT] }
     the_item_of_a_dead_worker_does_not_starve_behind_refills { guarantee: "G335" }
     a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_item { guarantee: "G335" }
     a_runner_does_not_prefetch_where_each_claim_has_to_count { guarantee: "G335" }
@@ -101,6 +102,28 @@ async fn a_runner_refills_once_half_of_its_prefetch_has_begun(cx: Context) {
         handlers.next().await.finish();
     }
     assert_eq!(drained(&cx, &watched).await, [0, 0, 9, 0]);
+}
+
+async fn a_refill_that_arrives_while_the_last_handler_runs_is_used(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    let watched = work(&producer);
+    add(&watched, 5).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node).prefetch(2), 1);
+    let first = handlers.next().await;
+    // The runner uses its prefetch up while the refill waits.
+    cx.inject(Fault::Cut(name("node"))).await;
+    first.finish();
+    handlers.next().await.finish();
+    let third = handlers.next().await;
+    cx.inject(Fault::Heal(name("node"))).await;
+    cx.until("two results are stored", 20, async || counts(&watched).await[2] == 2).await;
+    handlers.assert_none_begins("a second handler at once").await;
+    third.finish();
+    for _ in 0..2 {
+        handlers.next().await.finish();
+    }
+    assert_eq!(drained(&cx, &watched).await, [0, 0, 5, 0]);
 }
 
 async fn the_item_of_a_dead_worker_does_not_starve_behind_refills(cx: Context) {
