@@ -71,8 +71,17 @@ async fn leads_again(server: &Postgres, backend: Arc<dyn Backend>, store: impl F
     let election = node.election("boss").unwrap();
     let first = soon("the first term", election.campaign()).await.unwrap();
     sql(server, "alter role app password 'second'");
-    sql(server, "select pg_terminate_backend(pid, 60000) from pg_stat_activity where usename = 'app'");
-    soon("the loss", first.lost()).await;
+    // A login that has already passed its check may be listed too late for the first round.
+    let loss = async {
+        while first.is_valid() {
+            sql(
+                server,
+                "select pg_terminate_backend(pid, 60000) from pg_stat_activity where usename = 'app'",
+            );
+            tokio::time::sleep(TTL / 10).await;
+        }
+    };
+    soon("the loss", loss).await;
     // An error that is not transient would end the calls that wait.
     let refusal = loop {
         let error = lasting.renew().await.unwrap_err();
