@@ -192,7 +192,8 @@ impl Grant {
     /// it as a deadline. Each renewal extends it, so call this again periodically.
     #[must_use]
     pub fn valid_until(&self) -> Option<Instant> {
-        self.is_valid().then(|| self.0.life.valid_until())
+        let until = self.0.life.valid_until();
+        self.is_valid().then_some(until)
     }
 
     /// The earliest instant at which another holder can get the grant, without a further renewal;
@@ -211,7 +212,8 @@ impl Grant {
             Some(LossReason::Transferred) => self.0.has_entry,
             Some(_) => false,
         };
-        (waits_for_holder && self.0.life.is_valid()).then(|| self.0.life.valid_until())
+        let until = self.0.life.valid_until();
+        (waits_for_holder && self.0.life.is_valid()).then_some(until)
     }
 
     /// The current health of the grant.

@@ -221,16 +221,14 @@ impl Lifetime {
         if self.is_forked() { Some(LossReason::Forked) } else { self.reason.get().copied() }
     }
 
+    /// The deadline, or zero once it has been seen to have passed.
     pub(crate) fn valid_until(&self) -> Instant {
         Instant::from_nanos(self.valid_until.load(Ordering::Acquire))
     }
 
     /// Whether grants of this session may be acted on at this instant.
     pub(crate) fn is_valid(&self) -> bool {
-        if planted(Bug::NoLocalDeadline) {
-            return !self.over.is_cancelled();
-        }
-        !self.is_forked() && !self.over.is_cancelled() && self.runtime.now() < self.valid_until()
+        !self.remaining().is_zero()
     }
 
     /// How much longer grants are valid without a further renewal.
@@ -241,7 +239,13 @@ impl Lifetime {
         if planted(Bug::NoLocalDeadline) {
             return Duration::from_secs(3_600);
         }
-        self.valid_until().saturating_since(self.runtime.now())
+        // Clear a deadline that has passed. An `extend` that read the clock earlier then fails its swap.
+        let now = self.runtime.now().nanos();
+        let clear = |until| (until <= now).then_some(0);
+        match self.valid_until.fetch_update(Ordering::AcqRel, Ordering::Acquire, clear) {
+            Ok(_passed) => Duration::ZERO,
+            Err(until) => Duration::from_nanos(until - now),
+        }
     }
 
     /// Moves the deadline to `until`, unless it has passed. A holder may have seen the loss in that

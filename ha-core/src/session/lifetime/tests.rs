@@ -55,6 +55,18 @@ fn a_deadline_that_has_passed_is_not_moved() {
 }
 
 #[test]
+fn a_renewal_that_is_preempted_until_the_holder_has_seen_the_deadline_does_not_count() {
+    let (runtime, life, _grant) = nine_seconds();
+    let (life, until) = (life.lasting(), runtime.now() + 20 * SECOND);
+    let (clock, grant) = (runtime.clone(), grant_of(life));
+    runtime.interrupt_next_reader(move || {
+        clock.advance(9 * SECOND);
+        assert!(!grant.is_valid());
+    });
+    assert!(!life.extend(until) && !life.is_valid());
+}
+
+#[test]
 fn a_late_answer_does_not_shorten_the_validity() {
     let (runtime, life, _grant) = nine_seconds();
     let before = life.valid_until();

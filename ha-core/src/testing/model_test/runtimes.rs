@@ -212,9 +212,15 @@ pub(crate) struct Manual(Arc<ManualInner>);
 struct ManualInner {
     nanos: AtomicU64,
     tasks: Mutex<Vec<(&'static str, BoxFuture<'static, ()>)>>,
+    interruption: Mutex<Option<Box<dyn FnOnce() + Send>>>,
 }
 
 impl Manual {
+    /// Runs `meanwhile` right after the next reading of the clock, as if the reader were preempted.
+    pub(crate) fn interrupt_next_reader(&self, meanwhile: impl FnOnce() + Send + 'static) {
+        *lock(&self.0.interruption) = Some(Box::new(meanwhile));
+    }
+
     /// Polls all tasks until two rounds in a row neither end nor spawn one.
     pub(crate) fn run(&self) {
         let mut quiet = 0;
@@ -271,7 +277,10 @@ impl Manual {
 
 impl Runtime for Manual {
     fn now(&self) -> Instant {
-        Instant::from_nanos(self.0.nanos.load(Ordering::SeqCst))
+        let now = Instant::from_nanos(self.0.nanos.load(Ordering::SeqCst));
+        let interruption = lock(&self.0.interruption).take();
+        interruption.into_iter().for_each(|meanwhile| meanwhile());
+        now
     }
 
     fn wall_clock(&self) -> Duration {
