@@ -4,6 +4,8 @@
 use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Wake, Waker};
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -19,6 +21,7 @@ fn main() -> ExitCode {
         a_child_leaves_its_parent_alone_in_memory,
         a_child_leaves_its_parent_alone_on_a_file,
         a_child_opens_a_file_that_its_parent_has_closed,
+        a_child_stays_out_of_the_wakes_that_its_parent_has_begun,
         a_child_leaves_its_parent_alone_on_redis,
         a_child_leaves_its_parent_alone_on_etcd,
         a_child_leaves_its_parent_alone_on_zookeeper,
@@ -131,6 +134,40 @@ fn a_child_opens_a_file_that_its_parent_has_closed() {
         // The coordinator and a grant outlive the shutdown, as they do in a service.
         drop((parent, grant));
     }
+}
+
+/// Blocks the first thread that wakes it, until the child has ended.
+#[derive(Default)]
+struct SlowWaker {
+    woken_in: OnceLock<u32>,
+    child_has_ended: OnceLock<()>,
+}
+
+impl Wake for SlowWaker {
+    fn wake(self: Arc<Self>) {
+        if *self.woken_in.get_or_init(std::process::id) != std::process::id() {
+            std::process::exit(3);
+        }
+        self.child_has_ended.wait();
+    }
+}
+
+/// The I/O thread wakes callers from a queue. A child must not use that queue: it may be locked, and
+/// its wakers belong to the parent.
+fn a_child_stays_out_of_the_wakes_that_its_parent_has_begun() {
+    let (writer, readers) = (connect("writer", "memory:wakes"), connect("readers", "memory:wakes"));
+    let guard = wait(writer.rw_lock("table").unwrap().write()).unwrap();
+    let (lock, slow) = (readers.rw_lock("table").unwrap(), Arc::new(SlowWaker::default()));
+    let (mut reads, waker) = ([Box::pin(lock.read()), Box::pin(lock.read())], Waker::from(Arc::clone(&slow)));
+    for read in &mut reads {
+        assert!(read.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
+    }
+    // Both readers have to be in the queue, so that one release answers both.
+    sleep(TTL / 10);
+    drop(guard);
+    slow.woken_in.wait();
+    in_child(|| drop(wait(connect("child", "memory:child").mutex("free").unwrap().acquire()).unwrap()));
+    slow.child_has_ended.set(()).unwrap();
 }
 
 fn a_child_leaves_its_parent_alone_on_redis() {

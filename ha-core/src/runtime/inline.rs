@@ -23,7 +23,7 @@
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::pin::pin;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::task::{Context, Wake, Waker};
 use std::{fmt, mem};
 
@@ -166,11 +166,27 @@ impl Drop for CloseOnDrop {
     }
 }
 
-/// The wakers that are due, in order. Any thread may take and wake them.
-static DUE_WAKERS: Mutex<VecDeque<Waker>> = Mutex::new(VecDeque::new());
+/// The wakers that are due in one process, in order. Any of its threads may take and wake them.
+#[derive(Default)]
+struct DueWakers {
+    home: ForkGuard,
+    queue: Mutex<VecDeque<Waker>>,
+    /// A fork has its own queue. This one may be locked there, and holds tasks of the parent.
+    of_fork: OnceLock<Box<Self>>,
+}
+
+/// Locks the queue of this process.
+fn due_wakers() -> MutexGuard<'static, VecDeque<Waker>> {
+    static FIRST: OnceLock<DueWakers> = OnceLock::new();
+    let mut due = FIRST.get_or_init(DueWakers::default);
+    while due.home.is_forked() {
+        due = due.of_fork.get_or_init(Box::default);
+    }
+    lock(&due.queue)
+}
 
 thread_local! {
-    /// Notifies the task that drains [`DUE_WAKERS`]. It is set only on an I/O thread.
+    /// Notifies the task that drains [`DueWakers`]. It is set only on an I/O thread.
     static NOTIFIER: RefCell<Option<Arc<Notify>>> = const { RefCell::new(None) };
 }
 
@@ -181,7 +197,7 @@ pub(crate) fn wake(waker: Waker) {
     let notifier = NOTIFIER.try_with(|notifier| notifier.borrow().clone()).ok().flatten();
     match notifier {
         Some(notifier) => {
-            lock(&DUE_WAKERS).push_back(waker);
+            due_wakers().push_back(waker);
             notifier.notify_one();
         }
         None => wake_now(waker),
@@ -195,9 +211,9 @@ pub(crate) fn wake(waker: Waker) {
 /// task into this thread's LIFO slot, where no other thread can steal it
 /// ([tokio#4941](https://github.com/tokio-rs/tokio/issues/4941)).
 pub(crate) fn wake_others() -> bool {
-    let count = lock(&DUE_WAKERS).len();
+    let count = due_wakers().len();
     for _ in 0..count {
-        let next = lock(&DUE_WAKERS).pop_front();
+        let next = due_wakers().pop_front();
         let Some(waker) = next else { break };
         wake_now(waker);
     }
@@ -211,10 +227,12 @@ fn wake_now(waker: Waker) {
     }
 }
 
-/// Drains [`DUE_WAKERS`] for as long as this I/O thread runs.
+/// Drains [`DueWakers`] for as long as this I/O thread runs.
 pub(super) async fn serve_wakes() {
     let notifier = Arc::new(Notify::new());
     let _guard = DrainOnDrop;
+    // Create the queue at the start, because a fork must not inherit it half-initialised.
+    drop(due_wakers());
     NOTIFIER.set(Some(Arc::clone(&notifier)));
     loop {
         notifier.notified().await;
