@@ -3,6 +3,7 @@
 import contextlib
 import faulthandler
 import itertools
+import os
 import uuid
 
 import pytest
@@ -11,10 +12,17 @@ import hatk
 import servers
 from support import IS_PORTABLE, PATIENCE, STORES, missing
 
+STDERR = pytest.StashKey[int]()
+
+
+def pytest_configure(config):
+    # Nothing is captured yet. What pytest captures later is lost if the process exits.
+    config.stash[STDERR] = os.dup(2)
+
 
 @pytest.fixture(autouse=True)
-def no_test_hangs():
-    faulthandler.dump_traceback_later(15 * PATIENCE, exit=True)
+def no_test_hangs(pytestconfig):
+    faulthandler.dump_traceback_later(15 * PATIENCE, exit=True, file=pytestconfig.stash[STDERR])
     yield
     faulthandler.cancel_dump_traceback_later()
 

@@ -1,8 +1,10 @@
 """Forks again and again, while the process holds grants and another thread takes a lock."""
 
+import faulthandler
 import gc
 import logging
 import os
+import signal
 import sys
 import threading
 import warnings
@@ -27,6 +29,9 @@ def keep_busy():
 
 
 def child(connects):
+    # A child that hangs prints where, and dies. It would otherwise keep the pipes of the test open.
+    faulthandler.register(signal.SIGALRM, chain=True)
+    signal.alarm(120)
     assert [grant.loss for grant in inherited] == ["forked", "forked"]
     for refused in (lock.acquire, events.next, node.health):
         try:
