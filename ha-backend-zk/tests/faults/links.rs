@@ -180,6 +180,10 @@ fn back_in_time() {
             ways.hold();
             tokio::time::sleep(TTL / 5).await;
             ways.heal();
+            // Without a renewal between them, the cuts would add up to more than the validity.
+            while kept.is_valid() && kept.remaining() < TTL * 2 / 5 {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
             work(&node).await;
         }
         // Beyond the ttl of the first cut: nothing of it comes late.
