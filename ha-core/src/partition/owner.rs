@@ -674,9 +674,16 @@ impl OwnerState {
         if is_lost && self.intent == Intent::Leave {
             self.runs.end_all(LossReason::Forgotten, out);
         }
-        // During a commit, the answer of that commit shows the state of the entry.
-        if self.ack != OwnAck::Changing {
-            self.ack = found;
+        match &self.ack {
+            // During a commit, the answer of that commit shows the state of the entry.
+            OwnAck::Changing => {}
+            // A commit has overtaken the scan. Only a rollback can bring an older state back.
+            OwnAck::Stored { stamp, .. }
+                if listing.revision() < stamp.modified() && !self.reconciler.is_reconciling() =>
+            {
+                self.notice_deleted_ack();
+            }
+            _ => self.ack = found,
         }
     }
 

@@ -220,7 +220,8 @@ async fn an_entry_that_an_administrator_deletes_lets_nobody_run_twice(cx: Contex
     cx.inject(Fault::Delete(cx.namespace().clone(), ack.key().clone())).await;
     drop(owned);
     tokio::time::sleep(Duration::from_millis(200)).await;
-    assert!(held.is_valid() && !ledger.owners().contains_key(&held.id()), "{:?}", ledger.owners());
+    assert!(held.is_valid(), "the partition is lost while it drains: {held:?}");
+    assert!(!ledger.owners().contains_key(&held.id()), "{held:?} runs twice: {:?}", ledger.owners());
     drop(held);
     ledger.until(&cx, ["a"], [4]).await;
 }

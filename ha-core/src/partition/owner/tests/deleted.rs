@@ -64,6 +64,19 @@ fn an_acknowledgement_that_is_deleted_before_its_creation_is_answered_is_written
 }
 
 #[test]
+fn a_scan_that_is_older_than_the_new_acknowledgement_does_not_create_it_twice() {
+    let mut bench = Bench::member();
+    bench.see(20, &[(20, &[0])], &[]);
+    bench.see(30, &[], &[(30, &[0])]);
+    bench.conflict(vec![bench.own_ack(&Default::default()).key().clone()]);
+    bench.wait();
+    let before_creation = bench.revision;
+    bench.commit();
+    bench.answer(&[], &[], before_creation);
+    assert!(bench.commits.is_empty(), "its conflict would end the grants of a member that leaves");
+}
+
+#[test]
 fn a_leaving_member_that_still_runs_a_partition_writes_a_deleted_acknowledgement_again() {
     let mut bench = Bench::leaving();
     bench.see_nothing(ACK, 12);
