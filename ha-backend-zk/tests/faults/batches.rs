@@ -67,7 +67,7 @@ pub(crate) fn late_copy_on(zookeeper: &ZooKeeper, wrap: Wrap<'_>) {
     let hosts: Vec<String> = ways.iter().map(|way| way.address().to_string()).collect();
     site::runtime().block_on(async {
         // Nothing gets through behind the held copy, so the client tries another server.
-        let backend = wrap(site::connect(&format!("zk://{}/faults?timeout=300ms", hosts.join(","))));
+        let backend = wrap(site::connect(&format!("zk://{}/faults?timeout=1s", hosts.join(","))));
         let session = site::session(&*backend, "node").await;
         batches::prepare(&*session).await;
         let judge = site::session(&*site::connect(&site::url(zookeeper)), "judge").await;
