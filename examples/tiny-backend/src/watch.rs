@@ -37,13 +37,13 @@ struct Watch {
 
 impl Watch {
     async fn run(self, mut notices: mpsc::UnboundedReceiver<WatchNotice>) {
-        let end = self.session.context.end();
+        let (end, mut backoff) = (self.session.context.end(), Backoff::patient());
         loop {
             tokio::select! {
                 biased;
                 () = end.begun() => break,
                 notice = notices.recv() => if notice != Some(WatchNotice::SnapshotNeeded) { return },
-                () = self.follow() => {}
+                () = self.follow(&mut backoff) => {}
             }
         }
         if end.reason() == Some(EndReason::RolledBack) {
@@ -53,14 +53,16 @@ impl Watch {
     }
 
     /// Reads a snapshot, and then the changes. After a failure it pauses and returns.
-    async fn follow(&self) {
+    async fn follow(&self, backoff: &mut Backoff) {
         let mut after = None;
         while let Ok(revision) = self.poll(after).await {
-            after = Some(revision);
+            if after.replace(revision).is_some() {
+                *backoff = Backoff::patient();
+            }
         }
         if self.session.context.end().reason().is_none() {
             self.buffer.update(WatchBuffer::interrupt);
-            Backoff::patient().wait(&**self.session.context.runtime()).await;
+            backoff.wait(&**self.session.context.runtime()).await;
         }
     }
 
