@@ -78,6 +78,9 @@ impl Peer {
 
     async fn notices(&self, cx: &Context, other: &Self) {
         cx.until("a neighbour is noticed", SOON, async || self.process.has_noticed(&other.process)).await;
+        // Unlike a real crash, `freeze` drops an unanswered commit, and the backend may then undo it.
+        cx.until("the neighbour knows that it has joined", SOON, async || !other.requests.is_committing())
+            .await;
     }
 
     /// Stops all work of the process. It takes a moment until the thread has noticed.
