@@ -5,7 +5,6 @@ mod store;
 
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -38,7 +37,6 @@ impl Harness for TinyHarness {
         Ok(Arc::new(TinyStore {
             running: Arc::new((server, folder)),
             ways: FaultInjector::new(Duration::from_secs(2)),
-            clients: Arc::default(),
         }))
     }
 
@@ -52,15 +50,12 @@ impl Harness for TinyHarness {
 struct TinyStore {
     running: Arc<(Server, Folder)>,
     ways: FaultInjector,
-    clients: Arc<AtomicUsize>,
 }
 
 impl TinyStore {
     fn backend(&self) -> Arc<dyn Backend> {
-        // A delayed commit has to time out. But on a busy machine, the retries of a hundred nodes
-        // would keep the one thread of the server overloaded.
-        let timeout = if self.clients.fetch_add(1, Ordering::Relaxed) < 10 { "1500ms" } else { "60s" };
-        let url = format!("tiny://{}/socket?timeout={timeout}", self.running.1.path().display());
+        // After a short timeout, retries would keep the server of a busy machine overloaded.
+        let url = format!("tiny://{}/socket?timeout=60s", self.running.1.path().display());
         ha_core::backend::open_registered(&StoreUrl::parse(&url).unwrap()).unwrap()
     }
 }

@@ -19,6 +19,8 @@ use ha_backend_tiny::wire::{Answer, Command, Request, WATCH_FOR};
 use state::State;
 
 const EXPIRE_EVERY: Duration = Duration::from_millis(20);
+/// A request that is delayed for longer loses its connection, and runs after its client has given up.
+const DISCONNECT_AFTER: Duration = Duration::from_millis(1_500);
 
 /// A running store. It stops when it is dropped.
 #[derive(Debug)]
@@ -71,6 +73,11 @@ impl Shared {
         let fault = self.fault_for(&request);
         match fault {
             CommitFault::LoseRequest => return None,
+            CommitFault::Delay(delay) if delay > DISCONNECT_AFTER => {
+                sleep(DISCONNECT_AFTER).await;
+                drop(stream.shutdown().await);
+                sleep(delay - DISCONNECT_AFTER).await;
+            }
             CommitFault::Delay(delay) => sleep(delay).await,
             _ => {}
         }
