@@ -63,7 +63,7 @@ pub(crate) fn late_copies_on(zookeeper: &ZooKeeper, wrap: Wrap<'_>) {
     site::runtime().block_on(async {
         let next = Next::default();
         // Behind a copy that is held, nothing gets through: another server is tried then.
-        let (session, _ways) = session(zookeeper, &next, "?timeout=1s", wrap).await;
+        let (session, _ways) = session(zookeeper, &next, "?timeout=300ms", wrap).await;
         let judge = site::session(&*site::connect(&site::url(zookeeper)), "judge").await;
         let gate = Gate::default();
         let hold = || *next.lock().unwrap() = Some(Fate::Hold(gate.clone()));
