@@ -162,8 +162,13 @@ fn a_child_stays_out_of_the_wakes_that_its_parent_has_begun() {
     for read in &mut reads {
         assert!(read.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
     }
-    // Both readers have to be in the queue, so that one release answers both.
-    sleep(TTL / 10);
+    // Once the entry of their node is in the queue, one release answers both readers.
+    let queued = async {
+        while writer.inspect().lock("table").await.unwrap().found.unwrap().waiters.is_empty() {
+            tokio::task::yield_now().await;
+        }
+    };
+    wait(async { tokio::time::timeout(PATIENCE, queued).await }).expect("the readers are not queued");
     drop(guard);
     slow.woken_in.wait();
     in_child(|| drop(wait(connect("child", "memory:child").mutex("free").unwrap().acquire()).unwrap()));
