@@ -175,10 +175,13 @@ async fn a_write_goes_on_with_the_next_session(cx: Context) {
     let mut errors = Vec::new();
     let updated = loop {
         match all.update(&stamp, "2").await {
-            Ok(written) => break written.done().unwrap(),
+            Ok(written) => break written.done().expect("a failed update must not be applied"),
             Err(error) => {
-                assert_eq!(error.effect(), Effect::NotApplied, "{error}");
-                assert!(matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Unavailable), "{error}");
+                // The end of a session can close its connection before the reply is sent. The node
+                // then cannot know the effect.
+                if error.kind() != ErrorKind::SessionLost {
+                    assert_not_applied(&error);
+                }
                 errors.push(error);
                 assert!(errors.len() < 1_000, "{errors:?}");
                 tokio::time::sleep(cx.ttl() / 50).await;
