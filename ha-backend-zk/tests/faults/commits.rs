@@ -7,8 +7,10 @@ use ha_conformance::kinds::{self, KINDS, collection, key};
 use ha_conformance::servers::zookeeper::{Fate, Gate, Gateway, Member, ZooKeeper};
 use ha_conformance::servers::{Direction, Proxy};
 use ha_conformance::verbs::{Verbs, refused};
-use ha_core::spi::{Key, Naming, Session, Txn};
+use ha_core::runtime::TokioRuntime;
+use ha_core::spi::{Backend, Key, Name, Naming, Session, SessionRequest, Txn};
 use ha_core::{Effect, ErrorKind};
+use tokio::time::Instant;
 
 use super::site::{self, LONG, Wrap};
 use super::{Test, wire};
@@ -40,7 +42,20 @@ async fn session(
     let ways: Vec<Gateway> = zookeeper.members().iter().map(way).collect();
     let hosts: Vec<String> = ways.iter().map(|way| way.address().to_string()).collect();
     let backend = wrap(site::connect(&format!("zk://{}/faults{options}", hosts.join(","))));
-    (site::session(&*backend, "node").await, ways)
+    (open_with_retries(&*backend).await, ways)
+}
+
+/// A short timeout also limits the handshake, which a busy server can miss for several seconds.
+async fn open_with_retries(backend: &dyn Backend) -> Arc<dyn Session> {
+    let [namespace, node] = [site::NAMESPACE, "node"].map(|name| Name::parse(name).unwrap());
+    let request = SessionRequest::observer(namespace, node, Arc::new(TokioRuntime::current().unwrap()));
+    let began = Instant::now();
+    loop {
+        match backend.open_session(request.clone().with_ttl(LONG * 2)).await {
+            Err(error) if error.kind() == ErrorKind::Unavailable && began.elapsed() < LONG => {}
+            opened => return opened.unwrap(),
+        }
+    }
 }
 
 fn lost_replies() {
