@@ -37,8 +37,8 @@ pub struct EtcdBackend {
     rollback: Arc<RollbackDetector>,
     /// All sessions share this login.
     login: Option<Arc<Login>>,
-    /// How long the last attempt to open a session took, if it failed. The next one gets more time.
-    failed_open_took: Arc<Mutex<Duration>>,
+    /// The last attempt to open a session, if it failed.
+    failed_open: Arc<Mutex<Option<FailedOpen>>>,
 }
 
 impl EtcdBackend {
@@ -48,12 +48,7 @@ impl EtcdBackend {
         let rollback = RollbackDetector::default();
         rollback.expect_ttl(config.recovery_hold.unwrap_or_default());
         let login = config.credentials.clone().map(|(user, password)| Arc::new(Login::new(user, password)));
-        Self {
-            config: Arc::new(config),
-            rollback: Arc::new(rollback),
-            login,
-            failed_open_took: Arc::default(),
-        }
+        Self { config: Arc::new(config), rollback: Arc::new(rollback), login, failed_open: Arc::default() }
     }
 }
 
@@ -116,6 +111,16 @@ struct Opener<'a> {
     context: SessionContext,
 }
 
+/// What the next attempt learns from a failed one. Each has a new client, which knows no failures.
+#[derive(Clone, Copy)]
+struct FailedOpen {
+    /// The next attempt gets more time than this.
+    took: Duration,
+    /// The number that chose the member. The next attempt asks the following member, because random
+    /// choices could hit a silent one until the caller gives up.
+    turn: u64,
+}
+
 /// Why an attempt to open a session failed.
 enum OpenError {
     /// A request failed. Its class tells whether another attempt can succeed.
@@ -147,9 +152,12 @@ impl<'a> Opener<'a> {
     async fn open(&self) -> Result<Arc<SessionInner>, Error> {
         let Some(ttl) = self.request.ttl else { return self.observer().await };
         let mut retry = Retry::new(&self.context, OPERATION);
+        let last = *lock(&self.backend.failed_open);
+        let mut turn = last.map_or_else(|| self.request.runtime.random(), |failed| failed.turn);
         loop {
-            let client = self.client()?;
-            let waited = std::mem::take(&mut *lock(&self.backend.failed_open_took));
+            turn = turn.wrapping_add(1);
+            let client = self.client(turn)?;
+            let waited = lock(&self.backend.failed_open).take().map_or(Duration::ZERO, |failed| failed.took);
             client.endpoints.members().iter().for_each(|member| member.timed_out_after(waited));
             let began = self.context.now();
             let failure = match self.attempt(client, ttl).await {
@@ -157,7 +165,8 @@ impl<'a> Opener<'a> {
                 Err(OpenError::Final(error)) => return Err(error),
                 Err(OpenError::Request(failure)) => failure,
             };
-            *lock(&self.backend.failed_open_took) = self.context.now().saturating_since(began);
+            let took = self.context.now().saturating_since(began);
+            *lock(&self.backend.failed_open) = Some(FailedOpen { took, turn });
             // The next attempt has another lease.
             let is_of_lease = matches!(failure.kind, FailureKind::LeaseExists | FailureKind::LeaseNotFound);
             if !(failure.is_transient() || is_of_lease) {
@@ -169,7 +178,8 @@ impl<'a> Opener<'a> {
     }
 
     async fn observer(&self) -> Result<Arc<SessionInner>, Error> {
-        let session = self.session(self.client()?, self.new_id(), None, Vec::new())?;
+        let client = self.client(self.request.runtime.random())?;
+        let session = self.session(client, self.new_id(), None, Vec::new())?;
         let (silent, ()) = tokio::try_join!(
             Box::pin(check_hosts(&session.client, session.client.timeout())),
             Box::pin(check_server(&session.client, &self.context, &session.record)),
@@ -219,7 +229,7 @@ impl<'a> Opener<'a> {
         Ok(session)
     }
 
-    fn client(&self) -> Result<Client, Error> {
+    fn client(&self, turn: u64) -> Result<Client, Error> {
         let EtcdBackend { config, rollback, login, .. } = self.backend;
         let tls = config.tls.clone().map(Arc::new);
         // Files that cannot be used are reported at once.
@@ -232,7 +242,7 @@ impl<'a> Opener<'a> {
             login: login.clone(),
             transport: config.transport,
         };
-        let endpoints = Endpoints::new(config.endpoints.iter().map(endpoint).collect(), runtime.random());
+        let endpoints = Endpoints::new(config.endpoints.iter().map(endpoint).collect(), turn);
         Ok(Client::new(endpoints, runtime, Arc::clone(rollback), config.timeout, self.request.ttl))
     }
 

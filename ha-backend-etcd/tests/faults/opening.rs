@@ -1,7 +1,7 @@
 //! Answers that are lost while a session is opened.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha_conformance::kinds::key;
@@ -18,6 +18,7 @@ use super::{Test, site};
 
 pub(crate) const TESTS: &[Test] = &[
     ("opening::a_session_opens_and_leaves_nothing_else_whichever_answer_is_lost", lost_replies),
+    ("opening::each_attempt_asks_the_next_member", next_member),
     ("opening::failed_attempts_leave_no_retries_behind", silent_server),
     ("opening::a_lease_that_cannot_be_revoked_is_left_to_its_ttl", unrevoked),
     ("opening::the_next_attempt_waits_longer_for_a_slow_server", slow_server),
@@ -65,6 +66,31 @@ fn lost_replies() {
         }
         wait_for_leases(&etcd, 0).await;
     });
+}
+
+fn next_member() {
+    const REFUSALS: usize = 9;
+    let etcd = site::start(Etcd::builder());
+    let asked = Arc::new(Mutex::new(Vec::new()));
+    let gateways = [0, 1, 2].map(|member| {
+        let asked = Arc::clone(&asked);
+        Gateway::start(etcd.member(0).client_address(), move |call: &Call<'_>| {
+            let mut asked = asked.lock().unwrap();
+            if call.path != GRANT || asked.len() == REFUSALS {
+                return Fate::Pass;
+            }
+            asked.push(member);
+            Fate::Refuse(14, "etcdserver: no leader")
+        })
+    });
+    let hosts = gateways.each_ref().map(|gateway| gateway.address().to_string()).join(",");
+    site::runtime().block_on(async {
+        let backend = site::connect(&format!("etcd://{hosts}?timeout=20s"));
+        site::session(&*backend, "node").await.close().await.unwrap();
+    });
+    let asked = asked.lock().unwrap();
+    let in_turn: Vec<usize> = (0..REFUSALS).map(|attempt| (asked[0] + attempt) % gateways.len()).collect();
+    assert_eq!(*asked, in_turn);
 }
 
 fn silent_server() {

@@ -61,8 +61,8 @@ struct Pace {
 }
 
 impl Member {
-    fn new(endpoint: Endpoint, random: u64) -> Self {
-        let state = || Mutex::new(LaneState { number: random, connection: None });
+    fn new(endpoint: Endpoint, turn: u64) -> Self {
+        let state = || Mutex::new(LaneState { number: turn, connection: None });
         Self {
             endpoint,
             requests: state(),
@@ -157,13 +157,13 @@ pub(crate) struct Endpoints {
 }
 
 impl Endpoints {
-    /// Starts with a random member, so that the processes of a site spread. `endpoints` is not
-    /// empty.
-    pub(crate) fn new(endpoints: Vec<Endpoint>, random: u64) -> Self {
+    /// Starts with the member whose `turn` it is. A random turn spreads the processes of a site.
+    /// `endpoints` is not empty.
+    pub(crate) fn new(endpoints: Vec<Endpoint>, turn: u64) -> Self {
         let count = u64::try_from(endpoints.len().max(1)).unwrap_or(1);
         Self {
-            current: AtomicUsize::new(usize::try_from(random % count).unwrap_or(0)),
-            members: endpoints.into_iter().map(|endpoint| Arc::new(Member::new(endpoint, random))).collect(),
+            current: AtomicUsize::new(usize::try_from(turn % count).unwrap_or(0)),
+            members: endpoints.into_iter().map(|endpoint| Arc::new(Member::new(endpoint, turn))).collect(),
         }
     }
 
