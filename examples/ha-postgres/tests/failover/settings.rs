@@ -43,11 +43,14 @@ pub(crate) async fn what_users_set_or_fill_neither_stops_nor_causes_a_failover(l
     let primary = &site.hosts[1];
     primary.set("max_connections = 50");
     shell(&format!(
-        "{} {:?}/pg_ctl stop -m fast -D {:?}/data",
+        "{} {:?}/pg_ctl stop --no-wait -D {:?}/data",
         primary.as_owner(),
         site.programs,
         primary.folder
     ));
+    let is_raised = "SELECT 1 WHERE current_setting('max_connections') = '50'";
+    until("the restart", async || connect((&primary.ip, 5432)).await?.query_one(is_raised, &[]).await.ok())
+        .await;
     clients.are_served(&site).await;
     let plan = site.whole().await;
     site.hosts[index_of(&plan.primary)].die();
