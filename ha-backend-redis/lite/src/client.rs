@@ -98,7 +98,8 @@ impl Client {
     /// A new connection to the present primary, ready to use.
     pub(crate) async fn connect(&self) -> Result<Channel, Failure> {
         let primary = self.topology.find(&self.dialer).await?;
-        let connected = Box::pin(self.connect_to(&primary)).await;
+        let connect = |turn| self.connect_to(&primary, turn);
+        let connected = Box::pin(primary.in_turn(self.dialer.runtime.random(), connect)).await;
         self.topology.tried(&self.dialer, &primary, connected.is_ok());
         connected
     }
@@ -122,10 +123,10 @@ impl Client {
         }
     }
 
-    async fn connect_to(&self, primary: &Arc<Primary>) -> Result<Channel, Failure> {
+    async fn connect_to(&self, primary: &Arc<Primary>, turn: u64) -> Result<Channel, Failure> {
         self.check_started(&primary.address).await?;
         let security = self.dialer.security()?;
-        let connection = self.dialer.dial(&primary.address, security, primary.connection()).await?;
+        let connection = self.dialer.dial(&primary.address, turn, security, primary.connection()).await?;
         // After the dial, so that an outage of the server causes no calls of the source.
         let credentials = match &self.dialer.config.login {
             Some(login) => Some(login.current(&self.dialer.runtime).await?),
@@ -228,7 +229,9 @@ impl Client {
         // Certificates that are half renewed say nothing about the server.
         let Ok(security) = self.dialer.security() else { return Ok(()) };
         let ask = |credentials| {
-            let dialing = self.dialer.dial(&primary.address, security.clone(), CancellationToken::new());
+            let turn = self.dialer.runtime.random();
+            let dialing =
+                self.dialer.dial(&primary.address, turn, security.clone(), CancellationToken::new());
             self.dialer.in_time(&primary.address, limit, async {
                 let connection = dialing.await?;
                 self.introduce(&connection, credentials).await

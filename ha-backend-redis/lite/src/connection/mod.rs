@@ -174,14 +174,18 @@ impl Dialer {
     }
 
     /// Opens a connection and sends nothing on it. It ends when `broken` is cancelled.
+    ///
+    /// A name may lead to several servers, of which one is the primary. `turn` chooses the first to
+    /// try.
     pub(crate) async fn dial(
         &self,
         address: &Address,
+        turn: u64,
         security: Option<TlsClient>,
         broken: CancellationToken,
     ) -> Result<Connection, Failure> {
         let connecting = Box::pin(async {
-            connect(address, security.as_ref(), self.runtime.random()).await.map_err(|error| {
+            connect(address, security.as_ref(), turn).await.map_err(|error| {
                 Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
             })
         });
@@ -203,14 +207,7 @@ impl Dialer {
 }
 
 /// Connects, without a time limit of its own.
-///
-/// A name may lead to several servers, of which one is the primary. `random` chooses the first to
-/// try.
-async fn connect(
-    address: &Address,
-    security: Option<&TlsClient>,
-    random: u64,
-) -> io::Result<Box<dyn Duplex>> {
+async fn connect(address: &Address, security: Option<&TlsClient>, turn: u64) -> io::Result<Box<dyn Duplex>> {
     let (host, port) = match address {
         #[cfg(unix)]
         Address::Socket(path) => return Ok(Box::new(tokio::net::UnixStream::connect(path).await?)),
@@ -222,7 +219,7 @@ async fn connect(
         Address::Tcp { host, port } => (host.as_str(), *port),
     };
     let mut addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
-    rotate(&mut addresses, random);
+    rotate(&mut addresses, turn);
     let stream = TcpStream::connect(&addresses[..]).await?;
     SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(SILENCE).with_interval(PAUSE))?;
     // A request is one packet; nothing is gained by waiting for more.
@@ -233,11 +230,13 @@ async fn connect(
     }
 }
 
-/// Puts a random address first. The system sorts addresses by reachability, so its preferred family
-/// stays in front.
-fn rotate(addresses: &mut [SocketAddr], random: u64) {
+/// Puts the address first whose `turn` it is. The system sorts addresses by reachability, so its
+/// preferred family stays in front.
+fn rotate(addresses: &mut [SocketAddr], turn: u64) {
     let is_v4 = addresses.first().is_some_and(SocketAddr::is_ipv4);
     let alike = addresses.iter().take_while(|address| address.is_ipv4() == is_v4).count();
-    let first = usize::try_from(random >> 32).unwrap_or(0) % alike.max(1);
+    let first = usize::try_from(turn % alike.max(1) as u64).unwrap_or(0);
+    // Name servers change the order from one answer to the next.
+    addresses[..alike].sort_unstable();
     addresses[..alike].rotate_left(first);
 }

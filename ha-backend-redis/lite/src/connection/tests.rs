@@ -1,4 +1,3 @@
-use std::collections::BTreeSet;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::{Pin, pin};
@@ -263,11 +262,13 @@ fn the_next_reply_has_all_the_room_again() {
 fn each_server_of_a_name_has_its_turn_and_the_family_that_the_system_prefers_stays_first() {
     let addresses: [SocketAddr; 4] =
         ["[::1]:1", "[::2]:1", "10.0.0.1:1", "10.0.0.2:1"].map(|address| address.parse().unwrap());
-    let first = |random: u64| {
+    let first = |turn: u64| {
+        // The name server rotates its answers too.
         let mut addresses = addresses;
-        rotate(&mut addresses, random << 32);
+        addresses[..2].rotate_left(usize::from(turn % 2 == 1));
+        rotate(&mut addresses, turn);
         addresses[0]
     };
-    assert_eq!((0..9).map(first).collect::<BTreeSet<_>>(), addresses[..2].iter().copied().collect());
+    assert_eq!([0, 1, 2, 3].map(first), [0, 1, 0, 1].map(|at| addresses[at]));
     rotate(&mut [], 7);
 }

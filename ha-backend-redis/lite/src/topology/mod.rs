@@ -395,7 +395,8 @@ impl Asker {
     }
 
     async fn ask(&self, address: &Address, credentials: Option<Credentials>) -> Result<Report, Failure> {
-        let connection = self.dialer.dial(address, self.security.clone(), CancellationToken::new()).await?;
+        let (turn, security) = (self.dialer.runtime.random(), self.security.clone());
+        let connection = self.dialer.dial(address, turn, security, CancellationToken::new()).await?;
         let send = |parts: &[&[u8]]| connection.send(command(parts));
         // All commands go out before the first answer is awaited.
         let logged_in = credentials.map(|credentials| credentials.send(&connection));

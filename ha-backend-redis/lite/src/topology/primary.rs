@@ -41,6 +41,8 @@ pub(crate) struct Primary {
     epoch: AtomicU64,
     replicas: AtomicUsize,
     seen: Mutex<Seen>,
+    /// The turn of the last attempt to connect, until an attempt succeeds.
+    last_turn: Mutex<Option<u64>>,
     replaced: CancellationToken,
 }
 
@@ -59,6 +61,7 @@ impl Primary {
             epoch: AtomicU64::new(found.epoch),
             replicas: AtomicUsize::new(found.replicas),
             seen: Mutex::default(),
+            last_turn: Mutex::default(),
             replaced: CancellationToken::new(),
         }
     }
@@ -71,6 +74,7 @@ impl Primary {
             epoch: AtomicU64::new(0),
             replicas: AtomicUsize::new(0),
             seen: Mutex::default(),
+            last_turn: Mutex::default(),
             replaced: CancellationToken::new(),
         }
     }
@@ -122,6 +126,22 @@ impl Primary {
     /// successor.
     pub(super) fn leave(&self) {
         self.replaced.cancel();
+    }
+
+    /// Calls `connect` with the turn that chooses among the addresses of this server's name.
+    ///
+    /// The first turn is `random`. After a failed or dropped attempt the next address follows,
+    /// because random choices could hit a silent one until the caller gives up.
+    pub(crate) async fn in_turn<T, E, F>(&self, random: u64, connect: impl FnOnce(u64) -> F) -> Result<T, E>
+    where
+        F: Future<Output = Result<T, E>>,
+    {
+        let turn = {
+            let mut last = lock(&self.last_turn);
+            let turn = last.map_or(random, |turn| turn.wrapping_add(1));
+            *last.insert(turn)
+        };
+        connect(turn).await.inspect(|_| *lock(&self.last_turn) = None)
     }
 
     /// The token of a new connection. It is cancelled when this primary is replaced.

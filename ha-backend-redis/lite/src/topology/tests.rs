@@ -1,3 +1,4 @@
+use std::future::{pending, ready};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -305,4 +306,17 @@ async fn sessions_that_connect_at_once_share_one_question() {
         assert_eq!(found.await.unwrap(), "10.0.0.1:1");
     }
     assert!(sentinels.iter().all(|one| one.asked.load(Ordering::SeqCst) <= 1));
+}
+
+#[tokio::test]
+async fn the_next_address_has_its_turn_until_an_attempt_to_connect_succeeds() {
+    let (dialer, topology) = asking(RedisConfig::new("redis.invalid", 6379));
+    let primary = topology.find(&dialer).await.unwrap();
+    let (fails, succeeds) = (|turn| ready(Err::<u64, u64>(turn)), |turn| ready(Ok::<u64, u64>(turn)));
+    assert_eq!(primary.in_turn(40, fails).await, Err(40));
+    assert_eq!(primary.in_turn(7, fails).await, Err(41));
+    let hangs = primary.in_turn(7, |_| pending::<Result<(), ()>>());
+    assert!(tokio::time::timeout(Duration::ZERO, hangs).await.is_err());
+    assert_eq!(primary.in_turn(7, succeeds).await, Ok(43));
+    assert_eq!(primary.in_turn(7, succeeds).await, Ok(7));
 }
