@@ -5,7 +5,7 @@
 //! tracker resumes, the work-set refuses its result.
 //!
 //! The trackers claim manually, to work on whole batches and to see that refusal. Most workers use
-//! `WorkSet::run` instead, as the notifier does.
+//! `WorkSet::run_with` instead, as the notifier does.
 #![expect(clippy::print_stdout, reason = "a program that talks to its reader")]
 
 use std::collections::BTreeMap;

@@ -79,9 +79,12 @@ impl Queue {
         let retention = Retention::default().time(Duration::from_secs(60)).count(10_000);
         let set = service.node.work_set::<String>(self.kind)?.retry(retry).retention(retention);
         let election = service.election(self.kind)?;
-        let feeder = service
-            .until_stopped(async { Ok(election.run(|_| retry_forever(|| self.feed(service, &set))).await?) });
-        let worker = set.run(self.parallel.max(1), |attempt| {
+        let leading = election.run_with(&set, |set, _grant| async move {
+            retry_forever(|| self.feed(service, set)).await;
+            Ok(())
+        });
+        let feeder = service.until_stopped(async { Ok(leading.await?) });
+        let worker = set.run_with(self.parallel.max(1), service, |service, attempt| {
             let outcome = Box::pin(handle(Task::new(service, &attempt)));
             async move { self.judge(&attempt, outcome.await.with_context(|| attempt.item().clone())?) }
         });

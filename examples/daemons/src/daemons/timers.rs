@@ -87,7 +87,10 @@ pub async fn run(service: Service) -> Result<()> {
     }
     let election = service.election(TIMERS)?;
     let (service, timers) = (&service, &timers);
-    let leading = election.run(|grant| async move { retry_forever(|| lead(service, timers, &grant)).await });
+    let leading = election.run_with(service, |service, grant| async move {
+        retry_forever(|| lead(service, timers, &grant)).await;
+        Ok(())
+    });
     service.serve(Router::new(), Some(&election), service.until_stopped(async { Ok(leading.await?) })).await
 }
 

@@ -106,7 +106,7 @@ pub struct Engine {
 /// When its table cannot be read, or the store refuses this node.
 pub async fn run(service: Service) -> Result<()> {
     let engine = &Engine::new(&service)?;
-    let worker = engine.steps.run(PARALLEL, |attempt| async move {
+    let worker = engine.steps.run_with(PARALLEL, engine, |engine, attempt| async move {
         let Some(Progress { has_succeeded, next }) = engine.advance(attempt.item()).await? else {
             let pause = RETRY_DELAY.saturating_mul(attempt.number()).min(LONGEST_PAUSE);
             return Err(Failure::retry_after(pause, "its execution has not ended"));

@@ -16,13 +16,13 @@
 //!
 //! async fn reports(service: Service) -> anyhow::Result<()> {
 //!     let election = service.election("reports")?;
-//!     let leading = election.run(|grant| async move {
+//!     let leading = election.run_with((), |(), grant| async move {
 //!         loop {
 //!             tracing::info!(token = %grant.token(), "sends a report");
 //!             tokio::time::sleep(std::time::Duration::from_secs(60)).await;
 //!         }
 //!     });
-//!     let work = service.until_stopped(async { leading.await? });
+//!     let work = service.until_stopped(async { Ok(leading.await?) });
 //!     service.serve(axum::Router::new(), Some(&election), work).await
 //! }
 //! ```
