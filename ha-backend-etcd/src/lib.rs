@@ -14,10 +14,11 @@
 //! use std::sync::Arc;
 //! use ha_backend_etcd::{EtcdBackend, EtcdConfig};
 //!
-//! # async fn connect() -> Result<(), ha_core::Error> {
+//! # use ha_core as ha;
+//! # async fn connect() -> Result<(), ha::Error> {
 //! let config = EtcdConfig::new(["10.0.0.1:2379", "10.0.0.2:2379"])?.prefix("/platform")?;
 //! let backend = Arc::new(EtcdBackend::new(config));
-//! let node = ha_core::Coordinator::builder(backend).node("node-1").connect().await?;
+//! let node = ha::Coordinator::builder(backend).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```

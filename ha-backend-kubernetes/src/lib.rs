@@ -6,11 +6,11 @@
 //! ```no_run
 //! use std::sync::Arc;
 //! use ha_backend_kubernetes::{KubernetesBackend, KubernetesConfig};
-//! use ha_core::Coordinator;
 //!
-//! # async fn run(client: kube::Client) -> Result<(), ha_core::Error> {
-//! let backend = KubernetesBackend::new(KubernetesConfig::new().client(client));
-//! let node = Coordinator::builder(Arc::new(backend)).namespace("platform").node("pod-1").connect().await?;
+//! # use ha_core as ha;
+//! # async fn run(client: kube::Client) -> Result<(), ha::Error> {
+//! let backend = Arc::new(KubernetesBackend::new(KubernetesConfig::new().client(client)));
+//! let node = ha::Coordinator::builder(backend).namespace("platform").node("pod-1").connect().await?;
 //! node.election("controller")?.run(|grant| async move { println!("term {}", grant.token()) }).await
 //! # }
 //! ```

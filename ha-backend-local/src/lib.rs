@@ -14,9 +14,10 @@
 //! use std::sync::Arc;
 //! use ha_backend_local::{LocalBackend, LocalConfig};
 //!
-//! # async fn connect() -> Result<(), ha_core::Error> {
+//! # use ha_core as ha;
+//! # async fn connect() -> Result<(), ha::Error> {
 //! let backend = LocalBackend::new(LocalConfig::new("/var/lib/platform/ha.db"));
-//! let node = ha_core::Coordinator::builder(Arc::new(backend)).node("node-1").connect().await?;
+//! let node = ha::Coordinator::builder(Arc::new(backend)).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```

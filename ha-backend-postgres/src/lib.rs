@@ -14,10 +14,11 @@
 //! use std::sync::Arc;
 //! use ha_backend_postgres::{PostgresBackend, PostgresConfig};
 //!
-//! # async fn connect() -> Result<(), ha_core::Error> {
+//! # use ha_core as ha;
+//! # async fn connect() -> Result<(), ha::Error> {
 //! let config = PostgresConfig::from_url(&"postgres://app@10.0.0.1/platform".parse()?)?;
 //! let backend = Arc::new(PostgresBackend::new(config));
-//! let node = ha_core::Coordinator::builder(backend).node("node-1").connect().await?;
+//! let node = ha::Coordinator::builder(backend).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```

@@ -15,9 +15,10 @@
 //! use std::sync::Arc;
 //! use ha_backend_redis::{RedisBackend, RedisConfig};
 //!
-//! # async fn connect() -> Result<(), ha_core::Error> {
+//! # use ha_core as ha;
+//! # async fn connect() -> Result<(), ha::Error> {
 //! let backend = RedisBackend::new(RedisConfig::new("10.0.0.1", 6379));
-//! let node = ha_core::Coordinator::builder(Arc::new(backend)).node("node-1").connect().await?;
+//! let node = ha::Coordinator::builder(Arc::new(backend)).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```

@@ -14,10 +14,11 @@
 //! use std::sync::Arc;
 //! use ha_backend_zk::{ZkBackend, ZkConfig};
 //!
-//! # async fn connect() -> Result<(), ha_core::Error> {
+//! # use ha_core as ha;
+//! # async fn connect() -> Result<(), ha::Error> {
 //! let config = ZkConfig::new(["10.0.0.1:2181", "10.0.0.2:2181", "10.0.0.3:2181"])?;
 //! let backend = Arc::new(ZkBackend::new(config.chroot("/platform")?));
-//! let node = ha_core::Coordinator::builder(backend).node("node-1").connect().await?;
+//! let node = ha::Coordinator::builder(backend).node("node-1").connect().await?;
 //! # Ok(())
 //! # }
 //! ```
