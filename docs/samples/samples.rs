@@ -1,5 +1,5 @@
 //! Runs the Rust samples of the manual, each on an empty store. `build.rs` extracts them.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod service;
 

@@ -1,5 +1,5 @@
 //! All daemons on etcd and PostgreSQL.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod site;
 

@@ -1,6 +1,6 @@
 //! The fenced resources refuse a replaced holder: across restarts, from many threads, and with
 //! malformed requests.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::io::{Read, Write};
 use std::net::TcpStream;

@@ -1,5 +1,5 @@
 //! Tests each daemon as a separate process with file storage: its work, faults and bad input.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod engines;
 mod site;

@@ -1,5 +1,5 @@
 //! Runs the chaos rig as a new user would, and with planted defects, which must fail.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::fs;
 use std::io::{BufRead, BufReader};

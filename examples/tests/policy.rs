@@ -1,6 +1,6 @@
 //! The program `policy` while its schedulers are killed, and with a planted defect, which must
 //! fail.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::process::{Command, Output};
 use std::sync::mpsc;

@@ -1,5 +1,5 @@
 //! The platform with one database of PostgreSQL as its store and for its records.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::fs;
 use std::process::{Command, ExitCode};

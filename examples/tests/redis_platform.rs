@@ -1,6 +1,6 @@
 //! The platform on real Redis servers. Their primaries are killed while it runs, and a sentinel
 //! promotes replicas.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod on_servers;
 

@@ -1,6 +1,6 @@
 //! The short programs print what their docs promise. `fencing`, `policy` and `work_sets` test the
 //! others.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::process::Command;
 

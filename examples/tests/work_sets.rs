@@ -1,6 +1,6 @@
 //! The short programs that use work-sets. Their output must show that no work was lost or
 //! duplicated.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -1,5 +1,5 @@
 //! The runner with the libraries that services put around it: OpenTelemetry, and tower.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::collections::HashMap;
 use std::future::{pending, ready};

@@ -189,7 +189,7 @@ class Host:
         return argument in self.run("cat /proc/[0-9]*/cmdline 2>/dev/null || :").split("\0")
 
     def kill(self) -> None:
-        """Without the link, no peer learns that a connection has ended, as after a loss of power."""
+        """Simulates a power loss. The link goes first, so that no peer sees a connection close."""
         run(f"ip link delete {self.name}")
         self.init.kill()
         self.init.wait()

@@ -3,7 +3,7 @@
 //! The test re-executes itself in its own network, PID and mount namespaces. So it can reach and
 //! signal only what it has started. There it acts as the network switch, the users and the chat. A
 //! failed test keeps its logs.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod hosts;
 #[path = "../site/mod.rs"]

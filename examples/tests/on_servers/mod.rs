@@ -1,6 +1,6 @@
 //! Runs the chaos rig on real servers, and kills those in turn while it runs. The tests for etcd,
 //! ZooKeeper and Redis share this code.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::path::Path;
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! `ha-workflows` and `ha-files` on three simulated hosts on one machine, with the store and the
 //! records in files. Each host has its own folder.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod broken;
 #[path = "../site/mod.rs"]

@@ -1,4 +1,4 @@
-//! What users of a release have written goes on working. That it compiles is the test.
+//! Checks that code written against earlier releases still compiles.
 //!
 //! `hactl/tests/released` pins the routes, which `hactl console` serves.
 #![expect(dead_code, reason = "what was released is only compiled")]

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The maximum number of concurrent turns. With a reason in each, the record still fits an entry.
+/// The maximum number of concurrent turns. Even if each stores the reason for a failure, the record
+/// fits in one entry of the store.
 pub(crate) const MOST_AT_A_TIME: u32 = 64;
 
 /// How many recent versions are kept, in addition to the latest complete one.
@@ -46,7 +47,7 @@ pub(crate) struct Version {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Turn {
     pub(super) version: u64,
-    /// How often the node has begun.
+    /// How many times the node has started to apply this version.
     pub(super) attempts: u32,
     pub(super) phase: Phase,
 }

@@ -11,7 +11,7 @@ use super::state::Release;
 /// A version may crash its node, so a turn that is interrupted this many times counts as failed.
 const ATTEMPTS: u32 = 3;
 
-/// The label with the mark of a member's version.
+/// The label in which a member reports the unique id of its version, `Version::mark`.
 const MARK: &str = "mark";
 
 /// The record of a rollout, and its live nodes.
@@ -240,7 +240,8 @@ impl Situation {
         turns.filter(|(node, turn)| self.is_latest(turn) || self.can_end(node, turn))
     }
 
-    /// Nodes go in name order, except latecomers to a complete version: a new node needs no turn.
+    /// The waiting nodes that precede `node` in name order. There are none once the latest version
+    /// is complete, so a node that joins later does not wait.
     fn ahead_of(&self, node: &str) -> impl Iterator<Item = &str> {
         let is_ordered = self.record.latest().is_some_and(|latest| !latest.is_complete);
         let waits = |other: &&str| !self.has_latest(other) && !self.has_turn(other);

@@ -54,7 +54,7 @@ impl Dependencies {
     /// Watches the groups, and reports a group without a ready member as a problem of `entry`.
     pub(super) async fn follow(&self, entry: &Entry) {
         if !self.groups.is_empty() {
-            // On Kubernetes a listed member may be long dead.
+            // Catch up first: on Kubernetes, a listed member may be long dead.
             drop(self.node.catch_up().await);
         }
         let follow = async |(at, Dependency { group, .. }): (usize, &Dependency)| {

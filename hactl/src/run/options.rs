@@ -297,7 +297,8 @@ impl Options {
         self.lead.is_some() || self.slot.is_some() || self.partitions.is_some()
     }
 
-    /// With partitions, one command's exit is no reason to give up the other partitions.
+    /// Whether a command restarts after it exits. With partitions it always does, so that the node
+    /// keeps its other partitions.
     pub(super) fn restarts(&self) -> bool {
         self.restart || self.partitions.is_some()
     }
@@ -379,7 +380,8 @@ fn address(text: &str) -> std::result::Result<String, String> {
     }
 }
 
-/// Why most consumers would reject this address. Some templates may still expect this form.
+/// Returns a warning if the address looks malformed. It is not an error, because some templates
+/// expect such a form.
 fn doubt_about_address(address: &str) -> Option<String> {
     let is_special = |character: &char| character.is_whitespace() || ";{}'\"`$\\".contains(*character);
     if let Some(character) = address.chars().find(is_special) {

@@ -194,7 +194,8 @@ fn ip_of(address: &AddressMessage) -> Option<IpAddr> {
     })
 }
 
-/// A virtual address has a lifetime and is never preferred. A DHCP address has a lifetime too.
+/// Whether this is the host's own address. A virtual address is both temporary and deprecated,
+/// whereas a DHCP address is only temporary.
 fn is_of_host(address: &AddressMessage) -> bool {
     let flags = address.header.flags;
     flags.contains(AddressHeaderFlags::Permanent) || !flags.contains(AddressHeaderFlags::Deprecated)

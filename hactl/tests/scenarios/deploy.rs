@@ -245,7 +245,8 @@ fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site)
     });
 }
 
-/// A real engine subscribes only at its start, and keeps rows that a new datasource node lacks.
+/// Congress's policy engine subscribes to the datasources only at startup, and keeps stale rows when
+/// they move to another node. So it must start after them, and restart after each move.
 fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move(site: &Site) {
     let number = |field: &str| -> u32 {
         let line = CONGRESS.lines().find_map(|line| line.strip_prefix(field)).unwrap();

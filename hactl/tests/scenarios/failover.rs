@@ -137,7 +137,8 @@ fn a_frozen_hactl_loses_its_command_and_stands_again(site: &Site) {
 
 /// The guard and the keeper are frozen, so the command outlives `hactl`.
 fn a_restart_waits_for_the_commands_of_its_predecessor(site: &Site) {
-    // This parent adopts the guard within the same session. Otherwise the kernel would resume it.
+    // The outer `hactl` adopts the stopped guard within the same Unix session. The kernel would send
+    // SIGCONT to an orphaned process group.
     site.write("inner", "echo $$ >pid; exec hactl --ttl 60s run --lead e -- sh service a\n");
     let outer = site.start("outer", "hactl run --join g -- sh -c 'HA_NODE=a sh inner; sleep 3600'");
     let start = site.wait_for_start(0);

@@ -1,7 +1,7 @@
 //! `ha-postgres` on three hosts, with real servers and clients that write continuously.
 //!
 //! Each scenario re-executes this program in its own namespaces. A failed scenario keeps its logs.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod broken;
 mod clients;
