@@ -98,7 +98,8 @@ pub(crate) enum Tag {
     ClaimedBy(i64),
 }
 
-/// The routines send both in one column, and tell them apart by the sign.
+/// The routines send both in one column, and tell them apart by the sign. Earlier releases call the
+/// same routines, so that encoding is part of the stored format.
 impl Decode for Tag {
     fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
         let number = i64::decode(bytes)?;

@@ -94,7 +94,7 @@ struct WatcherId {
     listens: bool,
 }
 
-/// The routines notify only the watchers with a positive id.
+/// The routines notify only the watchers with a positive id. The sign is part of the stored format.
 impl Encode for WatcherId {
     fn encode(&self, out: &mut BytesMut) -> IsNull {
         if self.listens { self.number } else { -self.number }.encode(out)

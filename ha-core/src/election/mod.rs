@@ -274,14 +274,10 @@ impl Election {
     /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
     /// # let backend = Arc::new(MemoryBackend::new());
     /// # let node = Coordinator::builder(backend).node("node-1").connect().await?;
-    /// # async fn send(_: Arc<Vec<&str>>, _: ha::Grant) {}
-    /// let (election, recipients) = (node.election("reports")?, Arc::new(vec!["ops"]));
-    ///
-    /// // The task owns the election, and each term gets a clone of the state.
-    /// let task = tokio::spawn(async move {
-    ///     election.run(|grant| send(recipients.clone(), grant)).await
-    /// });
-    /// task.await??;
+    /// # async fn migrate(_: ha::Grant) -> u32 { 7 }
+    /// // The nodes migrate one after the other, and each returns when it has finished.
+    /// let schema_version = node.election("migration")?.run(migrate).await?;
+    /// # assert_eq!(schema_version, 7);
     /// # Ok(())
     /// # }
     /// ```

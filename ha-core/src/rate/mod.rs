@@ -32,7 +32,7 @@ use crate::spi::Txn;
 use crate::sync::lock;
 use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 
-/// Allows at most *n* uses to start in any sliding time window (the *span*), across all nodes.
+/// Allows at most *n* uses to start in any sliding time window, across all nodes.
 ///
 /// Cheap to clone. Get it from [`Coordinator::rate_limit`](crate::Coordinator::rate_limit).
 ///
@@ -53,14 +53,14 @@ use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 /// ```
 ///
 /// # Guarantees
-/// * No span contains more uses than the rate's count. The wall clocks of the nodes are not used.
-/// * A use stops counting after its span, even if no process ran in the meantime.
+/// * No window contains more uses than the rate's count. The wall clocks of the nodes are not used.
+/// * A use stops counting after its window, even if no process ran in the meantime.
 /// * A use still counts after its process has died or shut down. A restart gives no new allowance.
 /// * The callers of one process are served in order. Waiting costs one write per minute.
 ///
 /// # Not promised
 /// * That the full rate is reached. If the store's clock cannot prove the age of a use, as after a
-///   failover, the use counts for up to one more span. [`shortage`](Self::shortage) reports this.
+///   failover, the use counts for up to one more window. [`shortage`](Self::shortage) reports this.
 /// * The limit while the wall clock of a Redis, PostgreSQL or ZooKeeper server is stepped forward.
 ///   `docs/guides/limits.md` has the details.
 /// * That a caller acts at once. A process that is frozen after `acquire` makes its call later.
@@ -231,7 +231,7 @@ impl fmt::Display for Shortage {
     }
 }
 
-/// A count of uses in a span of time. As text it is `100/1m`, or `10/s`.
+/// A number of uses per time window. As text it is `100/1m`, or `10/s`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Rate {
@@ -240,10 +240,10 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// The longest span: a year.
+    /// The longest window: a year.
     pub const MAX_SPAN: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 
-    /// At most `count` uses in every `span`. The span is rounded up to milliseconds.
+    /// At most `count` uses in every window of length `span`, rounded up to milliseconds.
     ///
     /// # Errors
     /// `InvalidInput` for a count or a span of zero, and for a span above
@@ -259,13 +259,13 @@ impl Rate {
         Ok(Self { count, span: Duration::from_millis(span.as_nanos().div_ceil(1_000_000) as u64) })
     }
 
-    /// How many uses a span may have.
+    /// How many uses a window may contain.
     #[must_use]
     pub fn count(self) -> u32 {
         self.count
     }
 
-    /// The length of the span.
+    /// The length of the window.
     #[must_use]
     pub fn span(self) -> Duration {
         self.span

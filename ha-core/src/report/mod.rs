@@ -31,7 +31,7 @@ pub struct Report<T> {
     pub as_of: AsOf,
     /// What was found.
     pub found: T,
-    /// The commands of operators that concern the thing.
+    /// The operator commands that concern the thing. The field is named after its key in JSON.
     pub wishes: Vec<Command>,
     /// What is wrong with the thing. Only the reports on an election, a lock, a group, partitions, a
     /// job, a node, a process or the store have it, and

@@ -1,5 +1,5 @@
 //! What operators see of one node's life: metrics, spans, and the events that an observer receives.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod alerts;
 mod attempts;

@@ -180,19 +180,19 @@ counters! {
     TurnPassed = "items that ran after an earlier one of their key",
     /// The queue of a key was longer than a page.
     PageRead = "items that ran behind the first page of their key",
-    /// A worker held more items than the limit on unstored results.
+    /// A handler started while its worker had more than `UNSTORED_RESULTS` results to store.
     ResultsWaited = "handlers that began beside many unstored results",
-    /// A watch of objects was silent, lagged, or repeated an old version.
+    /// A watch on a compare-and-swap store was silent, lagged, or repeated an old version.
     WatchStale = "watches that were silent, late or stale",
     /// An administrator deleted the lease of a session.
     LeaseDeleted = "leases deleted",
-    /// An administrator deleted the state.
+    /// An administrator deleted the state object of a compare-and-swap store.
     StateDeleted = "states deleted",
-    /// The state was created again from a copy.
+    /// The state object was created again from a backup.
     StateImported = "states imported from a copy",
-    /// A copy was written over the state.
+    /// A backup was written over the state object.
     StateOverwritten = "states overwritten with a copy",
-    /// The locks of one node filled the state.
+    /// The locks of one node filled the state object.
     StateFilled = "states filled by one node",
     /// A process on the same host ended the session of a process that had exited.
     CrashReported = "crashes reported by a neighbour",
