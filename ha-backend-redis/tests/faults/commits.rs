@@ -1,6 +1,6 @@
 //! Commits whose answers are lost, and copies that arrive late.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use ha_conformance::kinds;
@@ -93,15 +93,23 @@ fn lost_scripts(fate: Fate) {
 }
 
 /// The repeated commit follows its script on the same connection, and is as late.
+///
+/// All scripts are held until the last commit has ended. If one arrived just after a flush, the next
+/// commit would find it on the server and send none.
 fn late_scripts() {
+    static RELEASED: OnceLock<()> = OnceLock::new();
     let servers = site::one();
     site::runtime().block_on(async {
         let next = Next::default();
         let ways = ways(&servers, Kind::Load, &next);
         let session = site::session(&format!("{}&timeout=300ms", ways.url()), "node").await;
         let judge = site::session(&servers.url(), "judge").await;
-        let hold = || miss_script(&servers, &next, Fate::Delay(LATE));
-        kinds::survive_late_copies(&*session, &*judge, hold, tokio::time::sleep(LATE * 3 / 2)).await;
+        let hold = || miss_script(&servers, &next, Fate::Hold(&RELEASED));
+        let arrive = async {
+            RELEASED.set(()).unwrap();
+            tokio::time::sleep(LATE).await;
+        };
+        kinds::survive_late_copies(&*session, &*judge, hold, arrive).await;
     });
 }
 

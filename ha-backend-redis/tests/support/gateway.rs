@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 /// What a command is, as far as faults tell them apart.
@@ -36,6 +36,8 @@ pub(crate) enum Fate {
     LoseRequest,
     LoseReply,
     Delay(Duration),
+    /// It is delayed until the test sets this cell.
+    Hold(&'static OnceLock<()>),
 }
 
 /// The first lines of the scripts that faults are about.
@@ -158,6 +160,7 @@ fn commands(
             match fate {
                 Fate::Pass => {}
                 Fate::Delay(delay) => std::thread::sleep(delay),
+                Fate::Hold(released) => *released.wait(),
                 Fate::LoseReply => is_mute.store(true, Ordering::SeqCst),
                 Fate::LoseRequest => return swallow(from),
             }
