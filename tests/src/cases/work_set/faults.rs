@@ -57,9 +57,17 @@ async fn thousands_of_claims_of_a_dead_worker_are_taken_back(cx: Context) {
     let successor = cx.node("successor").await;
     let (dying, thread) = cx.doomed_node("dying").await;
     add(&work(&successor), 2_000).await;
-    let (claiming, mut held) = (work(&dying), 0);
+    // On a busy machine the worker can also lose a session before it dies. By default, a second
+    // abandonment makes the items suspects, and the successor would get only one a minute.
+    let (claiming, mut held) = (work(&dying).retry(Retry::default().max_abandons(1_000)), 0);
+    let claim = || async {
+        match claiming.claim(500).await {
+            Err(error) if error.kind() == ErrorKind::SessionLost => Ok(Vec::new()),
+            claimed => claimed,
+        }
+    };
     while held < 2_000 {
-        let claims = outlasting_stalls(|| claiming.claim(500)).await;
+        let claims = outlasting_stalls(claim).await;
         held += claims.len();
         std::mem::forget(claims);
     }
