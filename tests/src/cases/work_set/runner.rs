@@ -359,6 +359,7 @@ async fn a_shutdown_lets_handlers_finish_and_begins_no_more(cx: Context) {
     let mut shutdown = pin!(node.shutdown(cx.ttl() * 100));
     for handler in running {
         cx.not_within("the shutdown while a handler runs", Duration::from_millis(50), &mut shutdown).await;
+        cx.within("the shutdown begins", 20, node.shutting_down()).await;
         assert!(handler.attempt.is_valid() && !runner.is_finished());
         handler.finish();
     }
@@ -377,6 +378,7 @@ async fn a_runner_returns_only_after_its_results_are_stored(cx: Context) {
     cx.inject(Fault::Cut(name("node"))).await;
     let mut shutdown = pin!(node.shutdown(cx.ttl() * 100));
     cx.not_within("the shutdown while a handler runs", Duration::from_millis(50), &mut shutdown).await;
+    cx.within("the shutdown begins", 20, node.shutting_down()).await;
     handler.finish();
     cx.not_within("the end of the runner in an outage", Duration::from_millis(100), &mut runner).await;
     cx.inject(Fault::Heal(name("node"))).await;
@@ -391,6 +393,7 @@ async fn an_error_during_a_shutdown_is_no_failure(cx: Context) {
     let handler = handlers.next().await;
     let mut shutdown = pin!(node.shutdown(HOUR));
     cx.not_within("the shutdown while a handler runs", Duration::from_millis(50), &mut shutdown).await;
+    cx.within("the shutdown begins", 20, node.shutting_down()).await;
     handler.end(Err("the slot was lost".into()));
     cx.within("the shutdown ends", 20, shutdown).await.unwrap();
     let again = cx.within("the item is ready again", 20, work(&producer).next(1)).await.unwrap().remove(0);
