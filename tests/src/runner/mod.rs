@@ -34,6 +34,9 @@ const THREADS: usize = 8;
 /// On a file or a server the ttl is seconds, so a case waits even more.
 const THREADS_ON_A_SLOW_STORE: usize = 16;
 
+/// The 110 nodes of this case can keep two cores so busy that the sessions of other cases expire.
+const RUNS_ALONE: &str = "partitions_in_trouble::more_members_than_fit_into_one_step_are_served";
+
 /// Runs all cases on a backend. Call it from the `main` of a test target with `harness = false`.
 ///
 /// `ignored` is the expected number of cases that cannot run on this backend. Any other number
@@ -123,7 +126,7 @@ fn judge_in_turn(
     harness: &Arc<dyn Harness>,
     pace: &Arc<Pace>,
 ) -> Result<Completion, Failed> {
-    let _turn = pace.begin();
+    let _turn = if case.name == RUNS_ALONE { pace.begin_alone() } else { pace.begin() };
     match judge(case, harness) {
         Verdict::Passed => Ok(Completion::Completed),
         Verdict::Ignored(reason) => Ok(Completion::ignored_with(reason)),

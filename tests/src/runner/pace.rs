@@ -43,6 +43,8 @@ impl fmt::Debug for Pace {
 struct Counts {
     has_probe: bool,
     running: usize,
+    /// Whether the running case keeps all others waiting.
+    is_exclusive: bool,
     /// How many cases may run at once.
     limit: usize,
     limit_max: usize,
@@ -57,8 +59,10 @@ pub(crate) struct Turn(Arc<Pace>);
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        self.0.lock().running -= 1;
-        self.0.changed.notify_one();
+        let mut counts = self.0.lock();
+        counts.running -= 1;
+        counts.is_exclusive = false;
+        self.0.changed.notify_all();
     }
 }
 
@@ -66,8 +70,16 @@ impl Pace {
     /// Creates a limiter that allows between 1 and `limit_max` cases at a time on `store`.
     pub(crate) fn of(store: Arc<dyn Store>, limit_max: usize) -> Arc<Self> {
         let limit = INITIAL_LIMIT.min(limit_max).max(1);
-        let counts =
-            Counts { has_probe: false, running: 0, limit, limit_max, limit_min: limit, reads: 0, late: 0 };
+        let counts = Counts {
+            has_probe: false,
+            running: 0,
+            is_exclusive: false,
+            limit,
+            limit_max,
+            limit_min: limit,
+            reads: 0,
+            late: 0,
+        };
         Arc::new(Self { store, counts: Mutex::new(counts), changed: Condvar::new() })
     }
 
@@ -78,10 +90,19 @@ impl Pace {
             counts.has_probe = true;
             self.start_probe();
         }
-        while counts.running >= counts.limit {
+        while counts.is_exclusive || counts.running >= counts.limit {
             counts = self.changed.wait(counts).unwrap_or_else(PoisonError::into_inner);
         }
         counts.running += 1;
+        Turn(Arc::clone(self))
+    }
+
+    /// Waits until no case runs, usually at the end of the suite. No other case begins in this turn.
+    pub(crate) fn begin_alone(self: &Arc<Self>) -> Turn {
+        let idle = self.changed.wait_while(self.lock(), |counts| counts.running > 0);
+        let mut counts = idle.unwrap_or_else(PoisonError::into_inner);
+        counts.running = 1;
+        counts.is_exclusive = true;
         Turn(Arc::clone(self))
     }
 
@@ -118,7 +139,7 @@ impl Pace {
             counts.limit_min = counts.limit_min.min(counts.limit);
         } else if counts.limit < counts.limit_max {
             counts.limit += 1;
-            self.changed.notify_one();
+            self.changed.notify_all();
         }
     }
 
@@ -159,8 +180,9 @@ async fn read(store: &dyn Store, session: &mut Option<Arc<dyn Session>>) -> Opti
 
 #[cfg(test)]
 mod tests {
-    use super::{LATE, Pace};
+    use super::{LATE, Pace, Turn};
     use crate::harness::{Harness, MemoryHarness};
+    use std::sync::Arc;
     use std::time::Duration;
 
     fn limit(pace: &Pace) -> usize {
@@ -186,10 +208,20 @@ mod tests {
 
     #[test]
     fn no_more_cases_run_than_may() {
-        let pace = Pace::of(MemoryHarness::new().store().unwrap(), 1);
-        let turn = pace.begin();
+        assert_second_waits(1, Pace::begin, Pace::begin);
+    }
+
+    #[test]
+    fn a_case_that_runs_alone_overlaps_with_no_other() {
+        assert_second_waits(8, Pace::begin, Pace::begin_alone);
+        assert_second_waits(8, Pace::begin_alone, Pace::begin);
+    }
+
+    fn assert_second_waits(limit: usize, first: fn(&Arc<Pace>) -> Turn, second: fn(&Arc<Pace>) -> Turn) {
+        let pace = Pace::of(MemoryHarness::new().store().unwrap(), limit);
+        let turn = first(&pace);
         std::thread::scope(|scope| {
-            let next = scope.spawn(|| drop(pace.begin()));
+            let next = scope.spawn(|| drop(second(&pace)));
             std::thread::sleep(Duration::from_millis(50));
             assert!(!next.is_finished());
             drop(turn);
