@@ -123,7 +123,8 @@ pub mod invariants;
 #[cfg(not(test))]
 #[doc(hidden)]
 pub mod mutants;
-#[cfg_attr(test, expect(unreachable_pub, reason = "the simulator exports it"))]
+#[cfg_attr(any(test, not(feature = "sim")), expect(unreachable_pub, reason = "the simulator exports it"))]
+#[cfg_attr(not(any(test, feature = "sim")), expect(dead_code, reason = "only the simulator uses all of it"))]
 mod random;
 #[cfg(feature = "servers")]
 #[doc(hidden)]
