@@ -1,11 +1,12 @@
 //! The ways to put old state back, on Redis and on Valkey.
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
-use ha_conformance::servers::need;
 use ha_conformance::servers::redis::{Member, Redis};
+use ha_conformance::servers::{Proxy, need};
 use ha_core::ErrorKind;
 use ha_core::spi::{Collection, Committed, Name, Naming, Session, Txn};
 
@@ -89,6 +90,8 @@ async fn take(session: &dyn Session, name: &str) -> Result<Committed, ha_core::E
 struct Restored {
     redis: Redis,
     holder: Arc<dyn Session>,
+    /// Cuts the holder off. Otherwise its background requests would reveal the rollback.
+    proxy: Proxy,
     forgotten: Committed,
 }
 
@@ -101,24 +104,27 @@ impl Restored {
             builder.without_persistence()
         };
         let redis = need(builder.start());
-        let (server, holder) = (redis.server(0), new_process(&redis).await);
+        let server = redis.server(0);
+        let proxy = Proxy::start(server.address());
+        let holder = new_process(proxy.address()).await;
         take(&*holder, "kept").await.unwrap();
         way.back_up(server);
         let forgotten = take(&*holder, "lost").await.unwrap();
+        proxy.cut();
         way.restore(server);
         assert_ne!(server.tell(&["DBSIZE"]), ["0"], "nothing was restored");
-        Self { redis, holder, forgotten }
+        Self { redis, holder, proxy, forgotten }
     }
 
     async fn holds_grants_back(&self) {
-        let next = new_process(&self.redis).await;
+        let next = new_process(self.redis.server(0).address()).await;
         assert_eq!(take(&*next, "lost").await.unwrap_err().kind(), ErrorKind::Recovering);
         assert!(next.renew().await.unwrap().lineage.generation() > self.forgotten.lineage.generation());
     }
 }
 
-async fn new_process(redis: &Redis) -> Arc<dyn Session> {
-    site::session(&format!("redis://{}?first_use=grant&timeout=10s", redis.server(0).address()), "node").await
+async fn new_process(address: SocketAddr) -> Arc<dyn Session> {
+    site::session(&format!("redis://{address}?first_use=grant&timeout=10s"), "node").await
 }
 
 fn is_noticed_by_all(way: Way) {
@@ -131,11 +137,12 @@ fn is_noticed_by_holders(way: Way) {
     for program in PROGRAMS {
         site::runtime().block_on(async {
             let restored = Restored::by(way, program).await;
+            restored.proxy.heal();
             restored.holder.renew().await.unwrap();
             restored.holds_grants_back().await;
 
             let restored = Restored::by(way, program).await;
-            let next = take(&*new_process(&restored.redis).await, "lost").await;
+            let next = take(&*new_process(restored.redis.server(0).address()).await, "lost").await;
             let next = next.expect("the server has noticed, so the documentation may promise more");
             assert!(next.revision > restored.forgotten.revision, "a token has come again");
         });
