@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use ha_core::spi::Txn;
-use ha_core::work_set::{Added, Item, Settled, Status};
-use ha_core::{ErrorKind, LossReason};
+use ha_core::work_set::{Added, Claim, Item, Settled, Status, WorkSet};
+use ha_core::{Effect, Error, ErrorKind, LossReason};
 
 use super::{add, ids, part, take, work};
 use crate::fixtures::Context;
@@ -44,6 +44,25 @@ async fn an_item_is_claimed_and_completed_once(cx: Context) {
     assert!(part(&cx, "claim").await.is_empty() && part(&cx, "ready").await.is_empty());
 }
 
+/// On a store that compares and swaps, a commit can lose races until it times out.
+fn may_be_repeated(error: &Error) -> bool {
+    error.kind() == ErrorKind::Unavailable && error.effect() == Effect::NotApplied
+}
+
+/// Completes each claim with twice its item as the result.
+async fn complete_doubled(work: &WorkSet<u32>, claims: &[Claim<u32>]) {
+    let mut open: Vec<_> = claims.iter().collect();
+    while !open.is_empty() {
+        let results = work.complete_all(open.iter().map(|&claim| (claim, claim.item() * 2))).await;
+        for (claim, settled) in std::mem::take(&mut open).into_iter().zip(results) {
+            match settled {
+                Err(error) if may_be_repeated(&error) => open.push(claim),
+                settled => assert_eq!(settled.unwrap(), Settled::Applied),
+            }
+        }
+    }
+}
+
 async fn a_thousand_items_are_each_done_once_by_workers_that_start_at_once(cx: Context) {
     let adder = cx.node("adder").await;
     add(&work(&adder), 1_000).await;
@@ -53,13 +72,14 @@ async fn a_thousand_items_are_each_done_once_by_workers_that_start_at_once(cx: C
         trackers.push(async move {
             let (work, mut done) = (work(&node), Vec::new());
             loop {
-                let claims = work.claim(50).await.unwrap();
+                let claims = match work.claim(50).await {
+                    Err(error) if may_be_repeated(&error) => continue,
+                    claims => claims.unwrap(),
+                };
                 if claims.is_empty() && work.stats().await.unwrap().ready == 0 {
                     return done;
                 }
-                for settled in work.complete_all(claims.iter().map(|claim| (claim, claim.item() * 2))).await {
-                    assert_eq!(settled.unwrap(), Settled::Applied);
-                }
+                complete_doubled(&work, &claims).await;
                 done.extend(claims.iter().map(|claim| *claim.item()));
             }
         });
