@@ -29,6 +29,10 @@ const OF_7421D15F: Dump = Dump::new(
     include_str!("../../../tests/released/7421d15f/etcd.txt"),
     include_str!("../../../tests/released/7421d15f/etcd.entries"),
 );
+const OF_43B8AFE9: Dump = Dump::new(
+    include_str!("../../../tests/released/43b8afe9/etcd.txt"),
+    include_str!("../../../tests/released/43b8afe9/etcd.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -36,6 +40,9 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_a4be32a_held_stays_held_until_they_are_gone", || side_by_side(OF_A4BE32A)),
     ("released::what_processes_of_7421d15f_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_7421D15F)
+    }),
+    ("released::what_processes_of_43b8afe9_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_43B8AFE9)
     }),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
 ];

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use ha_conformance::released::{self, Dump, Scene, text};
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed;
+use ha_core::Coordinator;
 use ha_core::runtime::{LocalProcesses, Processes};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::coordination::v1::Lease;
@@ -25,11 +26,17 @@ const OF_7421D15F: Dump = Dump::new(
     include_str!("../../../tests/released/7421d15f/kubernetes.txt"),
     include_str!("../../../tests/released/7421d15f/kubernetes.entries"),
 );
+const OF_43B8AFE9: Dump = Dump::new(
+    include_str!("../../../tests/released/43b8afe9/kubernetes.txt"),
+    include_str!("../../../tests/released/43b8afe9/kubernetes.entries"),
+);
 
 pub(crate) const TESTS: &[Shared] = ha_conformance::tests!("released":
     what_processes_of_7421d15f_held_stays_held_until_they_are_gone,
+    what_processes_of_43b8afe9_held_stays_held_until_they_are_gone,
+    the_annotation_of_leaders_is_written_as_43b8afe9_wrote_it,
     each_option_of_a_url_of_7421d15f_is_known,
-    a_namespace_with_every_recipe_in_use_can_be_dumped,
+    a_namespace_with_the_newest_formats_can_be_dumped,
 );
 
 /// Stands for the uid of the ConfigMap, which its state repeats. A state with another uid is an
@@ -47,6 +54,27 @@ fn what_processes_of_7421d15f_held_stays_held_until_they_are_gone(cluster: &Kube
     });
 }
 
+fn what_processes_of_43b8afe9_held_stays_held_until_they_are_gone(cluster: &Kubernetes) {
+    let url = fresh(cluster, "of-43b8afe9");
+    testbed::run(async {
+        load(&apis(cluster, "of-43b8afe9"), OF_43B8AFE9.store).await;
+        Box::pin(released::judge(|| connect(&url), OF_43B8AFE9.entries)).await;
+    });
+}
+
+fn the_annotation_of_leaders_is_written_as_43b8afe9_wrote_it(cluster: &Kubernetes) {
+    let url = fresh(cluster, "leaders-of-43b8afe9");
+    testbed::run(async {
+        let apis = apis(cluster, "leaders-of-43b8afe9");
+        load(&apis, OF_43B8AFE9.store).await;
+        let today = Coordinator::builder(connect(&url)).namespace(released::NAMESPACE).node("today");
+        let _today = today.ttl(released::TTL).connect().await.unwrap();
+        let (map, key) = (apis.0.get("ha-platform").await.unwrap(), "ha-toolkit-leaders");
+        let line = lines(["ConfigMap", "ha-platform", "annotations", key], map.annotations()[key].as_bytes());
+        assert!(OF_43B8AFE9.store.lines().any(|released| released == line.trim_end()), "{line}");
+    });
+}
+
 fn each_option_of_a_url_of_7421d15f_is_known(_: &Kubernetes) {
     backend("kubernetes://");
     backend("kubernetes://?namespace=apps&kubeconfig=/missing/config&context=test&first_use=hold");
@@ -54,7 +82,7 @@ fn each_option_of_a_url_of_7421d15f_is_known(_: &Kubernetes) {
 }
 
 /// Creates the objects as if this cluster had always had them. Each session lives for a ttl from
-/// when a node first sees its Lease.
+/// when a node first sees its Lease. The annotations of the ConfigMap are left to the next write.
 async fn load((maps, leases): &(Api<ConfigMap>, Api<Lease>), dump: &str) {
     let mut values = BTreeMap::<[String; 4], Vec<u8>>::new();
     for words in text::lines(dump) {
@@ -64,12 +92,12 @@ async fn load((maps, leases): &(Api<ConfigMap>, Api<Lease>), dump: &str) {
     let (post, mut all) = (PostParams::default(), BTreeMap::<String, Lease>::new());
     for ([kind, name, field, key], value) in values {
         let metadata = ObjectMeta { name: Some(name.clone()), ..ObjectMeta::default() };
-        if kind == "ConfigMap" {
+        if field == "binaryData" {
             let mut map = maps.create(&post, &ConfigMap { metadata, ..ConfigMap::default() }).await.unwrap();
             let state = edited(&value, |text| text.replace(UID, &map.uid().unwrap()));
             map.binary_data = Some([(key, ByteString(state))].into());
             maps.replace(&name, &post, &map).await.unwrap();
-        } else {
+        } else if kind == "Lease" {
             let lease = all.entry(name).or_insert(Lease { metadata, spec: None });
             let field = if field == "labels" { lease.labels_mut() } else { lease.annotations_mut() };
             field.insert(key, String::from_utf8(value).unwrap());
@@ -80,10 +108,10 @@ async fn load((maps, leases): &(Api<ConfigMap>, Api<Lease>), dump: &str) {
     }
 }
 
-fn a_namespace_with_every_recipe_in_use_can_be_dumped(cluster: &Kubernetes) {
+fn a_namespace_with_the_newest_formats_can_be_dumped(cluster: &Kubernetes) {
     let url = fresh(cluster, "dump");
     testbed::run(async {
-        let scene = Box::pin(Scene::play(|| connect(&url))).await;
+        let scene = Box::pin(Scene::play_newest(|| connect(&url))).await;
         released::write("kubernetes.entries", &anonymous(&scene.entries().await));
         scene.leave_alone().await;
         let ((maps, leases), all) = (apis(cluster, "dump"), ListParams::default());
@@ -92,6 +120,9 @@ fn a_namespace_with_every_recipe_in_use_can_be_dumped(cluster: &Kubernetes) {
         for (key, ByteString(value)) in map.binary_data.iter().flatten() {
             let value = edited(value, |text| anonymous(text).replace(&map.uid().unwrap(), UID));
             dump += &lines(["ConfigMap", &map.name_any(), "binaryData", key], &value);
+        }
+        for (key, value) in map.annotations() {
+            dump += &lines(["ConfigMap", &map.name_any(), "annotations", key], value.as_bytes());
         }
         for lease in leases.list(&all).await.unwrap() {
             for (field, values) in [("labels", lease.labels()), ("annotations", lease.annotations())] {

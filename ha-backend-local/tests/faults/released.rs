@@ -24,6 +24,10 @@ const OF_7421D15F: Dump = Dump::new(
     include_str!("../../../tests/released/7421d15f/local.sql"),
     include_str!("../../../tests/released/7421d15f/local.entries"),
 );
+const OF_43B8AFE9: Dump = Dump::new(
+    include_str!("../../../tests/released/43b8afe9/local.sql"),
+    include_str!("../../../tests/released/43b8afe9/local.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -32,11 +36,16 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7421d15f_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_7421D15F)
     }),
+    ("released::what_processes_of_43b8afe9_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_43B8AFE9)
+    }),
     ("released::what_7cf2303_stored_is_there_after_a_boot", || after_a_boot(OF_7CF2303)),
     ("released::what_2ca5d23_stored_is_there_after_a_boot", || after_a_boot(OF_2CA5D23)),
     ("released::what_a4be32a_stored_is_there_after_a_boot", || after_a_boot(OF_A4BE32A)),
     ("released::what_7421d15f_stored_is_there_after_a_boot", || after_a_boot(OF_7421D15F)),
+    ("released::what_43b8afe9_stored_is_there_after_a_boot", || after_a_boot(OF_43B8AFE9)),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
+    ("released::the_scene_for_the_first_dump_of_a_store_can_be_set_up", whole_scene),
 ];
 
 /// The sessions of the dump have neither a file with their deadline nor a process that could be
@@ -65,6 +74,11 @@ fn dump() {
         scene.leave_alone().await;
         released::write("local.sql", &statements(&Connection::open(place.path()).unwrap()));
     });
+}
+
+fn whole_scene() {
+    let place = Place::new();
+    run(async { Box::pin(Scene::play(|| place.backend())).await.leave_alone().await });
 }
 
 /// The database as SQL. Where a value is no text, a comment shows what it says.

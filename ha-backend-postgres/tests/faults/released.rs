@@ -24,8 +24,13 @@ const OF_7421D15F: Dump = Dump::new(
     include_str!("../../../tests/released/7421d15f/postgres.sql"),
     include_str!("../../../tests/released/7421d15f/postgres.entries"),
 );
+const OF_43B8AFE9: Dump = Dump::new(
+    include_str!("../../../tests/released/43b8afe9/postgres.sql"),
+    include_str!("../../../tests/released/43b8afe9/postgres.entries"),
+);
 const CALLS_OF_A4BE32A: &str = include_str!("../released/a4be32a/calls.sql");
 const CALLS_OF_7421D15F: &str = include_str!("../released/7421d15f/calls.sql");
+const CALLS_OF_43B8AFE9: &str = include_str!("../released/43b8afe9/calls.sql");
 
 /// Each landing runs the tests below `transactions`.
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::released", run:
@@ -40,13 +45,19 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::released
     each_call_of_7421d15f_works_on_its_own_schema,
     each_call_of_7421d15f_works_on_a_new_schema,
     the_grants_of_7421d15f_cover_keys_after_an_upgrade_by_a_superuser,
+    what_processes_of_43b8afe9_held_stays_held_until_they_are_gone,
+    what_43b8afe9_stored_is_there_after_its_processes_have_ended,
+    what_transactions_added_under_43b8afe9_keeps_its_keys_and_its_order,
+    each_call_of_43b8afe9_works_on_its_own_schema,
+    each_call_of_43b8afe9_works_on_a_new_schema,
+    each_call_of_7421d15f_works_on_the_schema_of_43b8afe9,
     a_namespace_with_the_newest_formats_can_be_dumped,
 );
 
 /// The namespace of a dump that has the rows of the SQL functions. A reader would empty its outbox.
 const SHOP: &str = "shop";
 
-/// Makes a database of the format 1 or 3 look as if this server had always had it. Without that, its
+/// Makes a database of any format look as if this server had always had it. Without that, its
 /// first process would notice a restore, and grant nothing for a ttl.
 const ALWAYS_HERE: &str = "update ha.witness
     set started = pg_postmaster_start_time(), born = pg_current_xact_id(), home = case
@@ -54,10 +65,12 @@ const ALWAYS_HERE: &str = "update ha.witness
         else (pg_relation_filenode('ha.entry')::bigint # d.xmin::text::bigint)::oid end
     from pg_database d where datname = current_database()";
 
-/// Leaves rows in the outbox of [`SHOP`], with each option of `ha.add`.
-const ADDITIONS: &str = r#"select ha.add('shop', 'billing', 'plain', '1');
-    select ha.add('shop', 'billing', 'urgent', '2', priority => 9, headers => '{"tenant": "ä \"b\""}');
-    select ha.add('shop', 'billing', 'later', '3', priority => -5, not_before => '2200-01-01 00:00Z')"#;
+/// Leaves rows in each group of the outbox of [`SHOP`], and a pointer to an urgent row with a key.
+const ADDITIONS: &str = "select ha.add('shop', 'billing', 'low', '1', priority => -5);
+    select ha.add('shop', 'billing', 'plain', '2');
+    select ha.add('shop', 'billing', 'high', '3', priority => 5);
+    select ha.add('shop', 'billing', 'first', '4', priority => -1, key => 'ä/b');
+    select ha.add('shop', 'billing', 'second', '5', priority => 9, key => 'ä/b')";
 
 async fn what_processes_of_a4be32a_held_stays_held_until_they_are_gone() {
     let server = load(OF_A4BE32A, "now() + ttl");
@@ -148,6 +161,53 @@ async fn the_grants_of_7421d15f_cover_keys_after_an_upgrade_by_a_superuser() {
     assert_eq!(claims.each_ref().map(|it| (it.id(), it.key())), [("bound", None), ("keyed", Some("k"))]);
 }
 
+async fn what_processes_of_43b8afe9_held_stays_held_until_they_are_gone() {
+    let server = load(OF_43B8AFE9, "now() + ttl");
+    Box::pin(released::judge(|| connect(&server.url()), OF_43B8AFE9.entries)).await;
+}
+
+async fn what_43b8afe9_stored_is_there_after_its_processes_have_ended() {
+    let server = load(OF_43B8AFE9, "now() - ttl");
+    Box::pin(released::judge_without_sessions(|| connect(&server.url()), OF_43B8AFE9.entries)).await;
+}
+
+async fn what_transactions_added_under_43b8afe9_keeps_its_keys_and_its_order() {
+    let server = load(OF_43B8AFE9, "now() + ttl");
+    let today = node(&server, SHOP, "today").await;
+    let billing = billing(&today);
+    billing.add_all([Item::new("third", 6).key("ä/b")]).await.unwrap();
+    let key = Some("ä/b");
+    let ready = [("high", None), ("plain", None), ("first", key), ("low", None)];
+    for round in [&ready[..], &[("second", key)], &[("third", key)]] {
+        let mut claims = Vec::new();
+        for _ in round {
+            claims.push(next(&billing).await);
+        }
+        assert_eq!(claims.iter().map(|it| (it.id(), it.key())).collect::<Vec<_>>(), round);
+        for claim in claims {
+            assert!(claim.complete(&()).await.unwrap().is_applied());
+        }
+    }
+    assert_eq!(sql(&server, "select count(*) from ha.outbox"), "0");
+}
+
+async fn each_call_of_43b8afe9_works_on_its_own_schema() {
+    let server = load(OF_43B8AFE9, "now() + ttl");
+    enable_keys(&server, "pins").await;
+    each_call_works(&server, CALLS_OF_43B8AFE9).await;
+}
+
+async fn each_call_of_43b8afe9_works_on_a_new_schema() {
+    let server = start(&[]);
+    enable_keys(&server, "pins").await;
+    each_call_works(&server, CALLS_OF_43B8AFE9).await;
+}
+
+/// The processes of both releases send these calls.
+async fn each_call_of_7421d15f_works_on_the_schema_of_43b8afe9() {
+    each_call_works(&load(OF_43B8AFE9, "now() + ttl"), CALLS_OF_7421D15F).await;
+}
+
 /// Runs `calls` as the owner of the store, once a process of today has opened it.
 async fn each_call_works(server: &Postgres, calls: &str) {
     sql(server, "create role service; grant service to app");
@@ -212,6 +272,7 @@ async fn a_namespace_with_the_newest_formats_can_be_dumped() {
     let scene = Box::pin(Scene::play_newest(|| connect(&server.url()))).await;
     released::write("postgres.entries", &released::anonymous(&scene.entries().await));
     scene.leave_alone().await;
+    enable_keys(&server, SHOP).await;
     sql(&server, ADDITIONS);
 
     let mut dump = Command::new(pg_dump.path());
@@ -230,6 +291,12 @@ async fn a_namespace_with_the_newest_formats_can_be_dumped() {
 async fn node(server: &Postgres, namespace: &str, name: &str) -> Coordinator {
     let builder = Coordinator::builder(connect(&server.url())).namespace(namespace).node(name);
     builder.ttl(released::TTL).connect_timeout(LONG).connect().await.unwrap()
+}
+
+async fn enable_keys(server: &Postgres, namespace: &str) {
+    let operator = node(server, namespace, "operator").await;
+    billing(&operator).enable_keys(OnDeadLetter::Block).await.unwrap();
+    operator.shutdown(LONG).await.unwrap();
 }
 
 fn billing(node: &Coordinator) -> WorkSet<u32> {

@@ -26,6 +26,10 @@ const OF_7421D15F: Dump = Dump::new(
     include_str!("../../../tests/released/7421d15f/redis.txt"),
     include_str!("../../../tests/released/7421d15f/redis.entries"),
 );
+const OF_43B8AFE9: Dump = Dump::new(
+    include_str!("../../../tests/released/43b8afe9/redis.txt"),
+    include_str!("../../../tests/released/43b8afe9/redis.entries"),
+);
 /// How a process of 7cf2303 renews its session.
 const RENEW: &str = include_str!("../support/first_release.lua");
 
@@ -42,6 +46,9 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_a4be32a_held_stays_held_until_they_are_gone", || side_by_side(OF_A4BE32A)),
     ("released::what_processes_of_7421d15f_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_7421D15F)
+    }),
+    ("released::what_processes_of_43b8afe9_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_43B8AFE9)
     }),
     ("released::a_process_that_waits_upgrades_though_a_replica_is_missing", without_a_replica),
     ("released::a_server_that_may_have_forgotten_renewals_is_not_upgraded_during_its_hold", during_a_hold),

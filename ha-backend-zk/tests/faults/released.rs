@@ -25,6 +25,10 @@ const OF_7421D15F: Dump = Dump::new(
     include_str!("../../../tests/released/7421d15f/zk.txt"),
     include_str!("../../../tests/released/7421d15f/zk.entries"),
 );
+const OF_43B8AFE9: Dump = Dump::new(
+    include_str!("../../../tests/released/43b8afe9/zk.txt"),
+    include_str!("../../../tests/released/43b8afe9/zk.entries"),
+);
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -32,6 +36,9 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_a4be32a_held_stays_held_until_they_are_gone", || side_by_side(OF_A4BE32A)),
     ("released::what_processes_of_7421d15f_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_7421D15F)
+    }),
+    ("released::what_processes_of_43b8afe9_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_43B8AFE9)
     }),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
 ];
@@ -74,9 +81,9 @@ async fn load(zookeeper: &ZooKeeper, dump: Dump) -> (Vec<Client>, String) {
     }
 
     let mut transactions = BTreeMap::<u64, Vec<Vec<Vec<u8>>>>::new();
-    for words in text::lines(&nodes) {
-        let created = std::str::from_utf8(&words[0]).unwrap().parse().unwrap();
-        transactions.entry(created).or_default().push(words);
+    let lines: Vec<_> = text::lines(&nodes).collect();
+    for words in &lines {
+        transactions.entry(transaction_of(words, &lines)).or_default().push(words.clone());
     }
     let any = sessions.values().next().unwrap();
     any.create(FILLER, b"").await.unwrap();
@@ -93,6 +100,17 @@ async fn load(zookeeper: &ZooKeeper, dump: Dump) -> (Vec<Client>, String) {
         last += 1;
     }
     (sessions.into_values().collect(), entries)
+}
+
+/// The transaction at which a node is loaded.
+///
+/// A dump does not say when a node was modified, but that is the token of an election's last term.
+/// So the records that a leader has rewritten are created just before its own entry.
+fn transaction_of(node: &[Vec<u8>], all: &[Vec<Vec<u8>>]) -> u64 {
+    let created = |words: &[Vec<u8>]| std::str::from_utf8(&words[0]).unwrap().parse::<u64>().unwrap();
+    let folder = node[2].strip_suffix(b"/history").or_else(|| node[2].strip_suffix(b"/tenure"));
+    let leader = folder.and_then(|folder| all.iter().find(|it| it[2] == [folder, b"/leader"].concat()));
+    created(node).max(leader.map_or(0, |leader| created(leader) - 1))
 }
 
 fn dump() {

@@ -79,7 +79,7 @@ async fn has_history(work_set: &WorkSet<u8>, id: &str, expected: &[Past<'_>]) {
     assert_eq!(found.collect::<Vec<_>>(), expected, "{id}");
 }
 
-async fn next(work_set: &WorkSet<u8>) -> Claim<u8> {
+pub(super) async fn next(work_set: &WorkSet<u8>) -> Claim<u8> {
     tokio::time::timeout(LONG, work_set.next(1)).await.unwrap().unwrap().remove(0)
 }
 

@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use super::scene::jobs;
 use super::{
-    LONG, Stored, administrator, attempts, connect, history, limits, operations, rollouts, tasks, terms,
-    times, until,
+    LONG, Stored, administrator, attempts, connect, crashes, history, keys, limits, operations, rollouts,
+    tasks, terms, times, until,
 };
 
 /// The scene adds this base to all tokens.
@@ -36,6 +36,10 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     if terms::are_in(&stored) {
         terms::judge_while_held(&opened.today).await;
         tasks::judge_while_held(&opened.today).await;
+    }
+    if keys::are_in(&stored) {
+        Box::pin(keys::judge_while_held(&opened.today)).await;
+        Box::pin(crashes::judge_while_held(&opened.today, backend())).await;
     }
     if has_every_recipe(&stored) {
         Box::pin(opened.every_recipe_goes_on(&stored, &found)).await;
@@ -295,6 +299,10 @@ impl Opened {
             Box::pin(terms::judge(&self.today)).await;
             Box::pin(attempts::judge(&self.today)).await;
             Box::pin(times::judge(&self.today, backend)).await;
+        }
+        if keys::are_in(stored) {
+            Box::pin(keys::judge(&self.today)).await;
+            Box::pin(crashes::judge(&self.today)).await;
         }
     }
 

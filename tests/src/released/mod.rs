@@ -23,8 +23,10 @@
 //! Run it on the code of the release, as `tests/released/README.md` explains.
 
 mod attempts;
+mod crashes;
 mod history;
 mod judge;
+mod keys;
 mod limits;
 mod operations;
 mod rollouts;
@@ -39,9 +41,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::Coordinator;
 use ha_core::runtime::{LocalProcesses, Processes, TokioRuntime};
 use ha_core::spi::{Backend, Name, Session, SessionRequest};
+use ha_core::{Coordinator, CoordinatorBuilder};
 
 pub use judge::{judge, judge_without_sessions};
 pub use scene::Scene;
@@ -107,7 +109,11 @@ pub fn anonymous(text: &str) -> String {
 }
 
 async fn connect(backend: Arc<dyn Backend>, node: &str) -> Coordinator {
-    Coordinator::builder(backend).namespace(NAMESPACE).node(node).ttl(TTL).connect().await.unwrap()
+    builder(backend, node).connect().await.unwrap()
+}
+
+fn builder(backend: Arc<dyn Backend>, node: &str) -> CoordinatorBuilder {
+    Coordinator::builder(backend).namespace(NAMESPACE).node(node).ttl(TTL)
 }
 
 /// Opens a session that reads the store and ends other sessions.

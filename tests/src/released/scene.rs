@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
 use super::{
-    LONG, Stored, administrator, attempts, connect, history, limits, operations, rollouts, tasks, terms,
-    times, until,
+    LONG, Stored, administrator, attempts, connect, crashes, history, keys, limits, operations, rollouts,
+    tasks, terms, times, until,
 };
 
 /// The retention of done items and the back-off of failed ones. Dumps are read years later.
@@ -47,6 +47,11 @@ impl Scene {
         Box::pin(history::play(&scene.nodes[0], &scene.nodes[1])).await;
         let followers = rollouts::play(&scene.nodes).await;
         scene.hold(followers);
+        let [one, two] = [0, 1].map(|node| scene.nodes[node].clone());
+        scene.hold(Box::pin(terms::play(&one, &two, connect(backend(), "box-5").await)).await);
+        scene.waiting.push(Box::pin(attempts::play(&one, &two, connect(backend(), "box-6").await)).await);
+        Box::pin(times::play(&two, backend())).await;
+        scene.waiting.push(tasks::play(&one).await);
         Box::pin(scene.add_newest(backend)).await;
         scene
     }
@@ -81,11 +86,9 @@ impl Scene {
     }
 
     async fn add_newest(&mut self, backend: impl Fn() -> Arc<dyn Backend>) {
-        let [one, two] = [0, 1].map(|node| self.nodes[node].clone());
-        self.hold(Box::pin(terms::play(&one, &two, connect(backend(), "box-5").await)).await);
-        self.waiting.push(Box::pin(attempts::play(&one, &two, connect(backend(), "box-6").await)).await);
-        Box::pin(times::play(&two, backend())).await;
-        self.waiting.push(tasks::play(&one).await);
+        let one = self.nodes[0].clone();
+        self.hold(Box::pin(keys::play(&one, backend())).await);
+        self.hold(Box::pin(crashes::play(&one, [backend(), backend()])).await);
     }
 
     fn hold(&mut self, held: impl Any + Send) {

@@ -81,11 +81,11 @@ pub(super) async fn judge(today: &Coordinator) {
     assert!(vacant[1].reason.as_deref() == Some("no licence") && vacant[1].ended.is_some(), "{vacant:?}");
 }
 
-async fn lead(node: &Coordinator, name: &str) -> Leadership {
+pub(super) async fn lead(node: &Coordinator, name: &str) -> Leadership {
     tokio::time::timeout(LONG, node.election(name).unwrap().campaign()).await.unwrap().unwrap()
 }
 
-async fn terms(node: &Coordinator, name: &str) -> Vec<TermInfo> {
+pub(super) async fn terms(node: &Coordinator, name: &str) -> Vec<TermInfo> {
     node.inspect().election(name).await.unwrap().found.unwrap().terms
 }
 
