@@ -150,6 +150,27 @@ use ha::store as _104;
 // ha::systemd::notify
 fn _105(a0: &str) -> Result<(), ha_core::Error> { ha::systemd::notify(a0) }
 use ha::work_set as _106;
+
+// ha::Builder
+fn _2935(a0: ha::Builder) -> ha::Builder { <ha::Builder>::crash_detection(a0) }
+fn _2936(a0: ha::Builder, a1: ha_core::PasswordSource) -> ha::Builder { <ha::Builder>::password_source(a0, a1) }
+fn _2937(a0: ha::Builder, a1: impl ha_core::EventObserver) -> ha::Builder { <ha::Builder>::report_to(a0, a1) }
+
+// ha::Config
+fn _2938(a: &ha::Config) { let _: &bool = &a.crash_detection; }
+use ha::slots as _2939;
+use ha::with_causes as _2940;
+use ha::config::PasswordSource as _2941;
+
+// ha::testing::Cluster
+fn _2942() { fn is<X: Debug + Default + Send + Sync + ?Sized>() {} is::<ha::testing::Cluster>(); }
+const _2943: Duration = <ha::testing::Cluster>::START;
+fn _2944() -> ha::testing::Cluster { <ha::testing::Cluster>::new() }
+fn _2945(a0: Duration) -> ha::testing::Cluster { <ha::testing::Cluster>::starting_at(a0) }
+fn _2946(a0: &ha::testing::Cluster, a1: &str) -> ha_core::CoordinatorBuilder { <ha::testing::Cluster>::builder(a0, a1) }
+fn _2947(a0: &ha::testing::Cluster, a1: &str) -> impl Future<Output = Result<ha_core::Coordinator, ha_core::Error>> + Send { <ha::testing::Cluster>::connect(a0, a1) }
+fn _2948(a0: &ha::testing::Cluster, a1: &str) { <ha::testing::Cluster>::crash(a0, a1) }
+fn _2949(a0: &ha::testing::Cluster) -> ha_core::Timestamp { <ha::testing::Cluster>::now(a0) }
 }
 
 mod ha_core_items {
@@ -2515,6 +2536,202 @@ async fn _1858<T: DeserializeOwned, S, F, Fut, R>(a0: &ha_core::work_set::WorkSe
 fn _1859() { let _: usize = <ha_core::work_set::WorkSet<()>>::NEXT_ITEMS; }
 fn _1860() { let _: usize = <ha_core::work_set::WorkSet<()>>::NEXT_BYTES; }
 fn _1861<T>(a0: ha_core::work_set::WorkSet<T>, a1: usize) -> ha_core::work_set::WorkSet<T> { <ha_core::work_set::WorkSet<T>>::prefetch(a0, a1) }
+
+// ha_core::Coordinator
+fn _2950(a0: &ha_core::Coordinator) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::Coordinator>::catch_up(a0) }
+async fn _2951(a0: &ha_core::Coordinator, a1: impl FnMut(&ha_core::inspect::Neighbour) -> bool) -> Result<Vec<ha_core::inspect::Crash>, ha_core::Error> { <ha_core::Coordinator>::report_crashes(a0, a1).await }
+fn _2952(a0: &ha_core::Coordinator, a1: fn(&ha_core::inspect::Neighbour) -> bool) -> impl Future<Output = Result<Vec<ha_core::inspect::Crash>, ha_core::Error>> + Send { <ha_core::Coordinator>::report_crashes(a0, a1) }
+async fn _2953<E: Into<Box<dyn StdError + Send + Sync>>>(a0: &ha_core::Coordinator, a1: impl IntoFuture<Output = Result<(), E>>) -> Result<(), ha_core::Error> { <ha_core::Coordinator>::serve(a0, a1).await }
+fn _2954(a0: &ha_core::Coordinator, a1: ha_core::runtime::BoxFuture<'static, io::Result<()>>) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::Coordinator>::serve(a0, a1) }
+fn _2955(a0: &ha_core::Coordinator, a1: Duration) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::Coordinator>::shutdown_on_signal(a0, a1) }
+fn _2956(a0: &ha_core::Coordinator) -> impl Future<Output = ()> + Send + use<> { <ha_core::Coordinator>::shutting_down(a0) }
+
+// ha_core::CoordinatorBuilder
+fn _2957(a0: ha_core::CoordinatorBuilder) -> ha_core::CoordinatorBuilder { <ha_core::CoordinatorBuilder>::crash_detection(a0) }
+fn _2958(a0: ha_core::CoordinatorBuilder, a1: impl ha_core::EventObserver) -> ha_core::CoordinatorBuilder { <ha_core::CoordinatorBuilder>::report_to(a0, a1) }
+
+// ha_core::ErrorKind
+fn _2959(a: &ha_core::ErrorKind) -> bool { matches!(a, ha_core::ErrorKind::ServerFailed { .. }) }
+
+// ha_core::Event
+fn _2960(a: &ha_core::Event) { if let ha_core::Event::CrashReported { node, session, .. } = a { let _: [&String; 2] = [node, session]; } }
+
+// ha_core::Failure
+fn _2961(a0: &ha_core::Failure) -> bool { <ha_core::Failure>::is_permanent(a0) }
+fn _2962(a0: &ha_core::Failure) -> bool { <ha_core::Failure>::is_postponed(a0) }
+
+// ha_core::PasswordSource
+fn _2963() { fn is<X: Clone + Debug + From<ha_core::Secret> + std::panic::RefUnwindSafe + std::panic::UnwindSafe + Send + Sync + ?Sized>() {} is::<ha_core::PasswordSource>(); }
+fn _2964(a0: &ha_core::PasswordSource) { <ha_core::PasswordSource>::accepted(a0) }
+fn _2965(a0: &ha_core::PasswordSource, a1: &Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Result<ha_core::Secret, ha_core::Error>> + Send { <ha_core::PasswordSource>::current(a0, a1) }
+fn _2966(a0: impl AsRef<Path>) -> Result<ha_core::PasswordSource, ha_core::Error> { <ha_core::PasswordSource>::file(a0) }
+fn _2967<F: Future<Output = Result<String, Box<dyn StdError + Send + Sync>>>>(a0: impl Fn() -> F + Send + Sync + 'static) -> ha_core::PasswordSource { <ha_core::PasswordSource>::from_async_fn(a0) }
+fn _2968(a0: impl Fn() -> Result<String, Box<dyn StdError + Send + Sync>> + Send + Sync + 'static) -> ha_core::PasswordSource { <ha_core::PasswordSource>::from_fn(a0) }
+fn _2969(a0: &ha_core::PasswordSource) -> Option<ha_core::Secret> { <ha_core::PasswordSource>::latest(a0) }
+fn _2970(a0: &ha_core::PasswordSource) -> bool { <ha_core::PasswordSource>::may_be_rotating(a0) }
+fn _2971(a0: &ha_core::PasswordSource) -> &str { <ha_core::PasswordSource>::origin(a0) }
+
+// ha_core::StoreUrl
+fn _2972(a0: &ha_core::StoreUrl) -> Option<ha_core::PasswordSource> { <ha_core::StoreUrl>::password_source(a0) }
+fn _2973(a0: ha_core::StoreUrl, a1: ha_core::PasswordSource) -> Result<ha_core::StoreUrl, ha_core::Error> { <ha_core::StoreUrl>::with_password_source(a0, a1) }
+
+// ha_core::backend::CustomScheme
+fn _2974(a0: ha_core::backend::CustomScheme) -> ha_core::backend::CustomScheme { <ha_core::backend::CustomScheme>::password_source(a0) }
+
+// ha_core::backend::SessionProtocol
+fn _2975<P: ha_core::backend::SessionProtocol>(a0: &Arc<P>) -> impl Future<Output = Result<(), ha_core::Error>> + Send { P::catch_up(a0) }
+fn _2976<P: ha_core::backend::SessionProtocol>(a0: &Arc<P>) -> impl Future<Output = Result<Option<ha_core::inspect::StoreCondition>, ha_core::Error>> + Send { P::condition(a0) }
+
+// ha_core::cas::CasSettings
+fn _2977(a: &ha_core::cas::CasSettings) { let _: &bool = &a.timeout_follows_ttl; }
+
+// ha_core::cas::Objects
+fn _2978<'a>(a0: &'a dyn ha_core::cas::Objects, a1: &'a ha_core::cas::Version, a2: Bytes, a3: &'a BTreeMap<String, String>) -> ha_core::runtime::BoxFuture<'a, Result<Option<ha_core::cas::Version>, ha_core::Error>> { ha_core::cas::Objects::swap_state(a0, a1, a2, a3) }
+
+// ha_core::election::Election
+fn _2979<S: Clone + Send, F: FnMut(S, ha_core::Grant) -> Fut + Send, Fut: Future<Output = Result<(), ha_core::Failure>> + Send>(a0: &ha_core::election::Election, a1: S, a2: F) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::election::Election>::run_with(a0, a1, a2) }
+
+// ha_core::inspect::Backlog
+fn _2980(a: &ha_core::inspect::Backlog) { let _: &u64 = &a.queued; }
+
+// ha_core::inspect::BlockedKey
+fn _2981() { fn is<X: Clone + Debug + Eq + PartialEq + Serialize + Send + Sync + ?Sized>() {} is::<ha_core::inspect::BlockedKey>(); }
+fn _2982(a: &ha_core::inspect::BlockedKey) { let _: &String = &a.id; }
+fn _2983(a: &ha_core::inspect::BlockedKey) { let _: &String = &a.key; }
+
+// ha_core::inspect::Cause
+fn _2984(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::BlockedKeys { .. }) }
+fn _2985(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::Filling { .. }) }
+fn _2986(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::Full { .. }) }
+fn _2987(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::Missing { .. }) }
+fn _2988(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::Silent { .. }) }
+fn _2989(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::Throttled { .. }) }
+
+// ha_core::inspect::Crash
+fn _2990() { fn is<X: Clone + Debug + Eq + PartialEq + Serialize + DeserializeOwned + Send + Sync + ?Sized>() {} is::<ha_core::inspect::Crash>(); }
+fn _2991(a: &ha_core::inspect::Crash) { let _: &String = &a.node; }
+fn _2992(a: &ha_core::inspect::Crash) { let _: &String = &a.reported_by; }
+fn _2993(a: &ha_core::inspect::Crash) { let _: &String = &a.session; }
+fn _2994(a: &ha_core::inspect::Crash) { let _: &ha_core::Timestamp = &a.time; }
+
+// ha_core::inspect::Gauges
+fn _2995(a: &ha_core::inspect::Gauges) { let _: &Option<ha_core::inspect::StoreCondition> = &a.store; }
+
+// ha_core::inspect::Inspector
+fn _2996(a0: &ha_core::inspect::Inspector) -> impl Future<Output = Result<ha_core::inspect::Report<Vec<ha_core::inspect::Crash>>, ha_core::Error>> + Send { <ha_core::inspect::Inspector>::crashes(a0) }
+fn _2997(a0: &ha_core::inspect::Inspector) -> impl Future<Output = Result<ha_core::inspect::Report<Option<ha_core::inspect::StoreCondition>>, ha_core::Error>> + Send { <ha_core::inspect::Inspector>::store_condition(a0) }
+
+// ha_core::inspect::ItemInfo
+fn _2998(a: &ha_core::inspect::ItemInfo) { let _: &Option<String> = &a.key; }
+
+// ha_core::inspect::ItemState
+fn _2999(a: &ha_core::inspect::ItemState) -> bool { matches!(a, ha_core::inspect::ItemState::Queued { .. }) }
+
+// ha_core::inspect::Neighbour
+fn _3000() { fn is<X: Clone + Debug + Eq + PartialEq + Serialize + DeserializeOwned + Send + Sync + ?Sized>() {} is::<ha_core::inspect::Neighbour>(); }
+fn _3001(a: &ha_core::inspect::Neighbour) { let _: &Option<String> = &a.cgroup; }
+fn _3002(a: &ha_core::inspect::Neighbour) { let _: &String = &a.node; }
+fn _3003(a: &ha_core::inspect::Neighbour) { let _: &Option<ha_core::runtime::Process> = &a.on_behalf_of; }
+fn _3004(a: &ha_core::inspect::Neighbour) { let _: &ha_core::runtime::Process = &a.process; }
+fn _3005(a: &ha_core::inspect::Neighbour) { let _: &ha_core::Timestamp = &a.since; }
+
+// ha_core::inspect::StoreCondition
+fn _3006() { fn is<X: Clone + Debug + Eq + PartialEq + Serialize + Send + Sync + ?Sized>() {} is::<ha_core::inspect::StoreCondition>(); }
+fn _3007(a: &ha_core::inspect::StoreCondition) { let _: &u64 = &a.bytes; }
+fn _3008(a: &ha_core::inspect::StoreCondition) { let _: &u64 = &a.bytes_max; }
+fn _3009(a: &ha_core::inspect::StoreCondition) { let _: &bool = &a.is_missing; }
+fn _3010(a: &ha_core::inspect::StoreCondition) { let _: &bool = &a.is_throttled; }
+fn _3011(a: &ha_core::inspect::StoreCondition) { let _: &Vec<String> = &a.silent_nodes; }
+fn _3012(a0: u64, a1: u64) -> ha_core::spi::StoreCondition { <ha_core::inspect::StoreCondition>::new(a0, a1) }
+
+// ha_core::inspect::TermInfo
+fn _3013(a: &ha_core::inspect::TermInfo) { let _: &Option<ha_core::inspect::Crash> = &a.crash; }
+
+// ha_core::inspect::WorkSetInfo
+fn _3014(a: &ha_core::inspect::WorkSetInfo) { let _: &Vec<ha_core::inspect::BlockedKey> = &a.blocked_keys; }
+
+// ha_core::job::Occurrence
+fn _3015(a0: &ha_core::job::Job, a1: ha_core::Timestamp) -> Result<ha_core::job::Occurrence, ha_core::Error> { <ha_core::job::Occurrence>::for_test(a0, a1) }
+fn _3016(a0: ha_core::job::Occurrence, a1: ha_core::Timestamp, a2: impl FnOnce(&mut ha_core::job::LastRun)) -> ha_core::job::Occurrence { <ha_core::job::Occurrence>::with_previous(a0, a1, a2) }
+fn _3017(a0: ha_core::job::Occurrence, a1: impl Into<String>) -> ha_core::job::Occurrence { <ha_core::job::Occurrence>::with_requested_by(a0, a1) }
+
+// ha_core::log::shorten_crate
+const _3018: [u8; 1] = ha_core::log::shorten_crate("a");
+use ha_core::__log_target as _3019;
+
+// ha_core::partition::Partitions
+fn _3020<S: Clone + Send, F: FnMut(S, ha_core::partition::Partition, ha_core::Grant) -> Fut + Send, Fut: Future<Output = Result<(), ha_core::Failure>> + Send>(a0: &ha_core::partition::Partitions, a1: S, a2: F) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::partition::Partitions>::run_with(a0, a1, a2) }
+
+// ha_core::runtime::Processes
+fn _3021(a0: &dyn ha_core::runtime::Processes) -> Option<String> { ha_core::runtime::Processes::cgroup(a0) }
+fn _3022(a0: &dyn ha_core::runtime::Processes, a1: &ha_core::runtime::Process) -> Result<ha_core::runtime::BoxFuture<'static, ()>, ha_core::Error> { ha_core::runtime::Processes::watch(a0, a1) }
+
+// ha_core::slots::Slots
+fn _3023<S: Clone + Send, F: FnMut(S, u32, ha_core::Grant) -> Fut + Send, Fut: Future<Output = Result<(), ha_core::Failure>> + Send>(a0: &ha_core::slots::Slots, a1: S, a2: F) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::slots::Slots>::run_with(a0, a1, a2) }
+fn _3024(a0: &ha_core::slots::Slots) -> impl Future<Output = Result<ha_core::slots::Slot, ha_core::Error>> + Send { <ha_core::slots::Slots>::acquire(a0) }
+
+// ha_core::spi::Capabilities
+fn _3025(a: &ha_core::spi::Capabilities) { let _: &Duration = &a.renewal_timeout; }
+
+// ha_core::spi::Session
+fn _3026(a0: &dyn ha_core::spi::Session) -> ha_core::runtime::BoxFuture<'_, Result<(), ha_core::Error>> { ha_core::spi::Session::catch_up(a0) }
+fn _3027(a0: &dyn ha_core::spi::Session) -> ha_core::runtime::BoxFuture<'_, Result<Option<ha_core::inspect::StoreCondition>, ha_core::Error>> { ha_core::spi::Session::condition(a0) }
+
+// ha_core::spi::Visible
+fn _3028(a0: ha_core::spi::Visible<&str>) -> String { <ha_core::spi::Visible<&str>>::without_colours(a0) }
+
+// ha_core::tls::TlsFiles
+fn _3029(a: &ha_core::tls::TlsFiles) { let _: &Vec<PathBuf> = &a.revocation_lists; }
+fn _3030(a0: &ha_core::tls::TlsFiles, a1: &'static str, a2: ha_core::tls::TlsOptions) -> Result<ha_core::tls::TlsClient, ha_core::Error> { <ha_core::tls::TlsFiles>::load_with_options(a0, a1, a2) }
+
+// ha_core::tls::TlsOptions
+fn _3031() { fn is<X: Clone + Debug + Eq + PartialEq + Copy + Send + Sync + ?Sized>() {} is::<ha_core::tls::TlsOptions>(); }
+fn _3032(a: &ha_core::tls::TlsOptions) { let _: &bool = &a.sends_name; }
+fn _3033(a: &ha_core::tls::TlsOptions) { let _: &ha_core::tls::Verification = &a.verification; }
+fn _3034(a: &ha_core::tls::TlsOptions) { let _: &Option<ha_core::tls::TlsVersion> = &a.version; }
+fn _3035(a0: ha_core::tls::Verification) -> ha_core::tls::TlsOptions { <ha_core::tls::TlsOptions>::new(a0) }
+
+// ha_core::tls::TlsVersion
+fn _3036() { fn is<X: Clone + Debug + Eq + PartialEq + Copy + Send + Sync + ?Sized>() {} is::<ha_core::tls::TlsVersion>(); }
+fn _3037(a: &ha_core::tls::TlsVersion) -> bool { matches!(a, ha_core::tls::TlsVersion::V1_2 { .. }) }
+fn _3038(a: &ha_core::tls::TlsVersion) -> bool { matches!(a, ha_core::tls::TlsVersion::V1_3 { .. }) }
+
+// ha_core::with_causes
+fn _3039<'a>(a0: impl Into<Box<dyn StdError + Send + Sync + 'a>>) -> String { ha_core::with_causes(a0) }
+
+// ha_core::work_set::Attempt
+fn _3040<T>(a0: &ha_core::work_set::Attempt<T>) -> Option<&str> { <ha_core::work_set::Attempt<T>>::key(a0) }
+fn _3041<T>(a0: &ha_core::work_set::Attempt<T>) -> ha_core::work_set::KeyGuard { <ha_core::work_set::Attempt<T>>::key_guard(a0) }
+fn _3042<T: DeserializeOwned>(a0: &ha_core::work_set::Attempt<T>) -> Vec<(String, T)> { <ha_core::work_set::Attempt<T>>::added_on_completion(a0) }
+fn _3043<T: Serialize>(a0: &ha_core::work_set::WorkSet<T>, a1: ha_core::work_set::Item<T>) -> Result<ha_core::work_set::Attempt<T>, ha_core::Error> { <ha_core::work_set::Attempt<T>>::for_test(a0, a1) }
+fn _3044<T>(a0: ha_core::work_set::Attempt<T>, a1: u32) -> ha_core::work_set::Attempt<T> { <ha_core::work_set::Attempt<T>>::with_abandonments(a0, a1) }
+fn _3045<T>(a0: ha_core::work_set::Attempt<T>, a1: u32) -> ha_core::work_set::Attempt<T> { <ha_core::work_set::Attempt<T>>::with_failures(a0, a1) }
+
+// ha_core::work_set::Claim
+fn _3046<T>(a0: &ha_core::work_set::Claim<T>) -> Option<&str> { <ha_core::work_set::Claim<T>>::key(a0) }
+
+// ha_core::work_set::Item
+fn _3047<T>(a0: ha_core::work_set::Item<T>, a1: impl Into<String>) -> ha_core::work_set::Item<T> { <ha_core::work_set::Item<T>>::key(a0, a1) }
+
+// ha_core::work_set::KeyGuard
+fn _3048() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_core::work_set::KeyGuard>(); }
+
+// ha_core::work_set::OnDeadLetter
+fn _3049() { fn is<X: Clone + Debug + Eq + PartialEq + Copy + Default + Serialize + DeserializeOwned + Send + Sync + ?Sized>() {} is::<ha_core::work_set::OnDeadLetter>(); }
+fn _3050(a: &ha_core::work_set::OnDeadLetter) -> bool { matches!(a, ha_core::work_set::OnDeadLetter::Block { .. }) }
+fn _3051(a: &ha_core::work_set::OnDeadLetter) -> bool { matches!(a, ha_core::work_set::OnDeadLetter::Skip { .. }) }
+
+// ha_core::work_set::Seen
+fn _3052<T>(a0: &ha_core::work_set::Seen<T>) -> Option<&str> { <ha_core::work_set::Seen<T>>::key(a0) }
+fn _3053<T>(a0: &ha_core::work_set::Seen<T>) -> bool { <ha_core::work_set::Seen<T>>::is_queued(a0) }
+
+// ha_core::work_set::Settings
+fn _3054(a: &ha_core::work_set::Settings) { let _: &Option<ha_core::work_set::OnDeadLetter> = &a.keys; }
+
+// ha_core::work_set::WorkSet
+const _3055: usize = <ha_core::work_set::WorkSet<u8>>::UNSTORED_RESULTS;
+fn _3056<T>(a0: &ha_core::work_set::WorkSet<T>, a1: Duration) -> impl Future<Output = Result<u64, ha_core::Error>> + Send { <ha_core::work_set::WorkSet<T>>::remove_done(a0, a1) }
+fn _3057<T>(a0: &ha_core::work_set::WorkSet<T>, a1: ha_core::work_set::OnDeadLetter) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::work_set::WorkSet<T>>::enable_keys(a0, a1) }
 }
 
 #[cfg(feature = "local")]
@@ -2577,6 +2794,11 @@ fn _1896(a: &ha_backend_redis::RedisTls) { let _: &Option<PathBuf> = &a.certific
 fn _1897(a: &ha_backend_redis::RedisTls) { let _: &Option<PathBuf> = &a.key; }
 fn _1898(a: &ha_backend_redis::RedisTls) { let _: &Option<String> = &a.domain; }
 fn _1899() { fn is<X: Clone + Debug + Default + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_backend_redis::RedisTls>(); }
+
+// ha_backend_redis::RedisConfig
+fn _3058(a0: ha_backend_redis::RedisConfig, a1: Option<&str>, a2: ha_core::PasswordSource) -> ha_backend_redis::RedisConfig { <ha_backend_redis::RedisConfig>::credentials_from(a0, a1, a2) }
+fn _3059(a0: ha_backend_redis::RedisConfig, a1: Option<&str>, a2: ha_core::PasswordSource) -> Result<ha_backend_redis::RedisConfig, ha_core::Error> { <ha_backend_redis::RedisConfig>::sentinel_credentials_from(a0, a1, a2) }
+fn _3060(a: ha_backend_redis_lite::RedisConfig) -> ha_backend_redis::RedisConfig { a }
 }
 
 #[cfg(feature = "zk")]
@@ -2609,6 +2831,11 @@ fn _1917(a: &ha_backend_zk::ZkTls) { let _: &Option<PathBuf> = &a.key; }
 fn _1918(a0: impl Into<PathBuf>) -> ha_backend_zk::ZkTls { <ha_backend_zk::ZkTls>::new(a0) }
 fn _1919(a0: ha_backend_zk::ZkTls, a1: impl Into<PathBuf>, a2: impl Into<PathBuf>) -> ha_backend_zk::ZkTls { <ha_backend_zk::ZkTls>::identity(a0, a1, a2) }
 fn _1920() { fn is<X: Clone + Debug + Default + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_backend_zk::ZkTls>(); }
+
+// ha_backend_zk::ZkConfig
+fn _3061(a0: ha_backend_zk::ZkConfig, a1: impl Into<String>, a2: ha_core::PasswordSource) -> Result<ha_backend_zk::ZkConfig, ha_core::Error> { <ha_backend_zk::ZkConfig>::digest_from(a0, a1, a2) }
+fn _3062(a0: ha_backend_zk::ZkConfig, a1: impl Into<String>, a2: ha_core::PasswordSource) -> Result<ha_backend_zk::ZkConfig, ha_core::Error> { <ha_backend_zk::ZkConfig>::sasl_from(a0, a1, a2) }
+fn _3063(a: ha_backend_zk_lite::ZkConfig) -> ha_backend_zk::ZkConfig { a }
 }
 
 #[cfg(feature = "etcd")]
@@ -2641,6 +2868,10 @@ fn _1936() { fn is<X: Clone + Debug + Default + Eq + PartialEq + Send + Sync + ?
 fn _1937(a: &ha_backend_etcd::EtcdTransport) -> bool { matches!(a, ha_backend_etcd::EtcdTransport::Own { .. }) }
 fn _1938(a: &ha_backend_etcd::EtcdTransport) -> bool { matches!(a, ha_backend_etcd::EtcdTransport::EtcdClient { .. }) }
 fn _1939() { fn is<X: Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_backend_etcd::EtcdTransport>(); }
+
+// ha_backend_etcd::EtcdConfig
+fn _3064(a0: ha_backend_etcd::EtcdConfig, a1: impl Into<String>, a2: ha_core::PasswordSource) -> ha_backend_etcd::EtcdConfig { <ha_backend_etcd::EtcdConfig>::credentials_from(a0, a1, a2) }
+fn _3065(a: ha_backend_etcd_lite::EtcdConfig) -> ha_backend_etcd::EtcdConfig { a }
 }
 
 mod ha_conformance_items {
@@ -4092,6 +4323,51 @@ fn _2921(a0: ha_core::spi::Committed) -> ha_core::spi::Stamp { ha_conformance::v
 
 // ha_conformance::verbs::refused
 fn _2922<T: Debug>(a0: Result<T, ha_core::Error>, a1: ha_core::ErrorKind) -> ha_core::Error { ha_conformance::verbs::refused(a0, a1) }
+
+// ha_conformance::released::Scene
+async fn _3066(a0: impl Fn() -> Arc<dyn ha_core::spi::Backend>) -> ha_conformance::released::Scene { <ha_conformance::released::Scene>::play_newest(a0).await }
+
+// ha_conformance::servers::Authority
+fn _3067(a0: &ha_conformance::servers::Authority) -> ha_conformance::servers::Authority { <ha_conformance::servers::Authority>::intermediate(a0) }
+fn _3068(a0: &ha_conformance::servers::Authority, a1: &Path) { <ha_conformance::servers::Authority>::rehash(a0, a1) }
+fn _3069(a0: &ha_conformance::servers::Authority, a1: &Path) { <ha_conformance::servers::Authority>::revoke(a0, a1) }
+fn _3070(a0: &ha_conformance::servers::Authority, a1: ha_conformance::servers::ListKind) -> PathBuf { <ha_conformance::servers::Authority>::revocation_list(a0, a1) }
+
+// ha_conformance::servers::ListKind
+fn _3071() { fn is<X: Clone + Copy + Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::ListKind>(); }
+fn _3072(a: &ha_conformance::servers::ListKind) -> bool { matches!(a, ha_conformance::servers::ListKind::Current { .. }) }
+fn _3073(a: &ha_conformance::servers::ListKind) -> bool { matches!(a, ha_conformance::servers::ListKind::Earlier { .. }) }
+fn _3074(a: &ha_conformance::servers::ListKind) -> bool { matches!(a, ha_conformance::servers::ListKind::Expired { .. }) }
+fn _3075(a: &ha_conformance::servers::ListKind) -> bool { matches!(a, ha_conformance::servers::ListKind::Version1 { .. }) }
+
+// ha_conformance::servers::postgres::Postgres
+fn _3076(a0: u32) -> Result<PathBuf, ha_conformance::Missing> { <ha_conformance::servers::postgres::Postgres>::psql(a0) }
+
+// ha_conformance::servers::rotation::Account
+fn _3077() { fn is<X: Debug + Send + Sync + ?Sized>() {} is::<ha_conformance::servers::rotation::Account>(); }
+fn _3078(a0: &str, a1: &'static str, a2: fn(&ha_core::StoreUrl) -> Arc<dyn ha_core::spi::Backend>) -> ha_conformance::servers::rotation::Account { <ha_conformance::servers::rotation::Account>::new(a0, a1, a2) }
+fn _3079(a0: &ha_conformance::servers::rotation::Account, a1: &str, a2: ha_core::PasswordSource) -> ha_core::CoordinatorBuilder { <ha_conformance::servers::rotation::Account>::node(a0, a1, a2) }
+async fn _3080(a0: &ha_conformance::servers::rotation::Account, a1: Duration, a2: impl FnOnce(&str)) { <ha_conformance::servers::rotation::Account>::follow_a_file(a0, a1, a2).await }
+async fn _3081(a0: &ha_conformance::servers::rotation::Account, a1: impl Fn()) { <ha_conformance::servers::rotation::Account>::outlast_a_broken_function(a0, a1).await }
+async fn _3082(a0: &ha_conformance::servers::rotation::Account) { <ha_conformance::servers::rotation::Account>::name_a_broken_function(a0).await }
+
+// ha_conformance::sim::Counter
+fn _3083(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::TurnPassed { .. }) }
+fn _3084(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::PageRead { .. }) }
+fn _3085(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::ResultsWaited { .. }) }
+fn _3086(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::WatchStale { .. }) }
+fn _3087(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::LeaseDeleted { .. }) }
+fn _3088(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StateDeleted { .. }) }
+fn _3089(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StateImported { .. }) }
+fn _3090(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StateOverwritten { .. }) }
+fn _3091(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::StateFilled { .. }) }
+fn _3092(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CrashReported { .. }) }
+fn _3093(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance::sim::Counter::CrashReportedLate { .. }) }
+
+// ha_conformance::sim::Subject
+fn _3094(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Keys { .. }) }
+fn _3095(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Crashes { .. }) }
+fn _3096(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Cas { .. }) }
 }
 
 #[cfg(feature = "postgres")]
@@ -4115,4 +4391,10 @@ fn _2931(a0: &ha_backend_postgres::PostgresConfig) -> String { <ha_backend_postg
 fn _2932(a0: &ha_backend_postgres::PostgresConfig, a1: &str) -> String { <ha_backend_postgres::PostgresConfig>::grants_sql(a0, a1) }
 fn _2933() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_backend_postgres::PostgresConfig>(); }
 fn _2934(a0: &ha_backend_postgres::PostgresConfig) -> String { <ha_backend_postgres::PostgresConfig>::upgrade_sql(a0) }
+
+// ha_backend_postgres::Examination
+fn _3097(a: &ha_backend_postgres::Examination) { let _: &bool = &a.checks_revocation; }
+
+// ha_backend_postgres::PostgresConfig
+fn _3098(a: ha_backend_postgres_lite::PostgresConfig) -> ha_backend_postgres::PostgresConfig { a }
 }

@@ -21,6 +21,8 @@
 mod api;
 #[path = "2ca5d23/settings.rs"]
 mod settings_of_2ca5d23;
+#[path = "43b8afe9/settings.rs"]
+mod settings_of_43b8afe9;
 #[path = "7421d15f/settings.rs"]
 mod settings_of_7421d15f;
 #[path = "7cf2303/settings.rs"]
@@ -40,6 +42,7 @@ fn main() -> ExitCode {
         settings_of_2ca5d23::TESTS,
         settings_of_a4be32a::TESTS,
         settings_of_7421d15f::TESTS,
+        settings_of_43b8afe9::TESTS,
     ]
     .concat();
     let trials = tests.into_iter().map(|(name, test)| {
