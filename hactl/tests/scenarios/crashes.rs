@@ -206,3 +206,12 @@ pub(crate) fn a_release_without_crash_detection_keeps_its_ttl(site: &Site) {
     assert!(site.ok("hactl status elections").contains(" leads "));
     assert_eq!(crashed(site), ["b/e"]);
 }
+
+/// `a` runs one release. `b` and the operator run the other.
+pub(crate) fn each_release_reports_a_crash_of_the_other(site: &Site) {
+    let [a, mut b] = ["a", "b"].map(|node| watcher(site, node, ""));
+    wait_until_watched(site, a.0.id(), b.0.id());
+    b.0.kill();
+    site.wait("the report", || crashed(site) == ["b/crash-watcher"]);
+    site.wait("the end of the session", || !site.ok("hactl status nodes").contains("b/crash-watcher"));
+}

@@ -43,7 +43,7 @@ fn the_commands_of_a_key_run_in_order_and_a_dead_letter_blocks_it(site: &Site) {
     assert_eq!(site.lines("key-a"), ["a1", "a2", "a2", "a3"]);
 }
 
-fn the_next_command_of_a_key_waits_for_a_cancelled_one(site: &Site) {
+pub(crate) fn the_next_command_of_a_key_waits_for_a_cancelled_one(site: &Site) {
     let clean_up =
         "echo stopping >>journal; until [ -e go ]; do sleep 0.05; done; echo stopped >>journal; exit";
     site.write(
@@ -85,6 +85,25 @@ fn lines_of_an_open_pipe_are_added_as_they_come(site: &Site) {
     site.write("go", "");
     assert_eq!(adder.code(site), 0);
     assert_eq!(site.json("work-set stats w")["ready"], 2);
+}
+
+/// `a` and `b` run different releases. Both add to a queue of more than a page, and run a part of it.
+pub(crate) fn each_release_continues_the_queue_of_the_other(site: &Site) {
+    site.ok("hactl work-set configure w --keys block");
+    for (node, ids) in [("a", 0..20), ("b", 20..40)] {
+        site.write("lines", &String::from_iter(ids.map(|id| format!("{{\"id\":{id}}}\n"))));
+        assert_eq!(site.start(node, "sh -c 'hactl work-set add w --key k <lines'").code(site), 0);
+    }
+    site.write("work", "[ $1$HA_ITEM != a25 ] && echo $HA_ITEM >>journal");
+    let line = "hactl work-set run w --parallel 3 --max-failures 1 -- sh work";
+    let mut a = site.start("a", &format!("{line} a"));
+    wait_for_problem(site, "blocked-keys", "25");
+    a.signal(Signal::TERM);
+    a.code(site);
+    let _b = site.start("b", &format!("{line} b"));
+    site.ok("hactl work-set redrive w 25");
+    site.ok("hactl work-set wait w");
+    assert_eq!(site.lines("journal"), Vec::from_iter((0..40).map(|id| id.to_string())));
 }
 
 /// `a` runs a release without keys. `b` and the operator run the current build.

@@ -15,6 +15,7 @@ crate::scenarios! {
     each_command_of_2ca5d23_answers_as_it_did on FILE,
     each_command_of_a4be32a_answers_as_it_did on FILE,
     each_command_of_7421d15f_answers_as_it_did on FILE,
+    each_command_of_43b8afe9_answers_as_it_did on FILE,
     json_may_gain_fields_and_may_lose_or_change_none on FILE,
 }
 
@@ -51,6 +52,12 @@ pub(crate) const OF_7421D15F: Pin = Pin {
     files: &[("all.toml", include_str!("../released/7421d15f/hactl.toml"))],
 };
 
+pub(crate) const OF_43B8AFE9: Pin = Pin {
+    dump: include_str!("../../../tests/released/43b8afe9/local.sql"),
+    commands: include_str!("../released/43b8afe9/commands.txt"),
+    files: &[("all.toml", include_str!("../released/43b8afe9/hactl.toml"))],
+};
+
 /// Loads the store file of `site` with a dump taken while processes of 2ca5d23 were running.
 pub(crate) fn load_dump(site: &Site) {
     OF_2CA5D23.load(site);
@@ -66,6 +73,10 @@ pub(crate) fn each_command_of_a4be32a_answers_as_it_did(site: &Site) {
 
 pub(crate) fn each_command_of_7421d15f_answers_as_it_did(site: &Site) {
     OF_7421D15F.check_commands(site);
+}
+
+pub(crate) fn each_command_of_43b8afe9_answers_as_it_did(site: &Site) {
+    OF_43B8AFE9.check_commands(site);
 }
 
 impl Pin {

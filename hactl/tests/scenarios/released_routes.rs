@@ -14,12 +14,13 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use crate::released::{OF_7421D15F, OF_A4BE32A, Pin, keeps_line, pinned_lines};
+use crate::released::{OF_43B8AFE9, OF_7421D15F, OF_A4BE32A, Pin, keeps_line, pinned_lines};
 use crate::site::Site;
 
 crate::scenarios! {
     each_route_of_a4be32a_answers_as_it_did on FILE,
     each_route_of_7421d15f_answers_as_it_did on FILE,
+    each_route_of_43b8afe9_answers_as_it_did on FILE,
 }
 
 /// An event stream never ends. Every pinned line appears within this many lines.
@@ -32,6 +33,10 @@ pub(crate) fn each_route_of_a4be32a_answers_as_it_did(site: &Site) {
 
 pub(crate) fn each_route_of_7421d15f_answers_as_it_did(site: &Site) {
     check_routes(site, &OF_7421D15F, include_str!("../released/7421d15f/routes.txt"));
+}
+
+pub(crate) fn each_route_of_43b8afe9_answers_as_it_did(site: &Site) {
+    check_routes(site, &OF_43B8AFE9, include_str!("../released/43b8afe9/routes.txt"));
 }
 
 fn check_routes(site: &Site, pin: &Pin, routes: &str) {

@@ -19,11 +19,12 @@ use crate::operator::{
     five_crontabs_run_a_job_once_in_each_interval, status_shows_the_holder_and_the_waiters_in_their_order,
 };
 use crate::released::{
-    each_command_of_2ca5d23_answers_as_it_did, each_command_of_7421d15f_answers_as_it_did,
-    each_command_of_a4be32a_answers_as_it_did,
+    each_command_of_2ca5d23_answers_as_it_did, each_command_of_43b8afe9_answers_as_it_did,
+    each_command_of_7421d15f_answers_as_it_did, each_command_of_a4be32a_answers_as_it_did,
 };
 use crate::released_routes::{
-    each_route_of_7421d15f_answers_as_it_did, each_route_of_a4be32a_answers_as_it_did,
+    each_route_of_43b8afe9_answers_as_it_did, each_route_of_7421d15f_answers_as_it_did,
+    each_route_of_a4be32a_answers_as_it_did,
 };
 use crate::site::{ALL_AND_POSTGRES, Half, Site, Store};
 use crate::two_releases::{
@@ -65,6 +66,20 @@ mod from_a4be32a {
     }
 }
 
+/// The scenarios for keys and crash detection.
+mod from_43b8afe9 {
+    use crate::crashes::each_release_reports_a_crash_of_the_other;
+    use crate::keys::{
+        each_release_continues_the_queue_of_the_other, the_next_command_of_a_key_waits_for_a_cancelled_one,
+    };
+
+    crate::scenarios! {
+        each_release_continues_the_queue_of_the_other on ALL_AND_POSTGRES,
+        the_next_command_of_a_key_waits_for_a_cancelled_one on ALL_AND_POSTGRES,
+        each_release_reports_a_crash_of_the_other on ETCD,
+    }
+}
+
 pub(crate) fn trials() -> Vec<Trial> {
     let Some(program) = std::env::var_os(PROGRAM).map(PathBuf::from) else {
         let why = "needs the hactl of a release, which `cargo xtask soak upgrade` builds";
@@ -73,8 +88,10 @@ pub(crate) fn trials() -> Vec<Trial> {
     let commit = std::env::var(COMMIT).unwrap_or_else(|_unset| "2ca5d23".to_owned());
     let is_2ca5d23 = commit == "2ca5d23";
     let later = if is_2ca5d23 { &[] } else { from_a4be32a::SCENARIOS };
+    let has_keys = !["2ca5d23", "a4be32a", "7421d15f"].contains(&commit.as_str());
+    let latest = if has_keys { from_43b8afe9::SCENARIOS } else { &[] };
     let mut trials = Vec::new();
-    for scenario in SCENARIOS.iter().chain(later) {
+    for scenario in SCENARIOS.iter().chain(later).chain(latest) {
         for store in scenario.stores {
             trials.extend([Half::Odd, Half::Even].map(|half| mixed(scenario, *store, program.clone(), half)));
         }
@@ -85,11 +102,13 @@ pub(crate) fn trials() -> Vec<Trial> {
         let name = format!("upgrade::{store}::{name}::{half:?}").to_lowercase();
         trials.push(trial(name, &[], move || run(&Site::new(store).with_release(program, half))));
     };
-    for store in ALL_AND_POSTGRES {
-        add("keys", *store, Half::Odd, a_release_without_keys_neither_breaks_the_order_nor_loses_an_item);
-    }
-    for store in ALL_AND_POSTGRES.iter().filter(|store| **store != Store::File) {
-        add("crashes", *store, Half::Odd, a_release_without_crash_detection_keeps_its_ttl);
+    if !has_keys {
+        for store in ALL_AND_POSTGRES {
+            add("keys", *store, Half::Odd, a_release_without_keys_neither_breaks_the_order_nor_loses_an_item);
+        }
+        for store in ALL_AND_POSTGRES.iter().filter(|store| **store != Store::File) {
+            add("crashes", *store, Half::Odd, a_release_without_crash_detection_keeps_its_ttl);
+        }
     }
     let pinned = "the_release_itself_answers_as_it_is_pinned";
     if is_2ca5d23 {
@@ -105,19 +124,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         {
             add(name, store, half, workers_of_both_keep_the_limits_and_the_headers);
         }
-        let [histories, commands, routes]: [fn(&Site); 3] = if commit == "a4be32a" {
-            [
-                a_released_node_is_named_and_harms_no_history,
-                each_command_of_a4be32a_answers_as_it_did,
-                each_route_of_a4be32a_answers_as_it_did,
-            ]
-        } else {
-            [
-                a_released_node_reports_and_harms_no_history,
-                each_command_of_7421d15f_answers_as_it_did,
-                each_route_of_7421d15f_answers_as_it_did,
-            ]
-        };
+        let [histories, commands, routes] = checks_of(&commit);
         for store in ALL_AND_POSTGRES {
             add("a_released_node_harms_no_history", *store, Half::Odd, histories);
         }
@@ -125,6 +132,28 @@ pub(crate) fn trials() -> Vec<Trial> {
         add(&format!("{pinned}_over_http"), Store::File, Half::Even, routes);
     }
     trials
+}
+
+/// The checks of the histories, the commands and the routes of a release after 2ca5d23.
+fn checks_of(commit: &str) -> [fn(&Site); 3] {
+    match commit {
+        "a4be32a" => [
+            a_released_node_is_named_and_harms_no_history,
+            each_command_of_a4be32a_answers_as_it_did,
+            each_route_of_a4be32a_answers_as_it_did,
+        ],
+        "7421d15f" => [
+            a_released_node_reports_and_harms_no_history,
+            each_command_of_7421d15f_answers_as_it_did,
+            each_route_of_7421d15f_answers_as_it_did,
+        ],
+        "43b8afe9" => [
+            a_released_node_reports_and_harms_no_history,
+            each_command_of_43b8afe9_answers_as_it_did,
+            each_route_of_43b8afe9_answers_as_it_did,
+        ],
+        _ => panic!("the release {commit} has no pins"),
+    }
 }
 
 fn mixed(scenario: &'static Scenario, store: Store, program: PathBuf, half: Half) -> Trial {
