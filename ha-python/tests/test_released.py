@@ -18,12 +18,13 @@ import pytest
 from tooz import coordination
 
 import hatk
+import hatk.testing
 from hatk.tooz_driver import Driver
 from released import api
 from support import PACKAGE, PATIENCE, needs_linux
 
 # The oldest first.
-RELEASES = ["a4be32a", "7421d15f"]
+RELEASES = ["a4be32a", "7421d15f", "43b8afe9"]
 PINS = PACKAGE / "tests/released"
 DUMPS = PACKAGE.parent / "tests/released"
 BOOT_OF_DUMPS = "00000000-0000-0000-0000-000000000000"
@@ -53,6 +54,12 @@ def test_each_call_of_a_release_answers_as_it_did(commit: str, tmp_path: Path) -
         for expression, released, *_ in map(str.splitlines, exchanges):
             today = answer(node, expression)
             assert keeps(json.loads(released), json.loads(today)), f"{expression}\n{today}"
+
+
+def test_the_fixtures_of_43b8afe9_are_there(
+    hatk_cluster: hatk.testing.Cluster, hatk_node: hatk.Node
+) -> None:
+    assert hatk_node.namespace == hatk_cluster.namespace
 
 
 def open_dump(commit: str, folder: Path) -> hatk.Connecting:

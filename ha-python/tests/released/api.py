@@ -22,7 +22,7 @@ from typing import Any
 
 Facts = dict[str, set[str]]
 
-MODULES = ["hatk", "hatk.tooz_driver"]
+MODULES = ["hatk", "hatk.testing", "hatk.tooz_driver"]
 # Programs name these only as types.
 MARKERS = {"hatk.Async", "hatk.Blocking"}
 # Programs do not name these bases.
