@@ -67,7 +67,9 @@ pub(crate) fn check_semver(workspace: &Workspace) -> Result<Verdict, Failure> {
             println!("{file} is not in {}", release.commit);
             continue;
         }
-        prepare_for_semver(&today, library)?;
+        use_lite(&then, library)?;
+        use_lite(&today, library)?;
+        unhide(&today.join(&file))?;
         let mut check = Command::new(&tool);
         // Without this, a version below 1.0 would be allowed to make breaking changes.
         check.args(["semver-checks", "--release-type", "minor"]);
@@ -78,12 +80,18 @@ pub(crate) fn check_semver(workspace: &Workspace) -> Result<Verdict, Failure> {
 }
 
 /// The tool does not follow re-exports into another crate, so a backend is checked by its package
-/// `-lite`. It also reports a hidden item as removed, although programs can still use it.
-fn prepare_for_semver(folder: &Path, library: &str) -> Result<(), Failure> {
+/// `-lite`.
+fn use_lite(folder: &Path, library: &str) -> Result<(), Failure> {
     let (file, lite) = (folder.join(format!("{library}.json")), format!("{library}_lite"));
-    let json = fs::read_to_string(folder.join(format!("{lite}.json"))).or_else(|_| fs::read_to_string(&file));
-    let json = json.map_err(Failure::because(format!("read {}", file.display())))?;
-    fs::write(&file, json.replace(&lite, library).replace("#[doc(hidden)]", "#[doc(inline)]"))
+    let Ok(json) = fs::read_to_string(folder.join(format!("{lite}.json"))) else { return Ok(()) };
+    fs::write(&file, json.replace(&lite, library))
+        .map_err(Failure::because(format!("write {}", file.display())))
+}
+
+/// The tool reports a newly hidden item as removed, although programs can still use it.
+fn unhide(file: &Path) -> Result<(), Failure> {
+    let json = fs::read_to_string(file).map_err(Failure::because(format!("read {}", file.display())))?;
+    fs::write(file, json.replace("#[doc(hidden)]", "#[doc(inline)]"))
         .map_err(Failure::because(format!("write {}", file.display())))
 }
 
@@ -100,11 +108,7 @@ fn write_json(workspace: &Workspace, root: &Path, name: &str, flags: &str) -> Re
     [&written, &folder].iter().for_each(|old| drop(fs::remove_dir_all(old)));
     let mut doc = workspace.cargo(["doc", "--no-deps", "--lib"]);
     let packages = workspace.packages_in(root)?;
-    // In 7421d15f these packages compile another one's sources, and have no docs.
-    let is_documented = |name: &str| root == workspace.root() || !name.ends_with("-lite");
-    for package in
-        packages.iter().filter(|it| it.is_published && it.library.is_some() && is_documented(&it.name))
-    {
+    for package in packages.iter().filter(|it| it.is_published && it.library.is_some()) {
         doc.args(["--package", &package.name]).args(package.feature_flags());
     }
     doc.current_dir(root).env("CARGO_TARGET_DIR", &target).env("RUSTC_BOOTSTRAP", "1");

@@ -30,7 +30,7 @@ pub(crate) struct Release {
     shares_dependencies: bool,
 }
 
-pub(crate) const RELEASES: [Release; 4] = [
+pub(crate) const RELEASES: [Release; 5] = [
     Release {
         commit: "7cf2303",
         programs: &["examples"],
@@ -74,16 +74,38 @@ pub(crate) const RELEASES: [Release; 4] = [
         has_postgres: true,
         shares_dependencies: true,
     },
+    Release {
+        commit: "43b8afe9",
+        programs: &[
+            "examples",
+            "examples/consul-backend",
+            "examples/daemons",
+            "examples/ha-postgres",
+            "examples/kubernetes",
+            "examples/tiny-backend",
+            "hactl",
+            "tests/chaos_rig",
+        ],
+        included: &[],
+        needs_protoc: false,
+        shares_redis: true,
+        has_postgres: true,
+        shares_dependencies: true,
+    },
 ];
 
 /// The packages of a release that the profile of the tests would optimise.
-const OPTIMISED: [&str; 6] = [
+const OPTIMISED: [&str; 10] = [
     "ha-core",
     "ha-backend-etcd",
+    "ha-backend-etcd-lite",
     "ha-backend-local",
     "ha-backend-postgres",
+    "ha-backend-postgres-lite",
     "ha-backend-redis",
+    "ha-backend-redis-lite",
     "ha-backend-zk",
+    "ha-backend-zk-lite",
 ];
 
 /// Checks that the programs of each release compile, unchanged, against the current libraries.
@@ -123,13 +145,15 @@ fn feature_flags(package: &Table) -> Vec<String> {
 }
 
 /// A root manifest for the `members` of a release: its own dependencies, but the current libraries
-/// and profiles.
+/// and profiles. A member is `COMMIT/FOLDER`.
 fn manifest(today: &Table, then: &Table, members: &[String], root: &Path) -> Table {
     let (package, mut dependencies) =
         (then["workspace"]["package"].clone(), then["workspace"]["dependencies"].clone());
     let declared = dependencies.as_table_mut().into_iter().flatten();
     for path in declared.filter_map(|(_, dependency)| dependency.get_mut("path")) {
-        *path = root.join(path.as_str().unwrap_or_default()).display().to_string().into();
+        let folder = path.as_str().unwrap_or_default();
+        let member = members.iter().find(|it| it.split_once('/').is_some_and(|(_, own)| own == folder));
+        *path = member.cloned().unwrap_or_else(|| root.join(folder).display().to_string()).into();
     }
     let (members, dev) = (members.to_vec(), today["profile"]["dev"].clone());
     toml::toml! {
@@ -268,6 +292,14 @@ mod tests {
         assert_eq!(written["workspace"]["dependencies"]["ha-core"]["path"].as_str(), Some("/today/ha-core"));
         assert_eq!(written["workspace"]["dependencies"]["toml"].as_str(), Some("0.8"));
         assert_eq!(written["profile"]["dev"]["debug"].as_bool(), Some(false));
+    }
+
+    #[test]
+    fn an_old_program_depends_on_the_other_programs_of_its_own_release() {
+        let root = "[workspace.package]\n[workspace.dependencies]\nrig.path = \"tests/rig\"\n[profile.dev]\n";
+        let root = parse(root).unwrap();
+        let written = manifest(&root, &root, &["abc/tests/rig".into()], Path::new("/today"));
+        assert_eq!(written["workspace"]["dependencies"]["rig"]["path"].as_str(), Some("abc/tests/rig"));
     }
 
     #[test]
