@@ -23,7 +23,7 @@ use crate::keys::Layout;
 use crate::mailbox::{Watch, read_mailbox};
 use crate::read;
 use crate::rollback::History;
-use crate::scripts::answer::{Answer, Status};
+use crate::scripts::answer::{Answer, NEVER, Status};
 use crate::scripts::{Call, Script, micros};
 use crate::session::{SessionInner, end_expired_sessions};
 use crate::topology::{CHECK, Topology};
@@ -198,7 +198,8 @@ async fn open(
                 let session = Arc::new(session);
                 session.context.spawn("redis-mailbox", read_mailbox(Arc::clone(&session)));
                 session.context.spawn("redis-expiry", end_expired_sessions(Arc::clone(&session)));
-                if config.site.has_failover() {
+                // A session checks the name with its renewals, but an observer has none.
+                if config.site.has_failover() || (config.checks_name && request.ttl.is_none()) {
                     session.context.spawn("redis-primary", check_primary(Arc::clone(&session)));
                 }
                 return Ok(session);
@@ -242,9 +243,12 @@ async fn attempt(session: &SessionInner, request: &SessionRequest) -> Result<(),
 async fn end_dead_sessions(session: &SessionInner) -> Result<(), Failure> {
     let client = &session.client;
     let channel = session.requests.channel(client).await?;
-    if client.dialer.config.acks == Acks::All && client.vouch(channel.primary()).await {
-        let check = Call::new(Script::Check, None).excusing_replicas();
-        session.call_on(&channel, &check, client.dialer.config.timeout).await?;
+    let (check, timeout) = (Call::new(Script::Check, None), session.config().timeout);
+    if session.config().checks_name {
+        session.call_on(&channel, &check, timeout).await?;
+    } else if session.config().acks == Acks::All && client.vouch(channel.primary()).await {
+        // Scripts refuse to answer before the upgrade, so the server's time is unknown.
+        session.call_on(&channel, &check.excusing_replicas(NEVER), timeout).await?;
     }
     Ok(())
 }
@@ -282,6 +286,12 @@ async fn check_primary(session: Arc<SessionInner>) {
             () = runtime.sleep_until(runtime.now() + CHECK + spread) => {}
         }
         session.client.check_primary().await;
+        if session.config().checks_name
+            && let Ok(channel) = session.requests.channel(&session.client).await
+            && let Err(failure) = session.client.check_name(&channel, session.config().timeout).await
+        {
+            log::debug!(%failure, "an observer may be on an old primary");
+        }
     }
 }
 

@@ -9,16 +9,18 @@ use std::time::Duration;
 use ha_core::Error;
 use ha_core::backend::lock;
 use ha_core::runtime::{Instant, Runtime, within};
+use ha_core::tls::TlsClient;
 use redis::{Cmd, Value};
-use tokio_util::sync::CancellationToken;
 
 use crate::config::{Acks, Address, RedisConfig, RedisTls};
 use crate::connection::{Connection, Dialer, command};
 use crate::error::{Failure, FailureKind};
+use crate::identity::{NameCheck, Reached};
+use crate::info::ServerInfo;
 use crate::keys::Layout;
-use crate::login::{Credentials, ask_logged_in};
-use crate::scripts::answer::{Answer, malformed};
-use crate::scripts::{Call, Known, Script};
+use crate::login::Credentials;
+use crate::scripts::answer::{Answer, Status};
+use crate::scripts::{Call, Expiry, Known, Script};
 use crate::topology::{Primary, Topology};
 
 /// A command without effect. A server refuses it while it starts, and to a user who may not load
@@ -44,43 +46,15 @@ pub(crate) struct Channel {
     transport: Connection,
     info: ServerInfo,
     primary: Arc<Primary>,
+    /// The certificates with which it was opened.
+    security: Option<TlsClient>,
+    /// When the latest shared check of the name began, and its result.
+    name_checked: tokio::sync::Mutex<Option<(Instant, Result<(), Failure>)>>,
     /// When a script last checked the server's role on this connection, by its clock in
     /// microseconds.
     checked: AtomicU64,
     /// How often each script was sent here.
     loads: Mutex<[u32; Script::ALL.len()]>,
-}
-
-/// What a server says of itself.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct ServerInfo {
-    is_primary: bool,
-    /// The id of this run of the server, which no other server has.
-    run: String,
-    /// How many replicas follow it.
-    replicas: usize,
-    /// The policy by which it evicts any key when its memory is full, if it has one.
-    eviction: Option<String>,
-    /// It applies its settings about replicas also to what scripts write.
-    limits_scripts: bool,
-}
-
-impl ServerInfo {
-    /// Reads the answers to `INFO`.
-    fn of(info: &str) -> Self {
-        let value = |key: &str| info.lines().find_map(|line| line.trim().strip_prefix(key));
-        let release = value("redis_version:").unwrap_or_default();
-        let mut numbers = release.split('.').map(|number| number.parse::<u32>().unwrap_or(u32::MAX));
-        let release = [(); 3].map(|()| numbers.next().unwrap_or(0));
-        let policy = value("maxmemory_policy:").filter(|policy| policy.starts_with("allkeys-"));
-        Self {
-            is_primary: value("role:") == Some("master"),
-            run: value("run_id:").unwrap_or_default().to_owned(),
-            replicas: value("connected_slaves:").and_then(|count| count.parse().ok()).unwrap_or(0),
-            eviction: policy.map(str::to_owned),
-            limits_scripts: release >= [6, 2, 7] || release == [0, 0, 0],
-        }
-    }
 }
 
 impl Client {
@@ -97,6 +71,25 @@ impl Client {
 
     /// A new connection to the present primary, ready to use.
     pub(crate) async fn connect(&self) -> Result<Channel, Failure> {
+        let mut connected = self.connect_to_primary().await?;
+        // The name may have moved since the other connections were opened. A session must not renew
+        // on one server and commit on another.
+        if self.admit(&connected).is_err() {
+            connected = self.connect_to_primary().await?;
+            self.admit(&connected)?;
+        }
+        Ok(connected)
+    }
+
+    /// Fails, and ends all connections, if `channel` leads to another server than the earlier ones.
+    fn admit(&self, channel: &Channel) -> Result<(), Failure> {
+        if self.dialer.config.checks_name && !channel.primary.is_server(channel.info.id.as_deref()) {
+            return Err(self.leave(channel.primary()));
+        }
+        Ok(())
+    }
+
+    async fn connect_to_primary(&self) -> Result<Channel, Failure> {
         let primary = self.topology.find(&self.dialer).await?;
         let connect = |turn| self.connect_to(&primary, turn);
         let connected = Box::pin(primary.in_turn(self.dialer.runtime.random(), connect)).await;
@@ -126,7 +119,8 @@ impl Client {
     async fn connect_to(&self, primary: &Arc<Primary>, turn: u64) -> Result<Channel, Failure> {
         self.check_started(&primary.address).await?;
         let security = self.dialer.security()?;
-        let connection = self.dialer.dial(&primary.address, turn, security, primary.connection()).await?;
+        let connection =
+            self.dialer.dial(&primary.address, turn, security.clone(), primary.connection()).await?;
         // After the dial, so that an outage of the server causes no calls of the source.
         let credentials = match &self.dialer.config.login {
             Some(login) => Some(login.current(&self.dialer.runtime).await?),
@@ -149,11 +143,15 @@ impl Client {
         if !info.is_primary {
             return Err(Failure::new(FailureKind::Elsewhere, "this server is not the primary"));
         }
-        if self.dialer.config.checks_name {
-            primary.saw_replicas(info.replicas, self.dialer.runtime.now());
-        }
-        let (checked, loads) = (AtomicU64::new(0), Mutex::default());
-        Ok(Channel { transport: connection, info, primary: Arc::clone(primary), checked, loads })
+        Ok(Channel {
+            transport: connection,
+            info,
+            primary: Arc::clone(primary),
+            security,
+            name_checked: tokio::sync::Mutex::default(),
+            checked: AtomicU64::new(0),
+            loads: Mutex::default(),
+        })
     }
 
     /// Fails while a starting server is still loading its data. The question goes over the kept
@@ -179,78 +177,65 @@ impl Client {
         connection: &Connection,
         credentials: Option<Credentials>,
     ) -> Result<ServerInfo, Failure> {
-        let introduced = self.introduce(connection, credentials);
-        // A user who may not load scripts learns it now, and not after the server's next restart.
-        let may_load = connection.send(command(TRIAL));
-        let info = introduced.await?;
-        may_load.await?;
-        Ok(info)
-    }
-
-    /// Logs in, and asks the server what it is.
-    fn introduce(
-        &self,
-        connection: &Connection,
-        credentials: Option<Credentials>,
-    ) -> impl Future<Output = Result<ServerInfo, Failure>> + Send + use<> {
         let logged_in = credentials.map(|credentials| credentials.send(connection));
         let database = self.dialer.config.database;
         let selected =
             (database > 0).then(|| connection.send(command(&[b"SELECT", database.to_string().as_bytes()])));
-        let told = [&b"replication"[..], b"server", b"memory"]
-            .map(|about| connection.send(command(&[b"INFO", about])));
-        async move {
-            if let Some(logged_in) = logged_in {
-                logged_in.await?;
-            }
-            if let Some(selected) = selected {
-                selected.await?;
-            }
-            let mut info = String::new();
-            for told in told {
-                let Value::BulkString(text) = told.await? else { return Err(malformed("it is not text")) };
-                info.push_str(&String::from_utf8_lossy(&text));
-                info.push('\n');
-            }
-            Ok(ServerInfo::of(&info))
+        let info = ServerInfo::ask(connection, ServerInfo::ALL);
+        // A user who may not load scripts learns it now, and not after the server's next restart.
+        let may_load = connection.send(command(TRIAL));
+        if let Some(logged_in) = logged_in {
+            logged_in.await?;
+        }
+        if let Some(selected) = selected {
+            selected.await?;
+        }
+        let info = info.await?;
+        may_load.await?;
+        Ok(info)
+    }
+
+    /// Succeeds only if the URL has led to the server of `channel` since this call began. If it
+    /// leads to another primary, all connections to the old one end.
+    pub(crate) async fn check_name(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
+        if !self.dialer.config.checks_name {
+            return Ok(());
+        }
+        let check = NameCheck {
+            dialer: &self.dialer,
+            address: &channel.primary.address,
+            // The files may be half renewed.
+            security: self.dialer.security().unwrap_or_else(|_| channel.security.clone()),
+            open: &channel.transport,
+            server: &channel.info,
+            limit,
+        };
+        match Box::pin(check.run()).await? {
+            Reached::SameServer => Ok(()),
+            Reached::OtherPrimary => Err(self.leave(channel.primary())),
         }
     }
 
-    /// Checks that the URL still leads to the server of `channel`.
-    ///
-    /// Managed services, proxies and Kubernetes put another primary behind the same name, and
-    /// connections to the earlier one may stay open. A server without replicas is not replaced like
-    /// that. A server that refuses the new connection still counts as present.
-    pub(crate) async fn check_name(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
-        let primary = channel.primary();
-        if !self.dialer.config.checks_name || primary.replicas() == 0 {
-            return Ok(());
+    /// Like [`check_name`](Self::check_name), but the pipelined calls of a channel share a check.
+    async fn check_name_together(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
+        // A commit may still be on its caller's thread, which cannot open a connection.
+        yield_to_io_runtime().await;
+        let called = self.dialer.runtime.now();
+        let mut latest = channel.name_checked.lock().await;
+        if let Some((_, result)) = latest.as_ref().filter(|(began, _)| *began > called) {
+            return result.clone();
         }
-        // Certificates that are half renewed say nothing about the server.
-        let Ok(security) = self.dialer.security() else { return Ok(()) };
-        let ask = |credentials| {
-            let turn = self.dialer.runtime.random();
-            let dialing =
-                self.dialer.dial(&primary.address, turn, security.clone(), CancellationToken::new());
-            self.dialer.in_time(&primary.address, limit, async {
-                let connection = dialing.await?;
-                self.introduce(&connection, credentials).await
-            })
-        };
-        let login = self.dialer.config.login.as_ref();
-        match Box::pin(ask_logged_in(login, &self.dialer.runtime, limit / 4, ask)).await {
-            Ok(now) if now.run == channel.info.run || !now.is_primary => Ok(()),
-            Ok(_) => {
-                self.topology.leave(primary);
-                Err(Failure::new(
-                    FailureKind::Elsewhere,
-                    format_args!("{} now leads to another server", primary.address),
-                ))
-            }
-            Err(failure) if failure.is_answer() => Ok(()),
-            Err(failure) => Err(failure
-                .advising("the server may have been replaced behind this name; acks=0 skips this check")),
-        }
+        let began = self.dialer.runtime.now();
+        let result = self.check_name(channel, limit).await;
+        *latest = Some((began, result.clone()));
+        result
+    }
+
+    /// Ends all connections to `primary`, whose name leads to another server.
+    fn leave(&self, primary: &Primary) -> Failure {
+        self.topology.leave(primary);
+        Failure::new(FailureKind::Elsewhere, format_args!("{} now leads to another server", primary.address))
+            .advising("it is tried again; the name must lead to only one primary at a time")
     }
 
     /// Whether the server has as many replicas as its `min-replicas-to-write` asks for.
@@ -280,6 +265,9 @@ impl Client {
     /// connection brought all 200 KiB of scripts, a fleet would overload a server that has just
     /// restarted.
     ///
+    /// Behind a name, a script that finds an expired session does nothing until the name has been
+    /// checked. The session may live on at a new primary, and its holder keeps its grants there.
+    ///
     /// If the future is dropped, the server may or may not run the script.
     pub(crate) async fn call(
         &self,
@@ -288,8 +276,34 @@ impl Client {
         known: Known,
         limit: Duration,
     ) -> Result<Answer, Failure> {
-        let replicas = if call.excuses_replicas { 0 } else { self.wanted_replicas(channel) };
-        let known = Known { replicas, checked: channel.checked.load(Ordering::Relaxed), ..known };
+        let wanted = self.wanted_replicas(channel);
+        let (replicas, expiry) = match (call.vouched_after, call.script()) {
+            (Some(time), _) => (0, Expiry::Until(time)),
+            _ if !self.dialer.config.checks_name => (wanted, Expiry::All),
+            // These cannot be repeated here, because a `WAIT` may follow them.
+            (None, Script::Open | Script::Renew) => (wanted, Expiry::None),
+            (None, _) => (wanted, Expiry::Report),
+        };
+        let known = Known { replicas, expiry, ..known };
+        let answer = self.call_once(channel, call, known, limit).await?;
+        if answer.status != Status::Overdue {
+            return Ok(answer);
+        }
+        let again = async {
+            self.check_name_together(channel, limit).await?;
+            self.call_once(channel, call, Known { expiry: Expiry::Until(answer.now), ..known }, limit).await
+        };
+        Box::pin(again).await
+    }
+
+    async fn call_once(
+        &self,
+        channel: &Channel,
+        call: &Call,
+        known: Known,
+        limit: Duration,
+    ) -> Result<Answer, Failure> {
+        let known = Known { checked: channel.checked.load(Ordering::Relaxed), ..known };
         let command = call.command(&self.layout, &self.dialer.config, known);
         let loads_before = lock(&channel.loads)[call.script().index()];
         let answer = self.answered(channel, command, limit).await.inspect_err(|failure| {
@@ -422,25 +436,5 @@ impl LazyChannel {
 
     fn current(&self) -> Option<Arc<Channel>> {
         lock(&self.current).clone().filter(|channel| !channel.transport.is_broken())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::ServerInfo;
-
-    #[test]
-    fn a_server_says_what_it_is() {
-        let info = "# Replication\r\nrole:master\r\nconnected_slaves:2\r\n# Server\r\nredis_version:6.2.6\r\nrun_id:0a\r\n\
-            maxmemory_policy:allkeys-lru\r\n";
-        let found = ServerInfo::of(info);
-        assert_eq!((found.is_primary, found.replicas, found.run.as_str()), (true, 2, "0a"));
-        assert_eq!((found.eviction.as_deref(), found.limits_scripts), (Some("allkeys-lru"), false));
-        for (release, limits) in [("6.2.7", true), ("7.0.0", true), ("255.255.255", true), ("6.0.16", false)]
-        {
-            let found =
-                ServerInfo::of(&format!("redis_version:{release}\r\nmaxmemory_policy:noeviction\r\n"));
-            assert_eq!((found.limits_scripts, found.eviction), (limits, None), "{release}");
-        }
     }
 }

@@ -420,7 +420,7 @@ fn decided<'a>(
             let epoch = answer.epoch()?;
             return Ok(plans.map(|_| Decided::Fenced(epoch)).collect());
         }
-        Status::Gone => return Err(malformed("a commit names no mailbox")),
+        Status::Gone | Status::Overdue => return Err(malformed("no commit has this status")),
         Status::Lost | Status::Taken => return Ok(plans.map(|_| Decided::Over).collect()),
     }
     let mut rest = answer.rest.clone();

@@ -174,8 +174,8 @@ impl RedisConfig {
     ///
     /// With one server, [`Acks::None`] differs from the default. A managed service may replace a
     /// server by its replica behind the same name. So by default a renewal counts only while a new
-    /// connection still leads to the same server, if that server has replicas. With [`Acks::None`]
-    /// the answer of the server is enough.
+    /// connection still leads to the same server. With [`Acks::None`] the answer of the server is
+    /// enough.
     ///
     /// # Errors
     /// `InvalidInput` for [`Acks::All`] with one server: no sentinel says which replicas could take

@@ -156,9 +156,9 @@ impl Failure {
         Self { advice, ..self }
     }
 
-    /// Whether this is an error reply of the server.
-    pub(crate) fn is_answer(&self) -> bool {
-        self.said.is_some()
+    /// Whether the server has refused the login, or denied a command.
+    pub(crate) fn is_denial(&self) -> bool {
+        self.kind == FailureKind::Denied || self.is_refused_login
     }
 
     /// Whether sessions of an earlier format are in the way.
@@ -221,7 +221,7 @@ impl Failure {
 
     /// Names the user and the server, if the login or a right was denied.
     pub(crate) fn of_user(self, user: &str, server: &impl fmt::Display) -> Self {
-        if self.kind != FailureKind::Denied && !self.is_refused_login {
+        if !self.is_denial() {
             return self;
         }
         Self { text: format!("as {user:?} at {server}: {}", self.text), ..self }

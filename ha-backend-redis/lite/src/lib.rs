@@ -7,8 +7,8 @@
 //
 //   config, error, keys    what the user says, what can fail, what is stored
 //   scripts, connection    what the server runs, and the bytes to and from it
-//   login                  the user, and its current password
-//   topology               which server is the primary
+//   login, info            the user and its current password; what a server reports about itself
+//   topology, identity     which server is the primary; whether a name still leads to it
 //   client                 requests to the primary, with timeouts
 //   rollback, watch        what this process knows of the history, and what its watches show
 //   session                the shared state of a session; its renewal and its end
@@ -24,6 +24,8 @@ mod connection;
 mod error;
 #[cfg(test)]
 mod fuzz_test;
+mod identity;
+mod info;
 mod keys;
 mod login;
 mod mailbox;

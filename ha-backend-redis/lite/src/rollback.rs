@@ -29,7 +29,7 @@ impl History {
         let state = *lock(&self.0);
         let (generation, revision, hold) =
             (state.generation(), state.revision(), micros(state.longest_ttl()));
-        Known { generation, revision, hold, replicas: 0, checked: 0 }
+        Known { generation, revision, hold, ..Known::default() }
     }
 
     /// Learns from an answer that arrives `now`, and returns its lineage. `None` means that its

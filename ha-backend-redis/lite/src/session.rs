@@ -210,7 +210,7 @@ impl SessionInner {
     }
 
     /// Calls a script that renews or opens the session. Its answer counts once enough replicas have
-    /// it.
+    /// it, and the URL still leads to its server.
     ///
     /// A renewal that only the primary knows is worthless after a failover: the next primary ends
     /// the session by what it knows. A promoted replica stops following at that instant, so all
@@ -222,7 +222,16 @@ impl SessionInner {
         limit: Duration,
     ) -> Result<Answer, Failure> {
         // The whole exchange is repeated, since a `WAIT` covers only the writes before it.
-        channel.again_with_script(|| self.call_acknowledged_if_loaded(channel, call, limit)).await
+        let acknowledged =
+            channel.again_with_script(|| self.call_acknowledged_if_loaded(channel, call, limit));
+        // The check begins after the instant from which the renewal counts. If the URL still leads
+        // to this server, the hold of any successor begins later.
+        let (answer, named) = tokio::join!(acknowledged, self.client.check_name(channel, limit));
+        let answer = answer?;
+        if answer.status == Status::Done {
+            named?;
+        }
+        Ok(answer)
     }
 
     async fn call_acknowledged_if_loaded(
@@ -233,17 +242,14 @@ impl SessionInner {
     ) -> Result<Answer, Failure> {
         let wanted = self.client.wanted_replicas(channel);
         if wanted == 0 {
-            // All three begin after the call. If the URL still leads to this server, no other
-            // server had taken over by then.
-            let (answer, limited, named) = tokio::join!(
+            let (answer, limited) = tokio::join!(
                 self.call_if_loaded(channel, call, limit),
                 self.client.check_replicas(channel, limit),
-                self.client.check_name(channel, limit),
             );
             let answer = answer?;
             if answer.status == Status::Done {
                 channel.primary().saw_replicas(answer.replicas(), self.now());
-                limited.and(named)?;
+                limited?;
             }
             return Ok(answer);
         }
@@ -442,9 +448,10 @@ async fn check_expiry(session: &SessionInner, backoff: &mut Backoff) -> Result<b
     // One process is enough to ask them, so each waits for a random time first.
     backoff.wait(&**session.runtime()).await;
     let channel = session.requests.channel(&session.client).await?;
-    session.call_on(&channel, &call, session.config().timeout).await?;
+    let checked = session.call_on(&channel, &call, session.config().timeout).await?;
     if !is_done() && session.config().acks == Acks::All && session.client.vouch(channel.primary()).await {
-        session.call_on(&channel, &call.excusing_replicas(), session.config().timeout).await?;
+        session.call_on(&channel, &call.excusing_replicas(checked.now), session.config().timeout).await?;
+        return Ok(true);
     }
     Ok(is_done())
 }

@@ -46,7 +46,7 @@ async fn serve(url: &str) {
 }
 
 /// Makes the user of this name as the manual tells an administrator to.
-fn make_user(name: &str, servers: &[Member]) {
+pub(crate) fn make_user(name: &str, servers: &[Member]) {
     let (_, permissions) =
         include_str!("../../../docs/stores/redis.md").split_once("## Permissions").unwrap();
     let (commands, _) = permissions.split_once("```text").unwrap().1.split_once("```").unwrap();

@@ -20,6 +20,7 @@ fn main() -> ExitCode {
         topology::cluster::TESTS,
         topology::lineage::TESTS,
         topology::managed::TESTS,
+        topology::one_name::TESTS,
         access::TESTS,
         plain::TESTS,
         rotation::TESTS,

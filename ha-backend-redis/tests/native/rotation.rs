@@ -80,9 +80,9 @@ async fn a_broken_function_costs_no_session_and_is_named_at_connect() {
     tokio::join!(outlast, account.name_a_broken_function());
 }
 
-/// With a replica, each renewal logs in anew to check that the name still leads to its server.
+/// Each renewal logs in anew to check that the name still leads to its server.
 async fn renewals_call_the_function_only_after_a_refusal() {
-    let redis = need(Redis::builder().replicas(1).start());
+    let redis = need(Redis::builder().start());
     let calls = Arc::new(AtomicUsize::new(0));
     let (counted, token) = (Arc::clone(&calls), Arc::new(std::sync::OnceLock::new()));
     let next = Arc::clone(&token);

@@ -163,8 +163,9 @@ async fn a_server_without_the_database_says_so_and_one_without_a_free_place_is_t
     let error = open(&RedisBackend::new(config(&redis).database(99).unwrap())).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::InvalidInput, "{error}");
     let server = redis.server(0);
-    let other = std::net::TcpStream::connect(server.address()).unwrap();
-    server.tell(&["CONFIG", "SET", "maxclients", "1"]);
+    // Opening a session takes one connection, and the check of the name another.
+    let other = [(); 2].map(|()| std::net::TcpStream::connect(server.address()).unwrap());
+    server.tell(&["CONFIG", "SET", "maxclients", "2"]);
     let backend = RedisBackend::new(config(&redis));
     let freeing = async {
         tokio::time::sleep(Duration::from_secs(1)).await;

@@ -184,13 +184,20 @@ impl Dialer {
         security: Option<TlsClient>,
         broken: CancellationToken,
     ) -> Result<Connection, Failure> {
-        let connecting = Box::pin(async {
-            connect(address, security.as_ref(), turn).await.map_err(|error| {
-                Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
-            })
-        });
+        let connecting =
+            Box::pin(async { Route::resolve(address).await?.in_turn(turn).connect(security.as_ref()).await });
         let stream = self.in_time(address, self.config.timeout, connecting).await?;
         Ok(Connection::start(stream, &*self.runtime, broken))
+    }
+
+    /// Opens a connection by `route`, without a time limit.
+    pub(crate) async fn dial_by(
+        &self,
+        route: &Route<'_>,
+        security: Option<&TlsClient>,
+    ) -> Result<Connection, Failure> {
+        let stream = Box::pin(route.connect(security)).await?;
+        Ok(Connection::start(stream, &*self.runtime, CancellationToken::new()))
     }
 
     /// Gives `asking` up after `limit`. It must change nothing on the server.
@@ -206,9 +213,44 @@ impl Dialer {
     }
 }
 
+/// The IP addresses of a name, in the order in which a connection tries them.
+#[derive(Clone, Debug)]
+pub(crate) struct Route<'a> {
+    address: &'a Address,
+    /// Empty for a Unix socket.
+    resolved: Vec<SocketAddr>,
+}
+
+impl<'a> Route<'a> {
+    /// Each order that a new connection to `address` can take.
+    pub(crate) async fn all(address: &'a Address) -> Result<Vec<Self>, Failure> {
+        let route = Self::resolve(address).await?;
+        Ok((0..preferred(&route.resolved) as u64).map(|turn| route.clone().in_turn(turn)).collect())
+    }
+
+    async fn resolve(address: &'a Address) -> Result<Self, Failure> {
+        let Address::Tcp { host, port } = address else { return Ok(Self { address, resolved: Vec::new() }) };
+        let found = lookup_host((host.as_str(), *port)).await;
+        Ok(Self { address, resolved: found.map_err(|error| unreachable(address, &error))?.collect() })
+    }
+
+    fn in_turn(mut self, turn: u64) -> Self {
+        rotate(&mut self.resolved, turn);
+        self
+    }
+
+    async fn connect(&self, security: Option<&TlsClient>) -> Result<Box<dyn Duplex>, Failure> {
+        connect(self, security).await.map_err(|error| unreachable(self.address, &error))
+    }
+}
+
+fn unreachable(address: &Address, error: &io::Error) -> Failure {
+    Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
+}
+
 /// Connects, without a time limit of its own.
-async fn connect(address: &Address, security: Option<&TlsClient>, turn: u64) -> io::Result<Box<dyn Duplex>> {
-    let (host, port) = match address {
+async fn connect(route: &Route<'_>, security: Option<&TlsClient>) -> io::Result<Box<dyn Duplex>> {
+    let host = match route.address {
         #[cfg(unix)]
         Address::Socket(path) => return Ok(Box::new(tokio::net::UnixStream::connect(path).await?)),
         #[cfg(not(unix))]
@@ -216,11 +258,9 @@ async fn connect(address: &Address, security: Option<&TlsClient>, turn: u64) -> 
             let reason = "this system has no Unix sockets; name a host in the URL";
             return Err(io::Error::new(io::ErrorKind::Unsupported, reason));
         }
-        Address::Tcp { host, port } => (host.as_str(), *port),
+        Address::Tcp { host, .. } => host,
     };
-    let mut addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
-    rotate(&mut addresses, turn);
-    let stream = TcpStream::connect(&addresses[..]).await?;
+    let stream = TcpStream::connect(&route.resolved[..]).await?;
     SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(SILENCE).with_interval(PAUSE))?;
     // A request is one packet; nothing is gained by waiting for more.
     stream.set_nodelay(true)?;
@@ -233,10 +273,15 @@ async fn connect(address: &Address, security: Option<&TlsClient>, turn: u64) -> 
 /// Puts the address first whose `turn` it is. The system sorts addresses by reachability, so its
 /// preferred family stays in front.
 fn rotate(addresses: &mut [SocketAddr], turn: u64) {
-    let is_v4 = addresses.first().is_some_and(SocketAddr::is_ipv4);
-    let alike = addresses.iter().take_while(|address| address.is_ipv4() == is_v4).count();
+    let alike = preferred(addresses);
     let first = usize::try_from(turn % alike.max(1) as u64).unwrap_or(0);
     // Name servers change the order from one answer to the next.
     addresses[..alike].sort_unstable();
     addresses[..alike].rotate_left(first);
+}
+
+/// How many addresses at the front have the family that the system prefers.
+fn preferred(addresses: &[SocketAddr]) -> usize {
+    let is_v4 = addresses.first().is_some_and(SocketAddr::is_ipv4);
+    addresses.iter().take_while(|address| address.is_ipv4() == is_v4).count()
 }

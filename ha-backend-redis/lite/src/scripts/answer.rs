@@ -22,6 +22,8 @@ pub(crate) enum Status {
     Taken,
     /// The mailbox is gone.
     Gone,
+    /// A session has expired, and the call had [`Expiry::Report`](super::Expiry::Report).
+    Overdue,
 }
 
 /// What a renewal or a check reports about the caller's mailbox.
@@ -52,7 +54,7 @@ pub(crate) struct Answer {
 }
 
 /// The gate of a namespace in which no session or hold is due to end.
-const NEVER: u64 = 9_999_999_999_999_999;
+pub(crate) const NEVER: u64 = 9_999_999_999_999_999;
 
 impl Answer {
     pub(crate) fn parse(reply: Value) -> Result<Self, Failure> {
@@ -71,6 +73,7 @@ impl Answer {
             Some(b'F') => Status::Fenced,
             Some(b'T') => Status::Taken,
             Some(b'G') => Status::Gone,
+            Some(b'O') => Status::Overdue,
             _ => return Err(malformed("it has no status")),
         };
         let (now, revision) = (rest.number(16)?, rest.number(16)?);

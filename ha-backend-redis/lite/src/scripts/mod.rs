@@ -140,6 +140,32 @@ pub(crate) struct Known {
     /// When a script last [checked](Self::is_checked_by) the server's role on this connection, by
     /// the server's clock.
     pub(crate) checked: u64,
+    pub(crate) expiry: Expiry,
+}
+
+/// Which expired sessions a script ends before its own work.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Expiry {
+    #[default]
+    All,
+    None,
+    /// None. If there is one, the script skips its own work too, and answers `Overdue`.
+    Report,
+    /// Those that had expired at this time of the server, which was still the primary afterwards.
+    /// So a late request ends no session that has moved to another primary since.
+    Until(u64),
+}
+
+impl Expiry {
+    /// The form in which `prologue.lua` reads it.
+    fn latest_deadline(self) -> u64 {
+        match self {
+            Self::Report => 0,
+            Self::None => 1,
+            Self::Until(time) => time,
+            Self::All => answer::NEVER,
+        }
+    }
 }
 
 impl Known {
@@ -157,8 +183,8 @@ pub(crate) struct Call {
     /// The fields of the state that it reads. The first is the row of the session that calls.
     fields: Cmd,
     arguments: Cmd,
-    /// The server ends expired sessions also while replicas are missing.
-    pub(crate) excuses_replicas: bool,
+    /// See [`excusing_replicas`](Self::excusing_replicas).
+    pub(crate) vouched_after: Option<u64>,
 }
 
 impl Call {
@@ -168,7 +194,7 @@ impl Call {
     /// A call by `session`; `None` for an observer.
     pub(crate) fn new(script: Script, session: Option<&SessionId>) -> Self {
         let (fields, arguments) = (Cmd::new(), Cmd::new());
-        let mut call = Self { script, fields, arguments, excuses_replicas: false };
+        let mut call = Self { script, fields, arguments, vouched_after: None };
         call.read(format!("s{}", session.map(SessionId::as_str).unwrap_or_default()).as_bytes());
         call
     }
@@ -177,10 +203,10 @@ impl Call {
         self.script
     }
 
-    /// Ends expired sessions also while replicas are missing. The sentinels or the cluster must
-    /// have vouched for the primary.
-    pub(crate) fn excusing_replicas(mut self) -> Self {
-        self.excuses_replicas = true;
+    /// Ends the sessions that had expired at the server's `time`, also while replicas are missing.
+    /// The sentinels or the cluster must have vouched for the primary after that time.
+    pub(crate) fn excusing_replicas(mut self, time: u64) -> Self {
+        self.vouched_after = Some(time);
         self
     }
 
@@ -209,13 +235,13 @@ impl Call {
 
     /// The command for the server.
     pub(crate) fn command(&self, layout: &Layout, config: &RedisConfig, known: Known) -> Cmd {
-        let Self { script, fields, arguments, excuses_replicas: _ } = self;
+        let Self { script, fields, arguments, vouched_after: _ } = self;
         let keys = layout.keys();
         let trust = u8::from(config.trusts_first_use);
-        let Known { generation, revision, hold, replicas, checked } = known;
+        let Known { generation, revision, hold, replicas, checked, expiry } = known;
         let replicas = replicas.min(99);
-        let mut known = Vec::with_capacity(80);
-        [generation, revision, hold, checked]
+        let mut known = Vec::with_capacity(96);
+        [generation, revision, hold, checked, expiry.latest_deadline()]
             .into_iter()
             .for_each(|number| push_digits(&mut known, number, 16));
         known.extend(format!("{trust}{replicas:02}{FORMAT}").into_bytes());

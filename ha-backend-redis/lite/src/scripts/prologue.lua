@@ -51,8 +51,10 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         return redis.error_reply('NOTMASTER this server is not the primary')
     end
     local known_generation, known_revision = sub(known, 1, 16), sub(known, 17, 32)
-    local hold, trusts_first_use = tonumber(sub(known, 33, 48)), sub(known, 65, 65) == '1'
-    local replicas, format = tonumber(sub(known, 66, 67)), sub(known, 68)
+    local hold, trusts_first_use = tonumber(sub(known, 33, 48)), sub(known, 81, 81) == '1'
+    local replicas, format = tonumber(sub(known, 82, 83)), sub(known, 84)
+    -- The latest deadline for which the caller lets this script end a session: see `Expiry`.
+    local ends_until = sub(known, 65, 80)
     -- Format 2 has a common log in the place of mailboxes, and is the same otherwise.
     local stored_format = head and string.match(head, '^%d*', 159) or format
     local is_earlier = stored_format == '2'
@@ -260,8 +262,13 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     if not is_holding and not living then
         local budget = REAPED_MAX
         while budget > 0 do
-            local over = call('ZRANGEBYSCORE', DEADLINES, '-inf', now, 'LIMIT', 0, 1)
+            local over = call('ZRANGEBYSCORE', DEADLINES, '-inf', now, 'WITHSCORES', 'LIMIT', 0, 1)
             if not over[1] or (budget == REAPED_MAX and not is_followed()) then break end
+            if ends_until == NEVER then
+                settle()
+                return 'O' .. now .. revision .. sub(head, 1, 48)
+            end
+            if tonumber(over[2]) > tonumber(ends_until) then break end
             budget = budget - 1 - finish(over[1])
         end
     end

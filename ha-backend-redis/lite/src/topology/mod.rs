@@ -23,7 +23,7 @@ use redis::Value;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use crate::config::{Address, RedisConfig, Site};
+use crate::config::{Acks, Address, RedisConfig, Site};
 use crate::connection::{Dialer, command};
 use crate::error::{Failure, FailureKind};
 use crate::login::{Credentials, ask_logged_in};
@@ -141,7 +141,7 @@ impl Topology {
         let mut known = lock(&self.known);
         // Another session may have noticed it first.
         if let Some(now) = known.primary.as_mut().filter(|now| std::ptr::eq(&***now, primary)) {
-            log::info!(url = %primary.address, "the url leads to another dialer than before");
+            log::info!(url = %primary.address, "the url leads to another server than before");
             *now = Arc::new(Primary::only(primary.address.clone()));
             primary.leave();
         }
@@ -245,6 +245,16 @@ impl Topology {
         latest(&asked.reports).is_some_and(|latest| lock(&self.known).is_older(latest))
     }
 
+    /// Whether the answers come only from sentinels that may have been reset or restarted behind a
+    /// partition. They know only the servers on their side, so a renewal would not wait for the
+    /// replica that the majority has promoted.
+    fn may_miss_replicas(&self, asked: &Reports) -> bool {
+        let knows_little = |report: &Report| report.replicas == 0 || report.voters <= asked.count / 2;
+        matches!(self.question, Some(Question::Sentinel(_)))
+            && asked.reports.len() <= asked.count / 2
+            && asked.reports.iter().all(knows_little)
+    }
+
     fn learn(&self, asked: Reports, dialer: &Dialer) -> Result<Arc<Primary>, Failure> {
         let mut known = lock(&self.known);
         let Some(latest) = latest(&asked.reports) else {
@@ -254,6 +264,11 @@ impl Topology {
         };
         if known.is_older(latest) && !asked.is_unanimous() {
             return Err(unknown_primary("the sentinels or nodes that answer know only an earlier one"));
+        }
+        if known.primary.is_none() && dialer.config.acks == Acks::All && self.may_miss_replicas(&asked) {
+            return Err(unknown_primary(
+                "only a minority of the sentinels answers, and they may not know all replicas",
+            ));
         }
         let now = dialer.runtime.now();
         (known.told, known.asked) = (Some(now), Some(now));

@@ -1,7 +1,7 @@
 //! What this process knows about one primary.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
 use ha_core::backend::lock;
@@ -40,6 +40,8 @@ pub(crate) struct Primary {
     pub(crate) name: String,
     epoch: AtomicU64,
     replicas: AtomicUsize,
+    /// The id of the server that the first connection has reached.
+    server: OnceLock<Option<String>>,
     seen: Mutex<Seen>,
     /// The turn of the last attempt to connect, until an attempt succeeds.
     last_turn: Mutex<Option<u64>>,
@@ -60,6 +62,7 @@ impl Primary {
             name: found.name.clone(),
             epoch: AtomicU64::new(found.epoch),
             replicas: AtomicUsize::new(found.replicas),
+            server: OnceLock::new(),
             seen: Mutex::default(),
             last_turn: Mutex::default(),
             replaced: CancellationToken::new(),
@@ -73,6 +76,7 @@ impl Primary {
             address,
             epoch: AtomicU64::new(0),
             replicas: AtomicUsize::new(0),
+            server: OnceLock::new(),
             seen: Mutex::default(),
             last_turn: Mutex::default(),
             replaced: CancellationToken::new(),
@@ -102,6 +106,12 @@ impl Primary {
         if seen.at.is_none_or(|at| now >= at + LEARNED_WITHIN) {
             seen.count = seen.count.min(replicas);
         }
+    }
+
+    /// Whether a new connection, whose server has this `id`, has reached the same server as the
+    /// first one.
+    pub(crate) fn is_server(&self, id: Option<&str>) -> bool {
+        self.server.get_or_init(|| id.map(str::to_owned)).as_deref() == id
     }
 
     pub(crate) fn epoch(&self) -> u64 {

@@ -170,6 +170,16 @@ async fn a_process_is_not_talked_back_by_a_sentinel_that_has_missed_a_failover()
 }
 
 #[tokio::test]
+async fn a_new_process_does_not_believe_a_lone_sentinel_that_was_reset() {
+    for (replicas, others, is_believed) in [("0", "2", false), ("1", "0", false), ("2", "2", true)] {
+        let (sentinels, dialer, topology) = site().await;
+        sentinels[0].says_with(1, 5, "master", replicas, others);
+        sentinels[1..].iter().for_each(Sentinel::is_silent);
+        assert_eq!(topology.find(&dialer).await.is_ok(), is_believed, "{replicas} replicas, {others} others");
+    }
+}
+
+#[tokio::test]
 async fn the_sentinel_that_leads_a_failover_sends_no_process_to_the_old_primary() {
     for tells_name in [true, false] {
         let (sentinels, dialer, topology) = site().await;

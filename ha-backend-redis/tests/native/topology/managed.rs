@@ -10,11 +10,9 @@ use ha_conformance::servers::{Test, need, testbed};
 use ha_core::{ErrorKind, Secret};
 
 use super::service::Service;
-use super::{lineage, names, open, own, until};
+use super::{open, until};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::managed", testbed::run_on_one_thread:
-    a_session_follows_its_name_to_the_next_primary_though_its_connections_stay_open,
-    a_renewal_does_not_count_while_the_name_leads_nowhere,
     a_service_that_lacks_a_command_is_named_as_the_cause,
     a_server_that_repeats_the_login_brings_no_password_into_an_error,
     a_release_that_takes_what_scripts_write_without_replicas_renews_nobody_then,
@@ -22,50 +20,11 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::managed", te
 );
 
 /// Longer than anything here takes.
-const TTL: Duration = Duration::from_secs(30);
+pub(super) const TTL: Duration = Duration::from_secs(30);
 
-fn config(service: &Service) -> RedisConfig {
+pub(super) fn config(service: &Service) -> RedisConfig {
     let address = service.address();
     RedisConfig::new(address.ip().to_string(), address.port()).trust_first_use()
-}
-
-async fn a_session_follows_its_name_to_the_next_primary_though_its_connections_stay_open() {
-    let redis = need(Redis::builder().replicas(1).start());
-    let (first, second) = (redis.server(0), redis.server(1));
-    let service = Service::start(first.address(), |_| None);
-    let session = open(&RedisBackend::new(config(&service)), TTL).await.unwrap();
-    own(&session, "a").await.unwrap();
-    let before = lineage(&session).await;
-    super::same_data(first, second).await;
-
-    second.tell(&["REPLICAOF", "NO", "ONE"]);
-    service.lead_to(second.address());
-    let after = lineage(&session).await;
-    assert!(after.generation() > before.generation(), "the earlier primary still renews it: {after:?}");
-    assert!(after.hold_until().is_some());
-    assert_eq!(names(&session).await, ["a"]);
-
-    // With this option any server is accepted.
-    service.lead_to(first.address());
-    let content = RedisBackend::new(config(&service).acks(Acks::None).unwrap());
-    let session = open(&content, TTL).await.unwrap();
-    let before = lineage(&session).await;
-    service.lead_to(second.address());
-    assert_eq!(lineage(&session).await.generation(), before.generation());
-}
-
-async fn a_renewal_does_not_count_while_the_name_leads_nowhere() {
-    let redis = need(Redis::builder().replicas(1).start());
-    let service = Service::start(redis.server(0).address(), |_| None);
-    let session = open(&RedisBackend::new(config(&service)), TTL).await.unwrap();
-    session.renew().await.unwrap();
-    // No server listens there.
-    service.lead_to("127.0.0.1:1".parse().unwrap());
-    let error = session.renew().await.unwrap_err();
-    assert_eq!(error.kind(), ErrorKind::Unavailable);
-    assert!(error.to_string().contains("acks=0"), "{error}");
-    service.lead_to(redis.server(0).address());
-    session.renew().await.unwrap();
 }
 
 async fn a_service_that_lacks_a_command_is_named_as_the_cause() {

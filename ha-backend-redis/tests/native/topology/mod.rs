@@ -3,6 +3,7 @@
 pub(crate) mod cluster;
 pub(crate) mod lineage;
 pub(crate) mod managed;
+pub(crate) mod one_name;
 pub(crate) mod sentinel;
 mod service;
 
