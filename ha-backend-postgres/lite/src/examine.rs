@@ -9,6 +9,9 @@ use crate::schema;
 
 const EXAMINE: &str = "examine the server";
 
+const REPLICATION: &str =
+    "select exists (select from pg_stat_replication), current_setting('synchronous_standby_names')";
+
 /// What [`PostgresBackend::examine`](crate::PostgresBackend::examine) has found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -20,6 +23,9 @@ pub struct Examination {
     pub checks_revocation: bool,
     /// Whether a standby, or another replication client, is connected to the primary.
     pub is_replicated: bool,
+    /// Whether `synchronous_standby_names` accepts more standbys than a commit waits for. An old
+    /// primary can then continue with a spare one after another was promoted.
+    pub allows_spare_standby: bool,
     /// Whether the store has the routines of an earlier release. This release can use it only after
     /// its owner has connected, or has run [`upgrade_sql`](crate::PostgresConfig::upgrade_sql).
     pub needs_upgrade: bool,
@@ -29,14 +35,40 @@ pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
     let (config, connection) = (dialer.config(), dialer.dial(EXAMINE).await?);
     let formats =
         schema::formats(&connection, &schema::locate(&connection, config, EXAMINE).await?, EXAMINE).await?;
-    let asking = connection.client.query_typed_one("select exists (select from pg_stat_replication)", &[]);
+    let asking = connection.client.query_typed_one(REPLICATION, &[]);
     let row = connection.answer(EXAMINE, config.timeout, asking).await?;
     let (has_network, mode) = (config.endpoints.iter().any(Endpoint::is_tcp), config.tls.mode);
     let requires_tls = has_network && mode >= SslMode::Require;
+    let unreadable = |error| malformed(EXAMINE, &error).with_source(error);
     Ok(Examination {
         is_verified: mode == SslMode::VerifyFull || !has_network,
         checks_revocation: requires_tls && !config.tls.revocation_lists()?.is_empty(),
-        is_replicated: row.try_get(0).map_err(|error| malformed(EXAMINE, &error).with_source(error))?,
+        is_replicated: row.try_get(0).map_err(unreadable)?,
+        allows_spare_standby: allows_spare(row.try_get(1).map_err(unreadable)?),
         needs_upgrade: formats.is_some_and(|formats| schema::is_outdated(&formats)),
     })
+}
+
+/// Reads `synchronous_standby_names`: a list of names, or `[FIRST | ANY] count (names)`.
+fn allows_spare(setting: &str) -> bool {
+    // A quoted name may contain commas and parentheses.
+    let unquoted: String = setting.split('"').step_by(2).collect();
+    let (method, names) = unquoted.split_once('(').unwrap_or(("1", &unquoted));
+    let awaited = method.split_whitespace().last().and_then(|count| count.parse().ok()).unwrap_or(0);
+    setting.contains('*') || names.split(',').count() > awaited
+}
+
+#[cfg(test)]
+mod tests {
+    use super::allows_spare;
+
+    #[test]
+    fn a_standby_is_spare_unless_commits_wait_for_every_name() {
+        for setting in ["*", "\"*\"", "a, b", "1 (a, b)", "FIRST 1(a,b)", "any 2 (a, b, c)", "ANY 2 (*)"] {
+            assert!(allows_spare(setting), "{setting}");
+        }
+        for setting in ["", "a", "\"a,(b)\"", "2 (a, b)", "ANY 1 (a)", "first 2 (\"a\", \"b\")"] {
+            assert!(!allows_spare(setting), "{setting}");
+        }
+    }
 }

@@ -3,10 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ha_backend_postgres::PostgresBackend;
 use ha_conformance::servers::Test;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::{LONG, run};
 use ha_core::ErrorKind;
+use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
 
 use crate::opening::refused;
@@ -20,6 +22,8 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("failover", run:
     a_holder_goes_on_after_a_restart,
     a_demoted_first_host_is_left,
     without_its_synchronous_standby_nothing_is_acknowledged_or_shown,
+    an_old_primary_whose_only_standby_was_promoted_renews_nothing,
+    an_old_primary_renews_with_a_spare_standby_which_the_examination_reports,
     retries_without_the_standby_use_up_no_connections,
     another_warning_is_not_taken_for_a_missing_standby,
 );
@@ -183,6 +187,27 @@ async fn without_its_synchronous_standby_nothing_is_acknowledged_or_shown() {
     assert!(!commit.is_finished());
     standby.launch();
     soon("the commit is acknowledged", commit).await.unwrap();
+}
+
+/// Behind one name, the open connections stay on the old primary like this.
+async fn an_old_primary_whose_only_standby_was_promoted_renews_nothing() {
+    let (primary, standby) = synchronous().await;
+    let session = session(&format!("{}?failover=sync", primary.url())).await;
+    assert_eq!(sql(&standby, "select pg_promote()"), "t");
+    assert!(session.renew().await.is_err(), "a renewal that the new primary lacks counts");
+}
+
+/// The manual states this limit of `failover=sync`.
+async fn an_old_primary_renews_with_a_spare_standby_which_the_examination_reports() {
+    let (primary, standby) = synchronous().await;
+    let _spare = primary.standby();
+    until(&primary, "count(*) = 2 from pg_stat_replication where state = 'streaming'").await;
+    let url = format!("{}?failover=sync&timeout=20s", primary.url());
+    let session = session(&url).await;
+    assert_eq!(sql(&standby, "select pg_promote()"), "t");
+    session.renew().await.unwrap();
+    let backend = PostgresBackend::new(crate::server::config(&url));
+    assert!(backend.examine(Arc::new(TokioRuntime::current().unwrap())).await.unwrap().allows_spare_standby);
 }
 
 async fn retries_without_the_standby_use_up_no_connections() {
