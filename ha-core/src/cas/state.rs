@@ -50,7 +50,11 @@ impl State {
     /// Whether this state is `earlier` or a successor of it. If not, the store has lost data.
     pub(super) fn continues(&self, earlier: &Self) -> bool {
         // Other nodes may have raised the revision again after a restore.
-        let keeps_writes = |(id, row): (_, &Row)| self.writes_of(id).is_none_or(|now| now >= row.writes);
+        let keeps_writes = |(id, row): (_, &Row)| match self.writes_of(id) {
+            Some(writes) => writes >= row.writes,
+            // A session is forgotten only after a whole list of others has ended.
+            None => self.ended.len() >= ENDED_MAX && !self.ended.iter().any(|it| earlier.ended.contains(it)),
+        };
         (earlier.history.is_none() || self.history == earlier.history)
             && self.revision >= earlier.revision
             && earlier.sessions.iter().all(keeps_writes)
@@ -171,5 +175,27 @@ pub(super) mod tests {
         assert!(restored.continues(&sample()));
         restored.sessions.get_mut(&id("b")).unwrap().writes = 2;
         assert!(!restored.continues(&sample()));
+    }
+
+    #[test]
+    fn a_session_may_be_unknown_only_if_enough_others_have_ended_since() {
+        let come_and_go = |state: &mut State| {
+            for _ in 0..ENDED_MAX {
+                let session = id(&format!("s{}", state.revision));
+                state.sessions.insert(session.clone(), Row { ttl: Duration::from_secs(2), writes: 0 });
+                state.end_session(&session);
+            }
+        };
+        let mut state = sample();
+        for _list_is_full in [false, true] {
+            let mut restored = state.clone();
+            restored.sessions.remove(&id("b"));
+            assert!(!restored.continues(&state));
+            come_and_go(&mut state);
+        }
+        let mut later = state.clone();
+        later.end_session(&id("b"));
+        come_and_go(&mut later);
+        assert!(later.writes_of(&id("b")).is_none() && later.continues(&state));
     }
 }
