@@ -78,7 +78,7 @@ impl Backend for LocalBackend {
         check_ttl(capabilities(), request.ttl)?;
         let store = open_store(&self.config)?;
         let session = match request.ttl {
-            Some(ttl) => open_session(store, request, ttl).await?,
+            Some(ttl) => open_session(store, &self.config.path, request, ttl).await?,
             None => open_observer(store, request).await?,
         };
         Ok(Arc::new(CheckedSession::new(Arc::new(session))))
@@ -88,9 +88,11 @@ impl Backend for LocalBackend {
 /// Opens a session. Its deadline counts from this call, before any waiting.
 async fn open_session(
     store: Arc<Store>,
+    path: &Path,
     request: SessionRequest,
     ttl: Duration,
 ) -> Result<LocalSession, Error> {
+    let path = std::path::absolute(path).map_err(|error| refused(path, &error))?.into();
     let shared = Arc::clone(&store.shared);
     let deadline = shared.clock.now() + ttl;
     let nanos = i64::try_from(ttl.as_nanos()).unwrap_or(i64::MAX);
@@ -123,7 +125,13 @@ async fn open_session(
         .within(&*request.runtime, shared.config.timeout, || shared.explain_waiting(OPEN_SESSION))
         .await?;
     let context = SessionContext::new(number.id()?, Some(ttl), request.runtime);
-    Ok(LocalSession::new(store, capabilities(), context, request.namespace, Some(Lease { number, file })))
+    Ok(LocalSession::new(
+        store,
+        capabilities(),
+        context,
+        request.namespace,
+        Some(Lease { number, file, path }),
+    ))
 }
 
 /// Opens an observer. The store keeps no record of it.

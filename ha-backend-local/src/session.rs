@@ -1,10 +1,12 @@
 //! Sessions and their watch streams.
 
-use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
+use std::{fs, io};
 
 use futures_core::Stream;
 use ha_core::backend::{EndReason, Polled, SessionContext, SessionProtocol, lock};
@@ -52,6 +54,8 @@ pub(crate) struct LocalSession {
 pub(crate) struct Lease {
     pub(crate) number: SessionNumber,
     pub(crate) file: Arc<DeadlineFile>,
+    /// The path of the store as the user gave it, with its symbolic links.
+    pub(crate) path: Arc<Path>,
 }
 
 impl LocalSession {
@@ -232,13 +236,13 @@ impl SessionProtocol for LocalSession {
     }
 
     async fn renew(self: &Arc<Self>) -> Result<Renewal, Error> {
-        let Lease { number, file } = self.lease().clone();
+        let lease = self.lease().clone();
         let shared = self.shared(RENEW)?;
         let deadline = shared.clock.now() + self.context.require_ttl(RENEW)?;
         let (renewed, lineage) =
-            self.read(RENEW, move |reader| renew(reader, &shared, &file, number, deadline)).await?;
+            self.read(RENEW, move |reader| renew(reader, &shared, &lease, deadline)).await?;
         if renewed == Renewed::AfterDeadline {
-            self.confirm(number).await?;
+            self.confirm(self.lease().number).await?;
         }
         Ok(Renewal::new(lineage))
     }
@@ -318,19 +322,20 @@ impl SessionProtocol for LocalSession {
 fn renew(
     reader: &mut ReadConnection,
     shared: &Shared,
-    file: &DeadlineFile,
-    number: SessionNumber,
+    lease: &Lease,
     deadline: Moment,
 ) -> Result<(Renewed, Lineage), Failure> {
+    let number = lease.number;
     let fail = |error: io::Error| {
         Error::new(ErrorKind::Unavailable, RENEW).because(format_args!("its file cannot be written: {error}"))
     };
-    let renewed = file.renew(shared.clock, deadline);
+    let renewed = lease.file.renew(shared.clock, deadline);
     if shared.is_moved() {
         shared.end_moved();
         return Err(shared.explain_end(lost(number, RENEW)).into());
     }
     let renewed = renewed.map_err(fail)?;
+    check_links(&lease.path, &shared.config.path)?;
     // It is read before the database, so only a restored one is behind it.
     let recorded = shared.gate.recorded();
     let checked = reader.read(|connection, state| {
@@ -349,6 +354,19 @@ fn renew(
         }
         Err(failure) => Err(failure),
     }
+}
+
+/// Fails unless `given` still leads to the `open` store. New processes follow a changed link.
+fn check_links(given: &Path, open: &Path) -> Result<(), Error> {
+    let id = |path| fs::metadata(path).ok().map(|found| (found.dev(), found.ino()));
+    if given == open || id(given).is_some_and(|given| Some(given) == id(open)) {
+        return Ok(());
+    }
+    Err(Error::new(ErrorKind::Unavailable, RENEW).because(format_args!(
+        "{} no longer leads to {}; a new session uses what is there now",
+        given.display(),
+        open.display()
+    )))
 }
 
 /// The stream of one watch.

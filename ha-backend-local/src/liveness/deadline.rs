@@ -134,8 +134,7 @@ impl DeadlineFile {
 /// The boot in the file does not matter: the number comes from the database, and never repeats.
 pub(crate) fn inspect(folder: &Path, number: SessionNumber) -> Evidence {
     let path = path(folder, number);
-    // An invalid file may have been read during a write, so it is read again.
-    match read(&path).and_then(|found| if found.is_some() { Ok(found) } else { read(&path) }) {
+    match read(&path) {
         Ok(found) => found.map_or(Evidence::Nothing, |record| Evidence::Deadline(record.deadline)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Evidence::Nothing,
         // The file belongs to another user, or this process may open no more files.
@@ -215,6 +214,11 @@ pub(crate) fn is_renewed(deadline: Moment, ttl: Duration, before: Moment, clock:
 
 /// Reads the file at `path`; `None` if it is invalid.
 fn read(path: &Path) -> io::Result<Option<Record>> {
+    // An invalid file may have been read during a write, so it is read again.
+    read_once(path).and_then(|found| if found.is_some() { Ok(found) } else { read_once(path) })
+}
+
+fn read_once(path: &Path) -> io::Result<Option<Record>> {
     let mut bytes = [0; BYTES_WITH_TTL];
     let length = access::options().read(true).open(path)?.read_at(&mut bytes, 0)?;
     Ok(bytes.get(..length).and_then(decode))

@@ -1,7 +1,7 @@
 //! Files that are not what they should be.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -24,6 +24,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("files::a_folder_that_cannot_be_written_is_refused", no_permission),
     ("files::a_folder_that_is_not_there_is_refused", no_folder),
     ("files::a_file_with_a_second_name_is_refused_by_that_name", second_name),
+    ("files::a_renewal_does_not_count_once_a_link_leads_to_another_store", relinked),
     (OTHERS[0], hidden),
     (OTHERS[1], hidden_and_stopped),
     ("files::a_deleted_file_ends_its_sessions_and_the_next_one_waits_for_their_deadlines", deleted),
@@ -56,6 +57,23 @@ fn foreign() {
         .unwrap();
     let before = fs::read(place.path()).unwrap();
     assert_eq!(refused(&place), (ErrorKind::Incompatible, before));
+}
+
+fn relinked() {
+    let (old, new, links) = (Place::new(), Place::new(), Folder::new("links"));
+    let link = links.path().join("current");
+    symlink(old.folder(), &link).unwrap();
+    site::run(async {
+        let backend = site::connect(&format!("local://{}/ha.db", link.display()));
+        let session = site::session(&*backend, LONG).await;
+        session.renew().await.unwrap();
+        fs::remove_file(&link).unwrap();
+        symlink(new.folder(), &link).unwrap();
+        let rival = site::session(&*backend, LONG).await;
+        let error = session.renew().await.expect_err("sessions of one url live in two stores");
+        assert!(error.to_string().contains("no longer leads"), "{error}");
+        rival.renew().await.unwrap();
+    });
 }
 
 fn newer() {
