@@ -18,6 +18,7 @@ use ha_core::{Error, ErrorKind};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::OnceCell;
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::client::{Connection, CreateMode, Settings, Stat};
@@ -340,19 +341,23 @@ async fn inspect_servers(settings: &Settings) -> Option<Duration> {
         // These questions would not be encrypted.
         return None;
     }
-    for server in &settings.servers {
-        let Ok(description) = ask(server, "srvr").await else { continue };
-        if let Some([major, minor, patch]) = release(&description).filter(|release| *release < SOUND) {
-            log::warn!(
-                server,
-                version = format_args!("{major}.{minor}.{patch}"),
-                "ZooKeeper {major}.{minor}.{patch} can lose data when its leader changes, and then two \
-                 processes can hold the same lock; run 3.9.4 or later"
-            );
+    // All at once, so that a silent server does not switch the checks off.
+    let describe = |server: String| async move { Some((ask(&server, "srvr").await.ok()?, server)) };
+    let mut asking: JoinSet<_> = settings.servers.iter().cloned().map(describe).collect();
+    let (description, server) = loop {
+        if let Ok(Some(answer)) = asking.join_next().await? {
+            break answer;
         }
-        return tick(&ask(server, "conf").await.ok()?);
+    };
+    if let Some([major, minor, patch]) = release(&description).filter(|release| *release < SOUND) {
+        log::warn!(
+            server,
+            version = format_args!("{major}.{minor}.{patch}"),
+            "ZooKeeper {major}.{minor}.{patch} can lose data when its leader changes, and then two \
+             processes can hold the same lock; run 3.9.4 or later"
+        );
     }
-    None
+    tick(&ask(&server, "conf").await.ok()?)
 }
 
 /// Sends a four-letter command.
@@ -382,8 +387,25 @@ fn tick(settings: &str) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
-    use super::{SOUND, release, tick};
-    use std::time::Duration;
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_silent_first_server_does_not_hide_the_tick() {
+        let listen = async || TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let (silent, talking) = (listen().await, listen().await);
+        let servers = [&silent, &talking].map(|server| server.local_addr().unwrap().to_string());
+        tokio::spawn(async move {
+            while let Ok((mut stream, _)) = talking.accept().await {
+                stream.read_exact(&mut [0; 4]).await.unwrap();
+                stream.write_all(b"tickTime=2000\nsyncLimit=5\n").await.unwrap();
+            }
+        });
+        let settings = Settings::new(servers.into(), OPEN_PATIENCE);
+        let tick = timeout(Duration::from_secs(60), inspect_servers(&settings)).await;
+        assert_eq!(tick, Ok(Some(Duration::from_secs(2))));
+    }
 
     #[test]
     fn a_release_is_read_and_compared() {
