@@ -163,7 +163,13 @@ impl KubernetesConfig {
 
     /// `Config::infer` would ignore a broken kubeconfig in a pod, and use the wrong cluster.
     async fn load(&self) -> Result<Config, Error> {
-        let is_named = self.kubeconfig.is_some()
+        // A kubeconfig that appears or vanishes must not move a running service to another cluster.
+        let has_used_file = self.first_context.get().is_some();
+        if self.first_namespace.get().is_some() && !has_used_file {
+            return in_pod();
+        }
+        let is_named = has_used_file
+            || self.kubeconfig.is_some()
             || self.context.is_some()
             || std::env::var_os("KUBECONFIG").is_some_and(|files| !files.is_empty());
         let loaded = match kubeconfig::read(self.kubeconfig.as_deref()) {
@@ -172,14 +178,7 @@ impl KubernetesConfig {
                 let loaded = kubeconfig::choose(read, self.context.clone().or(first.clone())).await;
                 loaded.inspect(|_| drop(self.first_context.set(first)))
             }
-            Err(KubeconfigError::ReadConfig(..) | KubeconfigError::FindPath) if !is_named => {
-                return Config::incluster().map_err(|cause| {
-                    Error::new(ErrorKind::InvalidInput, CONFIGURE).because(format_args!(
-                        "there is no ~/.kube/config, and no service account of a pod ({cause}); \
-                         set KUBECONFIG, or add ?kubeconfig=FILE to the url"
-                    ))
-                });
-            }
+            Err(KubeconfigError::ReadConfig(..) | KubeconfigError::FindPath) if !is_named => return in_pod(),
             Err(error) => Err(error),
         };
         loaded.map_err(|error| {
@@ -210,4 +209,14 @@ impl fmt::Debug for KubernetesConfig {
             .field("settings", &self.settings)
             .finish()
     }
+}
+
+/// The service account of this pod.
+fn in_pod() -> Result<Config, Error> {
+    Config::incluster().map_err(|cause| {
+        Error::new(ErrorKind::InvalidInput, CONFIGURE).because(format_args!(
+            "there is no ~/.kube/config, and no service account of a pod ({cause}); \
+             set KUBECONFIG, or add ?kubeconfig=FILE to the url"
+        ))
+    })
 }

@@ -2,11 +2,14 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
+use std::path::Path;
+use std::process::Command;
 use std::sync::mpsc;
 use std::time::Duration;
 
 use ha_backend_kubernetes::KubernetesConfig;
 use ha_conformance::servers::{Folder, Test, testbed};
+use ha_core::spi::Name;
 use ha_core::{Error, ErrorKind, StoreUrl};
 use tokio::time::Instant;
 
@@ -16,6 +19,7 @@ use crate::{node, url};
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("settings":
     a_url_has_only_known_options,
     a_mistake_in_a_kubeconfig_is_named_without_its_secrets,
+    a_kubeconfig_that_vanishes_does_not_move_a_backend_into_its_pod,
     the_404_of_a_proxy_is_no_empty_store,
     requests_have_a_user_agent_and_obey_retry_after,
     a_proxy_gets_its_password,
@@ -70,6 +74,29 @@ fn a_mistake_in_a_kubeconfig_is_named_without_its_secrets() {
             "{error:#?}"
         );
     }
+}
+
+fn a_kubeconfig_that_vanishes_does_not_move_a_backend_into_its_pod() {
+    let Some(home) = std::env::var_os("HA_TEST_HOME") else {
+        // The test needs its own home directory, so it runs in a process of its own.
+        let (home, mut again) = (Folder::new("home"), Command::new(std::env::current_exe().unwrap()));
+        again.env_clear().env("HOME", home.path()).env("HA_TEST_HOME", home.path());
+        let ended = again.env("HA_TEST_SERVERS", "0").arg("a_kubeconfig_that_vanishes").output().unwrap();
+        return assert!(String::from_utf8_lossy(&ended.stdout).contains("1 passed"), "{ended:?}");
+    };
+    let folder = Path::new(&home).join(".kube");
+    let closed = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let text = format!(
+        "current-context: c\ncontexts: [{{name: c, context: {{cluster: c}}}}]\n\
+         clusters: [{{name: c, cluster: {{server: 'http://{closed}'}}}}]\n"
+    );
+    std::fs::create_dir(&folder).unwrap();
+    std::fs::write(folder.join("config"), text).unwrap();
+    let (backend, name) = (crate::backend("kubernetes://"), Name::parse("platform").unwrap());
+    assert_eq!(testbed::run(backend.examine(&name)).unwrap_err().kind(), ErrorKind::Unavailable);
+    std::fs::remove_dir_all(folder).unwrap();
+    let error = testbed::run(backend.examine(&name)).unwrap_err();
+    assert!(error.to_string().contains("failed to read kubeconfig"), "{error}");
 }
 
 /// Tries to connect to a server that gives this `answer` to everything. `cluster` is the entry of the
