@@ -47,17 +47,18 @@ pub struct ConsulStore {
 }
 
 impl ConsulStore {
-    /// Parses `consul://:token@host:port?first_use=grant`. Only the host is required.
+    /// Parses `consul://:token@host:port?first_use=grant&hold=30s`. Only the host is required.
     ///
     /// # Errors
     /// `InvalidInput` for an unknown option, a path, or more than one host.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
-        let options = UrlOptions::new(url, &["first_use"])?;
+        let options = UrlOptions::new(url, &["first_use", "hold"])?;
         let ([host], "") = (url.hosts(), url.path()) else {
             let error = Error::new(ha_core::ErrorKind::InvalidInput, "use the store url").on(url);
             return Err(error.because("it takes the address of one agent, and no path"));
         };
         let mut settings = CasSettings::new("consul", BYTES_MAX);
+        settings.hold = options.duration("hold")?.unwrap_or(settings.hold);
         settings.trusts_first_use =
             options.choice("first_use", &[("grant", true), ("hold", false)])? == Some(true);
         let address = if host.port().is_some() { host.to_string() } else { format!("{host}:8500") };
