@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::backend::{CheckedSession, EndReason, Retry, SessionContext, check_ttl, lock, session_record};
 use ha_core::log;
-use ha_core::runtime::Backoff;
+use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 use tokio::net::lookup_host;
@@ -17,8 +17,8 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
 use crate::client::{
-    Client, Compare, Connection, Endpoint, Endpoints, Is, Lane, Lease, Login, Read, SessionLogin, Step,
-    TxnRequest,
+    Client, Compare, Connection, Endpoint, Endpoints, Is, Lane, Lease, Login, Member, Read, SessionLogin,
+    Step, TxnRequest,
 };
 use crate::config::{EtcdConfig, EtcdTls};
 use crate::error::{Failure, FailureKind};
@@ -49,6 +49,40 @@ impl EtcdBackend {
         rollback.expect_ttl(config.recovery_hold.unwrap_or_default());
         let login = config.credentials.clone().map(|(user, password)| Arc::new(Login::new(user, password)));
         Self { config: Arc::new(config), rollback: Arc::new(rollback), login, failed_open: Arc::default() }
+    }
+
+    /// Whether a host of the URL runs a release that can end renewed sessions, so that two processes
+    /// can hold the same lock. It is `None` unless one host reports such a release, or all hosts
+    /// report their release.
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    pub async fn can_end_sessions_early(&self, runtime: Arc<dyn Runtime>) -> Option<bool> {
+        let (client, mut verdict) = (self.client(runtime, None, 0).ok()?, Some(false));
+        for member in client.endpoints.members() {
+            match ask_version(&client, member).await.ok().flatten() {
+                Some(version) if version.revokes_renewed_leases() => return Some(true),
+                Some(_) => {}
+                None => verdict = None,
+            }
+        }
+        verdict
+    }
+
+    fn client(&self, runtime: Arc<dyn Runtime>, ttl: Option<Duration>, turn: u64) -> Result<Client, Error> {
+        let Self { config, rollback, login, .. } = self;
+        let tls = config.tls.clone().map(Arc::new);
+        // Files that cannot be used are reported at once.
+        tls.as_deref().map(EtcdTls::client).transpose()?;
+        let login = login.clone().map(|login| SessionLogin { login, runtime: Arc::clone(&runtime) });
+        let endpoint = |address: &String| Endpoint {
+            address: address.clone(),
+            tls: tls.clone(),
+            login: login.clone(),
+            transport: config.transport,
+        };
+        let endpoints = Endpoints::new(config.endpoints.iter().map(endpoint).collect(), turn);
+        Ok(Client::new(endpoints, runtime, Arc::clone(rollback), config.timeout, ttl))
     }
 }
 
@@ -230,20 +264,7 @@ impl<'a> Opener<'a> {
     }
 
     fn client(&self, turn: u64) -> Result<Client, Error> {
-        let EtcdBackend { config, rollback, login, .. } = self.backend;
-        let tls = config.tls.clone().map(Arc::new);
-        // Files that cannot be used are reported at once.
-        tls.as_deref().map(EtcdTls::client).transpose()?;
-        let runtime = Arc::clone(&self.request.runtime);
-        let login = login.clone().map(|login| SessionLogin { login, runtime: Arc::clone(&runtime) });
-        let endpoint = |address: &String| Endpoint {
-            address: address.clone(),
-            tls: tls.clone(),
-            login: login.clone(),
-            transport: config.transport,
-        };
-        let endpoints = Endpoints::new(config.endpoints.iter().map(endpoint).collect(), turn);
-        Ok(Client::new(endpoints, runtime, Arc::clone(rollback), config.timeout, self.request.ttl))
+        self.backend.client(Arc::clone(&self.request.runtime), self.request.ttl, turn)
     }
 
     /// A random positive number. The server refuses it if a lease has it now.
@@ -302,20 +323,21 @@ async fn check_limit(client: &Client, context: &SessionContext, record: &[u8]) -
 /// Refuses a server that is too old. A server that does not tell its version is accepted.
 async fn check_version(client: &Client) -> Result<(), Error> {
     let member = client.endpoints.pick(client.now());
-    let told =
-        client
-            .attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
-                connection.version().await
-            })
-            .await;
-    match told {
-        Ok(text) => Version::parse(&text).map_or(Ok(()), |version| version.check(member.address())),
+    match ask_version(client, &member).await {
+        Ok(version) => version.map_or(Ok(()), |version| version.check(member.address())),
         Err(failure) => {
             // With authentication on, some releases tell their version only to root.
             log::info!(member = member.address(), %failure, "the server does not report its version, so the version is not checked");
             Ok(())
         }
     }
+}
+
+async fn ask_version(client: &Client, member: &Member) -> Result<Option<Version>, Failure> {
+    let asking = client.attempt(member, Lane::Requests, client.timeout(), |connection| async move {
+        connection.version().await
+    });
+    Ok(Version::parse(&asking.await?))
 }
 
 /// Tries once, in the background, to revoke the lease that an attempt may have left.
@@ -525,6 +547,11 @@ impl Version {
         Ok(())
     }
 
+    /// Whether a leader that was replaced can still revoke leases that its successor has renewed.
+    fn revokes_renewed_leases(self) -> bool {
+        matches!((self.major, self.minor, self.patch), (3, 4, ..31) | (3, 5, ..13))
+    }
+
     /// Whether the release has the fixes for lost leases, late watches, and stale reads after a
     /// pause.
     fn is_recommended(self) -> bool {
@@ -574,6 +601,13 @@ mod tests {
     fn servers_older_than_3_4_are_refused() {
         assert_eq!(version("3.3.27").check("h:2379").unwrap_err().kind(), ErrorKind::Incompatible);
         assert!(version("3.4.0").check("h:2379").is_ok());
+    }
+
+    #[test]
+    fn each_series_has_a_release_that_stops_revoking_renewed_leases() {
+        let revokes = |text| version(text).revokes_renewed_leases();
+        assert_eq!(["3.4.30", "3.5.12"].map(revokes), [true; 2]);
+        assert_eq!(["3.4.31", "3.5.13", "3.6.0"].map(revokes), [false; 3]);
     }
 
     #[test]

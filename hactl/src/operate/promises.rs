@@ -22,10 +22,12 @@ pub(super) struct Promise {
 /// Facts that only the backend or its servers can report. `None` means unknown.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Servers {
-    /// ZooKeeper only.
-    can_lose_data: Option<bool>,
+    /// etcd and ZooKeeper only.
+    has_unsafe_release: Option<bool>,
     /// PostgreSQL only.
     is_replicated: Option<bool>,
+    /// PostgreSQL only.
+    allows_spare_standby: Option<bool>,
     /// PostgreSQL only.
     checks_revocation: bool,
     /// PostgreSQL and Kubernetes only.
@@ -33,10 +35,16 @@ pub(super) struct Servers {
 }
 
 pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Servers {
+    #[cfg(feature = "etcd")]
+    if let Ok(config) = ha_backend_etcd::EtcdConfig::from_url(url) {
+        let has_unsafe_release =
+            ha_backend_etcd::EtcdBackend::new(config).can_end_sessions_early(runtime).await;
+        return Servers { has_unsafe_release, ..Servers::default() };
+    }
     #[cfg(feature = "zk")]
     if let Ok(config) = ha_backend_zk::ZkConfig::from_url(url) {
-        let can_lose_data = ha_backend_zk::ZkBackend::new(config).can_lose_data().await;
-        return Servers { can_lose_data, ..Servers::default() };
+        let has_unsafe_release = ha_backend_zk::ZkBackend::new(config).can_lose_data().await;
+        return Servers { has_unsafe_release, ..Servers::default() };
     }
     #[cfg(feature = "postgres")]
     if let Ok(config) = ha_backend_postgres::PostgresConfig::from_url(url) {
@@ -44,8 +52,9 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
         match backend.examine(Arc::clone(&runtime)).await {
             Ok(found) => {
                 return Servers {
-                    can_lose_data: None,
+                    has_unsafe_release: None,
                     is_replicated: Some(found.is_replicated),
+                    allows_spare_standby: Some(found.allows_spare_standby),
                     checks_revocation: found.checks_revocation,
                     is_verified: Some(found.is_verified),
                 };
@@ -58,12 +67,18 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
     Servers::default()
 }
 
-/// Whether two processes can never hold the same grant at once, even while a server is replaced.
+/// Whether the settings give each grant one holder. The finding names what else that depends on.
 pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: Servers) -> Promise {
     let (met, finding) = match url.scheme() {
         Scheme::Memory | Scheme::Local => (Some(true), "one holder among the processes of this machine"),
-        Scheme::Etcd | Scheme::Etcds => (Some(true), "one holder, also while a member of etcd fails"),
-        Scheme::Zk | Scheme::Zks => match servers.can_lose_data {
+        Scheme::Etcd | Scheme::Etcds => match servers.has_unsafe_release {
+            Some(false) => (Some(true), "one holder, also while a member of etcd fails"),
+            Some(true) => {
+                (Some(false), "two can hold a lock after etcd's leader stalls; run 3.5.13 or later")
+            }
+            None => (None, "one holder needs etcd 3.5.13 or later, and not all members report their release"),
+        },
+        Scheme::Zk | Scheme::Zks => match servers.has_unsafe_release {
             Some(false) => (Some(true), "one holder, also while a server of ZooKeeper fails"),
             Some(true) => {
                 (Some(false), "two can hold a lock after ZooKeeper changes its leader; run 3.9.4 or later")
@@ -73,27 +88,47 @@ pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: S
             }
         },
         Scheme::Postgres => one_holder_on_postgres(url, servers),
+        _ if choice(url, "first_use").as_deref() == Some("grant") => (
+            Some(false),
+            "two can hold a lock after the server comes back empty; remove first_use=grant from the URL",
+        ),
         Scheme::Custom => (Some(capabilities.exclusive_in_failover), "as its backend declares"),
         _ if !capabilities.exclusive_in_failover => (
             Some(false),
             "two can hold a lock while a replaced primary still answers; remove acks from the URL",
         ),
-        _ if url.option("first_use") == Some("grant") => (
-            Some(false),
-            "two can hold a lock after the server comes back empty; remove first_use=grant from the URL",
-        ),
         Scheme::Kubernetes => {
             (Some(true), "one holder, also while an API server fails or the state is deleted")
         }
-        _ => (Some(true), "one holder, also while the primary is replaced or comes back empty"),
+        Scheme::RedisUnix => (Some(true), "one holder, also if the server comes back empty"),
+        Scheme::Redis | Scheme::Rediss => (
+            Some(true),
+            "one holder, also if the server comes back empty or is replaced, provided that the name never \
+             leads different nodes to different primaries",
+        ),
+        _ => (
+            Some(true),
+            "one holder, also if the primary comes back empty or is replaced, except briefly if it is replaced \
+             while it looks healthy to a node that is partly cut off",
+        ),
     };
     Promise { promise: "one-holder", met, finding }
 }
 
 fn one_holder_on_postgres(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'static str) {
-    match (url.option("failover"), servers.is_replicated) {
-        (Some("sync"), _) => (Some(true), "one holder, if only a synchronous standby is ever promoted"),
-        (Some("none"), Some(false)) => (Some(true), "one holder: the server has no standby"),
+    match (choice(url, "failover").as_deref(), servers.is_replicated) {
+        (Some("sync"), _) if servers.allows_spare_standby == Some(false) => {
+            (Some(true), "one holder, if only a synchronous standby is ever promoted")
+        }
+        (Some("sync"), _) => (
+            None,
+            "synchronous_standby_names may let an old primary continue with a spare standby; one holder only \
+             if a failover first stops the old primary, or detaches its other standbys",
+        ),
+        // A standby that is down, or was promoted, does not show either.
+        (Some("none"), Some(false)) => {
+            (Some(true), "one holder, if no standby is ever promoted; none is connected now")
+        }
         (Some("none"), _) => (
             None,
             "the URL says failover=none, and the server may have a standby; one holder only if none is promoted",
@@ -104,6 +139,11 @@ fn one_holder_on_postgres(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'
              the URL, or add failover=none if none is ever promoted",
         ),
     }
+}
+
+/// The value of an option that the backends read in any letter case.
+fn choice(url: &StoreUrl, option: &str) -> Option<String> {
+    url.option(option).map(str::to_ascii_lowercase)
 }
 
 /// Whether a connection verifies the server's identity.
@@ -151,16 +191,28 @@ mod tests {
     fn one_holder_depends_on_the_url_and_on_what_the_servers_say() {
         let (yes, no) = (Some(true), Some(false));
         for (url, said, met) in [
+            ("etcd://h", no, yes),
+            ("etcd://h", yes, no),
+            ("etcd://h", None, None),
             ("zk://h", no, yes),
             ("zk://h", yes, no),
             ("zks://h?ca=/ca", None, None),
             ("postgres://h", no, no),
             ("postgres://h?failover=async", yes, no),
-            ("postgres://h?failover=sync", yes, yes),
+            ("postgres://h?failover=SYNC", no, yes),
+            ("postgres://h?failover=sync", yes, None),
+            ("postgres://h?failover=sync", None, None),
+            ("redis://h", None, yes),
+            ("redis://h?first_use=Grant", None, no),
             ("postgres://h?failover=none", no, yes),
             ("postgres://h?failover=none", yes, None),
         ] {
-            let servers = Servers { can_lose_data: said, is_replicated: said, ..Servers::default() };
+            let servers = Servers {
+                has_unsafe_release: said,
+                is_replicated: said,
+                allows_spare_standby: said,
+                ..Servers::default()
+            };
             let found = one_holder(&url.parse().unwrap(), &Capabilities::new("any", Scope::Hosts), servers);
             assert_eq!(found.met, met, "{url} {said:?}");
         }

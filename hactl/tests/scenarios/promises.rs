@@ -18,9 +18,8 @@ fn doctor_says_which_promises_the_store_meets(site: &Site) {
     };
     match site.store {
         Store::File => expect("", json!([true, true])),
-        Store::Etcd => expect("", json!([true, false])),
-        // The tests run ZooKeeper 3.8.
-        Store::ZooKeeper => expect("", json!([false, false])),
+        // The tests run etcd 3.4.23 and ZooKeeper 3.8.
+        Store::Etcd | Store::ZooKeeper => expect("", json!([false, false])),
         Store::Redis => {
             expect("?first_use=grant", json!([false, false]));
             expect("?acks=0", json!([false, false]));
