@@ -10,6 +10,9 @@ use crate::{command, conda, deb, markdown};
 
 const MDBOOK: &str = "0.5.2";
 
+/// The files and folders in `docs` that are not part of the manual.
+const EXCLUDED: [&str; 3] = ["adr", "book.toml", "samples"];
+
 pub(crate) fn build(workspace: &Workspace) -> Result<(), Failure> {
     let (mut mdbook, folder) =
         (conda::program(workspace, "mdbook", MDBOOK)?, workspace.target().join("manual"));
@@ -52,11 +55,14 @@ pub(crate) fn copy_pages(workspace: &Workspace, folder: &Path) -> Result<(), Fai
 /// The files of the manual, relative to `docs`.
 fn pages(workspace: &Workspace) -> Result<Vec<String>, Failure> {
     let files = workspace.files()?;
-    let inside = files.iter().filter_map(|file| file.to_str()?.strip_prefix("docs/"));
-    Ok(inside
-        .filter(|file| !file.starts_with("samples/") && *file != "book.toml")
-        .map(str::to_owned)
-        .collect())
+    Ok(files.iter().filter_map(|file| path_in_manual(file.to_str()?)).map(str::to_owned).collect())
+}
+
+/// Makes a path of the repository relative to `docs`. Returns `None` if it is not in the manual.
+fn path_in_manual(path: &str) -> Option<&str> {
+    let inside = path.strip_prefix("docs/")?;
+    let is_excluded = EXCLUDED.iter().any(|name| Path::new(inside).starts_with(name));
+    (!is_excluded).then_some(inside)
 }
 
 /// Rewrites links that leave the manual to point at the repository. If that has no URL, they become
@@ -64,7 +70,7 @@ fn pages(workspace: &Workspace) -> Result<Vec<String>, Failure> {
 fn standalone(page: &str, text: &str, repository: &str) -> String {
     let mut result = text.to_owned();
     for (_, link) in markdown::links(text) {
-        let leaves = |(path, _): &(String, _)| !path.starts_with("docs/") || path.starts_with("docs/samples");
+        let leaves = |(path, _): &(String, _)| path_in_manual(path).is_none();
         let Some((path, anchor)) = markdown::resolve(page, link).filter(leaves) else { continue };
         let anchor = anchor.map(|anchor| format!("#{anchor}")).unwrap_or_default();
         if !repository.is_empty() {
@@ -92,5 +98,13 @@ mod tests {
         let linked = "[a](../b.md) and [the code](https://example.org/r/blob/HEAD/src/c.rs#d)";
         assert_eq!(standalone("docs/guides/x.md", text, "https://example.org/r"), linked);
         assert_eq!(standalone("docs/guides/x.md", text, ""), "[a](../b.md) and the code (`src/c.rs`)");
+    }
+
+    #[test]
+    fn a_link_to_a_decision_record_leaves_the_manual() {
+        let text = "[a](adrift.md) and [ADR 1](adr/1.md)";
+        let linked = "[a](adrift.md) and [ADR 1](https://example.org/r/blob/HEAD/docs/adr/1.md)";
+        assert_eq!(standalone("docs/x.md", text, "https://example.org/r"), linked);
+        assert_eq!(standalone("docs/x.md", text, ""), "[a](adrift.md) and ADR 1 (`docs/adr/1.md`)");
     }
 }

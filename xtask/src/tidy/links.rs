@@ -1,10 +1,12 @@
 //! Checks that each relative link points to an existing file and heading, that each page of the
-//! manual is in its table of contents, and that each page mentioned in a source file exists.
+//! manual is in its table of contents and each decision record in their index, and that each page
+//! mentioned in a source file exists.
 
 use super::{File, Problem, Tree};
 use crate::markdown;
 
 const SUMMARY: &str = "docs/SUMMARY.md";
+const RECORD_INDEX: &str = "docs/adr/README.md";
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
@@ -15,14 +17,23 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
             problems.extend(dead_mentions(tree, file));
         }
     }
-    let Some(summary) = tree.file(SUMMARY) else { return problems };
-    let listed =
-        markdown::links(&summary.text).into_iter().filter_map(|(_, link)| markdown::resolve(SUMMARY, link));
-    let listed: Vec<String> = listed.map(|(path, _)| path).chain([SUMMARY.to_owned()]).collect();
-    let pages = tree.files.iter().filter(|file| file.path.starts_with("docs/") && file.path.ends_with(".md"));
-    let unlisted = pages.filter(|page| !listed.contains(&page.path));
-    problems.extend(unlisted.map(|page| page.problem_as_a_whole(format!("is not in {SUMMARY}"))));
+    problems.extend(unlisted_pages(tree, SUMMARY));
+    problems.extend(unlisted_pages(tree, RECORD_INDEX));
     problems
+}
+
+/// Reports the pages that belong in `index`, but that it does not link to.
+fn unlisted_pages(tree: &Tree, index: &str) -> Vec<Problem> {
+    let links = tree.file(index).map(|file| markdown::links(&file.text)).unwrap_or_default();
+    let listed = links.into_iter().filter_map(|(_, link)| markdown::resolve(index, link));
+    let listed: Vec<String> = listed.map(|(path, _)| path).chain([index.to_owned()]).collect();
+    let pages = tree.files.iter().filter(|file| file.path.starts_with("docs/") && file.path.ends_with(".md"));
+    let unlisted = pages.filter(|page| index_of(page) == index && !listed.contains(&page.path));
+    unlisted.map(|page| page.problem_as_a_whole(format!("is not in {index}"))).collect()
+}
+
+fn index_of(page: &File) -> &'static str {
+    if page.path.starts_with("docs/adr/") { RECORD_INDEX } else { SUMMARY }
 }
 
 fn dead_links(tree: &Tree, page: &File) -> Vec<Problem> {
@@ -77,6 +88,18 @@ mod tests {
             "src/lib.rs:1: there is no docs/c.md",
             "docs/b.md: is not in docs/SUMMARY.md",
         ];
+        assert_eq!(Vec::from_iter(check(&tree).iter().map(ToString::to_string)), expected);
+    }
+
+    #[test]
+    fn a_decision_record_must_be_in_the_index_of_the_records() {
+        let tree = Tree::of(&[
+            (SUMMARY, "# Summary"),
+            (RECORD_INDEX, "[1](1.md)"),
+            ("docs/adr/1.md", "# Listed"),
+            ("docs/adr/2.md", "# Not listed"),
+        ]);
+        let expected = ["docs/adr/2.md: is not in docs/adr/README.md"];
         assert_eq!(Vec::from_iter(check(&tree).iter().map(ToString::to_string)), expected);
     }
 }
