@@ -95,6 +95,7 @@
 //! | test an adapter of `ha_core::cas` | `cas`, with the feature `servers` |
 //! | inject faults | [`Faults`], [`Fault`], [`FaultInjector`] |
 //! | start your server, and break it | `servers`, with the same feature |
+//! | fail a wait of your own as a timeout, which a runner may retry | [`timed_out`] |
 //!
 //! The hidden modules serve the toolkit's own tests: the cases, the simulator, the checkers of
 //! histories, the benchmarks and the data of releases.
@@ -123,6 +124,7 @@ pub mod invariants;
 #[cfg(not(test))]
 #[doc(hidden)]
 pub mod mutants;
+mod panics;
 #[cfg_attr(any(test, not(feature = "sim")), expect(unreachable_pub, reason = "the simulator exports it"))]
 #[cfg_attr(not(any(test, feature = "sim")), expect(dead_code, reason = "only the simulator uses all of it"))]
 mod random;
@@ -135,6 +137,7 @@ pub mod servers;
 #[cfg(all(feature = "sim", not(test)))]
 #[doc(hidden)]
 pub mod sim;
+mod timeout;
 
 #[doc(hidden)]
 pub use case::{Case, CaseFuture, Need};
@@ -147,3 +150,6 @@ pub use harness::{Harness, MemoryHarness, Missing, Store};
 #[doc(hidden)]
 pub use runner::{Verdict, is_short_run, judge};
 pub use runner::{run, run_short};
+#[doc(hidden)]
+pub use timeout::InTime;
+pub use timeout::timed_out;

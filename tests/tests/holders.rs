@@ -11,10 +11,10 @@ use std::time::Duration;
 
 use ha_conformance::history::{EndReason, Event, Recipe};
 use ha_conformance::invariants::Bounds;
-use ha_conformance::servers::Scene;
 use ha_conformance::servers::holder::{self, Site, Work};
+use ha_conformance::servers::{Scene, run_within, trial};
 use ha_core::memory::MemoryBackend;
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::Arguments;
 
 const TTL: Duration = Duration::from_millis(500);
 
@@ -25,19 +25,15 @@ fn main() -> ExitCode {
     if let Some(ended) = holder::main(|_| Arc::new(MemoryBackend::new())) {
         return ended;
     }
-    let tests: [(&str, fn()); 5] = [
+    let tests: [(&str, fn()); 6] = [
         ("a_holder_takes_turns_and_lets_go_when_it_is_asked_to_end", takes_turns),
         ("a_killed_holder_believes_until_its_death", killed),
         ("a_frozen_holder_believes_until_its_deadline_and_is_told_after_its_thaw", frozen),
         ("two_holders_of_one_lock_at_the_same_time_are_found", overlap),
+        ("a_timeout_is_final_if_the_history_has_two_holders", overlap_and_timeout),
         ("a_leader_is_a_holder_too", leads),
     ];
-    let trials = tests.map(|(name, test)| {
-        Trial::test(name, move || {
-            test();
-            Ok(())
-        })
-    });
+    let trials = tests.map(|(name, test)| trial(name, &[], test));
     libtest_mimic::run(&Arguments::from_args(), trials.into()).exit_code()
 }
 
@@ -81,7 +77,7 @@ fn frozen() {
     holder.freeze();
     std::thread::sleep(TTL * 2);
     holder.thaw();
-    holder.wait_for("notified of its loss", 1, LONG, |event| matches!(event, Event::LossNoticed { .. }));
+    holder.wait_for_loss(LONG);
     let history = scene.judge(&bounds());
     let at = |wanted: fn(&Event) -> bool| {
         history.records().iter().find(|record| wanted(&record.event)).unwrap().at
@@ -104,6 +100,22 @@ fn overlap() {
         std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| scene.judge(&bounds()))).unwrap_err();
     let found = found.downcast_ref::<String>().unwrap();
     assert!(found.contains("L3: ") && found.contains("at the same time"), "{found}");
+}
+
+fn overlap_and_timeout() {
+    let report = |locks: [&'static str; 2]| {
+        let failed = run_within(LONG * 3, move || {
+            let scene = scene();
+            let mut holders =
+                [0, 1].map(|at| scene.start(["a", "b"][at], 1, Work::hold(Recipe::Mutex, locks[at])));
+            holders.iter_mut().for_each(|holder| holder.wait_for_grant(1, LONG));
+            holders[0].wait_for("stopped", 1, TTL / 2, |_| false);
+        });
+        failed.unwrap_err().message().unwrap().to_owned()
+    };
+    let (apart, together) = (report(["m", "n"]), report(["m", "m"]));
+    assert!(apart.starts_with("[timeout] "), "{apart}");
+    assert!(!together.starts_with("[timeout] ") && together.contains("unsafe: L"), "{together}");
 }
 
 fn leads() {

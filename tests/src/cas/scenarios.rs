@@ -202,7 +202,9 @@ async fn take_over(rival: &Coordinator, held: &MutexGuard) {
 async fn until(what: &str, condition: impl AsyncFn() -> bool) {
     let watch = Stopwatch::start();
     while !condition().await {
-        assert!(watch.elapsed() < LONG, "waited {LONG:?} until {what}");
+        if watch.elapsed() >= LONG {
+            crate::timed_out(format!("waited {LONG:?} until {what}"));
+        }
         sleep(Duration::from_millis(20)).await;
     }
 }

@@ -9,6 +9,7 @@ use ha_core::rate::Rate;
 use crate::case::Need;
 use crate::faults::{CommitFault, Fault, FaultKind};
 use crate::fixtures::{Context, Counting, Counts, name};
+use crate::{InTime, timed_out};
 
 // What a case needs of the backend.
 pub(super) const CLOCK: Need = Need::Clock;
@@ -36,7 +37,7 @@ pub(super) const RECONCILIATION: Need = Need::Reconciliation;
 /// Connects a node whose requests are counted.
 pub(super) async fn counted_node(cx: &Context, node: &str) -> (Coordinator, Arc<Counts>) {
     let (backend, counts) = Counting::wrap(cx.connect_as(node));
-    (cx.builder_on(backend, node).connect().await.unwrap(), counts)
+    (cx.builder_on(backend, node).connect().await.in_time(), counts)
 }
 
 /// Connects the node `slow`, whose commits yield several times before and after their effect. A
@@ -63,11 +64,13 @@ pub(super) async fn lose_reply_or_delay(cx: &Context, node: &str, round: usize) 
 }
 
 /// Checks that a takeover from the `dead` node took no longer than its ttl, the slack of the
-/// backend and the margin of the harness.
-pub(super) fn assert_taken_over_in_time(cx: &Context, dead: &Coordinator, passed: Duration) {
+/// backend and the margin of the harness. Call it last: its timeout must not hide an assertion.
+pub(super) fn check_takeover_deadline(cx: &Context, dead: &Coordinator, passed: Duration) {
     let ttl = cx.ttl().max(dead.granted_ttl().unwrap_or_default());
     let latest = ttl + dead.capabilities().expiry_slack + cx.margin();
-    assert!(passed <= latest, "the takeover took {passed:?}, but the limit is {latest:?}");
+    if passed > latest {
+        timed_out(format!("the takeover took {passed:?}, but the limit is {latest:?}"));
+    }
 }
 
 /// Checks that no use was too early for `rate`. The `times` count from before the first use.
@@ -79,7 +82,7 @@ pub(super) fn assert_rate_kept(times: &[Duration], rate: Rate) {
     }
 }
 
-/// Panics without a message in the output of the tests.
+/// Panics on purpose. Unlike `panic!`, this prints nothing and does not fail the case.
 pub(super) fn panic_quietly() -> ! {
     std::panic::resume_unwind(Box::new("on purpose"))
 }

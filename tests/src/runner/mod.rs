@@ -132,6 +132,9 @@ fn judge_in_turn(
         Verdict::Ignored(reason) => Ok(Completion::ignored_with(reason)),
         Verdict::Failed(how) => {
             let pace = pace.summary().map(|summary| format!("\n{summary}")).unwrap_or_default();
+            if how.starts_with(crate::panics::MARK) {
+                return Err(format!("{how}\nguarantee {} is not shown to hold{pace}", case.guarantee).into());
+            }
             Err(format!("guarantee {} is broken: {how}{pace}", case.guarantee).into())
         }
     }

@@ -1,14 +1,15 @@
 //! Runs one case on its own thread and runtime, within the time bound of the harness.
 
-use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe};
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 
 use crate::case::Case;
 use crate::fixtures::{Context, Opened, name};
 use crate::harness::Harness;
+use crate::panics::Panics;
+use crate::timed_out;
 
 /// How long the runner waits for the sessions of a case to close, and again for its runtime to
 /// stop.
@@ -22,7 +23,7 @@ pub enum Verdict {
     Passed,
     /// The case cannot run on this backend, for this reason.
     Ignored(String),
-    /// The case failed with this message.
+    /// The case failed with this message. It begins with `[timeout]` if the case only timed out.
     Failed(String),
 }
 
@@ -31,10 +32,11 @@ pub enum Verdict {
 pub fn judge(case: &'static Case, harness: &Arc<dyn Harness>) -> Verdict {
     let bound = harness.bound();
     let (sender, receiver) = mpsc::channel();
-    let harness = Arc::clone(harness);
+    let panics = Panics::silent();
+    let (harness, of_case) = (Arc::clone(harness), panics.clone());
     let thread = std::thread::Builder::new().name(case.name.into()).spawn(move || {
         // The receiver is gone if the bound has passed.
-        drop(sender.send(judge_here(case, &*harness)));
+        drop(sender.send(judge_here(case, &*harness, &of_case)));
     });
     if let Err(error) = thread {
         return Verdict::Failed(format!("cannot start a thread for the case: {error}"));
@@ -44,7 +46,7 @@ pub fn judge(case: &'static Case, harness: &Arc<dyn Harness>) -> Verdict {
     match receiver.recv_timeout(bound + 2 * TIDY_UP) {
         Ok(verdict) => verdict,
         Err(RecvTimeoutError::Timeout) => {
-            Verdict::Failed(format!("the case blocked its thread beyond {bound:?}"))
+            Verdict::Failed(panics.report_stuck(&format!("the case blocked its thread beyond {bound:?}")))
         }
         Err(RecvTimeoutError::Disconnected) => {
             Verdict::Failed("the thread of the case ended without a verdict".into())
@@ -52,7 +54,7 @@ pub fn judge(case: &'static Case, harness: &Arc<dyn Harness>) -> Verdict {
     }
 }
 
-fn judge_here(case: &'static Case, harness: &dyn Harness) -> Verdict {
+fn judge_here(case: &'static Case, harness: &dyn Harness, panics: &Panics) -> Verdict {
     let store = match harness.store() {
         Ok(store) => store,
         Err(missing) => return Verdict::Failed(missing.to_string()),
@@ -61,9 +63,8 @@ fn judge_here(case: &'static Case, harness: &dyn Harness) -> Verdict {
     if let Some(reason) = case.unmet(backend.capabilities(), store.faults().as_deref()) {
         return Verdict::Ignored(reason);
     }
-    let messages = Messages::default();
-    messages.collect_on_this_thread();
-    let on_worker = messages.clone();
+    panics.collect_on_this_thread();
+    let on_worker = panics.clone();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
@@ -76,49 +77,19 @@ fn judge_here(case: &'static Case, harness: &dyn Harness) -> Verdict {
     let (bound, opened) = (harness.bound(), Opened::default());
     let run = async {
         let context = Context::new(harness, store, case.has_link_faults(), opened.clone());
-        tokio::time::timeout(bound, (case.run)(context)).await
+        // The case is dropped after its timeout is recorded, because that can make its tasks fail.
+        let mut running = (case.run)(context);
+        if tokio::time::timeout(bound, &mut running).await.is_err() {
+            timed_out(format!("the case did not end within {bound:?}"));
+        }
     };
     let verdict = match panic::catch_unwind(AssertUnwindSafe(|| runtime.block_on(run))) {
-        Ok(Ok(())) => Verdict::Passed,
-        Ok(Err(_)) => Verdict::Failed(format!("the case did not end within {bound:?}")),
-        Err(_) => Verdict::Failed(messages.text()),
+        Ok(()) if panics.has_failed_assertion() => Verdict::Failed(panics.text()),
+        Ok(()) => Verdict::Passed,
+        Err(panic) => Verdict::Failed(panics.report_timeout(&*panic).unwrap_or_else(|| panics.text())),
     };
     // A store that is still cut off does not answer. That does not change the verdict.
     drop(runtime.block_on(async { tokio::time::timeout(TIDY_UP, opened.close()).await }));
     runtime.shutdown_timeout(TIDY_UP);
     verdict
-}
-
-/// Collects the panic messages of the threads of one case, instead of printing them.
-#[derive(Clone, Default)]
-struct Messages(Arc<Mutex<Vec<String>>>);
-
-thread_local! {
-    static MESSAGES: RefCell<Option<Messages>> = const { RefCell::new(None) };
-}
-
-impl Messages {
-    fn collect_on_this_thread(&self) {
-        static HOOK: Once = Once::new();
-        HOOK.call_once(|| {
-            let print = panic::take_hook();
-            panic::set_hook(Box::new(move |info| {
-                let messages = MESSAGES.with_borrow(Clone::clone);
-                match messages {
-                    Some(messages) => messages.lock().push(info.to_string()),
-                    None => print(info),
-                }
-            }));
-        });
-        MESSAGES.set(Some(self.clone()));
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Vec<String>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// All messages in order. The panic of the case comes last, after those of its tasks.
-    fn text(&self) -> String {
-        self.lock().join("\n")
-    }
 }

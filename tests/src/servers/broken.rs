@@ -1,7 +1,7 @@
 //! Backends with one planted defect each. They show that the tests on real servers can fail.
 
 use std::any::Any;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -50,6 +50,18 @@ pub fn failure_of(what: impl FnOnce()) -> String {
     match failure.downcast::<String>() {
         Ok(message) => *message,
         Err(other) => other.downcast::<&str>().map(|message| (*message).to_owned()).unwrap_or_default(),
+    }
+}
+
+/// Runs a test that must fail with `words` in its message.
+///
+/// # Panics
+/// If the test passes. Any other failure is passed on, so a timeout stays a timeout.
+#[track_caller]
+pub fn fails_with(words: &str, what: impl FnOnce()) {
+    let failure = failure_of(what);
+    if !failure.contains(words) {
+        resume_unwind(Box::new(failure));
     }
 }
 

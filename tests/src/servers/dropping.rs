@@ -11,6 +11,9 @@ use ha_core::Coordinator;
 use ha_core::runtime::{Runtime as _, TokioRuntime};
 use ha_core::spi::Backend;
 
+use crate::timed_out;
+use crate::timeout::is_stall;
+
 /// How long a dropped future may block the other node.
 const FREE_WITHIN: Duration = Duration::from_secs(15);
 
@@ -81,8 +84,12 @@ pub async fn acquires(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
         dropped += usize::from(drop_after(point, mutex.acquire()).await);
         drop(held);
         let guard = others.acquire_timeout(FREE_WITHIN).await;
-        let guard =
-            guard.unwrap_or_else(|error| panic!("round {round}, {point:?}: the lock is blocked: {error}"));
+        let guard = match guard {
+            Err(error) if is_stall(&error) => {
+                timed_out(format!("round {round}, {point:?}: the lock is blocked: {error}"))
+            }
+            other => other.unwrap(),
+        };
         guard.release().await.unwrap();
     }
     end(nodes).await;
@@ -102,7 +109,8 @@ pub async fn campaigns(connect: impl Fn() -> Arc<dyn Backend>, times: usize) {
         let point = DropPoint::draw(&runtime, 5);
         dropped += usize::from(drop_after(point, election.campaign()).await);
         let leading = tokio::time::timeout(FREE_WITHIN, others.campaign()).await;
-        let leading = leading.unwrap_or_else(|_| panic!("round {round}, {point:?}: the election is blocked"));
+        let leading = leading
+            .unwrap_or_else(|_| timed_out(format!("round {round}, {point:?}: the election is blocked")));
         leading.unwrap().resign().await.unwrap();
     }
     end(nodes).await;

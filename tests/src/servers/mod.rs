@@ -57,6 +57,8 @@ pub use launch::host::Host;
 pub use launch::process::Process;
 pub use launch::program::Program;
 pub use proxy::{Direction, Proxy};
+#[doc(hidden)]
+pub use trial::within as run_within;
 pub use trial::{Test, need, run_trials, trial, trials};
 
 use crate::harness::{Missing, missing_is_a_failure};

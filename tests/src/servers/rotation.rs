@@ -11,6 +11,7 @@ use tokio::time::{sleep, timeout};
 
 use super::Folder;
 use super::testbed::{LONG, NAMESPACE};
+use crate::{InTime, timed_out};
 
 /// Longer than logins share one result of a source.
 const APART: Duration = Duration::from_millis(600);
@@ -45,7 +46,7 @@ impl Account {
         fs::write(&file, format!("{}\n", self.password)).unwrap();
         let node = |name| self.node(name, PasswordSource::file(&file).unwrap()).ttl(ttl).connect();
         let running = node("running").await.unwrap();
-        let held = running.mutex("held").unwrap().acquire_timeout(LONG).await.unwrap();
+        let held = running.mutex("held").unwrap().acquire_timeout(LONG).await.in_time();
 
         rotate(NEW);
         let (election, mutex) = (running.election("e").unwrap(), running.mutex("m").unwrap());
@@ -59,7 +60,9 @@ impl Account {
             fs::write(&file, NEW).unwrap();
         };
         let both = Box::pin(async { tokio::join!(waiting, catch_up).0 });
-        let granted = timeout(LONG, both).await.expect("the node does not log in again");
+        let granted = timeout(LONG, both).await;
+        assert!(!held.is_valid(), "the grant outlives its session");
+        let granted = granted.unwrap_or_else(|_| timed_out("the node does not log in again"));
         let (_leadership, guard) = granted.expect("a call failed during the rotation");
         assert!(guard.token() > held.token());
     }
@@ -75,12 +78,12 @@ impl Account {
             match round {
                 0 => Ok(password.to_owned()),
                 1 => Err("the vault is sealed".into()),
-                2 => panic!("the password function panics, as the test wants"),
+                2 => std::panic::resume_unwind(Box::new("the password function panics on purpose")),
                 _ => block(),
             }
         });
         let node = self.node("node", source).ttl(Duration::from_secs(30)).connect().await.unwrap();
-        let held = node.mutex("held").unwrap().acquire_timeout(LONG).await.unwrap();
+        let held = node.mutex("held").unwrap().acquire_timeout(LONG).await.in_time();
         for broken in 1..=3 {
             round.store(broken, Ordering::SeqCst);
             let log_in_again = async {
@@ -92,7 +95,7 @@ impl Account {
             };
             timeout(LONG, Box::pin(log_in_again))
                 .await
-                .expect("the function is not called, or the login waits");
+                .unwrap_or_else(|_| timed_out("the function is not called, or the login waits"));
             assert!(held.is_valid(), "the session was lost in round {broken}");
         }
         held.release().await.unwrap();

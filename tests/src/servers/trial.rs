@@ -14,6 +14,7 @@ use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use super::Program;
 use super::launch::watchdog::Watchdog;
 use crate::harness::{Missing, missing_is_a_failure};
+use crate::panics::Panics;
 
 /// A test that takes longer is stuck. Waiting for it would hold back the results of the other
 /// tests.
@@ -101,17 +102,25 @@ fn complete(is_required: bool, test: impl FnOnce() -> Result<(), Failed>) -> Res
 }
 
 /// Runs `test` on a thread, and abandons the thread after `bound`. The servers of an abandoned test
-/// end with the process.
-fn within(bound: Duration, test: impl FnOnce() + Send + 'static) -> Result<(), Failed> {
+/// end with the process. The failure of a test that only timed out has the mark.
+///
+/// # Errors
+/// If the test times out. Any other panic is passed on.
+pub fn within(bound: Duration, test: impl FnOnce() + Send + 'static) -> Result<(), Failed> {
+    let panics = Panics::printed();
+    let of_test = panics.clone();
     let (runs, is_over) = mpsc::channel::<()>();
     let running = thread::spawn(move || {
         let _runs = runs;
+        of_test.collect_on_this_thread();
         test();
     });
     if is_over.recv_timeout(bound) == Err(RecvTimeoutError::Timeout) {
-        return Err(format!("the test did not end within {bound:?}").into());
+        return Err(panics.report_stuck(&format!("the test did not end within {bound:?}")).into());
     }
-    running.join().map_err(|panic| resume_unwind(panic))
+    running
+        .join()
+        .map_err(|panic| panics.report_timeout(&*panic).unwrap_or_else(|| resume_unwind(panic)).into())
 }
 
 #[cfg(test)]
@@ -139,6 +148,6 @@ mod tests {
                 thread::park();
             }
         });
-        assert_eq!(endless.unwrap_err().message(), Some("the test did not end within 50ms"));
+        assert!(endless.unwrap_err().message().unwrap().ends_with("the test did not end within 50ms"));
     }
 }

@@ -10,6 +10,7 @@ use tokio::task::JoinSet;
 use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, YIELDS, script_commits};
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, abandon_after, name};
+use crate::timed_out;
 use crate::verbs::{Verbs, names, only_stamp};
 
 crate::case::cases! {
@@ -46,7 +47,7 @@ async fn decided(cx: &Context, session: &dyn Session, txn: &Txn) -> Outcome {
         }
         tokio::time::sleep(cx.ttl() / 50).await;
     }
-    panic!("the backend stays unavailable for {txn:?}");
+    timed_out(format!("the backend stays unavailable for {txn:?}"));
 }
 
 async fn done(cx: &Context, session: &dyn Session, txn: Txn) -> Committed {

@@ -7,6 +7,7 @@ use ha_core::spi::{Naming, Page, Session, Txn};
 use ha_core::{Effect, ErrorKind};
 
 use crate::fixtures::{Context, Stopwatch, name};
+use crate::timed_out;
 use crate::verbs::{Verbs, names, refused};
 
 crate::case::cases! {
@@ -41,10 +42,12 @@ async fn gone_after(cx: &Context, witness: &dyn Session, sent: Stopwatch) -> Dur
     gone
 }
 
-fn assert_in_time(cx: &Context, session: &dyn Session, gone: Duration) {
+fn check_deadline(cx: &Context, session: &dyn Session, gone: Duration) {
     let granted = session.ttl().unwrap();
     let latest = granted + cx.connect().1.capabilities().expiry_slack + cx.margin();
-    assert!(gone <= latest, "the session ended after {gone:?}, with a ttl of {granted:?}");
+    if gone > latest {
+        timed_out(format!("the session ended after {gone:?}, with a ttl of {granted:?}"));
+    }
 }
 
 async fn a_session_does_not_expire_before_its_ttl(cx: Context) {
@@ -73,7 +76,7 @@ async fn a_session_expires_within_its_ttl_and_the_slack(cx: Context) {
     let opened = Stopwatch::start();
     session.own(&cx.key("c", "mortal"), "").await;
     let gone = gone_after(&cx, &*witness, opened).await;
-    assert_in_time(&cx, &*session, gone);
+    check_deadline(&cx, &*session, gone);
 }
 
 async fn a_renewed_session_expires_within_its_ttl_and_the_slack(cx: Context) {
@@ -85,7 +88,7 @@ async fn a_renewed_session_expires_within_its_ttl_and_the_slack(cx: Context) {
     }
     let renewed = Stopwatch::start();
     let gone = gone_after(&cx, &*witness, renewed).await;
-    assert_in_time(&cx, &*session, gone);
+    check_deadline(&cx, &*session, gone);
 }
 
 async fn renewals_keep_a_session_alive(cx: Context) {
@@ -122,7 +125,7 @@ async fn commits_and_listings_do_not_replace_renewals(cx: Context) {
     });
     let gone = gone_after(&cx, &*witness, opened).await;
     let session = cx.within("a commit fails", 5, busy).await.unwrap();
-    assert_in_time(&cx, &*session, gone);
+    check_deadline(&cx, &*session, gone);
 }
 
 async fn what_an_expired_session_owned_vanishes_as_a_whole(cx: Context) {

@@ -11,8 +11,9 @@ use ha_core::{Coordinator, Error, ErrorKind, Grant, LossReason};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{TRIES, best_leads, campaign, campaign_in};
-use crate::cases::common::{ENDS_SESSIONS, counted_node};
+use crate::cases::common::{ENDS_SESSIONS, counted_node, panic_quietly};
 use crate::fixtures::{Context, Stopwatch, candidates, leader_entry, name};
+use crate::timed_out;
 use crate::verbs::{Verbs, only_stamp, refused};
 
 crate::case::cases! {
@@ -158,7 +159,7 @@ async fn a_panic_in_the_work_resigns(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let election = first.election("timers").unwrap();
     let running = tokio::spawn(async move {
-        let work = |_grant| async { panic!("the work fails") };
+        let work = |_grant| async { panic_quietly() };
         election.run::<_, _>(work).await.map(|never: ()| never)
     });
     let error = cx.within("the panic reaches the caller", 20, running).await.unwrap_err();
@@ -195,7 +196,7 @@ async fn leadership_is_transferred_to_the_node_that_is_named(cx: Context) {
         assert!(cx.within("the next node leads", 20, better).await.unwrap().is_valid());
         return;
     }
-    panic!("the store was too slow in every try, so the case cannot judge it");
+    timed_out("the store was too slow in every try, so the case cannot judge it");
 }
 
 async fn a_transfer_to_nobody_changes_nothing(cx: Context) {
@@ -264,7 +265,7 @@ async fn a_leader_whose_record_is_deleted_learns_it(cx: Context) {
     let leading = cx.within("the node is elected", 20, campaign(&first, 0)).await.unwrap();
     let record = leader_entry(&*judge, "timers").await.unwrap();
     judge.apply(Txn::new().delete(record.stamp().clone())).await;
-    let reason = cx.within("the loss is reported", 20, leading.lost()).await;
+    let reason = cx.assert_within("the loss is reported", 20, leading.lost()).await;
     assert_eq!(reason, LossReason::Removed);
     let token = leading.token();
     drop(leading);
@@ -278,7 +279,7 @@ async fn a_leader_whose_session_is_ended_learns_it(cx: Context) {
     let waiting = campaign(&second, 0);
     let owner = leader_entry(&*judge, "timers").await.unwrap().owner().cloned().unwrap();
     judge.end(&owner).await.unwrap();
-    let reason = cx.within("the loss is reported", 20, leading.lost()).await;
+    let reason = cx.assert_within("the loss is reported", 20, leading.lost()).await;
     assert_eq!(reason, LossReason::SessionLost);
     let leads = cx.within("the other node leads", 20, waiting).await.unwrap();
     assert_eq!(*leads.predecessor(), Predecessor::Vanished { node: "first".into() });

@@ -10,6 +10,7 @@ use tokio::task::JoinSet;
 
 use super::{TRIES, best_leads, campaign_in};
 use crate::fixtures::{Context, Protected, Stopwatch, candidates, leader_entry};
+use crate::timed_out;
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -111,7 +112,7 @@ async fn the_higher_priority_is_elected_then_the_older_candidate(cx: Context) {
             return;
         }
     }
-    panic!("the store was too slow in every try, so the case cannot judge it");
+    timed_out("the store was too slow in every try, so the case cannot judge it");
 }
 
 /// Checks that the best candidate wins each hand-over. Returns `false` if the store was too slow to
@@ -143,7 +144,7 @@ async fn a_leader_hands_over_to_a_higher_priority(cx: Context) {
     let leading = low.election("timers").unwrap().priority(1).campaign().await.unwrap();
     let better = high.election("timers").unwrap().priority(2);
     let standing = tokio::spawn(async move { better.campaign().await });
-    let reason = cx.within("the leader is asked to step down", 20, leading.lost()).await;
+    let reason = cx.assert_within("the leader is asked to step down", 20, leading.lost()).await;
     assert_eq!(reason, LossReason::Transferred);
     drop(leading);
     let leads = cx.within("the better candidate leads", 20, standing).await.unwrap().unwrap();

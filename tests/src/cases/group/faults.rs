@@ -10,6 +10,7 @@ use crate::cases::common::{
 };
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, Stopwatch, abandon_after, name, polls_of, roll_back};
+use crate::timed_out;
 use crate::verbs::Verbs;
 
 crate::case::cases! {
@@ -47,7 +48,9 @@ async fn a_dead_member_is_out_of_every_view_within_its_ttl_and_not_before(cx: Co
             until_members(&cx, &group(node), &["other"]).await;
         }
         let (latest, passed) = (granted + doomed.capabilities().expiry_slack + cx.margin(), dead.elapsed());
-        assert!(passed <= latest, "the member stayed for {passed:?}, but the limit is {latest:?}");
+        if passed > latest {
+            timed_out(format!("the member stayed for {passed:?}, but the limit is {latest:?}"));
+        }
         // The member sent its last renewal at most a third of the validity before it died.
         assert!(passed >= granted / 2, "the member was gone after {passed:?}, with a ttl of {granted:?}");
     }

@@ -9,7 +9,7 @@ use ha_core::spi::Txn;
 use tokio::task::JoinSet;
 
 use super::disturb_commits;
-use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, assert_taken_over_in_time};
+use crate::cases::common::{COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, check_takeover_deadline};
 use crate::faults::Fault;
 use crate::fixtures::{Context, Protected, Stopwatch, candidates, name, queue_entries};
 use crate::verbs::Verbs;
@@ -39,8 +39,9 @@ async fn the_lock_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     thread.stop();
     let next =
         cx.within("the survivor has the lock", 10, second.mutex("deploy").unwrap().acquire()).await.unwrap();
-    assert_taken_over_in_time(&cx, &first, dead.elapsed());
+    let took = dead.elapsed();
     assert!(next.token() > guard.token());
+    check_takeover_deadline(&cx, &first, took);
 }
 
 async fn leadership_of_a_dead_node_passes_within_its_ttl(cx: Context) {
@@ -51,8 +52,9 @@ async fn leadership_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     thread.stop();
     let election = second.election("timers").unwrap();
     let next = cx.within("the survivor leads", 10, election.campaign()).await.unwrap();
-    assert_taken_over_in_time(&cx, &first, dead.elapsed());
+    let took = dead.elapsed();
     assert!(next.token() > leading.token());
+    check_takeover_deadline(&cx, &first, took);
 }
 
 async fn a_waiter_that_dies_in_the_queue_promotes_nobody(cx: Context) {
@@ -119,7 +121,7 @@ async fn a_waiter_whose_place_is_deleted_is_not_left_with_the_lock(cx: Context) 
     let last = cx.within("the last node has the lock", 10, last).await.unwrap();
     let lost = tokio::spawn(async move { robbed.await.unwrap().lost().await });
     let is_out = async || lost.is_finished() || queue_entries(&*judge, "deploy").await.len() == 2;
-    cx.until("the robbed node loses the lock or queues again", 10, is_out).await;
+    cx.assert_until("the robbed node loses the lock or queues again", 10, is_out).await;
     if lost.is_finished() {
         assert_eq!(lost.await.unwrap(), LossReason::Removed);
     }
@@ -147,7 +149,7 @@ async fn release_through(cx: &Context, fault: Fault, release: impl FnOnce(MutexG
     let grant = guard.grant();
     cx.inject(fault).await;
     release(guard);
-    cx.until("the grant is over", 2, async || !grant.is_valid()).await;
+    cx.assert_until("the grant is over", 2, async || !grant.is_valid()).await;
     tokio::time::sleep(cx.ttl() / 4).await;
     cx.inject(Fault::Heal(name("first"))).await;
     let next = cx
@@ -176,7 +178,7 @@ async fn a_resignation_that_meets_a_broken_connection_is_made_later(cx: Context)
     let grant = leading.grant();
     cx.inject(Fault::Cut(name("first"))).await;
     let resigning = tokio::spawn(leading.resign());
-    cx.until("the grant is over", 2, async || !grant.is_valid()).await;
+    cx.assert_until("the grant is over", 2, async || !grant.is_valid()).await;
     tokio::time::sleep(cx.ttl() / 4).await;
     cx.inject(Fault::Heal(name("first"))).await;
     let next =

@@ -164,7 +164,7 @@ async fn a_downgrade_after_the_session_is_lost_says_so(cx: Context) {
     let (node, judge) = (cx.mortal_node("node").await, cx.session().await);
     let writing = node.rw_lock("config").unwrap().write().await.unwrap();
     judge.end(&holder_session(&*judge, "config").await).await.unwrap();
-    cx.within("the loss is reported", 10, writing.lost()).await;
+    cx.assert_within("the loss is reported", 10, writing.lost()).await;
     let downgraded = cx.within("the call returns", 10, writing.downgrade()).await;
     refused(downgraded, ErrorKind::SessionLost);
     drop(cx.within("the lock is free", 10, node.rw_lock("config").unwrap().write()).await.unwrap());

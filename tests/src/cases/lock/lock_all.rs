@@ -173,8 +173,8 @@ async fn one_that_is_lost_loses_all(cx: Context) {
     let all = cx.within("all locks are acquired", 20, waiting).await.unwrap();
     let grants: Vec<_> = all.grants().cloned().collect();
     cx.inject(Fault::Forget(cx.ttl())).await;
-    assert_eq!(cx.within("the loss is reported", 10, all.lost()).await, LossReason::Forgotten);
-    cx.until("all grants are lost", 5, async || grants.iter().all(|grant| !grant.is_valid())).await;
+    assert_eq!(cx.assert_within("the loss is reported", 10, all.lost()).await, LossReason::Forgotten);
+    cx.assert_until("all grants are lost", 5, async || grants.iter().all(|grant| !grant.is_valid())).await;
     assert!(!all.is_valid());
     drop(all);
     assert!(cx.within("all locks are acquired again", 20, lock.acquire()).await.unwrap().is_valid());

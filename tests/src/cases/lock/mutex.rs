@@ -8,7 +8,7 @@ use ha_core::spi::{Collection, Naming, Txn};
 use ha_core::{Coordinator, ErrorKind, Event};
 use tokio::task::JoinSet;
 
-use crate::cases::common::{ENDS_SESSIONS, counted_node};
+use crate::cases::common::{ENDS_SESSIONS, counted_node, panic_quietly};
 use crate::fixtures::{Context, Protected, holder_session, name, poll_once, queue_entries};
 use crate::verbs::{Verbs, refused};
 
@@ -251,7 +251,7 @@ async fn a_panic_frees_the_lock(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
     let panicked = tokio::spawn(async move {
         let _guard = first.mutex("deploy").unwrap().acquire().await.unwrap();
-        panic!("the guarded work fails");
+        panic_quietly();
     });
     assert!(panicked.await.is_err());
     drop(cx.within("the lock is acquired", 20, second.mutex("deploy").unwrap().acquire()).await.unwrap());

@@ -43,7 +43,7 @@ async fn a_holder_that_was_forgotten_gives_up_at_once(cx: Context) {
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let forgotten = Stopwatch::start();
     forget(&cx, hold(&cx)).await;
-    let reason = cx.within("the loss is reported", 5, guard.lost()).await;
+    let reason = cx.assert_within("the loss is reported", 5, guard.lost()).await;
     assert_eq!(reason, LossReason::Forgotten);
     // The holder learns of the rollback from its next answer. An idle holder sends only renewals.
     assert!(forgotten.elapsed() < hold(&cx), "the loss must be reported within the hold");
@@ -60,7 +60,7 @@ async fn a_leader_that_was_forgotten_gives_up_at_once(cx: Context) {
     let leading = node.election("timers").unwrap().campaign().await.unwrap();
     let forgotten = Stopwatch::start();
     forget(&cx, hold(&cx)).await;
-    let reason = cx.within("the loss is reported", 5, leading.lost()).await;
+    let reason = cx.assert_within("the loss is reported", 5, leading.lost()).await;
     assert_eq!(reason, LossReason::Forgotten);
     assert!(forgotten.elapsed() < hold(&cx), "the loss must be reported within the hold");
     let old = leading.token();

@@ -8,7 +8,7 @@ use ha_core::lock::Semaphore;
 use ha_core::{Coordinator, ErrorKind};
 use tokio::task::JoinSet;
 
-use crate::cases::common::counted_node;
+use crate::cases::common::{counted_node, panic_quietly};
 use crate::fixtures::{Context, Shares, queue_entries, queued};
 use crate::verbs::refused;
 
@@ -345,7 +345,7 @@ async fn a_panic_gives_permits_back(cx: Context) {
     let (_second, there) = semaphore(&cx, "second", 3).await;
     let panicked = tokio::spawn(async move {
         let _guard = here.acquire_many(3).await.unwrap();
-        panic!("the guarded work fails");
+        panic_quietly();
     });
     assert!(panicked.await.is_err());
     drop(cx.within("the permits are free", 20, there.acquire_many(3)).await.unwrap());

@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 
 use super::{POLLS, disturb_commits};
 use crate::cases::common::{
-    COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, YIELDS, assert_taken_over_in_time, lose_reply_or_delay,
+    COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, YIELDS, check_takeover_deadline, lose_reply_or_delay,
     slow_and_quick,
 };
 use crate::faults::Fault;
@@ -188,8 +188,9 @@ async fn the_permits_of_a_dead_node_are_free_within_its_ttl(cx: Context) {
     let semaphore = survivor.semaphore("runs", 3).unwrap();
     let one = semaphore.try_acquire().await.unwrap().expect("one permit must be free");
     let two = cx.within("the dead node's permits are free", 10, semaphore.acquire_many(2)).await.unwrap();
-    assert_taken_over_in_time(&cx, &doomed, dead.elapsed());
+    let took = dead.elapsed();
     assert!(held.iter().all(|guard| !guard.is_valid()) && one.is_valid() && two.is_valid());
+    check_takeover_deadline(&cx, &doomed, took);
 }
 
 async fn a_frozen_reader_is_not_valid_when_a_writer_has_the_lock(cx: Context) {
@@ -270,7 +271,7 @@ async fn a_lost_session_loses_all_its_shares_and_its_waiters_go_on(cx: Context) 
     let entry = queue_entries(&*judge, "runs").await.remove(0);
     judge.end(entry.owner().unwrap()).await.unwrap();
     for guard in &held {
-        cx.within("the loss is reported", 10, guard.lost()).await;
+        cx.assert_within("the loss is reported", 10, guard.lost()).await;
         assert!(!guard.is_valid());
     }
     let again = cx.within("the waiter has the permits", 20, waiting).await.unwrap();
@@ -291,7 +292,7 @@ async fn readers_that_were_forgotten_give_up_at_once(cx: Context) {
     let watch = Stopwatch::start();
     cx.inject(Fault::Forget(hold)).await;
     for guard in &forgotten {
-        assert_eq!(cx.within("the loss is reported", 5, guard.lost()).await, LossReason::Forgotten);
+        assert_eq!(cx.assert_within("the loss is reported", 5, guard.lost()).await, LossReason::Forgotten);
     }
     assert!(watch.elapsed() < hold, "the loss must be reported within the hold");
     assert!(kept.is_valid(), "the reader whose entry survived must stay valid");

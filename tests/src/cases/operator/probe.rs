@@ -26,7 +26,7 @@ async fn a_node_is_healthy_suspect_lost_and_healthy_again(cx: Context) {
     let remaining = probe::health(&node).body().remaining_ms;
     assert!(remaining.is_none_or(|left| u128::from(left) < cx.ttl().as_millis()), "{remaining:?}");
     cx.inject(Fault::Cut(name("node"))).await;
-    cx.until("the node has no session", 10, async || state() == (503, "lost")).await;
+    cx.assert_until("the node has no session", 10, async || state() == (503, "lost")).await;
     cx.inject(Fault::Heal(name("node"))).await;
     cx.until("the node is healthy again", 20, async || state() == (200, "healthy")).await;
 }
@@ -93,7 +93,7 @@ async fn a_leader_that_lost_its_session_does_not_say_that_it_leads(cx: Context) 
     let status = || probe::leader(&node, &observer).status();
     cx.until("the probe reports the leader", 20, async || status() == 200).await;
     cx.inject(Fault::FailRenewals(name("node"))).await;
-    cx.within("the loss is reported", 10, leading.lost()).await;
+    cx.assert_within("the loss is reported", 10, leading.lost()).await;
     assert_eq!(status(), 503, "a lost leader must not answer 200, even if its record remains");
     // The leadership is not dropped, so the node cannot stand again. It does not lead, even with a
     // new session or a stored record.

@@ -96,7 +96,7 @@ async fn work_that_returns_is_reported_and_keeps_its_grant(cx: Context) {
     let grants = [grants.recv().await.unwrap(), grants.recv().await.unwrap()];
     assert!(grants.iter().all(ha_core::Grant::is_valid));
     partitions(&node, 2).group().set_status("node", Status::Drained).await.unwrap();
-    cx.until("both are released", 30, async || !grants.iter().any(ha_core::Grant::is_valid)).await;
+    cx.assert_until("both are released", 30, async || !grants.iter().any(ha_core::Grant::is_valid)).await;
     node.shutdown(cx.ttl() * 10).await.unwrap();
     while let Some(event) = events.next().await {
         assert!(!matches!(event, Event::PartitionWorkEnded { .. }), "revoked work may return: {event:?}");

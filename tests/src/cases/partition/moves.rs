@@ -9,6 +9,7 @@ use ha_core::{Coordinator, Grant, LossReason};
 
 use super::{partitions, work};
 use crate::fixtures::{Context, Ledger, Stopwatch, Worker};
+use crate::timed_out;
 
 crate::case::cases! {
     "partitions_moving";
@@ -110,7 +111,7 @@ async fn a_member_that_gives_nothing_up_is_evicted(cx: Context) {
     let held: [OwnedPartition; 3] = take(&cx, &mut first).await;
     let mut second = strict(&b).replaces("a").unwrap().join().await.unwrap();
     for owned in &held {
-        assert_eq!(cx.within("the owner is evicted", 30, owned.lost()).await, LossReason::Removed);
+        assert_eq!(cx.assert_within("the owner is evicted", 30, owned.lost()).await, LossReason::Removed);
     }
     let moved: [OwnedPartition; 3] = take(&cx, &mut second).await;
     for owned in &held {
@@ -129,7 +130,7 @@ async fn a_partition_of_a_fenced_resource_moves_by_force(cx: Context) {
     let mut second = forced(&b).replaces("a").unwrap().join().await.unwrap();
     let [moved] = take(&cx, &mut second).await;
     assert!(moved.token() > held.token());
-    assert_eq!(cx.within("the loss is reported", 30, held.lost()).await, LossReason::Transferred);
+    assert_eq!(cx.assert_within("the loss is reported", 30, held.lost()).await, LossReason::Transferred);
 }
 
 async fn callbacks_are_called_in_turn(cx: Context) {
@@ -325,5 +326,7 @@ async fn a_planned_move_leaves_a_short_gap(cx: Context) {
     drop(held);
     let [_moved] = take(&cx, &mut second).await;
     // A move takes two commits and two watch events, which is far less than a ttl on any store.
-    assert!(watch.elapsed() < cx.margin() + cx.ttl() / 2, "{:?}", watch.elapsed());
+    if watch.elapsed() >= cx.margin() + cx.ttl() / 2 {
+        timed_out(format!("the move took {:?}", watch.elapsed()));
+    }
 }

@@ -276,7 +276,7 @@ async fn a_running_node_writes_a_lost_base_back(cx: Context) {
     cx.inject(Fault::Delete(cx.namespace().clone(), record.clone())).await;
     let process = node.inspect().process("node").await.unwrap().found.unwrap();
     cx.inject(Fault::Expire(SessionId::parse(&process.session).unwrap())).await;
-    cx.within("the lock is lost", 20, before.lost()).await;
+    cx.assert_within("the lock is lost", 20, before.lost()).await;
     let after = cx.within("the lock is acquired", 20, node.mutex("deploy").unwrap().acquire()).await.unwrap();
     assert!(after.token() > before.token(), "{} after {}", after.token(), before.token());
     assert_eq!(stored_base(&cx).await, HIGH_BASE);

@@ -52,7 +52,7 @@ async fn a_lost_session_is_replaced_by_itself(cx: Context) {
         last = Some(guard.token());
         let session = holder_session(&*judge, "deploy").await;
         judge.end(&session).await.unwrap();
-        assert_eq!(cx.within("the loss is reported", 10, guard.lost()).await, LossReason::SessionLost);
+        assert_eq!(cx.assert_within("the loss is reported", 10, guard.lost()).await, LossReason::SessionLost);
         assert_ne!(next_session(&cx, &mut events).await, session.to_string());
     }
     cx.until("the session is healthy", 10, async || node.health().session == Some(Standing::Healthy)).await;
@@ -95,7 +95,7 @@ async fn nothing_of_an_old_session_is_taken_for_a_new_grant(cx: Context) {
         cx.until("the other node is queued", 10, async || queue_entries(&*judge, "deploy").await.len() == 2)
             .await;
         cx.inject(Fault::FailRenewals(name("node"))).await;
-        cx.within("the loss is reported", 10, old.lost()).await;
+        cx.assert_within("the loss is reported", 10, old.lost()).await;
         cx.inject(Fault::Heal(name("node"))).await;
         let again = cx
             .within("the lock is acquired again", 20, node.mutex("deploy").unwrap().acquire())
@@ -152,7 +152,7 @@ async fn a_service_that_stops_feeding_its_heartbeat_gives_up(cx: Context) {
     tokio::time::sleep(limit * 2).await;
     assert!(guard.is_valid(), "the lock must be kept while the heartbeat is fed");
     feeding.abort();
-    let reason = cx.within("the node gives the lock up", 4, guard.lost()).await;
+    let reason = cx.assert_within("the node gives the lock up", 4, guard.lost()).await;
     assert_eq!(reason, LossReason::Unhealthy);
     // The node closes its session, so the other node does not wait for the long ttl.
     let next =
@@ -172,7 +172,7 @@ async fn a_leader_that_stops_feeding_its_heartbeat_resigns_and_keeps_the_rest(cx
     let lock = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let leading = cx.within("the node is elected", 10, election.campaign()).await.unwrap();
     feeding.abort();
-    assert_eq!(cx.within("the leader resigns", 4, leading.lost()).await, LossReason::Unhealthy);
+    assert_eq!(cx.assert_within("the leader resigns", 4, leading.lost()).await, LossReason::Unhealthy);
     drop(leading);
     let next =
         cx.within("the other node leads", 4, other.election("timers").unwrap().campaign()).await.unwrap();
@@ -285,7 +285,7 @@ async fn a_coordinator_that_is_dropped_gives_everything_back(cx: Context) {
     drop(node);
     assert!(guard.is_valid(), "a clone must keep the coordinator alive");
     drop(clone);
-    assert_eq!(cx.within("the loss is reported", 10, guard.lost()).await, LossReason::Shutdown);
+    assert_eq!(cx.assert_within("the loss is reported", 10, guard.lost()).await, LossReason::Shutdown);
     drop(guard);
     let next = cx.within("the other node has the lock", 10, other.mutex("deploy").unwrap().acquire()).await;
     assert!(next.unwrap().is_valid());

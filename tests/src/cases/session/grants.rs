@@ -89,7 +89,7 @@ async fn a_holder_that_hears_nothing_loses_the_lock_before_the_next_has_it(cx: C
     cx.inject(Fault::CutReplies(name("first"))).await;
     let next = second.mutex("deploy").unwrap();
     let waiting = tokio::spawn(async move { next.acquire().await.unwrap() });
-    assert_eq!(cx.within("the loss is reported", 10, guard.lost()).await, LossReason::Expired);
+    assert_eq!(cx.assert_within("the loss is reported", 10, guard.lost()).await, LossReason::Expired);
     cx.inject(Fault::Heal(name("first"))).await;
     let next = cx.within("the next node has the lock", 20, waiting).await.unwrap();
     assert!(!guard.is_valid() && next.token() > guard.token());
@@ -132,7 +132,7 @@ async fn a_late_renewal_is_told_before_the_loss(cx: Context) {
     cx.inject(Fault::FailRenewals(name("node"))).await;
     let remaining = cx.within("the grant turns suspect", 10, guard.suspect()).await;
     assert!(remaining > Duration::ZERO && remaining < cx.ttl(), "{remaining:?} are left");
-    assert_eq!(cx.within("the loss is reported", 10, guard.lost()).await, LossReason::Expired);
+    assert_eq!(cx.assert_within("the loss is reported", 10, guard.lost()).await, LossReason::Expired);
     let mut seen = Vec::new();
     while !matches!(seen.last(), Some(Event::SessionLost(_))) {
         seen.push(cx.within("the event arrives", 10, events.next()).await.unwrap());
@@ -146,8 +146,8 @@ async fn a_loss_is_an_event_with_a_reason(cx: Context) {
     let guard = held_by(&node).await;
     let (grant, cancelled) = (guard.grant(), guard.cancellation());
     judge.end(&holder_session(&*judge, "deploy").await).await.unwrap();
-    assert_eq!(cx.within("the loss is reported", 10, guard.lost()).await, LossReason::SessionLost);
-    cx.within("the cancellation fires", 10, cancelled.cancelled()).await;
+    assert_eq!(cx.assert_within("the loss is reported", 10, guard.lost()).await, LossReason::SessionLost);
+    cx.assert_within("the cancellation fires", 10, cancelled.cancelled()).await;
     assert!(!grant.is_valid() && grant.remaining() == Duration::ZERO);
     assert_eq!(grant.standing(), Standing::Lost(LossReason::SessionLost));
     drop(guard);
@@ -158,7 +158,7 @@ async fn a_lost_grant_stays_lost(cx: Context) {
     let node = cx.mortal_node("node").await;
     let guard = held_by(&node).await;
     cx.inject(Fault::FailRenewals(name("node"))).await;
-    cx.within("the loss is reported", 10, guard.lost()).await;
+    cx.assert_within("the loss is reported", 10, guard.lost()).await;
     cx.inject(Fault::Heal(name("node"))).await;
     let again =
         cx.within("the lock is acquired again", 10, node.mutex("deploy").unwrap().acquire()).await.unwrap();

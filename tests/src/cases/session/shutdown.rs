@@ -164,7 +164,7 @@ async fn the_first_phase_ends_leaderships_and_outlasts_the_ttl(cx: Context) {
     assert!(run.is_valid() && guard.is_valid());
 
     run.finish().await.unwrap();
-    assert_eq!(cx.within("the second phase begins", 20, guard.lost()).await, LossReason::Shutdown);
+    assert_eq!(cx.assert_within("the second phase begins", 20, guard.lost()).await, LossReason::Shutdown);
     drop(guard);
     cx.within("the shutdown ends", 20, shutdown).await.unwrap();
 }

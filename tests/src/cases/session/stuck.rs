@@ -80,8 +80,8 @@ async fn the_work_of_each_recipe_ends_with_the_validity_of_its_session(cx: Conte
         cx.within(&format!("the work of {grant:?} is dropped"), 1, dropped).await.unwrap_err();
         assert!(!grant.is_valid());
     }
-    cx.within("spawned work is cancelled", 1, cancellation.cancelled()).await;
-    assert_eq!(guard.lost().await, LossReason::Expired);
+    cx.assert_within("spawned work is cancelled", 1, cancellation.cancelled()).await;
+    assert_eq!(cx.assert_within("the loss is reported", 40, guard.lost()).await, LossReason::Expired);
 
     drop((guard, blocked));
     let again = cx.within("work begins in the next session", 20, begun.recv()).await.unwrap();

@@ -276,7 +276,7 @@ async fn a_coordinator_that_lost_its_session_goes_on_at_once(cx: Context) {
     let held = mortal.mutex("deploy").unwrap().acquire().await.unwrap();
     let mut events = mortal.events();
     cx.inject(Fault::FailRenewals(name("mortal"))).await;
-    cx.within("the loss is reported", 20, held.lost()).await;
+    cx.assert_within("the loss is reported", 20, held.lost()).await;
     cx.inject(Fault::Heal(name("mortal"))).await;
     let opened = async { while !matches!(events.next().await, Some(Event::SessionOpened { .. })) {} };
     cx.within("the next session opens", 20, opened).await;
@@ -337,7 +337,7 @@ async fn an_exclusive_identity_is_taken_over_from_a_process_that_lives(cx: Conte
     // The first process can learn of the loss only from the store, with its next answer.
     let asks = first.mutex("other").unwrap();
     drop(cx.within("the call returns", 20, asks.try_acquire()).await);
-    assert_eq!(cx.within("the loss is reported", 20, held.lost()).await, LossReason::SessionLost);
+    assert_eq!(cx.assert_within("the loss is reported", 20, held.lost()).await, LossReason::SessionLost);
 }
 
 async fn a_name_that_was_forgotten_is_taken_again(cx: Context) {

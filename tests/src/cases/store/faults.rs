@@ -15,6 +15,7 @@ use crate::cases::common::{
 };
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, abandon_after, holder_session, name, poll_once, polls_of};
+use crate::timed_out;
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -46,7 +47,7 @@ async fn decided<T>(cx: &Context, mut write: impl AsyncFnMut() -> Result<T, Erro
         }
         tokio::time::sleep(cx.ttl() / 50).await;
     }
-    panic!("the backend stays unavailable");
+    timed_out("the backend stays unavailable");
 }
 
 fn assert_not_applied(error: &Error) {
@@ -202,7 +203,7 @@ async fn a_read_that_outlives_its_session_says_to_try_again(cx: Context) {
         }
     };
     let outage = async {
-        guard.lost().await;
+        cx.assert_within("the loss is reported", 20, guard.lost()).await;
         tokio::time::sleep(cx.ttl() / 2).await;
         cx.inject(Fault::Heal(name("node"))).await;
     };

@@ -133,7 +133,7 @@ async fn a_holder_whose_session_expired_is_refused_in_the_next_session_too(cx: C
     cx.inject(Fault::FailRenewals(name("node"))).await;
     let next = next_holder(&cx, &other).await;
     cx.inject(Fault::Heal(name("node"))).await;
-    cx.within("the loss is reported", 10, expired.lost()).await;
+    cx.assert_within("the loss is reported", 10, expired.lost()).await;
     cx.until("the node has a session again", 20, async || entries(&node).create("up", "").await.is_ok())
         .await;
     refuses(&*judge, (&node, &expired), (&other, &next)).await;

@@ -200,7 +200,10 @@ async fn a_cancellation_drops_the_handler_and_other_claims_go_on(cx: Context) {
         assert_eq!(work(canceller).cancel(&id).await.unwrap(), Cancelled::WhileRunning);
         assert!(!fence_holds(&other, &handler.attempt, &id).await);
         handler.dropped(&cx).await;
-        assert_eq!(handler.attempt.lost().await, LossReason::Cancelled);
+        assert_eq!(
+            cx.assert_within("the loss is reported", 40, handler.attempt.lost()).await,
+            LossReason::Cancelled
+        );
         assert_eq!(seen(&work(&other), &id).await.status(), Status::Cancelled);
     }
     handlers.assert_none_begins("a handler of a cancelled item").await;
@@ -223,7 +226,10 @@ async fn all_claims_of_a_worker_can_be_cancelled_in_a_row(cx: Context) {
         }
         for handler in &mut running {
             handler.dropped(&cx).await;
-            assert_eq!(handler.attempt.lost().await, LossReason::Cancelled);
+            assert_eq!(
+                cx.assert_within("the loss is reported", 40, handler.attempt.lost()).await,
+                LossReason::Cancelled
+            );
         }
     }
 }
@@ -267,7 +273,10 @@ async fn a_removal_drops_the_handler_and_other_claims_go_on(cx: Context) {
         let mut handler = running.pop().unwrap();
         assert_eq!(work(remover).remove([handler.attempt.id()]).await.unwrap(), [true]);
         handler.dropped(&cx).await;
-        assert_eq!(handler.attempt.lost().await, LossReason::Removed);
+        assert_eq!(
+            cx.assert_within("the loss is reported", 40, handler.attempt.lost()).await,
+            LossReason::Removed
+        );
     }
     running.pop().unwrap().finish();
     assert_eq!(drained(&cx, &work(&operator)).await, [0, 0, 1, 0]);

@@ -7,7 +7,7 @@ use ha_core::work_set::{Added, Item, Retry, Settled, Status};
 use ha_core::{ErrorKind, LossReason};
 
 use super::{NAME, add, part, take, work};
-use crate::cases::common::{COMMITS, CUT, DELETE, EXPIRE, YIELDS, assert_taken_over_in_time, slow_and_quick};
+use crate::cases::common::{COMMITS, CUT, DELETE, EXPIRE, YIELDS, check_takeover_deadline, slow_and_quick};
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, Stopwatch, abandon_after, name, outlasting_stalls};
 use crate::verbs::Verbs;
@@ -44,13 +44,14 @@ async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
     while again.len() < 10 {
         again.extend(cx.within("the successor has the items", 10, work(&successor).next(10)).await.unwrap());
     }
-    assert_taken_over_in_time(&cx, &dying, dead.elapsed());
+    let took = dead.elapsed();
     let largest_old = held.iter().map(|claim| claim.token()).max();
     assert!(again.iter().all(|claim| claim.abandonments() == 1 && claim.attempt() == 2));
     assert!(again.iter().all(|claim| Some(claim.token()) > largest_old && claim.failures() == 0));
     let stats = work(&successor).stats().await.unwrap();
     assert_eq!((stats.ready, stats.claimed), (0, 10));
     std::mem::forget(held);
+    check_takeover_deadline(&cx, &dying, took);
 }
 
 async fn thousands_of_claims_of_a_dead_worker_are_taken_back(cx: Context) {
@@ -158,7 +159,7 @@ async fn a_worker_that_lost_its_session_is_stale(cx: Context) {
     let claims = work.claim(4).await.unwrap();
     expire_worker(&cx).await;
     for claim in &claims {
-        cx.within("the loss is reported", 10, claim.lost()).await;
+        cx.assert_within("the loss is reported", 10, claim.lost()).await;
     }
     // The same process claims the items again in its next session, with larger tokens.
     let mut again = Vec::new();
@@ -211,7 +212,7 @@ async fn a_worker_whose_entry_is_deleted_learns_it(cx: Context) {
     let held = take(&work(&node)).await;
     let entry = part(&cx, "worker").await.pop().unwrap();
     cx.inject(Fault::Delete(cx.namespace().clone(), entry.key().clone())).await;
-    assert_eq!(cx.within("the loss is reported", 10, held.lost()).await, LossReason::Removed);
+    assert_eq!(cx.assert_within("the loss is reported", 10, held.lost()).await, LossReason::Removed);
     let mut claims = Vec::new();
     while claims.len() < 2 {
         claims.extend(cx.within("both items are claimed", 20, work(&successor).next(2)).await.unwrap());

@@ -158,7 +158,7 @@ async fn options_beyond_reason_mean_the_nearest_that_has_one(cx: Context) {
     let hasty = once.clone().deadline(Duration::ZERO);
     assert!(hasty.add("hasty", &1).await.unwrap().is_new());
     let late = take(&hasty).await;
-    cx.within("the claim is overdue", 10, late.lost()).await;
+    cx.assert_within("the claim is overdue", 10, late.lost()).await;
     cx.until("the item is a dead letter", 10, async || hasty.stats().await.unwrap().dead == 2).await;
 
     (retry.max_failures, retry.max_abandons) = (u32::MAX, u32::MAX);

@@ -30,7 +30,7 @@ async fn claims_that_were_forgotten_are_lost_at_once(cx: Context) {
     let since = Stopwatch::start();
     cx.inject(Fault::Forget(cx.ttl() * 3)).await;
     for claim in &forgotten {
-        assert_eq!(cx.within("the loss is reported", 5, claim.lost()).await, LossReason::Forgotten);
+        assert_eq!(cx.assert_within("the loss is reported", 5, claim.lost()).await, LossReason::Forgotten);
     }
     assert!(since.elapsed() < cx.ttl() * 3, "the loss must be reported within the hold");
     assert!(kept.is_valid(), "the claim that survived must stay valid");

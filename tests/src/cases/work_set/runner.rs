@@ -43,11 +43,14 @@ const FAR_AWAY: u64 = 40_000 * 86_400_000;
 
 /// Ends in the way that the id of the item names.
 fn act_by_id(attempt: Attempt<u32>) -> impl Future<Output = Result<String, Failure>> {
-    assert!(attempt.id() != "early-panic", "before the future");
+    // `panic!` would fail the case.
+    if attempt.id() == "early-panic" {
+        std::panic::resume_unwind(Box::new("before the future"));
+    }
     async move {
         match attempt.id() {
             "error" => Ok("x".parse::<u32>()?.to_string()),
-            "panic" => panic!("within the future"),
+            "panic" => std::panic::resume_unwind(Box::new("within the future")),
             "never" => Err(Failure::permanent("no such user")),
             "in-a-while" => Err(Failure::retry_after(HOUR, "busy")),
             "at-a-time" => Err(Failure::retry_at(UNIX_EPOCH + Duration::from_millis(FAR_AWAY), "closed")),
@@ -207,7 +210,10 @@ async fn a_handler_is_dropped_at_its_deadline(cx: Context) {
         assert_eq!((handler.attempt.abandonments(), handler.attempt.failures()), (0, failures));
         handler.dropped(&cx).await;
         assert!(since.elapsed() >= deadline * (failures + 1), "dropped after {:?}", since.elapsed());
-        assert_eq!(handler.attempt.lost().await, LossReason::Overdue);
+        assert_eq!(
+            cx.assert_within("the loss is reported", 40, handler.attempt.lost()).await,
+            LossReason::Overdue
+        );
     }
     assert_eq!(drained(&cx, &work).await, [0, 0, 0, 1]);
 }

@@ -174,7 +174,7 @@ async fn a_claim_that_ended_is_stale(cx: Context) {
     let work = work(&a).deadline(Duration::from_millis(20));
     assert!(work.add("e", &1).await.unwrap().is_new());
     let late = take(&work).await;
-    cx.within("the claim is overdue", 10, late.lost()).await;
+    cx.assert_within("the claim is overdue", 10, late.lost()).await;
     let again =
         cx.within("the item is claimed again", 10, super::work(&b).next(1)).await.unwrap().pop().unwrap();
     assert!(again.token() > late.token());
@@ -199,7 +199,7 @@ async fn a_removed_item_makes_its_claim_stale(cx: Context) {
     assert_eq!(removed, [true; 4]);
     assert_eq!(claims[0].complete(&1).await.unwrap(), Settled::Stale);
     assert_eq!(claims[1].extend(Duration::from_secs(1)).await.unwrap(), Settled::Stale);
-    assert_eq!(claims[1].lost().await, LossReason::Removed);
+    assert_eq!(cx.assert_within("the loss is reported", 40, claims[1].lost()).await, LossReason::Removed);
     assert_eq!(claims.pop().unwrap().fail("x").await.unwrap(), Settled::Stale);
     assert_eq!(claims.pop().unwrap().release().await.unwrap(), Settled::Stale);
     let stats = work(&b).stats().await.unwrap();
@@ -212,7 +212,7 @@ async fn a_claim_that_takes_too_long_is_given_back(cx: Context) {
     add(&work(&a), 2).await;
     let patient = take(&work(&a)).await;
     let hanging = take(&work(&a).deadline(Duration::from_millis(50))).await;
-    let reason = cx.within("the claim is overdue", 10, hanging.lost()).await;
+    let reason = cx.assert_within("the claim is overdue", 10, hanging.lost()).await;
     assert_eq!(reason, LossReason::Overdue);
     let again = cx.within("another node claims the item", 10, work(&b).next(1)).await.unwrap().pop().unwrap();
     assert_eq!((again.id(), again.abandonments(), again.failures()), (hanging.id(), 1, 0));
@@ -228,7 +228,7 @@ async fn claims_that_take_too_long_too_often_are_dead_letters(cx: Context) {
     for abandons in 0..3 {
         let claim = cx.within("the item is claimed", 10, work.next(1)).await.unwrap().pop().unwrap();
         assert_eq!(claim.abandonments(), abandons);
-        cx.within("the claim is overdue", 10, claim.lost()).await;
+        cx.assert_within("the claim is overdue", 10, claim.lost()).await;
     }
     cx.until("the item is a dead letter", 10, async || work.stats().await.unwrap().dead == 1).await;
     let seen = work.get("i-00000").await.unwrap().unwrap();
@@ -242,12 +242,12 @@ async fn a_claim_that_is_extended_has_its_time(cx: Context) {
     add(&work, 3).await;
     let claims = work.claim(3).await.unwrap();
     assert_eq!(work.extend_all(&claims[..2], calm).await.unwrap(), [Settled::Applied, Settled::Applied]);
-    cx.within("the unextended claim is overdue", 20, claims[2].lost()).await;
+    cx.assert_within("the unextended claim is overdue", 20, claims[2].lost()).await;
     assert!(claims[0].is_valid() && claims[1].is_valid());
     let token = claims[0].token();
     assert_eq!(claims[0].extend(Duration::from_millis(20)).await.unwrap(), Settled::Applied);
     assert_eq!(claims[0].token(), token);
-    cx.within("the shortened claim is overdue", 20, claims[0].lost()).await;
+    cx.assert_within("the shortened claim is overdue", 20, claims[0].lost()).await;
     assert!(claims[1].complete(&()).await.unwrap().is_applied());
 }
 
@@ -276,7 +276,7 @@ async fn the_deadline_is_that_of_the_handle_that_claims(cx: Context) {
     let adding = async { work(&node).add("e", &1).await.unwrap() };
     let (claim, added) = tokio::join!(waiting, adding);
     assert!(added.is_new());
-    assert_eq!(cx.within("the claim is overdue", 20, claim.lost()).await, LossReason::Overdue);
+    assert_eq!(cx.assert_within("the claim is overdue", 20, claim.lost()).await, LossReason::Overdue);
 }
 
 async fn a_handler_that_panics_has_failed(cx: Context) {

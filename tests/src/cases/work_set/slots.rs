@@ -8,7 +8,7 @@ use ha_core::spi::Collection;
 use ha_core::{Coordinator, ErrorKind, LossReason};
 
 use crate::cases::common::{
-    COMMITS, DELETE, RECONCILIATION, YIELDS, assert_taken_over_in_time, slow_and_quick,
+    COMMITS, DELETE, RECONCILIATION, YIELDS, check_takeover_deadline, slow_and_quick,
 };
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, Stopwatch, abandon_after, name};
@@ -82,9 +82,10 @@ async fn the_slot_of_a_dead_holder_is_issued_again(cx: Context) {
     let dead = Stopwatch::start();
     thread.stop();
     let slot = cx.within("the dead node's slot is free", 10, slots(&successor).acquire()).await.unwrap();
-    assert_taken_over_in_time(&cx, &dying, dead.elapsed());
+    let took = dead.elapsed();
     assert_eq!(slot.ordinal(), lost.ordinal());
     assert!(slot.token() > lost.token());
+    check_takeover_deadline(&cx, &dying, took);
 }
 
 async fn a_try_says_that_there_is_none(cx: Context) {
@@ -143,7 +144,7 @@ async fn a_holder_whose_slot_is_deleted_learns_it(cx: Context) {
     let slot = slots(&node).acquire().await.unwrap();
     let key = Collection::parse(&["slot", "configs"]).unwrap().key(name("0"));
     cx.inject(Fault::Delete(cx.namespace().clone(), key)).await;
-    assert_eq!(cx.within("the loss is reported", 10, slot.lost()).await, LossReason::Removed);
+    assert_eq!(cx.assert_within("the loss is reported", 10, slot.lost()).await, LossReason::Removed);
     let again = cx.within("the slot is free", 10, slots(&node).acquire()).await.unwrap();
     assert!(again.token() > slot.token());
 }
@@ -156,7 +157,7 @@ async fn a_slot_that_was_forgotten_is_lost_at_once(cx: Context) {
     let hold = cx.ttl() * 3;
     let since = Stopwatch::start();
     cx.inject(Fault::Forget(hold)).await;
-    assert_eq!(cx.within("the loss is reported", 5, forgotten.lost()).await, LossReason::Forgotten);
+    assert_eq!(cx.assert_within("the loss is reported", 5, forgotten.lost()).await, LossReason::Forgotten);
     assert!(since.elapsed() < hold && kept.is_valid());
     refused(slots(&node).try_acquire().await, ErrorKind::Recovering);
     let again = cx.within("a slot is acquired after the hold", 20, slots(&node).acquire()).await.unwrap();

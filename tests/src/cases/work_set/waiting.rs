@@ -206,7 +206,7 @@ async fn the_deadline_of_a_claim_begins_when_a_stream_hands_it_out(cx: Context) 
     }
     let last = cx.within("the stream yields the last claim", 10, stream.next()).await.unwrap();
     assert_eq!(last.abandonments(), 0);
-    let lost = cx.within("the claim is overdue", 20, last.lost()).await;
+    let lost = cx.assert_within("the claim is overdue", 20, last.lost()).await;
     assert_eq!(lost, LossReason::Overdue);
 }
 

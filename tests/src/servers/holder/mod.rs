@@ -39,6 +39,7 @@ use serde::{Deserialize, Serialize};
 use super::{Folder, Process};
 use crate::fixtures::Stopwatch;
 use crate::history::{Event, History, Recipe};
+use crate::timed_out;
 use recorder::{Recorder, recorded};
 
 pub use program::main;
@@ -205,9 +206,11 @@ impl Holder {
     pub fn end(&mut self) {
         // The signal would kill a holder that has not connected yet.
         self.wait_for("connected", 1, ENDED_WITHIN, |event| matches!(event, Event::SessionOpened { .. }));
-        let ended = self.process.terminate(ENDED_WITHIN);
+        let Some(ended) = self.process.terminate(ENDED_WITHIN) else {
+            timed_out(format!("{} did not shut down\n{}", self.node, self.process.log_tail()))
+        };
         assert!(
-            ended.is_some_and(|status| status.success()),
+            ended.success(),
             "{} did not shut down cleanly: {ended:?}\n{}",
             self.node,
             self.process.log_tail()
@@ -232,18 +235,18 @@ impl Holder {
     /// # Panics
     /// If `bound` passes or the holder exits first. The message ends with its log.
     pub fn wait_for(&mut self, what: &str, times: usize, bound: Duration, counts: impl Fn(&Event) -> bool) {
-        let watch = Stopwatch::start();
-        while self.count(&counts) < times {
-            let goes_on = self.process.is_running() && watch.elapsed() < bound;
-            assert!(
-                goes_on,
-                "{} is not {what} after {:?}\n{}",
-                self.node,
-                watch.elapsed(),
-                self.process.log_tail()
-            );
-            std::thread::sleep(PAUSE);
+        if let Err(late) = self.try_wait_for(what, times, bound, counts) {
+            timed_out(late);
         }
+    }
+
+    /// Waits until the holder has noticed a loss.
+    ///
+    /// # Panics
+    /// If it has not within `bound`. That is no mere timeout: it still works beside its successor.
+    pub fn wait_for_loss(&mut self, bound: Duration) {
+        let is_loss = |event: &Event| matches!(event, Event::LossNoticed { .. });
+        self.try_wait_for("notified of its loss", 1, bound, is_loss).unwrap_or_else(|late| panic!("{late}"));
     }
 
     /// Waits until the holder has had `times` grants in total.
@@ -258,5 +261,26 @@ impl Holder {
     #[must_use]
     pub fn incarnation(&self) -> u64 {
         self.incarnation
+    }
+
+    fn try_wait_for(
+        &mut self,
+        what: &str,
+        times: usize,
+        bound: Duration,
+        counts: impl Fn(&Event) -> bool,
+    ) -> Result<(), String> {
+        let watch = Stopwatch::start();
+        while self.count(&counts) < times {
+            let (is_running, waited) = (self.process.is_running(), watch.elapsed());
+            let report =
+                || format!("{} is not {what} after {waited:?}\n{}", self.node, self.process.log_tail());
+            assert!(is_running, "{}", report());
+            if waited >= bound {
+                return Err(report());
+            }
+            std::thread::sleep(PAUSE);
+        }
+        Ok(())
     }
 }

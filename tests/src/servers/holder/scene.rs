@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::File;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -13,13 +14,14 @@ use super::{Holder, Site, Work, ghosts};
 use crate::history::{Event, History, Phase, Target};
 use crate::invariants::{Bounds, check_all};
 use crate::servers::Folder;
+use crate::timeout;
 
 /// The name under which faults are recorded.
 const NEMESIS: &str = "nemesis";
 
-/// The safety invariants on holders and tokens, which a slow machine cannot violate. A failure of
-/// one is marked `unsafe`, and `cargo xtask ci` does not retry such a test.
-const UNSAFE: &[&str] = &["L1", "L2", "L3", "L9", "L10", "E1", "E2"];
+/// The safety invariants on holders and tokens, which a slow machine cannot violate. They also hold
+/// in the history of an unfinished run.
+const UNSAFE: &[&str] = &["L1", "L2", "L3", "L7", "L9", "L10", "E1", "E2", "E3"];
 
 /// One run of several holder processes, with one history.
 #[derive(Debug)]
@@ -140,6 +142,25 @@ impl Scene {
             found.join("\n"),
             file.display()
         );
+    }
+}
+
+impl Drop for Scene {
+    /// A test that times out never reaches [`Scene::judge`]. A violation in its history so far must
+    /// still make the failure final.
+    fn drop(&mut self) {
+        let now = Recorder::now();
+        let Some(since) = timeout::since_latest().filter(|_| std::thread::panicking()) else { return };
+        // Since the timeout, the unwinding has killed holders without a record.
+        let end = now.saturating_sub(u64::try_from(since.as_nanos()).unwrap_or_default());
+        // The runner sees this panic although it is caught. An uncaught one would abort the process.
+        drop(catch_unwind(AssertUnwindSafe(|| {
+            let history =
+                self.history().records().iter().filter(|record| record.at <= end).cloned().collect();
+            for violation in check_all(&history, &Bounds::new(self.site.ttl)).err().unwrap_or_default() {
+                assert!(!UNSAFE.contains(&violation.id), "unsafe: {violation}");
+            }
+        })));
     }
 }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use crate::fixtures::Stopwatch;
 use crate::servers::{Folder, Process, Program};
+use crate::timed_out;
 
 /// How long running servers may take to become ready or to agree, on a busy machine.
 const READY_WITHIN: Duration = Duration::from_secs(60);
@@ -168,9 +169,11 @@ pub(in crate::servers) fn wait_for<'a, M: Hosted + 'a>(
     let watch = Stopwatch::start();
     while !condition() {
         let ended = members.clone().into_iter().find(|member| member.host().has_ended_by_itself());
-        let waited = watch.elapsed() < READY_WITHIN && ended.is_none();
-        let logs = || logs(members.clone());
-        assert!(waited, "waited {:?} for {what}; exited: {ended:?}\n{}", watch.elapsed(), logs());
+        let report = || format!("waited {:?} for {what}\n{}", watch.elapsed(), logs(members.clone()));
+        assert!(ended.is_none(), "exited: {ended:?}; {}", report());
+        if watch.elapsed() >= READY_WITHIN {
+            timed_out(report());
+        }
         std::thread::sleep(PAUSE);
     }
 }

@@ -18,6 +18,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use super::{Address, Folder, Process, Program};
 use crate::fixtures::Stopwatch;
 use crate::harness::Missing;
+use crate::timed_out;
 use installation::{Installation, copy, hand_over};
 pub use pooler::PgBouncer;
 
@@ -152,7 +153,10 @@ impl Postgres {
         let mut process = Process::start("postgres", Program::env().path(), command, folder.join("log"));
         let watch = Stopwatch::start();
         while !self.is_ready(process.id()) {
-            assert!(process.is_running() && watch.elapsed() < WITHIN, "postgres:\n{}", process.log_tail());
+            assert!(process.is_running(), "postgres:\n{}", process.log_tail());
+            if watch.elapsed() >= WITHIN {
+                timed_out(format!("postgres:\n{}", process.log_tail()));
+            }
             std::thread::sleep(PAUSE);
         }
         *self.process() = Some(process);

@@ -8,6 +8,7 @@ use super::{PAUSE, PORT, Postgres, WITHIN};
 use crate::fixtures::Stopwatch;
 use crate::harness::Missing;
 use crate::servers::{Address, Folder, Process, Program};
+use crate::timed_out;
 
 /// A pooler that lends a connection to the database `app` for one transaction at a time.
 #[derive(Debug)]
@@ -41,7 +42,10 @@ impl PgBouncer {
         let mut process = Process::start("pgbouncer", program.path(), [settings], folder.path().join("log"));
         let watch = Stopwatch::start();
         while TcpStream::connect(address).is_err() {
-            assert!(process.is_running() && watch.elapsed() < WITHIN, "pgbouncer:\n{}", process.log_tail());
+            assert!(process.is_running(), "pgbouncer:\n{}", process.log_tail());
+            if watch.elapsed() >= WITHIN {
+                timed_out(format!("pgbouncer:\n{}", process.log_tail()));
+            }
             std::thread::sleep(PAUSE);
         }
         Ok(Self { _process: process, address, _folder: folder })

@@ -15,8 +15,10 @@ use tokio::runtime::{Builder, Runtime};
 use super::broken::{self, BLIND, Defect, failure_of};
 use super::holder::{Holder, Site, Work};
 use super::{Scene, dropping};
+use crate::InTime;
 use crate::history::{Event, Recipe};
 use crate::invariants::Bounds;
+use crate::panics::Panics;
 pub use quorum::Quorum;
 
 /// The timeout for an event that must happen, even on a busy machine.
@@ -121,9 +123,7 @@ impl<S> Testbed<S> {
             frozen.freeze();
             wait_for_more_grants(&mut lasting, 1);
             frozen.thaw();
-            frozen.wait_for("notified of its loss", 1, LONG, |event| {
-                matches!(event, Event::LossNoticed { .. })
-            });
+            frozen.wait_for_loss(LONG);
             frozen.end();
         }
         self.finish(&scene, &mut lasting);
@@ -147,7 +147,9 @@ impl<S> Testbed<S> {
 /// A runtime with two worker threads.
 #[must_use]
 pub fn runtime() -> Runtime {
-    Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
+    let test = Panics::current();
+    let join_test = move || test.iter().for_each(Panics::collect_on_this_thread);
+    Builder::new_multi_thread().worker_threads(2).on_thread_start(join_test).enable_all().build().unwrap()
 }
 
 /// Runs the body of a test on a new [`runtime`].
@@ -165,7 +167,7 @@ pub async fn session(backend: &dyn Backend, node: &str) -> Arc<dyn Session> {
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     let request =
         SessionRequest::observer(Name::parse(NAMESPACE).unwrap(), Name::parse(node).unwrap(), runtime);
-    backend.open_session(request.with_ttl(Duration::from_secs(120))).await.unwrap()
+    backend.open_session(request.with_ttl(Duration::from_secs(120))).await.in_time()
 }
 
 /// The work of two callers that take turns quickly.

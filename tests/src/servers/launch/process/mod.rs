@@ -12,6 +12,7 @@ use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 use super::watchdog::Watchdog;
 use crate::fixtures::Stopwatch;
+use crate::timed_out;
 
 /// A shell script that waits for a line before it executes the program. The line is sent once the
 /// watchdog knows the process. If the test dies first, the script exits.
@@ -102,7 +103,9 @@ impl Process {
             if let Ok(Some(status)) = self.child.try_wait() {
                 panic!("{} exited instead of freezing, with {status}:\n{}", self.name, self.log_tail());
             }
-            assert!(watch.elapsed() < OBEYED_WITHIN, "{} did not freeze in time", self.name);
+            if watch.elapsed() >= OBEYED_WITHIN {
+                timed_out(format!("{} did not freeze in time", self.name));
+            }
             std::thread::sleep(PAUSE);
         }
         self.is_frozen = true;
