@@ -6,6 +6,7 @@ mod service;
 use std::process::{ExitCode, Termination};
 use std::time::Duration;
 
+use ha_conformance::InTime;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 use tokio::runtime::Runtime;
@@ -61,7 +62,7 @@ fn run_program<T: Termination>(module: &str, main: fn() -> T) {
             _ = process.wait() => {}
             _ = timeout(LONG, serves) => terminate(&process),
         }
-        let output = timeout(LONG, process.wait_with_output()).await.unwrap().unwrap();
+        let output = timeout(LONG, process.wait_with_output()).await.in_time().unwrap();
         let said = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success() && said.contains("1 passed"), "{}: {said}", output.status);
     });

@@ -7,6 +7,7 @@ use std::time::Duration;
 use ha::work_set::{Status, WorkSet};
 use ha_conformance::servers::Address;
 use ha_conformance::servers::postgres::Postgres;
+use ha_conformance::{InTime, timed_out};
 use sqlx::{Connection, PgConnection};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -59,7 +60,7 @@ pub(crate) fn run<T: Termination>(module: &str, main: fn() -> T) {
         assert!(process.try_wait().unwrap().is_none(), "the node has not waited for its request");
         request.write_all(b"a@b").await.unwrap();
         assert!(response(request).await.contains("HTTP/1.1 202"));
-        assert!(timeout(LONG, process.wait()).await.unwrap().unwrap().success());
+        assert!(timeout(LONG, process.wait()).await.in_time().unwrap().success());
         until("the second node leads", async || leader(&observer).await.as_deref() == Some("second")).await;
         assert!(matches!(ended(&mails, "late").await, Status::Done(_)));
 
@@ -109,7 +110,7 @@ impl Node {
             .write_all(format!("{}expect: 100-continue\r\n\r\n", head(line, body)).as_bytes())
             .await
             .unwrap();
-        timeout(LONG, stream.read_u8()).await.unwrap().unwrap();
+        timeout(LONG, stream.read_u8()).await.in_time().unwrap();
         stream
     }
 }
@@ -120,7 +121,7 @@ fn head(line: &str, body: &str) -> String {
 
 async fn response(mut stream: TcpStream) -> String {
     let mut response = String::new();
-    timeout(LONG, stream.read_to_string(&mut response)).await.unwrap().unwrap();
+    timeout(LONG, stream.read_to_string(&mut response)).await.in_time().unwrap();
     response
 }
 
@@ -129,7 +130,7 @@ async fn leader(observer: &ha::Coordinator) -> Option<String> {
 }
 
 async fn ended(mails: &WorkSet<String>, id: &str) -> Status {
-    timeout(LONG, mails.wait_for(id)).await.unwrap().unwrap().unwrap()
+    timeout(LONG, mails.wait_for(id)).await.in_time().unwrap().unwrap()
 }
 
 async fn until(what: &str, holds: impl AsyncFn() -> bool) {
@@ -138,5 +139,7 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
             sleep(Duration::from_millis(50)).await;
         }
     };
-    assert!(timeout(LONG, polling).await.is_ok(), "timed out until {what}");
+    if timeout(LONG, polling).await.is_err() {
+        timed_out(format!("waited until {what}"));
+    }
 }

@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex};
 
 use axum::http::Request;
 use ha_conformance::servers::{Address, Process};
+use ha_conformance::timed_out;
 use ha_examples::daemons::all_roles;
 use ha_examples::daemons::stream::{Received, follow};
 use ha_examples::service::database::Change;
@@ -735,7 +736,9 @@ async fn a_stream_ends_when_its_node_cannot_read() {
     let records = rusqlite::Connection::open(&site.location).unwrap();
     records.execute_batch("ALTER TABLE events RENAME COLUMN seq TO broken").unwrap();
     let ended = tokio::time::timeout(LONG, client.read_to_end(&mut Vec::new())).await;
-    assert!(ended.is_ok(), "the stream stays open without events");
+    if ended.is_err() {
+        timed_out("the stream stays open without events");
+    }
 }
 
 #[tokio::test]

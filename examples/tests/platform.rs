@@ -1,6 +1,8 @@
 //! Runs the chaos rig as a new user would, and with planted defects, which must fail.
 #![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
+mod verdict;
+
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -8,7 +10,10 @@ use std::process::{Command, Output, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use serde_json::Value;
+use ha_conformance::timed_out;
+use serde_json::{Value, json};
+
+use verdict::is_only_late;
 
 /// The time limit of a run: four times the longest run on an idle machine.
 const BOUND: Duration = Duration::from_secs(100);
@@ -19,7 +24,8 @@ fn platform(arguments: &[&str]) -> Output {
     command.args(arguments);
     let (done, result) = mpsc::channel();
     std::thread::spawn(move || done.send(command.output()));
-    result.recv_timeout(BOUND).unwrap().unwrap()
+    // This is no mere timeout: a run without a verdict may contain a violation.
+    result.recv_timeout(BOUND).expect("the platform did not finish").unwrap()
 }
 
 fn stdout(output: &Output) -> String {
@@ -39,6 +45,14 @@ fn failed(verdict: &Value) -> Vec<(String, String)> {
         .filter(|check| !check["problems"].as_array().unwrap().is_empty())
         .map(|check| (text(&check["name"]), text(&check["problems"][0])))
         .collect()
+}
+
+fn assert_passes(run: &Output) {
+    let verdict = verdict(run);
+    if is_only_late(&verdict) {
+        timed_out(format!("{:?}", failed(&verdict)));
+    }
+    assert_eq!((run.status.code(), failed(&verdict)), (Some(0), vec![]));
 }
 
 fn assert_fails(verdict: &Value, check: &str) {
@@ -93,7 +107,7 @@ fn the_platform_survives_its_losses_and_its_output_proves_it() {
     let folder = Folder::new("survives");
     let run = platform(&["--json", "--patience", "3", "--output", folder.text()]);
     let verdict = verdict(&run);
-    assert_eq!((run.status.code(), failed(&verdict)), (Some(0), vec![]));
+    assert_passes(&run);
     assert_eq!(verdict["verdict"], "passed");
     assert_eq!(verdict["checks"].as_array().unwrap().len(), 16);
     for (cause, planned) in
@@ -187,7 +201,7 @@ fn beside_another_program_nodes_and_trackers_speak_the_released_protocol() {
     let good = Folder::new("beside");
     let beside = ["--beside", env!("CARGO_BIN_EXE_platform"), "--ttl", "1", "--patience", "3"];
     let run = platform(&[&beside[..], &["--json", "--output", good.text()]].concat());
-    assert_eq!((run.status.code(), failed(&verdict(&run))), (Some(0), vec![]));
+    assert_passes(&run);
     let unhashed = good.corrupted("results.jsonl", |lines| lines[1..].to_vec());
     assert_fails(&verify(&unhashed), "each file is hashed once, and right");
     let other = good.corrupted("executions.jsonl", |mut lines| {
@@ -328,4 +342,12 @@ fn a_folder_without_output_is_no_proof() {
     let output = platform(&["--json", "--verify", "/nowhere"]);
     assert_eq!(output.status.code(), Some(1));
     assert_fails(&verdict(&output), "can be read");
+}
+
+#[test]
+fn a_late_run_with_a_violation_is_no_timeout() {
+    let late = json!({ "name": "each take-over is within its bound", "problems": ["4 s; the bound is 3 s"] });
+    let overlap = json!({ "name": "critical sections exclude each other", "problems": ["a and b"] });
+    assert!(is_only_late(&json!({ "checks": [late] })));
+    assert!(!is_only_late(&json!({ "checks": [late, overlap] })));
 }

@@ -6,6 +6,8 @@ use std::process::{Command, Output};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use ha_conformance::InTime;
+
 /// The time limit of a run: many times its duration on an idle machine.
 const BOUND: Duration = Duration::from_secs(100);
 
@@ -14,7 +16,7 @@ fn policy(arguments: &[&str]) -> Output {
     command.args(arguments);
     let (done, result) = mpsc::channel();
     std::thread::spawn(move || done.send(command.output()));
-    result.recv_timeout(BOUND).unwrap().unwrap()
+    result.recv_timeout(BOUND).in_time().unwrap()
 }
 
 fn lines(output: &Output) -> Vec<String> {

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::{Folder, Process, need, run_trials, testbed, trial};
+use ha_conformance::{InTime, timed_out};
 
 /// With a shorter time, a sentinel also declares the new primary dead while it is still connecting
 /// to it.
@@ -70,7 +71,7 @@ async fn upgrade() {
     assert!(error.to_string().contains("processes of an earlier release"), "{error}");
     // The new process keeps retrying, without disturbing the old processes.
     let node = builder().connect_timeout(LONG).connect(&url).await.unwrap();
-    node.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap().release().await.unwrap();
+    node.mutex("m").unwrap().acquire_timeout(LONG).await.in_time().release().await.unwrap();
     until("the end of the old platform", || !old.is_running());
     assert!(said("old").contains(r#""verdict":"passed""#), "{}", old.log_tail());
 
@@ -88,5 +89,7 @@ fn until(what: &str, mut is_so: impl FnMut() -> bool) {
         std::thread::sleep(LONG / STEPS);
         is_so()
     });
-    assert!(has_come, "not within {LONG:?}: {what}");
+    if !has_come {
+        timed_out(format!("not within {LONG:?}: {what}"));
+    }
 }

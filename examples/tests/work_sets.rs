@@ -7,6 +7,8 @@ use std::process::Command;
 use std::sync::mpsc;
 use std::time::Duration;
 
+use ha_conformance::InTime;
+
 /// The time limit of a run: many times its duration on an idle machine.
 const BOUND: Duration = Duration::from_secs(100);
 
@@ -17,7 +19,7 @@ impl Printed {
     fn by(program: &'static str) -> Self {
         let (done, result) = mpsc::channel();
         std::thread::spawn(move || done.send(Command::new(program).output()));
-        let output = result.recv_timeout(BOUND).unwrap().unwrap();
+        let output = result.recv_timeout(BOUND).in_time().unwrap();
         assert!(output.status.success(), "{output:?}");
         Self(String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect())
     }

@@ -8,6 +8,7 @@ use axum::body::{Body, BodyDataStream, to_bytes};
 use axum::http::{Request, StatusCode};
 use axum::response::Response;
 use futures_util::StreamExt;
+use ha_conformance::{InTime, timed_out};
 use ha_core::memory::MemoryBackend;
 use ha_core::work_set::{Item, Status};
 use ha_core::{Coordinator, CoordinatorBuilder};
@@ -96,7 +97,9 @@ impl Page {
             }
         };
         let ended = tokio::time::timeout(PATIENCE, read).await;
-        assert!(ended.is_ok(), "{}\n{:?}", self.last, self.events);
+        if ended.is_err() {
+            timed_out(format!("{}\n{:?}", self.last, self.events));
+        }
     }
 
     async fn until_live(&mut self, kind: &str) {
@@ -325,7 +328,7 @@ async fn a_shutdown_of_the_coordinator_ends_the_streams() {
     let mut page = site.open().await;
     page.until_live("node").await;
     site.observer.shutdown(Duration::ZERO).await.unwrap();
-    tokio::time::timeout(PATIENCE, page.stream.count()).await.unwrap();
+    tokio::time::timeout(PATIENCE, page.stream.count()).await.in_time();
 }
 
 #[tokio::test]
@@ -337,5 +340,5 @@ async fn a_console_that_is_dropped_closes_its_session() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, closed).await.unwrap();
+    tokio::time::timeout(PATIENCE, closed).await.in_time();
 }

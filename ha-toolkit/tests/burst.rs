@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use ha::ErrorKind;
 use ha::inspect::Kind;
+use ha_conformance::InTime;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
@@ -38,7 +39,7 @@ async fn burst(url: String) {
     let mutexes: Vec<_> = (0..count).map(|at| node.mutex(&at.to_string()).unwrap()).collect();
     let calls: JoinSet<_> = mutexes.into_iter().map(|mutex| async move { mutex.acquire().await }).collect();
     let mut held = Vec::new();
-    for answer in tokio::time::timeout(LONG, calls.join_all()).await.unwrap() {
+    for answer in tokio::time::timeout(LONG, calls.join_all()).await.in_time() {
         match answer {
             Ok(guard) => held.push(guard),
             Err(error) => assert_eq!((backend, error.kind()), ("zk", ErrorKind::TooLarge), "{error}"),
@@ -56,7 +57,7 @@ async fn burst(url: String) {
     assert!(listed > held.len(), "{backend}: {listed} are listed");
 
     let releases: JoinSet<_> = held.into_iter().map(|guard| guard.release()).collect();
-    tokio::time::timeout(LONG, releases.join_all()).await.unwrap();
+    tokio::time::timeout(LONG, releases.join_all()).await.in_time();
     assert!(first.is_valid(), "{backend}: the session was lost while the locks were released");
     println!("{backend}: listed and released after {:.1?}", took());
     drop(first);

@@ -15,6 +15,7 @@ use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 use ha_conformance::servers::{Folder, Test, need, run_trials, trials};
+use ha_conformance::{InTime, timed_out};
 
 fn main() -> ExitCode {
     let tests: &[Test] = ha_conformance::tests!("forks":
@@ -69,7 +70,7 @@ fn in_child(work: impl FnOnce()) {
 fn a_child_leaves_its_parent_alone(url: &str, connects_anew: bool) {
     let parent = connect("parent", url);
     let (kept, free) = (parent.mutex("kept").unwrap(), parent.mutex("free").unwrap());
-    let guard = wait(kept.acquire_timeout(PATIENCE)).unwrap();
+    let guard = wait(kept.acquire_timeout(PATIENCE)).in_time();
     let mut inherited = Some((parent, guard, connect("other", url)));
     in_child(|| {
         let (parent, guard, other) = inherited.take().unwrap();
@@ -96,7 +97,7 @@ fn a_child_leaves_its_parent_alone(url: &str, connects_anew: bool) {
         if connects_anew {
             let child = connect("child", url);
             assert!(wait(child.mutex("kept").unwrap().try_acquire()).unwrap().is_none());
-            let guard = wait(child.mutex("free").unwrap().acquire_timeout(PATIENCE)).unwrap();
+            let guard = wait(child.mutex("free").unwrap().acquire_timeout(PATIENCE)).in_time();
             assert!(guard.is_valid());
             wait(guard.release()).unwrap();
             wait(child.shutdown(PATIENCE)).unwrap();
@@ -107,7 +108,7 @@ fn a_child_leaves_its_parent_alone(url: &str, connects_anew: bool) {
     assert!(guard.is_valid(), "the parent has lost its session");
     assert!(wait(other.mutex("kept").unwrap().try_acquire()).unwrap().is_none());
     wait(guard.release()).unwrap();
-    drop(wait(other.mutex("kept").unwrap().acquire_timeout(PATIENCE)).unwrap());
+    drop(wait(other.mutex("kept").unwrap().acquire_timeout(PATIENCE)).in_time());
     wait(parent.shutdown(PATIENCE)).unwrap();
 }
 
@@ -168,7 +169,8 @@ fn a_child_stays_out_of_the_wakes_that_its_parent_has_begun() {
             tokio::task::yield_now().await;
         }
     };
-    wait(async { tokio::time::timeout(PATIENCE, queued).await }).expect("the readers are not queued");
+    wait(async { tokio::time::timeout(PATIENCE, queued).await })
+        .unwrap_or_else(|_| timed_out("the readers are not queued"));
     drop(guard);
     slow.woken_in.wait();
     in_child(|| drop(wait(connect("child", "memory:child").mutex("free").unwrap().acquire()).unwrap()));

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use ha::Coordinator;
+use ha_conformance::InTime;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
@@ -68,7 +69,7 @@ async fn one_process_reaches_all_kinds_of_servers_over_tls_beside_ring() {
     rustls::crypto::ring::default_provider().install_default().expect("the default is left to the service");
     let mut held = Vec::new();
     for node in &nodes {
-        held.push(node.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap());
+        held.push(node.mutex("m").unwrap().acquire_timeout(LONG).await.in_time());
     }
     for guard in held {
         guard.release().await.unwrap();

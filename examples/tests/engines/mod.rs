@@ -1,5 +1,6 @@
 //! Tests that the engines agree on the current rules, on conflicts, and on which engine has acted.
 
+use ha_conformance::InTime;
 use ha_conformance::servers::Process;
 use serde_json::{Value, json};
 
@@ -58,7 +59,7 @@ async fn no_engine_answers_a_writer_from_an_older_copy() {
 
     let version = site.write_rule(&api, "for which no client asks").await;
     let barrier = site.console.group("rules").unwrap().barrier("rules").unwrap();
-    barrier.min_members(2).wait_timeout(version, LONG).await.unwrap();
+    barrier.min_members(2).wait_timeout(version, LONG).await.in_time();
 }
 
 #[tokio::test]

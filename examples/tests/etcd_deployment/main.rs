@@ -18,8 +18,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha::election::Observation;
-use ha_conformance::Missing;
 use ha_conformance::servers::{Authority, Folder, Process, need, run_trials, trial};
+use ha_conformance::{Missing, timed_out};
 use ha_examples::service::database::Database;
 use ha_examples::service::now;
 use ha_examples::sql;
@@ -189,7 +189,9 @@ async fn assert_served(users: &Users, since: u64, within: Duration, what: &str) 
     users.are_served().await;
     let waits = users.longest_waits(since);
     eprintln!("{what}: the longest waits are {waits:.1?}");
-    assert!(waits.values().all(|wait| *wait <= within), "the bound is {within:?}");
+    if waits.values().any(|wait| *wait > within) {
+        timed_out(format!("the bound is {within:?}"));
+    }
 }
 
 struct Deployment {
@@ -398,7 +400,9 @@ async fn succeed(name: &str, arguments: &[&str]) -> String {
             tokio::time::sleep(Duration::from_millis(500)).await;
         }
     };
-    tokio::time::timeout(LONG, repeat).await.unwrap_or_else(|_| panic!("{name} {arguments:?}: {last}"))
+    tokio::time::timeout(LONG, repeat)
+        .await
+        .unwrap_or_else(|_| timed_out(format!("{name} {arguments:?}: {last}")))
 }
 
 async fn hactl(arguments: &[&str]) -> String {

@@ -33,9 +33,11 @@ impl Witness {
                 let counts = |index: &usize| {
                     second.contains(index) && (thing == "front" || seen.excused != Some(*index))
                 };
-                let both = first.into_iter().filter(counts).collect();
-                seen.together.insert((thing, both));
+                let both: Vec<_> = first.into_iter().filter(counts).collect();
+                seen.together.insert((thing, both.clone()));
                 drop(guard);
+                // A test that times out never reaches `finish`. This makes its failure final.
+                assert!(both.len() <= 1, "unsafe: {thing} runs on the hosts {both:?}");
                 std::thread::sleep(Duration::from_millis(100));
             }
         });

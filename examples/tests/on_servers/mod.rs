@@ -2,10 +2,14 @@
 //! ZooKeeper and Redis share this code.
 #![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
+#[path = "../verdict/mod.rs"]
+mod verdict;
+
 use std::path::Path;
 use std::time::Duration;
 
 use ha_conformance::servers::{Folder, Process};
+use ha_conformance::timed_out;
 use serde_json::Value;
 
 /// The variable in which `cargo xtask soak upgrade` passes the `platform` of an earlier release.
@@ -58,10 +62,14 @@ pub(crate) fn passes_its_verification(url: &str, pace: Pace, kill: impl Fn(usize
         let together = Duration::from_secs(together);
         std::thread::sleep(together);
         took += GONE + together;
+        // This is no mere timeout: a run without a verdict may contain a violation.
         assert!(took < LONGEST, "the platform did not finish:\n{}", platform.log_tail());
     }
     let said = std::fs::read_to_string(&log).unwrap();
     let verdict: Value = serde_json::from_str(said.lines().last().unwrap()).unwrap();
+    if verdict::is_only_late(&verdict) {
+        timed_out(said);
+    }
     assert_eq!(verdict["verdict"], "passed", "{said}");
     assert!(killed >= 3, "the run was too short to lose each server: {killed}");
 }

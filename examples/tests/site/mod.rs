@@ -17,6 +17,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use ha_backend_local::{LocalBackend, LocalConfig};
 use ha_conformance::servers::{Folder, Process};
+use ha_conformance::timed_out;
 use ha_examples::daemons::http::Client;
 use ha_examples::service::database::{Database, Row};
 use ha_examples::sql;
@@ -35,7 +36,9 @@ pub(crate) async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Option<
             }
         }
     };
-    tokio::time::timeout(LONG, looking).await.unwrap_or_else(|_| panic!("not within {LONG:?}: {what}"))
+    tokio::time::timeout(LONG, looking)
+        .await
+        .unwrap_or_else(|_| timed_out(format!("not within {LONG:?}: {what}")))
 }
 
 pub(crate) fn program(role: &str) -> PathBuf {

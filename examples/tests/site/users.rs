@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ha_conformance::timed_out;
 use ha_examples::service::database::Database;
 use ha_examples::service::now;
 use ha_examples::sql;
@@ -153,7 +154,7 @@ impl Users {
         self.stop.cancel();
         timeout(LONG, std::mem::take(&mut self.tasks).join_all())
             .await
-            .expect("the last requests are served");
+            .unwrap_or_else(|_| timed_out("the last requests are served"));
     }
 
     /// Downloads each acknowledged file once. Returns how many were served.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ha_conformance::history::Recipe;
-use ha_conformance::servers::broken::{Defect, failure_of, with};
+use ha_conformance::servers::broken::{Defect, fails_with, with};
 use ha_conformance::servers::holder::Work;
 use ha_conformance::verbs::Verbs as _;
 use ha_core::spi::{Collection, Name};
@@ -22,21 +22,22 @@ pub(crate) const TESTS: &[Test] = &[
 
 fn repeats() {
     let etcd = site::cluster();
-    let failure = failure_of(|| late::late_copies_on(&etcd, &|backend| with(Defect::Repeats, backend)));
-    assert!(failure.contains("a late copy was applied"), "it fails for another reason: {failure}");
+    fails_with("a late copy was applied", || {
+        late::late_copies_on(&etcd, &|backend| with(Defect::Repeats, backend))
+    });
 }
 
 fn repeats_batches() {
     let etcd = batches::server();
-    let failure = failure_of(|| batches::late_copy_on(&etcd, &|backend| with(Defect::Repeats, backend)));
-    assert!(failure.contains("a late copy was applied"), "it fails for another reason: {failure}");
+    fails_with("a late copy was applied", || {
+        batches::late_copy_on(&etcd, &|backend| with(Defect::Repeats, backend))
+    });
 }
 
 fn passes_over_gaps() {
     let etcd = site::cluster();
     let broken = |backend| with(Defect::PassesOverGaps, backend);
-    let failure = failure_of(|| compaction::during_a_gap_of(&etcd, &broken, TTL * 3));
-    assert!(failure.contains("the watch does not catch up"), "it fails for another reason: {failure}");
+    fails_with("the watch does not catch up", || compaction::during_a_gap_of(&etcd, &broken, TTL * 3));
 }
 
 fn leaves_places() {
@@ -52,6 +53,5 @@ fn leaves_places() {
         session.own(&place, "").await;
     });
     scene.find_ghosts(&*site::connect(scene.url()), Duration::from_millis(100));
-    let failure = failure_of(|| drop(scene.judge(&TESTBED.bounds())));
-    assert!(failure.contains("L6"), "it fails for another reason: {failure}");
+    fails_with("L6", || drop(scene.judge(&TESTBED.bounds())));
 }

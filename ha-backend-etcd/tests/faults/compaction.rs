@@ -9,6 +9,7 @@ use ha_conformance::kinds::{collection, key};
 use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::etcd::{Etcd, Member};
 use ha_conformance::servers::{Call, Fate, Gate, Gateway, Proxy};
+use ha_conformance::timed_out;
 use ha_conformance::verbs::{Verbs, only_stamp};
 use ha_core::spi::{Naming, Page, Session, Txn, WatchTarget};
 
@@ -97,7 +98,7 @@ fn while_it_is_read() {
         let opening = Mirror::open(&*watching, WatchTarget::Collection(collection()));
         let opening = tokio::time::timeout(site::LONG, opening);
         let (mirror, ()) = tokio::join!(opening, compacting);
-        let mirror = mirror.expect("the watch does not begin");
+        let mirror = mirror.unwrap_or_else(|_| timed_out("the watch does not begin"));
         assert_eq!(mirror.entries().len(), ENTRIES + 1, "it is whole, as of a later revision");
         assert!(pages.load(Ordering::SeqCst) > 2, "it was not read anew");
         close([watching, writing]).await;
@@ -135,7 +136,9 @@ pub(crate) fn during_a_gap_of(etcd: &Etcd, wrap: Wrap<'_>, patience: Duration) {
                     assert!(mirror.step().await, "the watch ended");
                 }
             };
-            tokio::time::timeout(patience, caught_up).await.expect("the watch does not catch up");
+            tokio::time::timeout(patience, caught_up)
+                .await
+                .unwrap_or_else(|_| timed_out("the watch does not catch up"));
         }
         close([watching, writing]).await;
     });

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use ha_conformance::history::{Event, Recipe};
 use ha_conformance::servers::holder::Work;
 use ha_conformance::servers::{Direction, Proxy};
+use ha_conformance::{InTime, timed_out};
 use ha_core::Coordinator;
 
 use super::Test;
@@ -60,7 +61,7 @@ fn cut_off() {
         way.hold(Direction::ToClient);
     }
     second.wait_for_grant(1, site::LONG);
-    first.wait_for("told of its loss", 1, site::LONG, |event| matches!(event, Event::LossNoticed { .. }));
+    first.wait_for_loss(site::LONG);
     ways.iter().for_each(Proxy::heal);
     scene.healed(fault);
     second.end();
@@ -108,10 +109,12 @@ async fn node(url: &str, name: &str) -> Coordinator {
 /// Takes and releases a lock, which has to work within a few attempts at members.
 async fn take(node: &Coordinator) {
     let begun = start();
-    let guard = node.mutex("work").unwrap().acquire_timeout(site::LONG).await.unwrap();
+    let guard = node.mutex("work").unwrap().acquire_timeout(site::LONG).await.in_time();
     guard.release().await.unwrap();
     let took = start().duration_since(begun);
-    assert!(took < Duration::from_secs(15), "it took {took:?}");
+    if took >= Duration::from_secs(15) {
+        timed_out(format!("it took {took:?}"));
+    }
 }
 
 #[expect(clippy::disallowed_methods, reason = "a bound on what a user waits")]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ha_backend_etcd::client::messages::RangeRequest;
+use ha_conformance::InTime;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::{Direction, Proxy};
 use ha_core::{Coordinator, ErrorKind};
@@ -69,7 +70,7 @@ fn found_late() {
         way.cut();
         // As if the host had been taken out of the URL: the refusal is not for good.
         let again = node.mutex("m").unwrap().acquire_timeout(site::LONG).await;
-        again.expect("it does not go on").release().await.unwrap();
+        again.in_time().release().await.unwrap();
     });
 }
 

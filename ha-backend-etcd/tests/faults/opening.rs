@@ -7,6 +7,7 @@ use std::time::Duration;
 use ha_conformance::kinds::key;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::{Call, Direction, Fate, Gateway, Proxy};
+use ha_conformance::timed_out;
 use ha_conformance::verbs::Verbs;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Name, SessionRequest};
@@ -200,5 +201,5 @@ async fn wait_for_leases(etcd: &Etcd, wanted: usize) {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    tokio::time::timeout(site::LONG, looking).await.expect("a lease is left, or gone");
+    tokio::time::timeout(site::LONG, looking).await.unwrap_or_else(|_| timed_out("a lease is left, or gone"));
 }

@@ -9,6 +9,7 @@ use ha_backend_etcd::client::grpc;
 use ha_backend_etcd::client::messages::RangeRequest;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::{Address, Call, Fate, Gateway, Process, Program, Proxy, need};
+use ha_conformance::{InTime, timed_out};
 use ha_core::{Coordinator, Error};
 use tonic::transport::Channel;
 
@@ -42,10 +43,10 @@ fn twice() {
         for _ in 0..5 {
             for node in [&here, &there] {
                 let held = node.mutex("m").unwrap().acquire_timeout(Duration::from_secs(10)).await;
-                held.expect("an orphaned queue entry is in the way").release().await.unwrap();
+                held.in_time().release().await.unwrap();
                 let leading = node.election("e").unwrap();
                 let leading = tokio::time::timeout(Duration::from_secs(10), leading.campaign()).await;
-                leading.expect("no node leads").unwrap().resign().await.unwrap();
+                leading.unwrap_or_else(|_| timed_out("no node leads")).unwrap().resign().await.unwrap();
             }
         }
         for node in [here, there] {
@@ -62,7 +63,7 @@ fn slow_member() {
         let backend = site::connect(&format!("etcd://{}?timeout=200ms", way.address()));
         let builder = Coordinator::builder(backend).node("node").ttl(Duration::from_secs(15));
         let node = builder.connect_timeout(site::LONG).connect().await.unwrap();
-        node.mutex("m").unwrap().acquire_timeout(site::LONG).await.unwrap().release().await.unwrap();
+        node.mutex("m").unwrap().acquire_timeout(site::LONG).await.in_time().release().await.unwrap();
     });
 }
 
@@ -84,7 +85,7 @@ fn no_leader() {
         node.mutex("m").unwrap().acquire().await.unwrap().release().await.unwrap();
         cut_off.store(balancer.get().unwrap().connections(), Ordering::SeqCst);
         let again = node.mutex("m").unwrap().acquire_timeout(Duration::from_secs(5)).await;
-        again.expect("the others behind the address are well").release().await.unwrap();
+        again.in_time().release().await.unwrap();
         node.shutdown(Duration::from_secs(10)).await.unwrap();
     });
 }
@@ -113,7 +114,7 @@ fn proxy_of_etcd() {
         let mutex = second.mutex("m").unwrap();
         let (next, ()) = tokio::join!(mutex.acquire_timeout(site::LONG), release);
         assert!(is_released.load(Ordering::SeqCst));
-        next.expect("it waits for ever").release().await.unwrap();
+        next.in_time().release().await.unwrap();
         for node in [first, second] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
@@ -147,7 +148,7 @@ fn repeated_token() {
     site::runtime().block_on(async {
         let channel = Channel::from_shared(format!("http://{}", proxy.address())).unwrap().connect_lazy();
         let answer = grpc::call(&channel, RangeRequest::default(), "trustno1.7".parse().ok());
-        let status = tokio::time::timeout(site::LONG, answer).await.unwrap().unwrap_err();
+        let status = tokio::time::timeout(site::LONG, answer).await.in_time().unwrap_err();
         assert_eq!(status.message(), "token *** has expired");
     });
 }
@@ -161,7 +162,7 @@ fn empty_keys() {
         let endpoint = Channel::from_shared(format!("http://{}", proxy.address())).unwrap();
         let channel = endpoint.connect().await.unwrap();
         let answer = tokio::time::timeout(site::LONG, grpc::call(&channel, RangeRequest::default(), None));
-        let status = answer.await.unwrap().map(|page| page.kvs.len()).unwrap_err();
+        let status = answer.await.in_time().map(|page| page.kvs.len()).unwrap_err();
         assert!(status.message().contains("more parts"), "{status}");
     });
 }

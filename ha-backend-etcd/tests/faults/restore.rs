@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use ha_backend_etcd::client::messages::RangeRequest;
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::{InTime, timed_out};
 use ha_core::election::Observation;
 use ha_core::spi::{Collection, Name, Naming, Txn};
 use ha_core::{Coordinator, CoordinatorBuilder, ErrorKind, LossReason};
@@ -87,7 +88,7 @@ fn restored() {
             let mutex = other.mutex(name).unwrap();
             let next = tokio::time::timeout(site::LONG, mutex.acquire())
                 .await
-                .expect("the lock is not granted")
+                .unwrap_or_else(|_| timed_out("the lock is not granted"))
                 .unwrap();
             // The backup knows one of them and not the other; nothing that it says about sessions
             // is believed.
@@ -122,7 +123,7 @@ fn logged_in() {
         tokio::time::timeout(site::LONG, held.lost()).await.expect("it goes on believing");
         for node in nodes {
             let again = node.mutex("m").unwrap().acquire_timeout(site::LONG).await;
-            again.expect("it is locked out").release().await.unwrap();
+            again.in_time().release().await.unwrap();
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
     });
@@ -138,13 +139,15 @@ fn away() {
         let snapshot = save(&etcd, None);
         let forgotten = node.election("e").unwrap().campaign().await.unwrap();
         etcd.members().iter().for_each(|member| member.kill());
-        forgotten.grant().lost().await;
+        tokio::time::timeout(site::LONG, forgotten.grant().lost()).await.expect("the loss is not reported");
         // No session is left that could prove that the old history is over.
         tokio::time::sleep(site::TTL).await;
         // The others are still to come.
         restore_some(&etcd, 1, &snapshot, "another");
         let election = node.election("e").unwrap();
-        let leading = tokio::time::timeout(site::LONG, election.campaign()).await.expect("it is locked out");
+        let leading = tokio::time::timeout(site::LONG, election.campaign())
+            .await
+            .unwrap_or_else(|_| timed_out("it is locked out"));
         let leading = leading.unwrap();
         let token = leading.grant().token();
         assert!(token > forgotten.grant().token(), "{token:?}");
@@ -152,7 +155,9 @@ fn away() {
             while !matches!(observer.next().await.unwrap(), Observation::Leader(seen) if seen.term == token) {
             }
         };
-        tokio::time::timeout(site::LONG, sees).await.expect("an observer is locked out");
+        tokio::time::timeout(site::LONG, sees)
+            .await
+            .unwrap_or_else(|_| timed_out("an observer is locked out"));
         leading.resign().await.unwrap();
         for node in [node, watching] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
@@ -172,7 +177,7 @@ fn one_lost() {
         // The fence that tests the history gets the revision of the lost write.
         let lost = tokio::time::timeout(site::LONG, forgotten.lost()).await;
         assert_eq!(lost.expect("it goes on believing"), LossReason::SessionLost);
-        let next = other.mutex("forgotten").unwrap().acquire_timeout(site::LONG).await.unwrap();
+        let next = other.mutex("forgotten").unwrap().acquire_timeout(site::LONG).await.in_time();
         assert!(next.token() > forgotten.token());
         next.release().await.unwrap();
         for node in [node, other] {
@@ -196,7 +201,7 @@ fn copied_folder() {
         let since = tokio::time::Instant::now();
         member.start();
         tokio::time::timeout(site::LONG, forgotten.lost()).await.expect("it goes on believing");
-        let next = node.mutex("forgotten").unwrap().acquire_timeout(site::LONG).await.unwrap();
+        let next = node.mutex("forgotten").unwrap().acquire_timeout(site::LONG).await.in_time();
         assert!(next.token() > forgotten.token());
         assert!(since.elapsed() >= TTL, "it was granted before all holders had given up");
     });

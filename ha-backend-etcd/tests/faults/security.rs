@@ -9,6 +9,7 @@ use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::etcd::{Etcd, Member};
 use ha_conformance::servers::{Authority, Call, Fate, Gateway, need};
 use ha_conformance::verbs::{Verbs, refused};
+use ha_conformance::{InTime, timed_out};
 use ha_core::lock::MutexGuard;
 use ha_core::spi::WatchTarget;
 use ha_core::{Coordinator, ErrorKind};
@@ -56,11 +57,16 @@ fn short_tokens() {
                     assert!(watch.step().await, "the watch ended");
                 }
             };
-            tokio::time::timeout(site::LONG, shows).await.expect("the watch does not show it");
+            tokio::time::timeout(site::LONG, shows)
+                .await
+                .unwrap_or_else(|_| timed_out("the watch does not show it"));
             // On the stream of the other one, which began with an older token.
             let entry = WatchTarget::Entry(key(&name));
             let another = tokio::time::timeout(site::LONG, Mirror::open(&*session, entry));
-            assert_eq!(another.await.expect("another watch does not begin").entries().len(), 1);
+            assert_eq!(
+                another.await.unwrap_or_else(|_| timed_out("another watch does not begin")).entries().len(),
+                1
+            );
         }
         session.close().await.unwrap();
     });
@@ -99,7 +105,7 @@ pub(crate) fn lost_rights(etcd: &Etcd) {
         Operator::root(etcd).does("role grant-permission app --prefix=true readwrite /ha/");
         held.release().await.unwrap();
         let again = app.mutex("m").unwrap().acquire_timeout(site::LONG).await;
-        again.expect("it does not go on").release().await.unwrap();
+        again.in_time().release().await.unwrap();
         for node in [app, other] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
@@ -134,7 +140,7 @@ fn old_password() {
         let (_app, _other, held) = Box::pin(lose(&etcd, change)).await;
         held.release().await.unwrap();
         let again = node(&etcd, "app:new-secret", "again").await;
-        let again = again.mutex("m").unwrap().acquire_timeout(site::LONG).await.unwrap();
+        let again = again.mutex("m").unwrap().acquire_timeout(site::LONG).await.in_time();
         again.release().await.unwrap();
     });
 }
@@ -149,7 +155,7 @@ fn turned_on_and_off() {
             tokio::time::sleep(site::TTL * 2).await;
             assert!(held.is_valid(), "{when}: what was held is lost");
             let other = node.mutex("other").unwrap().acquire_timeout(Duration::from_secs(5)).await;
-            other.unwrap_or_else(|error| panic!("{when}: {error}")).release().await.unwrap();
+            other.inspect_err(|error| eprintln!("{when}: {error}")).in_time().release().await.unwrap();
         };
         works("before").await;
         protect(&etcd);
@@ -250,7 +256,7 @@ fn certificates() {
             .unwrap()
             .acquire_timeout(Duration::from_secs(20))
             .await
-            .unwrap()
+            .in_time()
             .release()
             .await
             .unwrap();

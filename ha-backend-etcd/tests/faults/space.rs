@@ -8,6 +8,7 @@ use ha_backend_etcd::client::messages::Done;
 use ha_conformance::kinds::key;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::verbs::{Verbs, only_stamp};
+use ha_conformance::{InTime, timed_out};
 use ha_core::spi::{Naming, Txn};
 use ha_core::{Coordinator, Effect, ErrorKind};
 use tokio::task::JoinSet;
@@ -85,7 +86,7 @@ fn full() {
         assert_eq!(many.join_all().await, [false; 32], "there is room for many, and not for one");
 
         clear(&etcd).await;
-        let next = other.mutex("m").unwrap().acquire_timeout(site::LONG).await.unwrap();
+        let next = other.mutex("m").unwrap().acquire_timeout(site::LONG).await.in_time();
         next.release().await.unwrap();
         session.close().await.unwrap();
         for node in [node, other] {
@@ -120,7 +121,8 @@ fn corrupt() {
         ask(&etcd, AlarmRequest { action: ACTIVATE, member: 1, alarm: CORRUPT }).await;
         let txn = Txn::new().create_persistent(key("new"), "", Naming::Reusable);
         let refused = tokio::time::timeout(Duration::from_secs(10), session.commit(txn)).await;
-        let refused = refused.expect("it is not answered").expect_err("the servers refuse it");
+        let refused =
+            refused.unwrap_or_else(|_| timed_out("it is not answered")).expect_err("the servers refuse it");
         assert_eq!((refused.kind(), refused.effect()), (ErrorKind::Corrupt, Effect::NotApplied));
         assert!(refused.to_string().contains("CORRUPT alarm"), "{refused}");
         tokio::time::sleep(site::TTL * 2).await;

@@ -10,6 +10,7 @@ use ha_conformance::kinds::{collection, key};
 use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::{Call, Fate, Gateway};
+use ha_conformance::timed_out;
 use ha_conformance::verbs::{Verbs, only_stamp};
 use ha_core::spi::{Naming, Txn, WatchTarget};
 use prost::Message as _;
@@ -48,7 +49,7 @@ fn silent() {
         }
         let written = writer.own(&key("written"), "").await;
         let told = mirror.until(|mirror| mirror.entry(&key("written")).is_some());
-        tokio::time::timeout(site::LONG, told).await.expect("the watch stays silent");
+        tokio::time::timeout(site::LONG, told).await.unwrap_or_else(|_| timed_out("the watch stays silent"));
         assert_eq!(mirror.entry(&key("written")).unwrap().stamp(), &written);
         // Nothing but the stream was silent: the session has lived all the time.
         watcher.renew().await.unwrap();
@@ -88,7 +89,7 @@ fn late() {
             assert_ne!(value.as_deref(), Some(&b"past"[..]), "it had been overwritten for long");
             value.as_deref() == Some(b"present")
         });
-        tokio::time::timeout(site::LONG, told).await.expect("the watch never arrives");
+        tokio::time::timeout(site::LONG, told).await.unwrap_or_else(|_| timed_out("the watch never arrives"));
         drop(other);
         watcher.close().await.unwrap();
         writer.close().await.unwrap();
@@ -130,7 +131,7 @@ fn empty_pages() {
         };
         let opening = Mirror::open(&*watcher, WatchTarget::Collection(collection()));
         let (mirror, ()) = tokio::join!(tokio::time::timeout(site::LONG, opening), calm);
-        assert_eq!(mirror.expect("the watch does not begin").entries().len(), ENTRIES);
+        assert_eq!(mirror.unwrap_or_else(|_| timed_out("the watch does not begin")).entries().len(), ENTRIES);
         watcher.close().await.unwrap();
         writer.close().await.unwrap();
     });

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed::{self, LONG};
+use ha_conformance::timed_out;
 use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use k8s_openapi::jiff::Timestamp;
@@ -125,7 +126,7 @@ async fn roll_out(cluster: &Kubernetes, namespace: &str, releases: &[Release]) -
         };
         timeout(LONG, lead)
             .await
-            .unwrap_or_else(|_late| panic!("no leader beside pod {number} of {release:?}"));
+            .unwrap_or_else(|_late| timed_out(format!("no leader beside pod {number} of {release:?}")));
     }
     leaders.most.load(SeqCst)
 }

@@ -4,6 +4,7 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use ha_backend_kubernetes::{KubernetesBackend, KubernetesConfig};
+use ha_conformance::InTime;
 use ha_conformance::servers::Folder;
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed::{self, LONG};
@@ -142,7 +143,7 @@ fn a_client_of_the_service_excludes_the_default_one(cluster: &Kubernetes) {
         let other = default.mutex("m").unwrap();
         assert!(other.try_acquire().await.unwrap().is_none());
         held.release().await.unwrap();
-        other.acquire_timeout(LONG).await.unwrap().release().await.unwrap();
+        other.acquire_timeout(LONG).await.in_time().release().await.unwrap();
     });
 }
 

@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use ha_conformance::InTime;
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed::{self, LONG};
 use ha_conformance::servers::{Program, Test, need};
@@ -44,16 +45,17 @@ fn running_nodes_notice_a_restore_of_etcd_and_go_on() {
         ));
         member.start();
 
-        let taken = rival.mutex("m").unwrap().acquire_timeout(LONG * 2).await.unwrap();
+        let taken = rival.mutex("m").unwrap().acquire_timeout(LONG * 2).await.in_time();
         assert!(!forgotten.is_valid() && taken.token() > forgotten.token());
         for mut events in events {
-            while !matches!(timeout(LONG, events.next()).await.unwrap().unwrap(), Event::Discontinuity { .. })
-            {
-            }
+            while !matches!(
+                timeout(LONG, events.next()).await.in_time().unwrap(),
+                Event::Discontinuity { .. }
+            ) {}
         }
         let mutex = holder.mutex("m").unwrap();
         let (again, released) = tokio::join!(mutex.acquire_timeout(LONG), taken.release());
-        released.and(again).unwrap().release().await.unwrap();
+        released.and(again).in_time().release().await.unwrap();
     });
 }
 

@@ -3,6 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
+use ha_conformance::InTime;
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed::{self, LONG};
 use ha_conformance::servers::{Authority, Folder, need};
@@ -58,7 +59,7 @@ fn the_documented_role_suffices(cluster: &Kubernetes) {
         let held = holder.mutex("m").unwrap().acquire().await.unwrap();
         let mutex = waiter.mutex("m").unwrap();
         let (next, released) = tokio::join!(mutex.acquire_timeout(LONG), held.release());
-        released.and(next).unwrap().release().await.unwrap();
+        released.and(next).in_time().release().await.unwrap();
 
         // The Lease of a dead process is marked, and then deleted.
         let runtime = holder.runtime();
@@ -136,7 +137,7 @@ fn calls_wait_while_a_login_plugin_gives_a_wrong_token(cluster: &Kubernetes) {
         held.suspect().await;
         let mutex = node.mutex("m").unwrap();
         let renew = async {
-            held.lost().await;
+            tokio::time::timeout(LONG, held.lost()).await.expect("the loss is not reported");
             give(&token);
         };
         let (granted, ()) = tokio::join!(mutex.acquire_timeout(LONG), renew);

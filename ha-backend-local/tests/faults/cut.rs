@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use ha_conformance::InTime;
 use ha_core::spi::{Naming, Page, Txn};
 use ha_core::{Effect, Error, ErrorKind};
 use rusqlite::Connection;
@@ -85,8 +86,8 @@ fn long() {
             let listing = session.list(&site::collection(), Page::by_name(9)).await.unwrap();
             listing.entries().iter().any(|entry| entry.key() == &site::key("mine"))
         };
-        tokio::time::timeout(LONG, async { while !has_mine().await {} }).await.unwrap();
-        tokio::time::timeout(LONG, async { while has_mine().await {} }).await.unwrap();
+        tokio::time::timeout(LONG, async { while !has_mine().await {} }).await.in_time();
+        tokio::time::timeout(LONG, async { while has_mine().await {} }).await.in_time();
         assert!(!visitor.is_finished(), "it is ended for its deadline while it lives");
         let said = visitor.join().unwrap();
         let lost = ["healed SessionLost", "again SessionLost"];

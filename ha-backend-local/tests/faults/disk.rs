@@ -8,6 +8,7 @@ use std::thread;
 use std::time::Duration;
 
 use ha_conformance::servers::Folder;
+use ha_conformance::timed_out;
 use ha_core::spi::{Page, Txn};
 use ha_core::{Effect, ErrorKind};
 
@@ -162,7 +163,9 @@ fn young() {
                 tokio::time::sleep(Duration::from_millis(10)).await
             }
         };
-        assert!(tokio::time::timeout(LONG, all_young).await.is_ok(), "a cleaner would delete {}", find_old());
+        if tokio::time::timeout(LONG, all_young).await.is_err() {
+            timed_out(format!("a cleaner would delete {}", find_old()));
+        }
         session.renew().await.unwrap();
     });
 }

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use ha_conformance::InTime;
 use ha_core::spi::{Naming, Txn, WatchTarget};
 use rustix::process::{Signal, WaitOptions, getpid, kill_process, wait};
 
@@ -57,7 +58,7 @@ pub(crate) fn parent() -> Option<ExitCode> {
             assert!(errors.iter().all(|error| error.to_string().contains("forked")), "{errors:?}");
             session.close().await.unwrap();
         };
-        tokio::time::timeout(AT_ONCE, answers).await.unwrap();
+        tokio::time::timeout(AT_ONCE, answers).await.in_time();
     });
     drop((session, backend));
     println!("child done");

@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::Duration;
 
+use ha_conformance::InTime;
 use ha_core::{Coordinator, CoordinatorBuilder, ErrorKind};
 
 use super::Test;
@@ -62,7 +63,7 @@ fn outlives() {
         assert!(is_held().await, "unsafe: its parent has not waited for it");
         restarted.abort();
         end(program);
-        mutex.acquire_timeout(LONG).await.unwrap().release().await.unwrap();
+        mutex.acquire_timeout(LONG).await.in_time().release().await.unwrap();
     });
 }
 
@@ -73,7 +74,7 @@ fn lets_go() {
         let held = helper.mutex("m").unwrap().acquire().await.unwrap();
         let other = builder(&place.url(), "other").connect().await.unwrap();
         end(program);
-        let _next = other.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+        let _next = other.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
         assert!(!held.is_valid());
     });
 }

@@ -26,8 +26,9 @@ mod users;
 
 use std::process::ExitCode;
 use std::sync::{PoisonError, RwLock};
+use std::time::Duration;
 
-use ha_conformance::servers::{Test, holder, run_trials};
+use ha_conformance::servers::{Test, holder, run_trials, run_within};
 use libtest_mimic::Trial;
 
 /// Each test has several processes.
@@ -99,10 +100,8 @@ fn main() -> ExitCode {
         soak::TESTS,
     ];
     let trials = tests.into_iter().flatten().map(|&(name, test)| {
-        let trial = Trial::test(name, move || {
-            run(name, test);
-            Ok(())
-        });
+        // A soak, and the wait for the machine, can exceed the time limit of a `trial`.
+        let trial = Trial::test(name, move || run_within(Duration::MAX, move || run(name, test)));
         match obstacle(name) {
             None => trial,
             Some(reason) => trial.with_ignored_flag(true).with_kind(reason),

@@ -5,6 +5,7 @@ use std::io;
 use std::thread;
 use std::time::Duration;
 
+use ha_conformance::InTime;
 use ha_conformance::history::{Event, Recipe};
 use ha_conformance::servers::holder::{Holder, Work};
 use ha_core::ErrorKind;
@@ -129,7 +130,7 @@ fn without_log() {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         };
-        let new = tokio::time::timeout(LONG, opened).await.unwrap();
+        let new = tokio::time::timeout(LONG, opened).await.in_time();
         let error = new.commit(take("after")).await.unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Recovering, "a holder of the old file may not know yet: {error}");
         let after = new.commit(Txn::new().create(site::key("after"), "")).await.unwrap().committed().unwrap();

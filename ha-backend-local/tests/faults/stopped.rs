@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use ha_conformance::history::{Event, Recipe};
 use ha_conformance::servers::holder::{Holder, Work};
+use ha_conformance::timed_out;
 use ha_core::{Effect, ErrorKind};
 use rustix::process::{Flock, FlockOffsetType, FlockType, Pid, fcntl_getlk};
 
@@ -61,7 +62,7 @@ fn stop_inside(place: &Place, busy: &mut Holder) {
         busy.thaw();
         std::thread::sleep(Duration::from_millis(1));
     }
-    panic!("it was never stopped in the middle of a transaction");
+    timed_out("it was never stopped in the middle of a transaction");
 }
 
 fn in_transaction() {

@@ -14,7 +14,7 @@ use ha_core::spi::{Backend, Session};
 use ha_core::{Coordinator, ErrorKind, PasswordSource, StoreUrl};
 
 use crate::server::{client, connect, sql};
-use crate::site::{TTL, open, soon, start, take, until, write};
+use crate::site::{LONG, TTL, open, soon, start, take, until, write};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("passwords", run:
     a_node_leads_again_after_its_password_file_is_rotated,
@@ -81,7 +81,7 @@ async fn leads_again(server: &Postgres, backend: Arc<dyn Backend>, store: impl F
             tokio::time::sleep(TTL / 10).await;
         }
     };
-    soon("the loss", loss).await;
+    tokio::time::timeout(LONG, loss).await.expect("the loss is not reported");
     // An error that is not transient would end the calls that wait.
     let refusal = loop {
         let error = lasting.renew().await.unwrap_err();

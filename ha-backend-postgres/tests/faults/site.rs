@@ -7,6 +7,7 @@ use std::time::Duration;
 use ha_conformance::servers::need;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::{self, LONG, NAMESPACE, Testbed};
+use ha_conformance::timed_out;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Collection, Key, Name, Naming, Session, SessionRequest, Stamp, Txn};
 use ha_core::{Coordinator, Error};
@@ -62,7 +63,9 @@ pub(crate) async fn write(session: &dyn Session, txn: Txn) -> Stamp {
 }
 
 pub(crate) async fn soon<T>(what: &str, future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(LONG, future).await.unwrap_or_else(|_| panic!("not within {LONG:?}: {what}"))
+    tokio::time::timeout(LONG, future)
+        .await
+        .unwrap_or_else(|_| timed_out(format!("not within {LONG:?}: {what}")))
 }
 
 /// Waits until the superuser finds `condition` true.

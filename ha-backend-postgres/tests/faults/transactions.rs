@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use ha_conformance::InTime;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::{LONG, run};
 use ha_conformance::servers::{Proxy, Test};
@@ -79,7 +80,7 @@ async fn an_open_transaction_delays_no_process_and_fails_at_its_commit() {
     tokio::time::sleep(TTL * 3).await;
     assert!(held.is_valid(), "the renewals were held up");
     proxy.cut();
-    let _next = next.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+    let _next = next.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
     for (writer, expected) in open.iter().zip(["HA001", "40001", "40001"]) {
         assert_eq!(code(writer.batch_execute("commit").await), expected);
     }
@@ -118,7 +119,7 @@ async fn no_write_of_32_fenced_writers_lands_after_a_release_or_an_expiry() {
         } else {
             held.release().await.unwrap();
         }
-        let taken = next.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+        let taken = next.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
         let at_grant: i64 = judge.query_one("select count(*) from effects", &[]).await.unwrap().get(0);
         assert_eq!(soon("the writers are refused", writers.join_all()).await, ["HA001"; 32]);
         assert_eq!(sql(&server, "select count(*) from effects"), at_grant.to_string());

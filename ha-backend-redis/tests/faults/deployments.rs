@@ -184,7 +184,7 @@ impl Cell {
         self.strike(&servers, primary);
         if self.blow == Blow::Emptied {
             // The queue has no entry left, and the waiter is to be next.
-            first.wait_for("told of its loss", 1, LONG, is_loss);
+            first.wait_for_loss(LONG);
             ways.servers.iter().for_each(hold);
         }
         second.wait_for_grant(1, LONG);
@@ -193,13 +193,13 @@ impl Cell {
                 return false;
             }
             match self.longest {
-                Some(longest) => first.wait_for("over by itself", 1, longest + SLACK, is_loss),
+                Some(longest) => first.wait_for_loss(longest + SLACK),
                 None => std::thread::sleep(OVERLAP),
             }
         }
         self.heal(&servers, primary);
         ways.servers.iter().chain(&ways.sentinels).for_each(Proxy::heal);
-        first.wait_for("told of its loss", 1, LONG, is_loss);
+        first.wait_for_loss(LONG);
         scene.healed(fault);
         second.end();
         first.wait_for_grant(2, LONG);

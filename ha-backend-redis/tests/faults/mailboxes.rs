@@ -8,6 +8,7 @@ use std::time::Duration;
 use ha_conformance::kinds::{collection, key};
 use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::redis::Member;
+use ha_conformance::timed_out;
 use ha_conformance::verbs::Verbs;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Collection, Key, Name, Session, SessionRequest, Txn, WatchTarget};
@@ -37,7 +38,7 @@ fn on_one_server(test: impl AsyncFnOnce(&Servers, &Member, &dyn Session)) {
     site::runtime().block_on(async {
         let writer = site::session(&servers.url(), "writer").await;
         let test = test(&servers, servers.primary_of(site::NAMESPACE), &*writer);
-        timeout(LONG * 2, test).await.expect("it waits for ever");
+        timeout(LONG * 2, test).await.unwrap_or_else(|_| timed_out("it waits for ever"));
     });
 }
 
@@ -56,7 +57,7 @@ async fn watch_all(session: &dyn Session) -> Mirror {
 
 async fn shows(mirror: &mut Mirror, name: &str) {
     let shown = timeout(LONG, mirror.until(|view| view.entry(&key(name)).is_some())).await;
-    shown.unwrap_or_else(|_| panic!("{name} was not told"));
+    shown.unwrap_or_else(|_| timed_out(format!("{name} was not told")));
 }
 
 /// The key of the session's mailbox.
@@ -350,7 +351,9 @@ impl World {
                 other => panic!("{other:?}"),
             };
             let is_shown = timeout(LONG, view.until(|view| view.entries() == stored)).await.is_ok();
-            assert!(is_shown, "{target:?} is {stored:?}, and the watch shows {:?}", view.entries());
+            if !is_shown {
+                timed_out(format!("{target:?} is {stored:?}, and the watch shows {:?}", view.entries()));
+            }
         }
     }
 }

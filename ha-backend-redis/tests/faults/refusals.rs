@@ -8,6 +8,7 @@ use std::time::Duration;
 use ha_conformance::kinds::key;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::verbs::{Verbs, refused};
+use ha_conformance::{InTime, timed_out};
 use ha_core::spi::{Change, Naming, Txn, WatchEvent, WatchStream, WatchTarget};
 use ha_core::{Coordinator, Effect, ErrorKind, Event};
 
@@ -60,7 +61,9 @@ fn starting() {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
         };
-        tokio::time::timeout(LONG, renewing).await.expect("it waits for the lost answer");
+        tokio::time::timeout(LONG, renewing)
+            .await
+            .unwrap_or_else(|_| timed_out("it waits for the lost answer"));
         assert!(refusals >= 2 && !loses_next.load(Ordering::SeqCst), "no question was lost");
     });
 }
@@ -81,7 +84,7 @@ fn full() {
         guard.release().await.unwrap();
         server.tell(&["CONFIG", "SET", "maxmemory", "0"]);
         session.apply(new).await;
-        other.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap().release().await.unwrap();
+        other.mutex("m").unwrap().acquire_timeout(LONG).await.in_time().release().await.unwrap();
         for node in [node, other] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
@@ -106,14 +109,15 @@ fn unsaved() {
                 }
             }
         };
-        let cause = tokio::time::timeout(LONG, told).await.unwrap();
-        assert!(cause.contains("stop-writes-on-bgsave-error no"), "{cause}");
+        let cause = tokio::time::timeout(LONG, told).await;
         assert!(!guard.is_valid());
+        let cause = cause.in_time();
+        assert!(cause.contains("stop-writes-on-bgsave-error no"), "{cause}");
         let token = guard.token();
         drop(guard);
 
         server.tell(&["CONFIG", "SET", "stop-writes-on-bgsave-error", "no"]);
-        assert!(mutex.acquire_timeout(LONG).await.unwrap().token() > token);
+        assert!(mutex.acquire_timeout(LONG).await.in_time().token() > token);
         node.shutdown(Duration::from_secs(10)).await.unwrap();
     });
 }
@@ -132,7 +136,7 @@ fn read_only() {
         assert!(!waiting.is_finished(), "a replica granted something");
         server.tell(&["REPLICAOF", "NO", "ONE"]);
         // Its history may lack something from now on, so what is new waits.
-        tokio::time::timeout(LONG, waiting).await.unwrap().unwrap().unwrap().release().await.unwrap();
+        tokio::time::timeout(LONG, waiting).await.in_time().unwrap().unwrap().release().await.unwrap();
         assert!(guard.is_valid(), "a third of its ttl cost a holder its grant");
         guard.release().await.unwrap();
         node.shutdown(Duration::from_secs(10)).await.unwrap();
@@ -217,7 +221,7 @@ async fn until_told(watch: &mut WatchStream, name: &str) {
             }
         }
     };
-    tokio::time::timeout(LONG, told).await.unwrap_or_else(|_| panic!("{name} was not told"));
+    tokio::time::timeout(LONG, told).await.unwrap_or_else(|_| timed_out(format!("{name} was not told")));
 }
 
 fn foreign() {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ha_conformance::servers::redis::Redis;
+use ha_conformance::{InTime, timed_out};
 use ha_core::{Coordinator, Event, LossReason, Token};
 
 use crate::gateway::Fate;
@@ -37,7 +38,7 @@ async fn node(servers: &Servers, name: &str) -> Coordinator {
 
 /// The token of the next grant, which is released at once.
 async fn token(node: &Coordinator) -> Token {
-    let guard = node.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+    let guard = node.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
     let token = guard.token();
     guard.release().await.unwrap();
     token
@@ -60,8 +61,9 @@ fn seen() {
                 }
             }
         };
-        let hold =
-            tokio::time::timeout(LONG, told).await.expect("no event says that the server has forgotten");
+        let hold = tokio::time::timeout(LONG, told)
+            .await
+            .unwrap_or_else(|_| timed_out("no event says that the server has forgotten"));
         assert!(hold > Duration::ZERO, "the next grant does not wait");
         // The first process tells the server, and then all processes get larger tokens.
         let after = [token(&node).await, token(&other).await];
@@ -105,9 +107,9 @@ fn forgotten() {
         let (node, other) = (node(ways.url(), "node").await, node(servers.url(), "other").await);
         token(&node).await;
         primary.cut_off();
-        let held = node.mutex("forgotten").unwrap().acquire_timeout(TTL / 2).await.unwrap();
+        let held = node.mutex("forgotten").unwrap().acquire_timeout(TTL / 2).await.in_time();
         primary.kill();
-        let next = other.mutex("forgotten").unwrap().acquire_timeout(LONG).await.unwrap();
+        let next = other.mutex("forgotten").unwrap().acquire_timeout(LONG).await.in_time();
         assert!(!held.is_valid(), "unsafe: two hold it");
         assert!(next.token() > held.token(), "unsafe: {:?} after {:?}", next.token(), held.token());
         next.release().await.unwrap();

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
+use ha_conformance::InTime;
 use ha_conformance::servers::redis::{Member, Redis};
 use ha_conformance::servers::{Authority, Folder, Test, need, testbed};
 use ha_core::runtime::TokioRuntime;
@@ -30,7 +31,7 @@ async fn node(url: &str, name: &str) -> Result<Coordinator, Error> {
 /// Two processes do what services do, so that every script and command is used.
 async fn serve(url: &str) {
     let (first, second) = (node(url, "first").await.unwrap(), node(url, "second").await.unwrap());
-    let held = first.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+    let held = first.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
     let mutex = second.mutex("m").unwrap();
     let waiting = tokio::spawn(async move { mutex.acquire_timeout(LONG).await });
     let work = first.work_set::<u32>("w").unwrap();
@@ -141,7 +142,7 @@ async fn a_server_that_wants_a_certificate_is_reached_with_one() {
 
     // Both are given certificates of another authority, in the same files, while a session lives.
     let holder = node(&known, "holder").await.unwrap();
-    let held = holder.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+    let held = holder.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
     let renewed = Authority::new().unwrap();
     drop((renewed.certify("server", "DNS:redis"), renewed.certify("client", "DNS:client")));
     for file in ["ca.pem", "server.pem", "server.key", "client.pem", "client.key"] {
@@ -151,6 +152,6 @@ async fn a_server_that_wants_a_certificate_is_reached_with_one() {
     // The server reads them when it is told one of them.
     redis.server(0).tell(&["CONFIG", "SET", "tls-ca-cert-file", &ca]);
     redis.server(0).tell(&["CLIENT", "KILL", "TYPE", "normal"]);
-    holder.mutex("n").unwrap().acquire_timeout(LONG).await.unwrap().release().await.unwrap();
+    holder.mutex("n").unwrap().acquire_timeout(LONG).await.in_time().release().await.unwrap();
     assert!(held.is_valid(), "it needed another session for that");
 }

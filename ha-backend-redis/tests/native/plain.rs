@@ -9,6 +9,7 @@ use ha_backend_redis::{RedisBackend, RedisConfig};
 use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::redis::{Member, Redis};
 use ha_conformance::servers::{Test, need, testbed};
+use ha_conformance::timed_out;
 use ha_core::ErrorKind;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{
@@ -150,7 +151,9 @@ async fn it_hides_nothing_from_a_watcher() {
         let mut view = Mirror::open(&*session, target).await;
         let mut shows = async |count| {
             let shown = view.until(|view| view.entries().len() == count);
-            tokio::time::timeout(Duration::from_secs(10), shown).await.expect("it was not told");
+            tokio::time::timeout(Duration::from_secs(10), shown)
+                .await
+                .unwrap_or_else(|_| timed_out("it was not told"));
         };
         for _ in 0..20 {
             let mut done = session.commit(take("a", lineage)).await.unwrap().committed().unwrap();

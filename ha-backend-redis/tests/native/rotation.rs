@@ -102,7 +102,7 @@ async fn renewals_call_the_function_only_after_a_refusal() {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         };
-        tokio::time::timeout(LONG, wait).await.unwrap();
+        tokio::time::timeout(LONG, wait).await.unwrap_or_else(|late| ha_conformance::timed_out(late));
     };
     let (logins_before, calls_before) = (logins(), calls.load(Ordering::SeqCst));
     until(&|| logins() >= logins_before + 5).await;

@@ -9,6 +9,7 @@ use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::{Test, need, testbed};
 use ha_conformance::verbs::Verbs;
+use ha_conformance::{InTime, timed_out};
 use ha_core::election::Observation;
 use ha_core::runtime::{Runtime as _, TokioRuntime};
 use ha_core::spi::{
@@ -112,7 +113,7 @@ async fn a_lock_is_held_once_though_the_index_is_deleted_and_one_key_of_many_is_
     let held = first.mutex("m").unwrap().acquire().await.unwrap();
     // A server that evicts single keys does the same to the one that was idle for longest.
     assert_eq!(redis.server(0).tell(&["DEL", "ha:{native}:index"]), ["1"]);
-    let next = second.mutex("m").unwrap().acquire_timeout(Duration::from_secs(30)).await.unwrap();
+    let next = second.mutex("m").unwrap().acquire_timeout(Duration::from_secs(30)).await.in_time();
     assert!(!held.is_valid(), "unsafe: two hold it");
     assert!(next.token() > held.token());
     next.release().await.unwrap();
@@ -154,7 +155,7 @@ async fn a_full_server_takes_at_once_what_needs_no_more_room() {
     let new = async |name: &str| session.commit(own(name, "")).await;
     let released = tokio::time::timeout(TTL / 2, release);
     let (one, released, other) = tokio::join!(new("b"), released, new("c"));
-    released.expect("it waits for memory");
+    released.unwrap_or_else(|_| timed_out("it waits for memory"));
     assert!(one.is_err() && other.is_err(), "{one:?} {other:?}");
 }
 
@@ -222,7 +223,9 @@ async fn a_server_that_loads_its_data_gets_no_new_connection_for_each_attempt() 
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    tokio::time::timeout(TTL * 30, renewing).await.expect("the session does not reach the started server");
+    tokio::time::timeout(TTL * 30, renewing)
+        .await
+        .unwrap_or_else(|_| timed_out("the session does not reach the started server"));
     let stats = server.tell(&["INFO", "stats"]).concat();
     let connections = stats.split_once("total_connections_received:").unwrap().1;
     let connections: usize = connections.split_whitespace().next().unwrap().parse().unwrap();
@@ -322,7 +325,7 @@ async fn a_lock_is_released_on_a_thread_without_a_runtime_though_the_connection_
     // By then it has noticed, and nothing else needs the connection.
     tokio::time::sleep(Duration::from_millis(200)).await;
     std::thread::spawn(move || drop(guard)).join().unwrap();
-    let next = other.mutex("m").unwrap().acquire_timeout(Duration::from_secs(20)).await.unwrap();
+    let next = other.mutex("m").unwrap().acquire_timeout(Duration::from_secs(20)).await.in_time();
     next.release().await.unwrap();
 }
 
@@ -371,13 +374,13 @@ async fn commits_wake_no_process_that_watches_something_else() {
         session.put(&key(&number.to_string()), "").await;
     }
     for (view, _) in &mut idle {
-        tokio::time::timeout(TTL * 10, view.until(|view| view.entries().len() == 20)).await.unwrap();
+        tokio::time::timeout(TTL * 10, view.until(|view| view.entries().len() == 20)).await.in_time();
     }
     session
         .apply(["x", "y", "z"].iter().fold(Txn::new(), |txn, name| txn.create(key(name), vec![0; 4_000])))
         .await;
     for (view, _) in &mut idle {
-        tokio::time::timeout(TTL * 10, view.until(|view| view.entries().len() == 23)).await.unwrap();
+        tokio::time::timeout(TTL * 10, view.until(|view| view.entries().len() == 23)).await.in_time();
     }
 }
 
@@ -431,7 +434,7 @@ async fn a_watch_tells_of_values_that_are_too_long_for_a_mailbox_and_goes_on_whe
 async fn wait_for(watch: &mut WatchStream, view: &mut View, names: &[&str]) {
     while !view.as_ref().is_some_and(|view| view.iter().eq(names.iter())) {
         let event = tokio::time::timeout(Duration::from_secs(20), watch.next()).await;
-        match event.unwrap_or_else(|_| panic!("{names:?} was not told, but {view:?}")) {
+        match event.unwrap_or_else(|_| timed_out(format!("{names:?} was not told, but {view:?}"))) {
             Some(WatchEvent::Snapshot { entries, .. }) => {
                 *view = Some(entries.iter().map(|entry| entry.key().name().to_string()).collect());
             }

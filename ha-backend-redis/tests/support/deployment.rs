@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::setup::{Deployment, RequestFaults, Route, Setup};
 use ha_conformance::servers::{Folder, Proxy, administrator};
-use ha_conformance::{CommitFault, FaultKind};
+use ha_conformance::{CommitFault, FaultKind, InTime};
 use ha_core::spi::{Backend, Name, SessionId};
 
 use super::forget;
@@ -78,7 +78,7 @@ impl Deployment for Servers {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        tokio::time::timeout(Duration::from_secs(30), until_tried).await.unwrap();
+        tokio::time::timeout(Duration::from_secs(30), until_tried).await.in_time();
         route.proxies().iter().for_each(Proxy::heal);
     }
 

@@ -1,6 +1,6 @@
 //! Checks the tests of this program: each has to fail on a backend with one defect.
 
-use ha_conformance::servers::broken::{Defect, failure_of, with};
+use ha_conformance::servers::broken::{Defect, fails_with, with};
 use ha_conformance::servers::zookeeper::ZooKeeper;
 
 use super::site::{self, TESTBED, Wrap};
@@ -15,11 +15,11 @@ pub(crate) const TESTS: &[Test] = &[
 
 fn repeats(test: fn(&ZooKeeper, Wrap<'_>)) {
     let zookeeper = site::ensemble();
-    let failure = failure_of(|| test(&zookeeper, &|backend| with(Defect::Repeats, backend)));
-    assert!(failure.contains("a late copy was applied"), "it fails for another reason: {failure}");
+    fails_with("a late copy was applied", || test(&zookeeper, &|backend| with(Defect::Repeats, backend)));
 }
 
 fn never_asks() {
-    let failure = failure_of(|| links::unanswered_on(&|backend| with(Defect::RenewsBlindly, backend)));
-    assert!(failure.contains("the holder is not told"), "it fails for another reason: {failure}");
+    fails_with("the holder is not told", || {
+        links::unanswered_on(&|backend| with(Defect::RenewsBlindly, backend))
+    });
 }

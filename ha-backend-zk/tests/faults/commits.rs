@@ -7,6 +7,7 @@ use ha_conformance::kinds::{self, KINDS, collection, key};
 use ha_conformance::servers::zookeeper::{Fate, Gate, Gateway, Member, ZooKeeper};
 use ha_conformance::servers::{Direction, Proxy};
 use ha_conformance::verbs::{Verbs, refused};
+use ha_conformance::{InTime, timed_out};
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Backend, Key, Name, Naming, Session, SessionRequest, Txn};
 use ha_core::{Effect, ErrorKind};
@@ -53,7 +54,7 @@ async fn open_with_retries(backend: &dyn Backend) -> Arc<dyn Session> {
     loop {
         match backend.open_session(request.clone().with_ttl(LONG * 2)).await {
             Err(error) if error.kind() == ErrorKind::Unavailable && began.elapsed() < LONG => {}
-            opened => return opened.unwrap(),
+            opened => return opened.in_time(),
         }
     }
 }
@@ -100,7 +101,7 @@ async fn appears(session: &dyn Session, key: &Key) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    tokio::time::timeout(LONG, there).await.expect("the commit does not arrive");
+    tokio::time::timeout(LONG, there).await.unwrap_or_else(|_| timed_out("the commit does not arrive"));
 }
 
 fn lost_sessions() {

@@ -9,6 +9,7 @@ use ha_conformance::history::{Event, Recipe};
 use ha_conformance::servers::Recorder;
 use ha_conformance::servers::holder::{Holder, Work};
 use ha_conformance::servers::zookeeper::ZooKeeper;
+use ha_conformance::timed_out;
 
 use super::Test;
 use super::site::{self, LONG, TESTBED};
@@ -71,7 +72,7 @@ fn overlapped_by_none(zookeeper: &ZooKeeper, alone: usize, sync: bool, others_go
     others_go_on();
     second.wait_for_grant(1, LONG);
     sight.wait_beyond(granted_at(&second));
-    first.wait_for("told of its loss", 1, LONG, |event| matches!(event, Event::LossNoticed { .. }));
+    first.wait_for_loss(LONG);
 
     zookeeper.rejoin();
     zookeeper.wait_until_ready();
@@ -122,10 +123,11 @@ impl Sight {
     fn wait_beyond(&self, at: u64) {
         let deadline = Recorder::now() + u64::try_from(LONG.as_nanos()).unwrap();
         while self.asked.load(Ordering::SeqCst) <= at {
-            assert!(
-                Recorder::now() < deadline,
-                "the server did not answer any more when the next one had the lock, so nothing is shown"
-            );
+            if Recorder::now() >= deadline {
+                timed_out(
+                    "the server did not answer any more when the next one had the lock, so nothing is shown",
+                );
+            }
             std::thread::sleep(PAUSE);
         }
     }

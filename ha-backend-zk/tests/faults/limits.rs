@@ -7,6 +7,7 @@ use std::time::Duration;
 use ha_backend_zk::raw::{self, Client};
 use ha_conformance::kinds::key;
 use ha_conformance::servers::zookeeper::{ZooKeeper, ZooKeeperBuilder};
+use ha_conformance::timed_out;
 use ha_conformance::verbs::{Verbs, refused};
 use ha_core::spi::{Collection, Name, Naming, Outcome, Page, Txn};
 use ha_core::{Coordinator, ErrorKind, Event, LossReason};
@@ -105,7 +106,8 @@ fn many_locks() {
             }
             held
         };
-        let held = tokio::time::timeout(LONG * 2, all).await.expect("not all are answered");
+        let held =
+            tokio::time::timeout(LONG * 2, all).await.unwrap_or_else(|_| timed_out("not all are answered"));
         assert!(held.iter().all(|guard| guard.is_valid()), "some were lost meanwhile");
         drop(held);
         node.shutdown(LONG).await.unwrap();

@@ -9,6 +9,7 @@ use ha_conformance::servers::broken::BLIND;
 use ha_conformance::servers::holder::Work;
 use ha_conformance::servers::zookeeper::{Fate, Gateway, ZooKeeper};
 use ha_conformance::servers::{Direction, Proxy};
+use ha_conformance::{InTime, timed_out};
 use ha_core::spi::{Collection, Page};
 use ha_core::{Coordinator, LossReason};
 use tokio::sync::Notify;
@@ -76,7 +77,7 @@ fn hold(way: &Proxy) {
 
 /// Takes and releases a lock.
 async fn work(node: &Coordinator) {
-    node.mutex("work").unwrap().acquire_timeout(LONG).await.unwrap().release().await.unwrap();
+    node.mutex("work").unwrap().acquire_timeout(LONG).await.in_time().release().await.unwrap();
 }
 
 fn silence() {
@@ -159,7 +160,9 @@ pub(crate) fn unanswered_on(wrap: Wrap<'_>) {
             judge.list(&places, Page::by_name(1)).await.unwrap().entries()[0].owner().cloned().unwrap();
         is_unheard.store(true, Ordering::SeqCst);
         // From then on the server can do with the connection what it wants.
-        tokio::time::timeout(LONG, silent.notified()).await.expect("nothing was said on the next connection");
+        tokio::time::timeout(LONG, silent.notified())
+            .await
+            .unwrap_or_else(|_| timed_out("nothing was said on the next connection"));
         judge.end(&owner).await.unwrap();
         let lost = tokio::time::timeout(TTL * 2 / 5, kept.lost()).await.expect("the holder is not told");
         assert_eq!(lost, LossReason::SessionLost, "its grant had to run out");
@@ -205,7 +208,7 @@ fn away() {
     let fault = scene.fault("cut a node off", Some("first"));
     ways.hold();
     second.wait_for_grant(1, LONG);
-    first.wait_for("told of its loss", 1, LONG, |event| matches!(event, Event::LossNoticed { .. }));
+    first.wait_for_loss(LONG);
     ways.heal();
     scene.healed(fault);
     second.end();

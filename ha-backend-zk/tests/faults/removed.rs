@@ -4,6 +4,7 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 use ha_backend_zk::raw::Client;
+use ha_conformance::InTime;
 use ha_conformance::servers::Program;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 use ha_core::spi::{Collection, Name, Outcome, Page, Txn};
@@ -41,7 +42,7 @@ fn marker() {
         assert!(deleted.status.success(), "{deleted:?}");
         let lost = tokio::time::timeout(LONG, guard.lost()).await.unwrap();
         assert_eq!(lost, LossReason::SessionLost);
-        let again = tokio::time::timeout(LONG, node.mutex("m").unwrap().acquire()).await.unwrap().unwrap();
+        let again = tokio::time::timeout(LONG, node.mutex("m").unwrap().acquire()).await.in_time().unwrap();
         assert!(again.token() > guard.token());
         again.release().await.unwrap();
         node.shutdown(Duration::from_secs(10)).await.unwrap();
@@ -77,7 +78,7 @@ fn place() {
         }
         let deleted = shell(&zookeeper, &["delete", &places[0]]);
         assert!(deleted.status.success(), "{deleted:?}");
-        let next = tokio::time::timeout(LONG, waiting).await.unwrap().unwrap().unwrap();
+        let next = tokio::time::timeout(LONG, waiting).await.in_time().unwrap().unwrap();
         assert!(next.token() > guard.token());
         // A holder does not look at its own place: its token is what protects others from it.
         let entries = node.store().collection("entries").unwrap();
@@ -116,7 +117,7 @@ fn record() {
         }
         let lost = tokio::time::timeout(LONG, leading.lost()).await.unwrap();
         assert_eq!(lost, LossReason::Removed);
-        let again = tokio::time::timeout(LONG, election.campaign()).await.unwrap().unwrap();
+        let again = tokio::time::timeout(LONG, election.campaign()).await.in_time().unwrap();
         assert!(again.token() > leading.token());
         again.resign().await.unwrap();
         node.shutdown(Duration::from_secs(10)).await.unwrap();

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use ha_backend_zk::raw::Client;
 use ha_conformance::servers::zookeeper::{Member, ZooKeeper};
+use ha_conformance::timed_out;
 use ha_core::spi::{Collection, Name, Naming, Txn};
 use ha_core::{Coordinator, ErrorKind};
 
@@ -85,7 +86,7 @@ fn restored(members: usize) {
             let mutex = other.mutex(name).unwrap();
             let next = tokio::time::timeout(LONG * 2, mutex.acquire())
                 .await
-                .expect("the lock is never granted")
+                .unwrap_or_else(|_| timed_out("the lock is never granted"))
                 .unwrap();
             // The backup knows only one of the grants. The backend trusts none of its sessions.
             assert!(!old.is_valid(), "unsafe: two hold {name}");

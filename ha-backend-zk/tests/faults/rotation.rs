@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use ha_backend_zk::raw::{self, Client};
+use ha_conformance::InTime;
 use ha_conformance::servers::rotation::Account;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 use ha_conformance::servers::{Folder, Proxy, need, testbed};
@@ -60,7 +61,7 @@ async fn a_refused_login_is_an_outage_and_the_same_session_takes_the_new_passwor
             assert!(error.is_transient(), "{error}");
         }
     };
-    tokio::time::timeout(site::LONG, Box::pin(outage)).await.unwrap();
+    tokio::time::timeout(site::LONG, Box::pin(outage)).await.in_time();
 }
 
 async fn a_broken_function_costs_no_session_and_is_named_at_connect() {
@@ -85,14 +86,14 @@ async fn a_session_keeps_its_digest_and_the_next_one_has_the_new_one() {
     // Logins within half a second share one read.
     tokio::time::sleep(Duration::from_secs(1)).await;
     proxy.reset();
-    drop(private.mutex("m").unwrap().acquire_timeout(site::LONG).await.expect("its znodes are closed to it"));
+    drop(private.mutex("m").unwrap().acquire_timeout(site::LONG).await.in_time());
 
     // The permissions no longer admit the session, as after `setAcl -R` for the new digest.
     let operator = Client::connect(&zookeeper.addresses(), site::LONG).await.unwrap();
     permit_all(&operator, raw::READ | raw::ADMINISTER).await;
     let mutex = shared.mutex("m").unwrap();
     let admit = async {
-        held.lost().await;
+        tokio::time::timeout(site::LONG, held.lost()).await.expect("the loss is not reported");
         proxy.refuse();
         permit_all(&operator, raw::ALL).await;
         proxy.heal();

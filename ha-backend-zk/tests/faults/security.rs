@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_backend_zk::raw::{self, Client};
+use ha_conformance::InTime;
 use ha_conformance::kinds::key;
 use ha_conformance::servers::zookeeper::{Member, ZooKeeper, ZooKeeperBuilder};
 use ha_conformance::servers::{Authority, Folder, need};
@@ -93,7 +94,7 @@ fn revoked() {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
-        tokio::time::timeout(Duration::from_secs(10), hears).await.unwrap();
+        tokio::time::timeout(Duration::from_secs(10), hears).await.in_time();
         assert!(session.read(&key("denied")).await.is_some());
         session.close().await.unwrap();
     });

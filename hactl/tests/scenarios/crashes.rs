@@ -120,7 +120,7 @@ fn a_hactl_that_dies_with_its_helpers_waits_for_an_empty_control_group(site: &Si
     }
     [keeper, guard].into_iter().for_each(|pid| send(pid, Signal::KILL));
     a.0.kill();
-    site.wait("the end of the command", || !is_running(first.pid));
+    site.assert_soon("the end of the command", || !is_running(first.pid));
 
     let report = format!("{} hactl crashes report", unit.enter(".control"));
     site.fails(&report, 1, "still runs");

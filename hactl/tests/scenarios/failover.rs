@@ -110,7 +110,7 @@ fn no_descendant_survives_a_killed_or_frozen_supervisor(site: &Site) {
         assert!(code == 137 || code == 125, "round {round}: exit code {code}");
         // Restart as a supervisor would: immediately, and under the same name.
         nodes[leader] = site.candidate(NODES[leader], "");
-        site.wait("the end of the tree", || !is_running(start.pid) && !is_running(start.grandchild));
+        site.assert_soon("the end of the tree", || !is_running(start.pid) && !is_running(start.grandchild));
         times.push(began.elapsed());
     }
     site.wait_for_start(times.len());

@@ -212,7 +212,7 @@ fn a_node_serves_only_while_it_is_healthy(site: &Site) {
     b.signal(Signal::TERM);
     let again = site.wait_for_start(2);
     fs::remove_file(site.path("fit")).unwrap();
-    site.wait("the end of the command", || !is_running(again.pid));
+    site.assert_soon("the end of the command", || !is_running(again.pid));
 }
 
 fn hooks_run_in_order_and_before_the_next_holder(site: &Site) {

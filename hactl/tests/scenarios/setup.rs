@@ -122,7 +122,7 @@ fn a_command_of_another_user_dies_with_its_keeper(site: &Site) {
     let (guard, keeper) = (hactl.guard(), hactl.keeper());
     hactl.0.stop();
     [guard, keeper].into_iter().for_each(|pid| send(pid, Signal::KILL));
-    site.wait("the end of the command", || !is_running(site.read("open/pid").trim().parse().unwrap()));
+    site.assert_soon("the end of the command", || !is_running(site.read("open/pid").trim().parse().unwrap()));
 }
 
 fn a_user_that_could_not_be_killed_is_refused(site: &Site) {

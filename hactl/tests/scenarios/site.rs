@@ -15,6 +15,7 @@ use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 use ha_conformance::servers::{Folder, Process, Proxy, need};
+use ha_conformance::timed_out;
 use rustix::process::{Pid, Signal};
 use serde_json::Value;
 
@@ -272,9 +273,14 @@ impl Site {
         });
     }
 
-    pub(crate) fn starts(&self) -> Vec<Start> {
+    fn journal_without_overlap(&self) -> String {
         let journal = self.read("journal");
         assert!(!journal.contains("overlap"), "unsafe: two services ran at once:\n{journal}{}", self.logs());
+        journal
+    }
+
+    pub(crate) fn starts(&self) -> Vec<Start> {
+        let journal = self.journal_without_overlap();
         let start = |line: &str| {
             let words: Vec<&str> = line.strip_prefix("start ")?.splitn(6, ' ').collect();
             let (token, pid, grandchild) =
@@ -297,17 +303,30 @@ impl Site {
     }
 
     #[track_caller]
-    pub(crate) fn wait(&self, what: &str, mut has_happened: impl FnMut() -> bool) {
+    pub(crate) fn wait(&self, what: &str, has_happened: impl FnMut() -> bool) {
+        if let Err(report) = self.poll(what, has_happened) {
+            timed_out(report);
+        }
+    }
+
+    /// Like `wait`, where the expiry shows a violation, such as a command that outlives its grant.
+    #[track_caller]
+    pub(crate) fn assert_soon(&self, what: &str, has_happened: impl FnMut() -> bool) {
+        if let Err(report) = self.poll(what, has_happened) {
+            panic!("{report}");
+        }
+    }
+
+    fn poll(&self, what: &str, mut has_happened: impl FnMut() -> bool) -> Result<(), String> {
         let began = now();
         while !has_happened() {
-            assert!(
-                began.elapsed() < PATIENCE,
-                "waited in vain for: {what}\n{}{}",
-                self.read("journal"),
-                self.logs()
-            );
+            if began.elapsed() >= PATIENCE {
+                let journal = self.journal_without_overlap();
+                return Err(format!("waited in vain for: {what}\n{journal}{}", self.logs()));
+            }
             std::thread::sleep(Duration::from_millis(20));
         }
+        Ok(())
     }
 
     fn logs(&self) -> String {

@@ -101,12 +101,22 @@ impl Clients {
                 Ok(Ok(rows)) => {
                     let server = (u32::from_str_radix(rows[0].get(0), 16).unwrap(), rows[0].get(1));
                     let answer = Answer { kind, host, row, server, began, ended: Instant::now() };
-                    self.answers.lock().unwrap().push(answer);
+                    self.record(answer);
                 }
                 Ok(Err(_)) => sleep(PAUSE * 3).await,
                 Err(_) => client = None,
             }
         }
+    }
+
+    /// Also fails on a second primary, because a test that times out never reaches its verdict.
+    fn record(&self, answer: Answer) {
+        let mut answers = self.answers.lock().unwrap();
+        let has_moved = answers.last().is_some_and(|last| last.server != answer.server);
+        answers.push(answer);
+        let is_split = has_moved && Verdict::of(&answers, &BTreeSet::new()).second_primary > 0;
+        drop(answers);
+        assert!(!is_split, "unsafe: two servers acknowledge writes");
     }
 
     /// Waits for `count` responses that match `wanted`, to requests that start from now on.

@@ -11,6 +11,7 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 use ha_conformance::servers::{Process, Program};
+use ha_conformance::timed_out;
 use ha_postgres::plan::{self, PLAN, Phase, Plan};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::sleep;
@@ -39,7 +40,9 @@ pub(crate) async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Option<
             }
         }
     };
-    tokio::time::timeout(LONG, looking).await.unwrap_or_else(|_| panic!("not within {LONG:?}: {what}"))
+    tokio::time::timeout(LONG, looking)
+        .await
+        .unwrap_or_else(|_| timed_out(format!("not within {LONG:?}: {what}")))
 }
 
 /// Runs a shell command, which must succeed.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
+use ha_conformance::InTime;
 use ha_conformance::kinds::collection;
 use ha_conformance::mirror::Mirror;
 use ha_conformance::servers::redis::{Member, Redis, RedisCluster};
@@ -95,7 +96,7 @@ async fn a_mailbox_that_moves_ahead_of_its_namespace_fails_no_request_and_hides_
     own(&session, "a").await.unwrap();
     session.renew().await.unwrap();
     cluster.move_slot_of(KEY, 1 - first);
-    tokio::time::timeout(TTL, view.until(|view| view.entries().len() == 1)).await.unwrap();
+    tokio::time::timeout(TTL, view.until(|view| view.entries().len() == 1)).await.in_time();
 }
 
 async fn nodes_are_reached_over_tls_at_the_ports_that_they_tell() {

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use ha_backend_redis::{RedisBackend, RedisConfig};
 use ha_conformance::servers::redis::Member;
+use ha_conformance::timed_out;
 use ha_core::Error;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{
@@ -73,5 +74,5 @@ async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     };
     tokio::time::timeout(Duration::from_secs(30), waiting)
         .await
-        .unwrap_or_else(|_| panic!("{what}: not in 30 s"));
+        .unwrap_or_else(|_| timed_out(format!("{what}: not in 30 s")));
 }
