@@ -95,12 +95,16 @@ def launch(
 
 
 def _until_listening(port: int, process: subprocess.Popen[bytes], log: Path) -> None:
-    deadline = time.monotonic() + 120
+    patience = 120
+    deadline = time.monotonic() + patience
     while process.poll() is None and time.monotonic() < deadline:
         with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
             return
         time.sleep(0.05)
-    raise RuntimeError(f"the server has not started:\n{log.read_text()}")
+    failure = RuntimeError(f"the server has not started:\n{log.read_text()}")
+    if process.poll() is None:
+        raise subprocess.TimeoutExpired(process.args, patience) from failure
+    raise failure
 
 
 def _redis(port: int, _: Path) -> tuple[str, list[str]]:

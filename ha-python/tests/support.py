@@ -11,10 +11,12 @@ import subprocess
 import sys
 import threading
 import time
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
 from pathlib import Path
 
 import pytest
+
+from timeouts import TimedOut, record
 
 PACKAGE = Path(__file__).parent.parent
 IS_FULL = os.environ.get("HA_TEST_ALL") == "1"
@@ -38,7 +40,8 @@ def missing(what):
 def until(condition):
     deadline = time.monotonic() + PATIENCE
     while not (found := condition()):
-        assert time.monotonic() < deadline, "the condition has never held"
+        if time.monotonic() >= deadline:
+            raise TimedOut("the condition has never held")
         time.sleep(0.01)
     return found
 
@@ -49,20 +52,40 @@ async def eventually(condition):
 
 
 def on_asyncio(test):
+    async def bounded(body):
+        # `wait_for` would raise the same `TimeoutError` as a call that fails in the test.
+        task = asyncio.ensure_future(body)
+        if (await asyncio.wait([task], timeout=2 * PATIENCE))[0]:
+            return task.result()
+        task.cancel()
+        try:
+            await task
+        except asyncio.CancelledError as cancelled:
+            raise TimedOut("the test has not ended") from cancelled
+        raise TimedOut("the test has ended only when it was cancelled")
+
     @functools.wraps(test)
     def run(*args, **kwargs):
-        asyncio.run(asyncio.wait_for(test(*args, **kwargs), 2 * PATIENCE))
+        asyncio.run(bounded(test(*args, **kwargs)))
 
     return run
 
 
+class _Thread(Future):
+    def result(self, timeout=None):
+        if not wait([self], timeout).done:
+            raise TimedOut("the thread has not ended")
+        return super().result()
+
+
 def in_thread(function, *args):
-    future = Future()
+    future = _Thread()
 
     def work():
         try:
             future.set_result(function(*args))
         except BaseException as error:
+            record(error)
             future.set_exception(error)
 
     threading.Thread(target=work, daemon=True).start()

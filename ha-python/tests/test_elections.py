@@ -42,6 +42,7 @@ def test_run_calls_a_function_again_after_a_loss_and_returns_when_the_node_stops
     running.result(PATIENCE)
 
 
+@pytest.mark.final
 @on_asyncio
 async def test_a_higher_priority_cancels_the_coroutine_of_the_leader(local):
     async with local.connect() as low, local.connect() as high:

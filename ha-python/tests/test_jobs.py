@@ -66,6 +66,7 @@ def test_a_bad_schedule_is_refused(local, schedule):
         local.open().job("report", **schedule)
 
 
+@pytest.mark.final
 @on_asyncio
 async def test_a_deadline_cancels_a_coroutine_and_the_job_goes_on(local):
     runs = asyncio.Queue()

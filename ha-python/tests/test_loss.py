@@ -9,6 +9,9 @@ import pytest
 import hatk
 from support import PATIENCE, in_thread, on_asyncio, program, python, until
 
+# A body that a loss does not end runs beside its successor.
+pytestmark = pytest.mark.final
+
 
 def take_away(operator, grant):
     """Returns the future of the command, which is done once the holder has let go."""

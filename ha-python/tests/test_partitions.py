@@ -44,6 +44,7 @@ def test_partitions_move_to_a_newcomer_and_back_after_their_work_has_ended(clust
     second.result(PATIENCE)
 
 
+@pytest.mark.final
 @on_asyncio
 async def test_a_coroutine_that_ignores_a_revocation_is_cancelled_after_the_drain_time(local):
     losses, working = [], set()

@@ -11,6 +11,7 @@ import redis
 
 import hatk
 from support import PATIENCE, on_asyncio, output_of, until
+from timeouts import TimedOut
 
 
 class User:
@@ -94,7 +95,8 @@ def test_a_function_that_fails_or_calls_the_node_and_blocks_costs_no_grant(user,
     with user.connect(password=password) as node, node.mutex("held") as held:
         is_broken, deadline = True, time.monotonic() + PATIENCE
         while not blocked.wait(0.6):
-            assert time.monotonic() < deadline
+            if time.monotonic() >= deadline:
+                raise TimedOut("the function is not called")
             user.rotate("first")
             takes_a_lock(node)
         user.rotate("first")

@@ -16,6 +16,7 @@ import pytest
 import hatk
 import hatk.testing
 from support import PATIENCE, eventually, in_thread, on_asyncio, until
+from timeouts import TimedOut
 
 
 @on_asyncio
@@ -113,7 +114,7 @@ def test_the_end_of_the_block_does_not_shorten_a_stop(local, monkeypatch):
     with local.connect() as node:
         node.work_set("mails").add("slow")
         worker = in_thread(node.work_set("mails").run, handle)
-        assert begun.wait(PATIENCE)
+        until(begun.is_set)
         node.as_async().stop(PATIENCE)
     worker.result(PATIENCE)
     assert local.open().work_set("mails").get("slow").state == "done"
@@ -140,7 +141,8 @@ async def test_threads_that_hang_do_not_keep_run_from_returning_after_a_stop(loc
     await eventually(lambda: len(begun) == len(runs))
     node.stop(0.2)
     try:
-        assert (await asyncio.wait([service], timeout=PATIENCE))[0]
+        if not (await asyncio.wait([service], timeout=PATIENCE))[0]:
+            raise TimedOut("the service has not ended")
     finally:
         never.set()
     await service

@@ -76,6 +76,7 @@ def test_a_lock_without_a_reference_stays_held_until_stop(local, start):
     assert other.get_lock(b"deploy").acquire(blocking=False)
 
 
+@pytest.mark.final
 def test_an_outage_shows_as_a_loss_and_as_the_error_that_services_retry(redis, start):
     coordinator, events = start(redis, ttl=2, patience=2), []
     coordinator.join_group_create(b"workers")
@@ -247,6 +248,7 @@ def take_away(cluster, kind, name, token):
     return in_thread(cluster.open().steer(PATIENCE).let_go, kind, name, token)
 
 
+@pytest.mark.final
 def test_a_thread_that_acquires_again_after_a_loss_holds_the_lock(local, start):
     lock = start(local).get_lock(b"deploy")
     lock.acquire()

@@ -6,6 +6,7 @@ import os
 import pytest
 
 from support import in_thread, missing, program, python, tooz_url
+from timeouts import TimedOut
 
 # All tests that may be skipped, and why.
 SKIPS = {
@@ -35,6 +36,7 @@ def test_the_suite_of_tooz_passes(cluster, tmp_path, capsys, turn):
         release: in_thread(run_suite, tooz_url(cluster) + release, release, tmp_path / release)
         for release in ("installed", "6.3.0")
     }
+    late = []
     for release, run in runs.items():
         outcome = run.result()
         version, failed, skipped = outcome["version"], outcome["failed"], outcome["skipped"]
@@ -51,5 +53,8 @@ def test_the_suite_of_tooz_passes(cluster, tmp_path, capsys, turn):
         mocked = "test_lock_context_manager_acquire_argument"
         if version == "6.3.0" and "'bool' object is not callable" in failed.get(mocked, ""):
             del failed[mocked]
+        late += [failed.pop(name) for name in outcome["timed_out"] if name in failed]
         assert not failed, "\n".join(failed.values())
         assert set(skipped) <= set(SKIPS), skipped
+    if late:
+        raise TimedOut("\n".join(late))

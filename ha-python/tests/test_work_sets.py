@@ -137,6 +137,7 @@ def test_a_handler_can_say_never_again_and_later(local):
         assert work.wait_for("later", PATIENCE) == hatk.Status("done", 0)
 
 
+@pytest.mark.final
 @on_asyncio
 async def test_a_deadline_and_a_cancelled_item_cancel_the_coroutine(local):
     steps = asyncio.Queue()

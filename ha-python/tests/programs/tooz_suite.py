@@ -7,9 +7,18 @@ import unittest
 from importlib.metadata import version
 from pathlib import Path
 
+from tooz.coordination import OperationTimedOut
+
 
 def by_name(outcomes):
     return {test.id().rpartition(".")[2]: str(text) for test, text in outcomes}
+
+
+def watch(test, raised):
+    """Collects the exceptions of `test`. With its cleanups it can have several."""
+    name = test.id().rpartition(".")[2]
+    test.addOnException(lambda info: raised.setdefault(name, set()).add(info[0]))
+    return test
 
 
 def flattened(suite):
@@ -25,11 +34,14 @@ if __name__ == "__main__":
     tests = flattened(unittest.defaultTestLoader.loadTestsFromNames(modules))
     # In 6.3.0, three classes test drivers of tooz itself instead of the one of TOOZ_TEST_URL.
     own = ("zake://", "ipc://", "file:///tmp") if version("tooz") == "6.3.0" else ()
-    unittest.TestSuite(test for test in tests if getattr(test, "url", "") not in own).run(result)
+    raised = {}
+    chosen = (watch(test, raised) for test in tests if getattr(test, "url", "") not in own)
+    unittest.TestSuite(chosen).run(result)
     outcome = {
         "version": version("tooz"),
         "run": result.testsRun,
         "failed": by_name(result.errors + result.failures),
+        "timed_out": [name for name, kinds in raised.items() if kinds == {OperationTimedOut}],
         "skipped": by_name(result.skipped),
     }
     Path(sys.argv[1]).write_text(json.dumps(outcome))
