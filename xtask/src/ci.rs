@@ -8,8 +8,8 @@ use crate::suite::{self, SUITES};
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{
     alerts, api, console, dependencies, docs, examples, hatk, javascript, kerberos, lints, manual, model,
-    package, portability, projects, python, quick, released, setup, sim, soak, tidy, tls_choices, wheel,
-    workflows,
+    package, portability, projects, python, quick, released, retries, setup, sim, soak, tidy, tls_choices,
+    wheel, workflows,
 };
 
 const FIRST: &[Stage] = &[
@@ -34,6 +34,7 @@ const FIRST: &[Stage] = &[
 
 const LAST: &[Stage] = &[
     Stage::new("hatk", hatk::stage),
+    Stage::new("retries", |workspace, _| retries::stage(workspace)),
     Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in(Full),
     Stage::new("kubernetes-docs", |workspace, _| docs::test_kubernetes(workspace)).only_in(Full),
     Stage::new("model", |workspace, _| model::stage(workspace)).only_in(Full),

@@ -3,7 +3,6 @@
 //! The stage that runs for each merge needs no wheel. It takes the library from the test build, and
 //! lays the package out in a folder as an installer would.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -13,7 +12,7 @@ use crate::failure::Failure;
 use crate::python::Environment;
 use crate::stage::{Tier, Verdict};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{command, conda, setup};
+use crate::{command, conda, second_try, setup};
 
 pub(crate) const FOLDER: &str = "ha-python";
 
@@ -118,33 +117,27 @@ fn peers_environment(workspace: &Workspace) -> Result<Environment, Failure> {
     Ok(environment)
 }
 
-/// Runs both halves at once. That can delay real-time tests, so failed tests are retried once.
-/// Returns their names.
+/// Runs both halves at once. That can delay real-time tests, so those that time out are retried
+/// once. Returns their names.
 fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Result<Vec<String>, Failure> {
     let cache = |half: usize| own(workspace, &format!("pytest-{half}"));
-    let pytest = |half: usize, arguments: &[&str]| {
-        let mut python = python();
-        python.args(["-m", "pytest", "--quiet", "-o"]).arg(format!("cache_dir={}", cache(half).display()));
-        command::run(python.args(["-k", HALVES[half]]).args(arguments))
+    let half_of_tests = |half: usize| {
+        let mut pytest = pytest(python(), &cache(half));
+        pytest.args(["-k", HALVES[half]]);
+        pytest
     };
-    let first_try = |half| {
-        drop(fs::remove_dir_all(cache(half)));
-        pytest(half, &["--continue-on-collection-errors"])
-    };
+    let first_try = |half| second_try::first_of_pytest(half_of_tests(half), &cache(half));
     let first_tries: [_; 2] = beside(|| first_try(0), || first_try(1)).into();
     let mut late = Vec::new();
     for (half, first) in first_tries.into_iter().enumerate() {
-        let Err(failure) = first else { continue };
-        // After a crash pytest lists no test as failed.
-        let listed = fs::read(cache(half).join("v/cache/lastfailed")).unwrap_or_default();
-        let failed: BTreeMap<String, bool> = serde_json::from_slice(&listed).unwrap_or_default();
-        if failed.is_empty() {
-            return Err(failure);
-        }
-        pytest(half, &["-rA", "--last-failed"])?;
-        late.extend(failed.into_keys());
+        late.extend(second_try::run_pytest(first?, half_of_tests(half), &cache(half))?);
     }
     Ok(late)
+}
+
+pub(crate) fn pytest(mut python: Command, cache: &Path) -> Command {
+    python.args(["-m", "pytest", "--quiet", "-o"]).arg(format!("cache_dir={}", cache.display()));
+    python
 }
 
 fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
@@ -153,7 +146,7 @@ fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
     command::run(cargo.args(["--lib", "--examples", "--bin", "hactl"]))
 }
 
-fn test_environment(workspace: &Workspace) -> Result<Environment, Failure> {
+pub(crate) fn test_environment(workspace: &Workspace) -> Result<Environment, Failure> {
     let environment = Environment::create(Path::new("python3"), own(workspace, "environment"))?;
     command::run(
         environment.pip().arg("-r").arg(workspace.root().join(FOLDER).join("tests/requirements.txt")),
@@ -165,7 +158,7 @@ fn test_environment(workspace: &Workspace) -> Result<Environment, Failure> {
     Ok(environment)
 }
 
-fn python_for_tests(workspace: &Workspace, environment: &Environment) -> Command {
+pub(crate) fn python_for_tests(workspace: &Workspace, environment: &Environment) -> Command {
     let tools = std::env::var_os("HA_TEST_TOOLS").map_or(workspace.target().join("tools/bin"), PathBuf::from);
     let mut python = environment.tool("python");
     python.current_dir(workspace.root().join(FOLDER)).env("HA_TEST_TOOLS", tools);

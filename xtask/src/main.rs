@@ -47,6 +47,7 @@ mod python;
 mod quick;
 mod release;
 mod released;
+mod retries;
 mod second_try;
 mod setup;
 mod sim;

@@ -1,6 +1,6 @@
 //! Runs one test program, and reads from its output what passed, failed and was ignored.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -13,8 +13,14 @@ use crate::failure::Failure;
 /// Longer than any test takes. A program that prints nothing for this long is considered hung.
 const LONGEST_SILENCE: Duration = Duration::from_secs(600);
 
-/// A test prefixes its message with this text when it detects a safety violation.
-const UNSAFE: &str = "unsafe: ";
+/// The exit code of libtest after a run with failed tests. Any other one is a crash.
+const TESTS_FAILED: i32 = 101;
+
+/// `ha-conformance` begins the report of a case or trial with this if it only timed out.
+const MARK: &str = "[timeout] ";
+
+/// The location of the panic of `ha_conformance::timed_out`.
+const TIMEOUT_LOCATION: &str = "tests/src/timeout.rs:";
 
 #[derive(Debug, Default)]
 pub(crate) struct Outcome {
@@ -25,8 +31,8 @@ pub(crate) struct Outcome {
     pub(crate) failed: Vec<String>,
     /// How many tests were ignored for each reason.
     pub(crate) ignored: BTreeMap<String, usize>,
-    /// Whether a test detected a safety violation.
-    pub(crate) is_unsafe: bool,
+    /// Its exit code, unless a signal has ended it.
+    pub(crate) code: Option<i32>,
     /// The lines of its standard output.
     pub(crate) lines: Vec<String>,
 }
@@ -53,7 +59,8 @@ impl Outcome {
                     outcome.read(line);
                 }
                 Err(RecvTimeoutError::Disconnected) => {
-                    outcome.failure = command::check(command, child.wait().map_err(attempt())?).err();
+                    let status = child.wait().map_err(attempt())?;
+                    (outcome.failure, outcome.code) = (command::check(command, status).err(), status.code());
                     return Ok(outcome);
                 }
                 Err(RecvTimeoutError::Timeout) => {
@@ -73,8 +80,32 @@ impl Outcome {
         self.passed == 0 && self.ignored.is_empty() && summaries.all(|counts| counts.starts_with("0 passed"))
     }
 
+    /// Whether the program ran to its end, and each failed test is marked as a timeout. Output that
+    /// is incomplete or ambiguous, as when it quotes another test program, counts as unmarked.
+    pub(crate) fn has_only_timeouts(&self) -> bool {
+        let summaries: Vec<_> = self.lines.iter().filter(|line| line.starts_with("test result: ")).collect();
+        let count = format!(" {} failed", self.failed.iter().collect::<BTreeSet<_>>().len());
+        self.code == Some(TESTS_FAILED)
+            && matches!(summaries[..], [summary] if summary.split(';').any(|part| part == count))
+            && !self.failed.is_empty()
+            && self.failed.iter().all(|name| self.is_marked(name))
+    }
+
+    fn is_marked(&self, test: &str) -> bool {
+        let mut headings = self.lines.iter().enumerate().filter(|(_, line)| heading(line) == Some(test));
+        let (Some((at, title)), None) = (headings.next(), headings.next()) else { return false };
+        let is_next = |line: &str| self.failed.iter().any(|name| heading(line) == Some(name));
+        let mut report = self.lines[at + 1..].iter().take_while(|line| !is_next(line));
+        if !title.ends_with(" stdout ----") {
+            return report.next().is_some_and(|line| line.starts_with(MARK));
+        }
+        // The standard harness shows the panics of the test, and of all threads that it started.
+        let panics: Vec<_> = report.filter_map(|line| line.split_once(" panicked at ")).collect();
+        panics.iter().any(|(thread, _)| thread.starts_with(&format!("thread '{test}'")))
+            && panics.iter().all(|(_, location)| location.starts_with(TIMEOUT_LOCATION))
+    }
+
     fn read(&mut self, line: String) {
-        self.is_unsafe |= line.starts_with("test panicked: ") && line.contains(UNSAFE);
         match verdict(&line) {
             Some((_, "ok")) => self.passed += 1,
             Some((name, "FAILED")) => self.failed.push(name.to_owned()),
@@ -91,6 +122,12 @@ impl Outcome {
         }
         self.lines.push(line);
     }
+}
+
+/// The name of the failed test whose report begins after this line.
+fn heading(line: &str) -> Option<&str> {
+    let title = line.strip_prefix("---- ")?.strip_suffix(" ----")?;
+    Some(title.strip_suffix(" stdout").unwrap_or(title))
 }
 
 /// Parses a result line into the name of the test and its result.
@@ -115,11 +152,11 @@ pub(crate) mod tests {
         let script = "printf '%s\\n' 'test a    ... ok' 'test    m::b ... FAILED' \
                       'test c ... ignored, no etcd' 'test [no root] d ... ignored' \
                       'test e ... ignored (no etcd)' \
-                      'test result: FAILED. 1 passed; 1 failed' 'test panicked: unsafe: L3'; exit 1";
+                      'test result: FAILED. 1 passed; 1 failed'; exit 1";
         let outcome = Outcome::of(&mut shell(script), |_| ()).unwrap();
         assert_eq!((outcome.passed, &outcome.failed[..]), (1, &["m::b".to_owned()][..]));
         assert_eq!(outcome.ignored, [("no etcd".to_owned(), 2), ("no root".to_owned(), 1)].into());
-        assert!(outcome.is_unsafe && outcome.failure.is_some());
+        assert!(outcome.failure.is_some());
     }
 
     #[test]

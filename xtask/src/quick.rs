@@ -26,7 +26,7 @@ struct Part {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Pace {
     Ordinary,
-    /// The tests wait for ttls in real time, and so are retried once.
+    /// The tests wait for ttls in real time, so those that time out are retried once.
     RealTime,
     /// The tests only compute. They run at the lowest priority while the others wait.
     Background,

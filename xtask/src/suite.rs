@@ -380,7 +380,8 @@ mod tests {
     fn every_test_program_of_the_workspace_is_in_a_tier() {
         let workspace = Workspace::load().unwrap();
         let in_full = SUITES.iter().flat_map(|suite| suite.runs(Tier::Full)).map(|run| run.program);
-        let named: BTreeSet<&str> = in_full.chain(ONLY_IN_SOAKS).chain([crate::kerberos::PROGRAM]).collect();
+        let named: BTreeSet<&str> =
+            in_full.chain(ONLY_IN_SOAKS).chain([crate::kerberos::PROGRAM, crate::retries::PROGRAM]).collect();
         for name in &named {
             workspace.program(name).unwrap();
         }
