@@ -14,7 +14,7 @@ use ha_core::spi::{Backend, Session};
 use ha_core::{Coordinator, ErrorKind, PasswordSource, StoreUrl};
 
 use crate::server::{client, connect, sql};
-use crate::site::{LONG, TTL, open, soon, start, take, until, write};
+use crate::site::{TTL, open, soon, start, take, until, write};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("passwords", run:
     a_node_leads_again_after_its_password_file_is_rotated,
