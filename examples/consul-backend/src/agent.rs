@@ -1,9 +1,14 @@
 //! The three Consul HTTP API calls that the adapter needs.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
+use ha_core::runtime::Runtime;
 use ha_core::{Error, ErrorKind, Secret};
+use http::header::RETRY_AFTER;
 use http::{Method, Request, Response, StatusCode};
 use http_body_util::{BodyExt, Full};
 use hyper_util::client::legacy::Client;
@@ -18,6 +23,7 @@ pub(crate) struct Agent {
     client: Client<HttpConnector, Full<Bytes>>,
     address: String,
     token: Option<Secret>,
+    runtime: Arc<dyn Runtime>,
 }
 
 /// A key with its value.
@@ -32,11 +38,12 @@ pub(crate) struct Pair {
 }
 
 impl Agent {
-    pub(crate) fn new(address: &str, token: Option<Secret>) -> Self {
+    pub(crate) fn new(address: &str, token: Option<Secret>, runtime: Arc<dyn Runtime>) -> Self {
         Self {
             client: Client::builder(TokioExecutor::new()).build_http(),
             address: address.to_owned(),
             token,
+            runtime,
         }
     }
 
@@ -69,7 +76,9 @@ impl Agent {
             pair: Pair,
         }
         let value = BASE64_STANDARD.encode(value);
-        let body = json!([{ "KV": { "Verb": "cas", "Key": key, "Index": index, "Value": value } }]);
+        // Consul skips a write that changes nothing, yet reports a new index. So the flags change.
+        let write = json!({ "Verb": "cas", "Key": key, "Index": index, "Flags": index, "Value": value });
+        let body = json!([{ "KV": write }]);
         let answer: Answer = self.parse(&self.send(Method::PUT, "txn", body.to_string()).await?)?;
         match (answer.results, answer.errors.unwrap_or_default().to_string()) {
             (Some([written]), _) => Ok(Some(written.pair)),
@@ -101,11 +110,14 @@ impl Agent {
             413 => ErrorKind::TooLarge,
             _ => ErrorKind::Unavailable,
         };
-        Err(self.error(kind).because(format_args!(
+        let error = self.error(kind).because(format_args!(
             "{}: {:.200}",
             head.status,
             String::from_utf8_lossy(&body)
-        )))
+        ));
+        let pause = head.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse::<u32>().ok());
+        let until = pause.map(|seconds| self.runtime.now() + Duration::from_secs(seconds.into()));
+        Err(until.into_iter().fold(error, Error::with_until))
     }
 
     fn parse<T: DeserializeOwned>(&self, answer: &Response<Bytes>) -> Result<T, Error> {

@@ -75,7 +75,8 @@ impl CasStore for ConsulStore {
             _ => format!("_{byte:02x}"),
         };
         let prefix = format!("ha/{}/", request.namespace.as_str().bytes().map(escape).collect::<String>());
-        Ok(Arc::new(ConsulObjects { agent: Agent::new(&self.address, self.token.clone()), prefix }))
+        let agent = Agent::new(&self.address, self.token.clone(), Arc::clone(&request.runtime));
+        Ok(Arc::new(ConsulObjects { agent, prefix }))
     }
 }
 
