@@ -142,7 +142,22 @@ struct FaultyObjects {
 
 type Swapped = Result<Option<Version>, Error>;
 
+/// The arguments of a swap of the state. Only `swap_state` has leaders.
+#[derive(Clone)]
+struct StateSwap {
+    expected: Option<Version>,
+    content: Bytes,
+    leaders: Option<BTreeMap<String, String>>,
+}
+
 impl FaultyObjects {
+    async fn wait_for_webhook(&self) {
+        let delay = *lock(&self.node.write_delay);
+        if !delay.is_zero() {
+            self.runtime.sleep_until(self.runtime.now() + delay).await;
+        }
+    }
+
     async fn call<T>(&self, request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
         if self.node.is_denied.load(Ordering::Relaxed) {
             return Err(Error::new(ErrorKind::Denied, REQUEST).because("an injected fault"));
@@ -155,23 +170,22 @@ impl FaultyObjects {
     }
 
     /// Swaps the state after `delay`, even if the sender has left.
-    fn send(
-        &self,
-        expected: Option<&Version>,
-        content: Bytes,
-        delay: Duration,
-    ) -> oneshot::Receiver<Swapped> {
-        let (objects, node, expected) =
-            (Arc::clone(&self.objects), Arc::clone(&self.node), expected.cloned());
+    fn send(&self, swap: StateSwap, delay: Duration) -> oneshot::Receiver<Swapped> {
+        let (objects, node) = (Arc::clone(&self.objects), Arc::clone(&self.node));
         let (arrival, (reply, answer)) =
             (self.runtime.sleep_until(self.runtime.now() + delay), oneshot::channel());
         let request = async move {
             if !delay.is_zero() {
                 arrival.await;
             }
-            let bytes = content.len() as u64;
+            let bytes = swap.content.len() as u64;
             node.bytes_sent.fetch_add(bytes, Ordering::Relaxed);
-            let swapped = objects.swap(&ObjectId::State, expected.as_ref(), content).await;
+            let swapped = match (swap.expected, swap.leaders) {
+                (Some(expected), Some(leaders)) => {
+                    objects.swap_state(&expected, swap.content, &leaders).await
+                }
+                (expected, _) => objects.swap(&ObjectId::State, expected.as_ref(), swap.content).await,
+            };
             node.bytes_written
                 .fetch_add(bytes * u64::from(matches!(swapped, Ok(Some(_)))), Ordering::Relaxed);
             drop(reply.send(swapped));
@@ -180,9 +194,9 @@ impl FaultyObjects {
         answer
     }
 
-    async fn swap_as_scripted(&self, expected: Option<&Version>, content: Bytes) -> Swapped {
+    async fn swap_as_scripted(&self, swap: StateSwap) -> Swapped {
         let lost = || Err(Error::new(ErrorKind::Unavailable, REQUEST).because("an injected fault"));
-        let send = async |delay| self.send(expected, content.clone(), delay).await.unwrap_or_else(|_| lost());
+        let send = async |delay| self.send(swap.clone(), delay).await.unwrap_or_else(|_| lost());
         let fault = lock(&self.node.swaps).pop_front();
         match fault.unwrap_or(SwapFault::Commit(CommitFault::Pass)) {
             SwapFault::Commit(CommitFault::Pass) => send(Duration::ZERO).await,
@@ -190,7 +204,7 @@ impl FaultyObjects {
             SwapFault::Commit(CommitFault::LoseRequest) => lost(),
             SwapFault::Commit(CommitFault::LoseReply) => send(Duration::ZERO).await.and(lost()),
             SwapFault::LateCopy(delay) => {
-                drop(self.send(expected, content.clone(), delay));
+                drop(self.send(swap.clone(), delay));
                 lost()
             }
             SwapFault::Twice => {
@@ -212,12 +226,12 @@ impl Objects for FaultyObjects {
     }
 
     async fn swap(&self, id: &ObjectId, expected: Option<&Version>, content: Bytes) -> Swapped {
-        let delay = *lock(&self.node.write_delay);
-        if !delay.is_zero() {
-            self.runtime.sleep_until(self.runtime.now() + delay).await;
-        }
+        self.wait_for_webhook().await;
         match id {
-            ObjectId::State => self.call(self.swap_as_scripted(expected, content)).await,
+            ObjectId::State => {
+                let swap = StateSwap { expected: expected.cloned(), content, leaders: None };
+                self.call(self.swap_as_scripted(swap)).await
+            }
             ObjectId::Lease(_) => self.call(self.objects.swap(id, expected, content)).await,
         }
     }
@@ -229,7 +243,9 @@ impl Objects for FaultyObjects {
         leaders: &BTreeMap<String, String>,
     ) -> Swapped {
         lock(&self.node.leaders).clone_from(leaders);
-        self.swap(&ObjectId::State, Some(expected), content).await
+        self.wait_for_webhook().await;
+        let swap = StateSwap { expected: Some(expected.clone()), content, leaders: Some(leaders.clone()) };
+        self.call(self.swap_as_scripted(swap)).await
     }
 
     async fn delete_lease(&self, session: &SessionId) -> Result<(), Error> {
