@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use ha_core::spi::{Collection, CollectionPage, Naming, Session, Txn};
 
-use super::AWKWARD;
 use crate::cases::common::{COLLECTIONS, LINEARIZABLE};
-use crate::fixtures::{Context, name};
+use crate::fixtures::{AWKWARD, Context, name};
 use crate::verbs::Verbs;
 
 crate::case::cases! {

@@ -1,11 +1,11 @@
 //! A backend keeps names and values byte for byte.
 
 use bytes::Bytes;
+use futures_util::{StreamExt, stream};
 use ha_core::spi::{Capabilities, Collection, Name, Naming, Page, Txn, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 
-use super::AWKWARD;
-use crate::fixtures::{Context, name};
+use crate::fixtures::{AWKWARD, Context, awkward_namespaces, longest_namespaces, name, outlasting_stalls};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
 
@@ -60,20 +60,32 @@ async fn any_text_is_a_segment_of_its_own(cx: Context) {
 async fn any_text_is_a_namespace_of_its_own(cx: Context) {
     let backend = cx.connect_as("node");
     let ttl = cx.calm_ttl(&*backend);
-    let mut sessions = Vec::new();
-    for text in AWKWARD.iter().step_by(5) {
-        // The namespace of the case is the prefix, so no other case uses this one.
+    let namespaces = [awkward_namespaces(cx.namespace()), longest_namespaces(cx.namespace())].concat();
+    let request = |namespace: &str| {
         let mut request = cx.request("node");
-        request.namespace = name(&format!("{}{text}", cx.namespace()));
-        let session = cx.open(&*backend, request.with_ttl(ttl)).await;
-        session.own(&cx.key("c", "a"), text).await;
-        sessions.push((text, session));
-    }
-    for (text, session) in sessions {
-        let entries = session.all(&cx.collection("c")).await;
+        request.namespace = name(namespace);
+        request
+    };
+    let write = async |namespace: &String| {
+        let session = outlasting_stalls(|| backend.open_session(request(namespace).with_ttl(ttl))).await;
+        let found = session.all(&cx.collection("c")).await;
+        assert!(found.is_empty(), "the new namespace {namespace:?} has {found:?}");
+        session
+            .apply(Txn::new().create_persistent(cx.key("c", "a"), namespace.clone(), Naming::Reusable))
+            .await;
+        session.own(&cx.key("owned", "a"), "").await;
+        drop(session.close().await);
+    };
+    let read = async |namespace: &String| {
+        let observer = outlasting_stalls(|| backend.open_session(request(namespace))).await;
+        let entries = observer.all(&cx.collection("c")).await;
         let values: Vec<_> = entries.iter().map(|entry| entry.value().as_ref()).collect();
-        assert_eq!(values, [text.as_bytes()]);
-    }
+        assert_eq!(values, [namespace.as_bytes()], "in {namespace:?}");
+        drop(observer.close().await);
+    };
+    // A store may allow only a few connections, and `Context::open` would keep all sessions.
+    stream::iter(&namespaces).for_each_concurrent(4, write).await;
+    stream::iter(&namespaces).for_each_concurrent(4, read).await;
 }
 
 async fn names_of_the_greatest_length_are_kept_apart_by_their_last_byte(cx: Context) {
