@@ -10,8 +10,9 @@ use async_trait::async_trait;
 use futures_core::Stream;
 use ha_core::memory::MemoryBackend;
 use ha_core::spi::{
-    Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal,
-    Revision, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page,
+    Renewal, Revision, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchEvent, WatchStream,
+    WatchTarget,
 };
 use ha_core::{Effect, Error, ErrorKind};
 
@@ -66,7 +67,7 @@ impl Session for DoubtingSession {
     }
 
     fn doubts(&self) -> u64 {
-        self.commits.load(Ordering::SeqCst)
+        self.session.doubts() + self.commits.load(Ordering::SeqCst)
     }
 
     async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
@@ -89,6 +90,18 @@ impl Session for DoubtingSession {
 
     async fn close(&self) -> Result<(), Error> {
         self.session.close().await
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.session.clock().await
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.session.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.session.catch_up().await
     }
 }
 

@@ -25,9 +25,10 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome,
-    Page, Renewal, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
+use crate::case::Case;
 use crate::faults::Faults;
 use crate::harness::{Harness, Missing, Store};
 
@@ -160,6 +161,10 @@ impl<H: Harness> Harness for MutantHarness<H> {
     fn bound(&self) -> Duration {
         self.harness.bound()
     }
+
+    fn exceeded_limit(&self, case: &Case) -> Option<String> {
+        self.harness.exceeded_limit(case)
+    }
 }
 
 #[derive(Debug)]
@@ -168,13 +173,22 @@ struct MutantStore {
     defect: Arc<dyn Defect>,
 }
 
-impl Store for MutantStore {
-    fn connect(&self, node: &Name) -> Arc<dyn Backend> {
-        let backend = self.store.connect(node);
+impl MutantStore {
+    fn mutate(&self, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
         // A defect may await where the original backend does not.
         let mut capabilities = backend.capabilities().clone();
         capabilities.commits_inline = false;
         Arc::new(MutantBackend { backend, capabilities, defect: Arc::clone(&self.defect) })
+    }
+}
+
+impl Store for MutantStore {
+    fn connect(&self, node: &Name) -> Arc<dyn Backend> {
+        self.mutate(self.store.connect(node))
+    }
+
+    fn connect_straight(&self, node: &Name) -> Arc<dyn Backend> {
+        self.mutate(self.store.connect_straight(node))
     }
 
     fn faults(&self) -> Option<Arc<dyn Faults>> {
@@ -247,6 +261,18 @@ impl Session for MutantSession {
 
     async fn close(&self) -> Result<(), Error> {
         self.defect.close(&self.session).await
+    }
+
+    fn doubts(&self) -> u64 {
+        self.session.doubts()
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.session.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.session.catch_up().await
     }
 }
 

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
 
+use crate::case::Case;
 use crate::faults::Faults;
 use crate::harness::{Harness, Missing, Store};
 
@@ -33,6 +34,10 @@ impl Harness for WithoutTakes {
 
     fn bound(&self) -> Duration {
         self.0.bound()
+    }
+
+    fn exceeded_limit(&self, case: &Case) -> Option<String> {
+        self.0.exceeded_limit(case)
     }
 }
 

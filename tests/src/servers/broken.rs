@@ -12,7 +12,8 @@ use futures_core::Stream;
 use ha_core::Error;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing,
-    Outcome, Page, Renewal, Session, SessionId, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget,
+    Outcome, Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchEvent, WatchStream,
+    WatchTarget,
 };
 
 /// The node that [renews blindly](Defect::RenewsBlindly). All other nodes renew correctly.
@@ -145,6 +146,18 @@ impl Session for BrokenSession {
 
     async fn close(&self) -> Result<(), Error> {
         self.session.close().await
+    }
+
+    fn doubts(&self) -> u64 {
+        self.session.doubts()
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.session.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.session.catch_up().await
     }
 }
 

@@ -12,8 +12,8 @@ use ha_core::lock::MutexGuard;
 use ha_core::memory::MemoryBackend;
 use ha_core::runtime::{Instant, Runtime};
 use ha_core::spi::{
-    Backend, Capabilities, Collection, Listing, Outcome, Page, Renewal, Session, SessionId, SessionRequest,
-    Txn, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page,
+    Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Coordinator, Error, Event};
 
@@ -97,6 +97,28 @@ impl Session for BusySession {
 
     async fn close(&self) -> Result<(), Error> {
         self.inner.close().await
+    }
+
+    fn doubts(&self) -> u64 {
+        self.inner.doubts()
+    }
+
+    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
+        self.queue().await;
+        self.inner.collections(page).await
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.queue().await;
+        self.inner.clock().await
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.inner.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.inner.catch_up().await
     }
 }
 

@@ -63,6 +63,8 @@ impl StandIn {
 }
 
 impl Runtime for StandIn {
+    // Not forwarded: `spawn_blocking` and `watchdog`, whose threads would escape a freeze or a kill.
+
     fn now(&self) -> Instant {
         self.runtime.now()
     }

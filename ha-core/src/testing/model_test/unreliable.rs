@@ -12,8 +12,8 @@ use crate::error::{Error, ErrorKind};
 use crate::memory::MemoryBackend;
 use crate::names::Collection;
 use crate::spi::{
-    Backend, Capabilities, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
-    SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Backend, Capabilities, ClockReading, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal,
+    Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 /// The faults of the connection.
@@ -93,5 +93,21 @@ impl Session for UnreliableSession {
 
     async fn close(&self) -> Result<(), Error> {
         self.session.close().await
+    }
+
+    fn doubts(&self) -> u64 {
+        self.session.doubts()
+    }
+
+    async fn clock(&self) -> Result<ClockReading, Error> {
+        self.session.clock().await
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.session.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.session.catch_up().await
     }
 }

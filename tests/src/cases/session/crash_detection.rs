@@ -307,6 +307,18 @@ impl Runtime for Predictable {
     fn random(&self) -> u64 {
         self.0.random() << 4
     }
+
+    fn spawn_blocking(&self, name: &'static str, call: Box<dyn FnOnce() + Send>) {
+        self.0.spawn_blocking(name, call);
+    }
+
+    fn watchdog(&self) -> Option<&Arc<dyn Runtime>> {
+        self.0.watchdog()
+    }
+
+    fn tokio(&self) -> Option<&tokio::runtime::Handle> {
+        self.0.tokio()
+    }
 }
 
 async fn the_history_names_the_reporter_of_a_crash(cx: Context) {

@@ -86,6 +86,8 @@ impl SimRuntime {
 }
 
 impl Runtime for SimRuntime {
+    // Not forwarded: `spawn_blocking`, `watchdog` and `tokio`, which the simulated world lacks.
+
     fn now(&self) -> Instant {
         self.clock.read(self.standstill.correct(self.world.now()))
     }

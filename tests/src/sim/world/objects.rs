@@ -193,6 +193,8 @@ impl CasStore for SimObjects {
 
 #[async_trait]
 impl Objects for SimObjects {
+    // Not forwarded: `version` and `swap_state`, which the simulated store lacks.
+
     async fn read(&self, id: &ObjectId) -> Result<Option<Object>, Error> {
         let id = id.clone();
         self.call(None, move |store| store.get(&id).cloned()).await

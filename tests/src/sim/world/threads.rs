@@ -90,6 +90,8 @@ impl Thread {
 }
 
 impl Runtime for Thread {
+    // Not forwarded: `spawn_blocking`, `watchdog` and `tokio`, because this simulates the threads.
+
     fn now(&self) -> Instant {
         self.process.runtime.now()
     }

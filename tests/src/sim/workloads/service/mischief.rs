@@ -5,6 +5,8 @@ use std::fmt;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use futures_core::future::BoxFuture;
+use ha_core::Error;
 use ha_core::partition::planner::{Plan, Planner, Problem, Sticky};
 use ha_core::runtime::{Process, Processes};
 use metrics::{Gauge, Histogram, Key, KeyName, SharedString, Unit};
@@ -116,6 +118,18 @@ impl Processes for BadProbe {
     fn is_gone(&self, process: &Process) -> bool {
         on_any_thread("the probe of a process", 400);
         self.0.is_gone(process)
+    }
+
+    fn find(&self, pid: u32) -> Option<Process> {
+        self.0.find(pid)
+    }
+
+    fn watch(&self, process: &Process) -> Result<BoxFuture<'static, ()>, Error> {
+        self.0.watch(process)
+    }
+
+    fn cgroup(&self) -> Option<String> {
+        self.0.cgroup()
     }
 }
 

@@ -12,8 +12,8 @@ use ha_core::memory::Copy;
 use ha_core::runtime::{BoxFuture, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Committed, Conflict,
-    Listing, Outcome, Page, Renewal, Revision, Scope, Session, SessionId, SessionRequest, Txn, WatchStream,
-    WatchTarget,
+    Listing, Outcome, Page, Renewal, Revision, Scope, Session, SessionId, SessionRequest, StoreCondition,
+    Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
@@ -434,5 +434,17 @@ impl Session for SimSession {
         let session = Arc::clone(&self.0.at_server);
         let closed = async move { session.inner.close().await };
         self.0.wire.call(&*self.0.runtime, closed).await.ok_or_else(|| unavailable("close"))?
+    }
+
+    fn doubts(&self) -> u64 {
+        self.0.at_server.inner.doubts()
+    }
+
+    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
+        self.0.at_server.inner.condition().await
+    }
+
+    async fn catch_up(&self) -> Result<(), Error> {
+        self.0.at_server.inner.catch_up().await
     }
 }
