@@ -20,6 +20,7 @@ mod manifests;
 mod select_order;
 mod source;
 mod spi_docs;
+mod wrappers;
 
 type Check = fn(&Tree) -> Vec<Problem>;
 
@@ -32,6 +33,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("guarantees", guarantees::check),
     ("links", links::check),
     ("docs of the contract", spi_docs::check),
+    ("wrappers", wrappers::check),
 ];
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
