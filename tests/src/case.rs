@@ -56,7 +56,7 @@ impl fmt::Debug for Case {
     }
 }
 
-/// What a case needs of a backend or of its harness.
+/// What a case needs of a backend or of its harness. See [`Suite::without`](crate::Suite::without).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Need {
@@ -77,7 +77,22 @@ pub enum Need {
 }
 
 impl Need {
+    /// What a store without [`Faults`] has to declare as missing.
+    pub const FAULTS: &'static [Self] = &[
+        Self::Fault(FaultKind::Commits),
+        Self::Fault(FaultKind::Cut),
+        Self::Fault(FaultKind::CutReplies),
+        Self::Fault(FaultKind::Slow),
+        Self::Fault(FaultKind::FailRenewals),
+        Self::Fault(FaultKind::YieldAlways),
+        Self::Fault(FaultKind::InterruptWatches),
+        Self::Fault(FaultKind::Expire),
+        Self::Fault(FaultKind::Delete),
+        Self::Fault(FaultKind::Forget),
+    ];
+
     /// Why it is not met; `None` if it is.
+    #[doc(hidden)]
     #[must_use]
     pub fn unmet(self, capabilities: &Capabilities, faults: Option<&dyn Faults>) -> Option<String> {
         match self {

@@ -8,7 +8,7 @@
 //! # Testing a backend
 //!
 //! Implement [`Harness`] to provide a store, and [`Store`] to connect nodes to it. Then call
-//! [`run`] from the `main` of a test target without the standard harness:
+//! [`Suite::run`] from the `main` of a test target without the standard harness:
 //!
 //! ```toml
 //! [dev-dependencies]
@@ -25,7 +25,7 @@
 //! use std::sync::Arc;
 //! use std::time::Duration;
 //!
-//! use ha_conformance::{Faults, Harness, Missing, Store};
+//! use ha_conformance::{Faults, Harness, Missing, Need, Store, Suite};
 //! use ha_core::spi::{Backend, Name};
 //! # mod my_backend {
 //! #     use ha_core::memory::MemoryBackend;
@@ -67,17 +67,15 @@
 //! }
 //!
 //! fn main() -> ExitCode {
-//!     /// Cases that need faults which this harness cannot inject.
-//!     const IGNORED: usize = 67;
-//!     ha_conformance::run(MyHarness, IGNORED)
+//!     Suite::new(MyHarness).without(&[Need::Clock, Need::Touches]).without(Need::FAULTS).run()
 //! }
 //! ```
 //!
 //! A case whose needs the backend or its harness cannot meet shows as ignored, with the reason. The
-//! caller pins the number of ignored cases, so it cannot grow unnoticed. Without a store all cases
-//! show as ignored. With `HA_TEST_REQUIRE=1` in the environment they fail instead.
+//! caller declares what the store lacks, so it cannot lose a capability unnoticed. Without a store
+//! all cases show as ignored. With `HA_TEST_REQUIRE=1` in the environment they fail instead.
 //!
-//! [`run_short`] runs one case for each guarantee, for a quick check on a slow store.
+//! [`Suite::run_short`] runs one case for each guarantee, for a quick check on a slow store.
 //!
 //! [`FaultInjector`] injects faults between a node and the store. It needs only the contract, so it
 //! works for any backend.
@@ -91,7 +89,7 @@
 //!
 //! | to | use |
 //! |---|---|
-//! | run the suite | [`Harness`], [`Store`], [`run`], [`run_short`] |
+//! | run the suite | [`Harness`], [`Store`], [`Suite`], [`Need`] |
 //! | test an adapter of `ha_core::cas` | `cas`, with the feature `servers` |
 //! | inject faults | [`Faults`], [`Fault`], [`FaultInjector`] |
 //! | start your server, and break it | `servers`, with the same feature |
@@ -139,17 +137,18 @@ pub mod servers;
 pub mod sim;
 mod timeout;
 
+pub use case::Need;
 #[doc(hidden)]
-pub use case::{Case, CaseFuture, Need};
+pub use case::{Case, CaseFuture};
 #[doc(hidden)]
 pub use faults::FaultInjector as Ways;
 pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults};
 #[doc(hidden)]
 pub use fixtures::{Context, batches, kinds, mirror, verbs};
 pub use harness::{Harness, MemoryHarness, Missing, Store};
+pub use runner::Suite;
 #[doc(hidden)]
-pub use runner::{Verdict, is_short_run, judge};
-pub use runner::{run, run_short};
+pub use runner::{Verdict, is_short_run, judge, run, run_short};
 #[doc(hidden)]
 pub use timeout::InTime;
 pub use timeout::timed_out;

@@ -2,11 +2,8 @@
 
 use std::process::ExitCode;
 
-use ha_conformance::MemoryHarness;
-
-/// The in-memory backend meets the needs of every case.
-const IGNORED: usize = 0;
+use ha_conformance::{MemoryHarness, Suite};
 
 fn main() -> ExitCode {
-    ha_conformance::run(MemoryHarness::new(), IGNORED)
+    Suite::new(MemoryHarness::new()).run()
 }

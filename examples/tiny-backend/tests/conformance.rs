@@ -9,18 +9,18 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_conformance::servers::{Folder, administrator};
-use ha_conformance::{Fault, FaultInjector, FaultKind, Faults, Harness, Missing, Store};
+use ha_conformance::{Fault, FaultInjector, FaultKind, Faults, Harness, Missing, Need, Store, Suite};
 use ha_core::StoreUrl;
 use ha_core::spi::{Backend, Name};
 
 use store::Server;
 
-/// The cases that need collection lists, touch watches, takes, or a store that survives a rollback.
-const IGNORED: usize = 82;
+/// Tiny has none of the optional parts, and a restart ends its sessions.
+const LACKS: &[Need] = &[Need::Clock, Need::Collections, Need::Touches, Need::Fault(FaultKind::Forget)];
 
 fn main() -> ExitCode {
     ha_backend_tiny::register().unwrap();
-    ha_conformance::run_short(TinyHarness, IGNORED)
+    Suite::new(TinyHarness).without(LACKS).run_short()
 }
 
 #[derive(Debug)]

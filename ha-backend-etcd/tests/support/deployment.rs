@@ -7,17 +7,16 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_backend_etcd::client::messages::LeaseRevokeRequest;
-use ha_conformance::CommitFault;
 use ha_conformance::servers::etcd::{Etcd, EtcdBuilder, Member};
 use ha_conformance::servers::setup::{Deployment, RequestFaults, Route, Setup};
 use ha_conformance::servers::{Call, Fate, Folder, Gateway, Proxy};
+use ha_conformance::{CommitFault, FaultKind, Need};
 use ha_core::spi::{Backend, Name, SessionId};
 
 use super::{bare, url, wire};
 
-/// The cases that need a store that keeps sessions after a rollback, or watches of touches. A
-/// restored cluster ends all sessions instead, and its watches tell what was written.
-const IGNORED: usize = 49;
+/// A restored cluster ends all sessions, and watches report values.
+const LACKS: &[Need] = &[Need::Fault(FaultKind::Forget), Need::Touches];
 
 /// The path of a renewal.
 const KEEP_ALIVE: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
@@ -27,7 +26,7 @@ const UNAVAILABLE: u16 = 14;
 
 /// Judges the backend on the cluster that `builder` starts.
 pub(crate) fn run(name: &'static str, builder: EtcdBuilder) -> ExitCode {
-    Setup::new(name, Duration::from_secs(2), IGNORED).run(|| builder.start().map(Cluster))
+    Setup::named(name, Duration::from_secs(2)).without(LACKS).run(|| builder.start().map(Cluster))
 }
 
 #[derive(Debug)]

@@ -9,17 +9,16 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_backend_local::{LocalBackend, LocalConfig};
 use ha_conformance::servers::{Folder, administrator};
-use ha_conformance::{Fault, FaultInjector, FaultKind, Faults, Harness, Missing, Store};
+use ha_conformance::{Fault, FaultInjector, FaultKind, Faults, Harness, Missing, Need, Store, Suite};
 use ha_core::spi::{Backend, Name};
 use rusqlite::Connection;
 
-/// The ignored cases need a store that keeps sessions after a rollback, or watches of touches. A
-/// file that goes back ends all sessions instead: `faults` tests a loss of power, and deleted or
-/// replaced files. Watches report values, since reading them costs no round trip.
-const IGNORED: usize = 49;
+/// A file that goes back ends all sessions: `faults` tests a loss of power, and deleted or replaced
+/// files. Watches report values, since reading them costs no round trip.
+const LACKS: &[Need] = &[Need::Fault(FaultKind::Forget), Need::Touches];
 
 fn main() -> ExitCode {
-    ha_conformance::run_short(LocalHarness, IGNORED)
+    Suite::new(LocalHarness).without(LACKS).run_short()
 }
 
 /// How long a request waits for the file, as by default.

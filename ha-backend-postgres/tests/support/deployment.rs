@@ -10,16 +10,15 @@ use async_trait::async_trait;
 use ha_conformance::servers::postgres::{PgBouncer, Postgres};
 use ha_conformance::servers::setup::{Deployment, RequestFaults, Route, Setup};
 use ha_conformance::servers::{Folder, Proxy, administrator};
-use ha_conformance::{CommitFault, FaultKind, Missing};
+use ha_conformance::{CommitFault, FaultKind, Missing, Need};
 use ha_core::spi::{Backend, Name, SessionId};
 
 use super::gateway::Gateway;
 use super::server::{config, connect, sql, version};
 
-/// The case that needs watches of touches.
-const IGNORED: usize = 1;
-/// With the default `failover=async`, also those that need linearizable reads.
-const IGNORED_IF_ASYNC: usize = IGNORED + 3;
+/// With the default `failover=async`, reads are not linearizable.
+const LACKS_IF_ASYNC: &[Need] = &[Need::Touches, Need::LinearizableReads];
+const LACKS: &[Need] = &[Need::Touches];
 
 /// The entries of the namespace `$space`.
 const ENTRIES: &str = "place > $space and place < $space || '\\xff'::bytea";
@@ -41,12 +40,12 @@ struct Database {
 
 pub(crate) fn run(access: Access) -> ExitCode {
     let setups = [
-        (Access::Direct, "PostgreSQL", IGNORED_IF_ASYNC),
-        (Access::Pooled, "PostgreSQL behind PgBouncer", IGNORED_IF_ASYNC),
-        (Access::Restricted, "PostgreSQL, a role without DDL that polls", IGNORED),
+        (Access::Direct, "PostgreSQL", LACKS_IF_ASYNC),
+        (Access::Pooled, "PostgreSQL behind PgBouncer", LACKS_IF_ASYNC),
+        (Access::Restricted, "PostgreSQL, a role without DDL that polls", LACKS),
     ];
-    let (_, name, ignored) = setups.into_iter().find(|setup| setup.0 == access).unwrap();
-    Setup::new(name, Duration::from_secs(2), ignored).run(|| Database::start(access))
+    let (_, name, lacks) = setups.into_iter().find(|setup| setup.0 == access).unwrap();
+    Setup::named(name, Duration::from_secs(2)).without(lacks).run(|| Database::start(access))
 }
 
 impl Database {

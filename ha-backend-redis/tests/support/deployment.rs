@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::setup::{Deployment, RequestFaults, Route, Setup};
 use ha_conformance::servers::{Folder, Proxy, administrator};
-use ha_conformance::{CommitFault, FaultKind, InTime};
+use ha_conformance::{CommitFault, FaultKind, InTime, Need};
 use ha_core::spi::{Backend, Name, SessionId};
 
 use super::forget;
@@ -18,14 +18,13 @@ use super::servers::{Servers, Topology, Ways, connect};
 /// No server dies here, and one that is late on a busy machine is not to be replaced.
 const DOWN_AFTER: Duration = Duration::from_secs(15);
 
-/// The cases that need linearizable reads, or watches of touches. Watches here tell what was
-/// written.
-const IGNORED: usize = 4;
+/// A replaced primary may still answer reads, and watches report values.
+const LACKS: &[Need] = &[Need::LinearizableReads, Need::Touches];
 
 /// Judges the backend on servers of this `program`.
 pub(crate) fn run(name: &'static str, program: &str, topology: Topology) -> ExitCode {
     let builder = Redis::builder().program(program).down_after(DOWN_AFTER);
-    Setup::new(name, Duration::from_secs(2), IGNORED).run(|| Servers::start(topology, builder))
+    Setup::named(name, Duration::from_secs(2)).without(LACKS).run(|| Servers::start(topology, builder))
 }
 
 #[async_trait]

@@ -5,10 +5,10 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_conformance::CommitFault;
 use ha_conformance::servers::setup::{Deployment, RequestFaults, Route, Setup};
 use ha_conformance::servers::zookeeper::{Fate, Gateway, Member, ZooKeeper};
 use ha_conformance::servers::{Folder, Proxy};
+use ha_conformance::{CommitFault, FaultKind, Need};
 use ha_core::spi::Backend;
 
 use super::{url, wire};
@@ -16,13 +16,12 @@ use super::{url, wire};
 /// A grant is valid for half of it.
 const TTL: Duration = Duration::from_secs(3);
 
-/// The cases that need a store that keeps sessions after a rollback. A restored ensemble ends all
-/// sessions instead.
-const IGNORED: usize = 48;
+/// A restored ensemble ends all sessions.
+const LACKS: &[Need] = &[Need::Fault(FaultKind::Forget)];
 
 /// Judges the backend on so many servers.
 pub(crate) fn run(name: &'static str, members: usize) -> ExitCode {
-    Setup::new(name, TTL, IGNORED).run(|| ZooKeeper::builder().members(members).start().map(Ensemble))
+    Setup::named(name, TTL).without(LACKS).run(|| ZooKeeper::builder().members(members).start().map(Ensemble))
 }
 
 #[derive(Debug)]

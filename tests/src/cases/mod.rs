@@ -1,4 +1,4 @@
-//! All cases of the suite. A backend runs them through [`run`](crate::run), and lists none itself.
+//! All cases of the suite. A backend runs them through [`Suite`](crate::Suite), and lists none.
 //!
 //! A case is an async function that checks one numbered guarantee of the guide, and fails by
 //! panicking. Each file begins with a table of its cases, their guarantees and their needs.

@@ -1,10 +1,11 @@
 //! Runs the suite as a test program.
 //!
-//! [`run`] turns the cases into trials of libtest. `selection` chooses the cases, `patience`
+//! [`Suite`] turns the cases into trials of libtest. `selection` chooses the cases, `patience`
 //! stretches their times on a slow machine, and `pace` limits how many run at once. `verdict` runs
 //! one case on its own thread. `without_takes` lets the cases of work-sets run a second time, with
-//! a capability switched off.
+//! a capability switched off. `lacks` checks what the author has declared about the store.
 
+mod lacks;
 mod pace;
 mod patience;
 mod selection;
@@ -16,10 +17,11 @@ use std::sync::Arc;
 
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 
-use crate::case::Case;
+use crate::case::{Case, Need};
 use crate::cases;
 use crate::fixtures::name;
 use crate::harness::{Harness, missing_is_a_failure};
+use lacks::Lacks;
 use pace::Pace;
 use patience::patient;
 use selection::Selection;
@@ -37,50 +39,111 @@ const THREADS_ON_A_SLOW_STORE: usize = 16;
 /// The 110 nodes of this case can keep two cores so busy that the sessions of other cases expire.
 const RUNS_ALONE: &str = "partitions_in_trouble::more_members_than_fit_into_one_step_are_served";
 
-/// Runs all cases on a backend. Call it from the `main` of a test target with `harness = false`.
-///
-/// `ignored` is the expected number of cases that cannot run on this backend. Any other number
-/// fails the run. That reveals a lost capability, or a case that has begun to need one.
+/// The suite on one backend. Run it from the `main` of a test target with `harness = false`.
 ///
 /// If the harness has no store, all cases show as ignored with the reason. With `HA_TEST_REQUIRE=1`
 /// they fail.
+#[derive(Debug)]
 #[must_use]
-pub fn run(harness: impl Harness, ignored: usize) -> ExitCode {
-    run_selection(Arc::new(harness), Selection::All, THREADS, ignored)
-}
-
-/// Like [`run`], but runs only one case for each guarantee.
-///
-/// With `HA_TEST_ALL=1` in the environment it runs all cases. A filter on the command line also
-/// chooses among all cases.
-#[must_use]
-pub fn run_short(harness: impl Harness, ignored: usize) -> ExitCode {
-    let selection = if is_short_run() {
-        eprintln!("{}: one case for each guarantee; {}=1 runs all", harness.name(), selection::ALL);
-        Selection::OnePerGuarantee
-    } else if std::env::var_os(selection::ALL).is_some_and(|value| value == "rest") {
-        Selection::Rest
-    } else {
-        Selection::All
-    };
-    run_selection(Arc::new(harness), selection, THREADS_ON_A_SLOW_STORE, ignored)
-}
-
-#[cfg_attr(not(debug_assertions), inline)]
-fn run_selection(
+pub struct Suite {
     harness: Arc<dyn Harness>,
-    selection: Selection,
-    threads: usize,
-    ignored: usize,
-) -> ExitCode {
-    let mut arguments = Arguments::from_args();
-    let threads = *arguments.test_threads.get_or_insert(threads);
-    libtest_mimic::run(&arguments, trials(&patient(harness), selection, threads, ignored)).exit_code()
+    lacks: Lacks,
+    /// They run before the cases, in every selection.
+    first: Vec<Trial>,
+}
+
+impl Suite {
+    /// The suite for a store that has every capability and fault, and no limit.
+    pub fn new(harness: impl Harness) -> Self {
+        Self::undeclared(harness).without(&[])
+    }
+
+    /// Declares capabilities and faults that the backend or its harness lacks. Calls add up.
+    ///
+    /// The cases that need them show as ignored. The run fails if anything else is missing, and
+    /// names it. A need that a later release introduces does not have to be declared.
+    pub fn without(mut self, needs: &[Need]) -> Self {
+        self.lacks.needs.get_or_insert_default().extend(needs);
+        self
+    }
+
+    /// Declares how many bytes a namespace holds. Cases that store more show as ignored, except
+    /// that each may use 380,000 bytes.
+    pub fn bytes_max(mut self, bytes: usize) -> Self {
+        self.lacks.bytes_max = Some(bytes);
+        self
+    }
+
+    /// Declares how many nodes a namespace serves. Cases with more show as ignored, except that
+    /// each may use 50.
+    pub fn nodes_max(mut self, nodes: usize) -> Self {
+        self.lacks.nodes_max = Some(nodes);
+        self
+    }
+
+    /// Runs all cases.
+    #[must_use]
+    #[cfg_attr(not(debug_assertions), inline)]
+    pub fn run(self) -> ExitCode {
+        self.run_selection(Selection::All, THREADS)
+    }
+
+    /// Runs one case for each guarantee.
+    ///
+    /// With `HA_TEST_ALL=1` in the environment it runs all cases. A filter on the command line also
+    /// chooses among all cases.
+    #[must_use]
+    #[cfg_attr(not(debug_assertions), inline)]
+    pub fn run_short(self) -> ExitCode {
+        let selection = if is_short_run() {
+            eprintln!("{}: one case for each guarantee; {}=1 runs all", self.harness.name(), selection::ALL);
+            Selection::OnePerGuarantee
+        } else if std::env::var_os(selection::ALL).is_some_and(|value| value == "rest") {
+            Selection::Rest
+        } else {
+            Selection::All
+        };
+        self.run_selection(selection, THREADS_ON_A_SLOW_STORE)
+    }
+
+    /// The suite for a store that may lack anything.
+    pub(crate) fn undeclared(harness: impl Harness) -> Self {
+        Self { harness: patient(Arc::new(harness)), lacks: Lacks::default(), first: Vec::new() }
+    }
+
+    /// Adds trials that run first. They get the harness with its stretched times.
+    #[cfg(feature = "servers")]
+    pub(crate) fn after(mut self, first: impl FnOnce(&dyn Harness) -> Vec<Trial>) -> Self {
+        self.first = first(&*self.harness);
+        self
+    }
+
+    #[cfg_attr(not(debug_assertions), inline)]
+    fn run_selection(self, selection: Selection, threads: usize) -> ExitCode {
+        let (mut arguments, mut all) = (Arguments::from_args(), self.first);
+        let threads = *arguments.test_threads.get_or_insert(threads);
+        all.extend(trials(&self.harness, selection, threads, &self.lacks));
+        libtest_mimic::run(&arguments, all).exit_code()
+    }
+}
+
+/// Like [`Suite::run`]. The number of ignored cases is not checked, since each release changes it.
+#[doc(hidden)]
+#[must_use]
+pub fn run(harness: impl Harness, _ignored: usize) -> ExitCode {
+    Suite::undeclared(harness).run()
+}
+
+/// Like [`Suite::run_short`], with the same unchecked number as [`run`].
+#[doc(hidden)]
+#[must_use]
+pub fn run_short(harness: impl Harness, _ignored: usize) -> ExitCode {
+    Suite::undeclared(harness).run_short()
 }
 
 // The functions that list cases are inlined, for the reason given at `cases::all`.
 #[cfg_attr(not(debug_assertions), inline)]
-fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, ignored: usize) -> Vec<Trial> {
+fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, lacks: &Lacks) -> Vec<Trial> {
     let store = match harness.store() {
         Ok(store) => store,
         Err(missing) => {
@@ -90,27 +153,16 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, igno
     };
     let backend = store.connect_straight(&name("judge"));
     let faults = store.faults();
-    let unmet = |case: &Case| {
-        case.unmet(backend.capabilities(), faults.as_deref()).or_else(|| harness.exceeded_limit(case))
-    };
-    let reasons: Vec<String> =
-        cases::all().filter_map(|case| Some(format!("{}: {}", case.name, unmet(case)?))).collect();
-    let pinned = Trial::test("suite::the_number_of_ignored_cases_is_the_expected_one", move || {
-        if reasons.len() == ignored {
-            return Ok(());
-        }
-        Err(Failed::from(format!(
-            "{} cases are ignored instead of {ignored}:\n{}",
-            reasons.len(),
-            reasons.join("\n")
-        )))
-    });
+    let exceeded = |case: &Case| lacks.exceeded_limit(case).or_else(|| harness.exceeded_limit(case));
+    let unmet =
+        |case: &Case| case.unmet(backend.capabilities(), faults.as_deref()).or_else(|| exceeded(case));
+    let declared = lacks.trial(backend.capabilities(), faults.as_deref());
     let mut chosen = selection.cases(|case| unmet(case).is_none());
     // Cases with faults on links wait longest, so they start first.
     chosen.sort_by_key(|case| !case.has_link_faults());
     let pace = Pace::of(store, threads);
     let takes = selection != Selection::OnePerGuarantee && backend.capabilities().takes;
-    let without = trials_without_takes(harness, &pace, takes);
+    let without = trials_without_takes(harness, &pace, |case| takes && exceeded(case).is_none());
     let judged = chosen.into_iter().map(|case| {
         let (harness, pace, reason) = (Arc::clone(harness), Arc::clone(&pace), unmet(case));
         Trial::ignorable_test(case.name, move || match reason {
@@ -118,7 +170,7 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, igno
             None => judge_in_turn(case, &harness, &pace),
         })
     });
-    judged.chain([pinned]).chain(without).collect()
+    judged.chain([declared]).chain(without).collect()
 }
 
 fn judge_in_turn(
@@ -143,10 +195,13 @@ fn judge_in_turn(
 /// Repeats the cases of work-sets without `takes`, if the backend has that capability. This covers
 /// the claim protocol that the other stores use.
 #[cfg_attr(not(debug_assertions), inline)]
-fn trials_without_takes(harness: &Arc<dyn Harness>, pace: &Arc<Pace>, takes: bool) -> Vec<Trial> {
+fn trials_without_takes(
+    harness: &Arc<dyn Harness>,
+    pace: &Arc<Pace>,
+    can_run: impl Fn(&Case) -> bool,
+) -> Vec<Trial> {
     let without: Arc<dyn Harness> = Arc::new(WithoutTakes(Arc::clone(harness)));
-    let of_work_sets =
-        |case: &&Case| takes && case.name.starts_with("work_set") && harness.exceeded_limit(case).is_none();
+    let of_work_sets = |case: &&Case| case.name.starts_with("work_set") && can_run(case);
     let trial = |case: &'static Case| {
         let (harness, pace) = (Arc::clone(&without), Arc::clone(pace));
         let name = format!("{}_without_takes", case.name);

@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use libtest_mimic::{Arguments, Conclusion};
 
-use super::{Selection, Verdict, judge, trials, trials_without_store};
+use super::{Lacks, Selection, Verdict, judge, trials, trials_without_store};
 use crate::case::{Case, Need};
 use crate::cases;
 use crate::faults::{FaultKind, Faults};
@@ -80,16 +80,9 @@ fn a_case_whose_needs_are_unmet_is_ignored_with_the_reason() {
 }
 
 #[test]
-fn a_wrong_number_of_ignored_cases_fails() {
+fn a_case_whose_needs_are_unmet_counts_as_ignored() {
     let harness: Arc<dyn Harness> = Arc::new(Plain);
-    let backend = Plain.store().unwrap().connect(&crate::fixtures::name("node"));
-    let unmet = cases::all().filter(|case| case.unmet(backend.capabilities(), None).is_some()).count();
-    assert!(unmet > 0, "some cases need faults");
-    for (pinned, failed) in [(unmet, 0), (unmet - 1, 1), (unmet + 1, 1), (0, 1)] {
-        let conclusion = run("suite::", trials(&harness, Selection::All, 2, pinned));
-        assert_eq!((conclusion.num_passed + conclusion.num_failed, conclusion.num_failed), (1, failed));
-    }
-    let conclusion = run("sample::needs_a_rollback", trials(&harness, Selection::All, 2, unmet));
+    let conclusion = run("sample::needs_a_rollback", trials(&harness, Selection::All, 2, &Lacks::default()));
     assert_eq!((conclusion.num_ignored, conclusion.num_failed), (1, 0));
 }
 

@@ -23,8 +23,10 @@ use async_trait::async_trait;
 use ha_core::spi::{Backend, Name, SessionId};
 
 use super::{Folder, Proxy, administrator};
+use crate::case::Need;
 use crate::faults::FaultKind;
 use crate::harness::{Harness, Missing, Store};
+use crate::runner::Suite;
 pub use route::{RequestFaults, Route};
 use store::CaseStore;
 
@@ -80,23 +82,41 @@ pub trait Deployment: fmt::Debug + Send + Sync + 'static {
 pub struct Setup {
     name: &'static str,
     ttl: Duration,
-    ignored: usize,
+    lacks: Option<Vec<Need>>,
 }
 
 impl Setup {
-    /// A setup whose sessions can be as short as `ttl`, and on which `ignored` cases cannot run.
+    /// A setup whose sessions can be as short as `ttl`.
     #[must_use]
-    pub fn new(name: &'static str, ttl: Duration, ignored: usize) -> Self {
-        Self { name, ttl, ignored }
+    pub fn named(name: &'static str, ttl: Duration) -> Self {
+        Self { name, ttl, lacks: Some(Vec::new()) }
     }
 
-    /// Runs the suite on the servers that `start` returns, as [`run_short`](crate::run_short) does.
+    /// Like [`named`](Self::named), for a store that may lack anything. The number is not checked.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(name: &'static str, ttl: Duration, _ignored: usize) -> Self {
+        Self { name, ttl, lacks: None }
+    }
+
+    /// Declares what the store lacks, as [`Suite::without`] does.
+    #[must_use]
+    pub fn without(mut self, needs: &[Need]) -> Self {
+        self.lacks.get_or_insert_default().extend(needs);
+        self
+    }
+
+    /// Runs the suite on the servers that `start` returns, as [`Suite::run_short`] does.
     /// The logs of the servers stay if a case fails.
     #[must_use]
     pub fn run<D: Deployment>(self, start: impl FnOnce() -> Result<D, Missing>) -> ExitCode {
         let servers = start().map(|servers| Arc::new(servers) as Arc<dyn Deployment>);
-        let ignored = self.ignored;
-        let code = crate::run_short(Running { setup: self, servers: servers.clone() }, ignored);
+        let lacks = self.lacks.clone();
+        let mut suite = Suite::undeclared(Running { setup: self, servers: servers.clone() });
+        if let Some(lacks) = lacks {
+            suite = suite.without(&lacks);
+        }
+        let code = suite.run_short();
         if let Ok(servers) = servers
             && code != ExitCode::SUCCESS
         {
