@@ -1,5 +1,6 @@
 //! The adapter on a real API server.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -34,5 +35,13 @@ impl CasSetup for Setup {
         tokio::task::spawn_blocking(move || cluster.kubectl(&format!("delete configmap {name}")))
             .await
             .unwrap();
+    }
+
+    fn server_address(&self) -> Option<SocketAddr> {
+        Some(self.0.address())
+    }
+
+    fn store_via(&self, proxy: SocketAddr) -> Arc<dyn CasStore> {
+        Arc::new(KubernetesConfig::new().kubeconfig(self.0.administrator_via(proxy)))
     }
 }

@@ -1,14 +1,16 @@
 //! Tests an adapter of [`ha_core::cas`], the backend for stores that compare and swap.
 //!
-//! Implement [`CasSetup`]. [`run`] then runs the suite, with faults between the backend and the
-//! adapter. [`scenarios`] adds what only such a store meets: frozen watches, deleted objects, the write
-//! budget and a full state.
+//! Implement [`CasSetup`]. [`run`] tests each rule of the adapter's methods directly, and then runs
+//! the suite with faults between the backend and the adapter. [`scenarios`] adds what only such a
+//! store meets: frozen watches, deleted objects, the write budget and a full state.
 
+mod adapter;
 mod faults;
 mod memory;
 mod scenarios;
 
 use std::fmt;
+use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,9 +19,10 @@ use async_trait::async_trait;
 use ha_core::cas::{CasSettings, CasStore};
 use ha_core::spi::{Backend, Name};
 
-use crate::case::Case;
+use crate::case::Need;
 use crate::faults::{Fault, FaultInjector, FaultKind, Faults};
 use crate::harness::{Harness, Missing, Store};
+use crate::runner::Suite;
 use crate::servers::administrator;
 use faults::Network;
 pub use memory::MemorySetup;
@@ -41,46 +44,40 @@ pub trait CasSetup: fmt::Debug + Send + Sync + 'static {
     fn ttl(&self) -> Duration {
         Duration::from_secs(3)
     }
+
+    /// The TCP address of the store's server. Implement it together with
+    /// [`store_via`](Self::store_via), so that the suite can break the adapter's connection.
+    ///
+    /// Without it, the cases that test the adapter's errors show as ignored.
+    fn server_address(&self) -> Option<SocketAddr> {
+        None
+    }
+
+    /// Like [`store`](Self::store), but the adapter connects to `proxy`, which forwards to the
+    /// server. The proxy has another IP address, so with TLS set the server's name explicitly.
+    fn store_via(&self, proxy: SocketAddr) -> Arc<dyn CasStore> {
+        panic!("cannot connect through {proxy}; implement `CasSetup::store_via` beside `server_address`");
+    }
 }
 
-/// The cases that no adapter can pass with the default settings, and the limit that each exceeds.
-const BEYOND_LIMITS: &[(&str, &str)] = &[
-    ("coordinator::ten_thousand_locks_cost_the_renewals_of_one", "its entries exceed the size of the state"),
-    (
-        "partitions_in_trouble::more_members_than_fit_into_one_step_are_served",
-        "its 110 nodes exceed the write budget, and the limit of 50 nodes",
-    ),
-];
+/// What the backend lacks on every adapter.
+const LACKS: &[Need] = &[Need::Clock, Need::Touches, Need::Fault(FaultKind::Forget)];
 
-/// These cases need a state of [`LARGE_BYTES`], which Kubernetes has and Consul lacks.
-const LARGE: &[&str] = &[
-    "backlog::a_long_backlog_costs_few_requests_and_says_what_is_uncounted",
-    "work_set_in_trouble::thousands_of_claims_of_a_dead_worker_are_taken_back",
-    "work_set_keys::turns_of_many_long_keys_all_move_on",
-    "work_set_successors::the_most_items_fit_and_more_are_refused",
-];
-const LARGE_BYTES: usize = 1_000_000;
+/// The default write budget is made for these limits, even if the store takes larger objects.
+const BYTES_MAX: usize = 1 << 20;
+const NODES_MAX: usize = 50;
 
-/// The other ignored cases need a clock, touches, or sessions that outlive a rollback.
-const IGNORED: usize = BEYOND_LIMITS.len() + 56;
-
-/// Runs the suite on `setup`, as [`run_short`](crate::run_short) does.
+/// Runs the cases named `adapter::…` on `setup`, and then the suite as [`Suite::run_short`] does.
 #[must_use]
 pub fn run(setup: Result<impl CasSetup, Missing>) -> ExitCode {
-    let harness = CasHarness(setup.map(|setup| Arc::new(setup) as _));
-    let ignored = IGNORED + harness.too_large().len();
-    crate::run_short(harness, ignored)
+    let setup = setup.map(|setup| Arc::new(setup) as Arc<dyn CasSetup>);
+    let bytes = setup.as_ref().map_or(BYTES_MAX, |setup| setup.settings().bytes_max.min(BYTES_MAX));
+    let suite = Suite::new(CasHarness(setup.clone())).without(LACKS).bytes_max(bytes).nodes_max(NODES_MAX);
+    suite.after(|harness| adapter::trials(&setup, harness.ttl() * 20)).run_short()
 }
 
 #[derive(Debug)]
 struct CasHarness(Result<Arc<dyn CasSetup>, Missing>);
-
-impl CasHarness {
-    /// The further cases that this store's objects are too small for.
-    fn too_large(&self) -> &'static [&'static str] {
-        if self.0.as_ref().is_ok_and(|setup| setup.settings().bytes_max < LARGE_BYTES) { LARGE } else { &[] }
-    }
-}
 
 impl Harness for CasHarness {
     fn name(&self) -> &str {
@@ -98,13 +95,6 @@ impl Harness for CasHarness {
 
     fn margin(&self) -> Duration {
         Duration::from_secs(4)
-    }
-
-    fn exceeded_limit(&self, case: &Case) -> Option<String> {
-        if self.too_large().contains(&case.name) {
-            return Some("its items exceed the size of the state on this store".to_owned());
-        }
-        BEYOND_LIMITS.iter().find(|(name, _)| *name == case.name).map(|(_, limit)| (*limit).to_owned())
     }
 }
 

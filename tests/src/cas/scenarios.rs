@@ -11,9 +11,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::StreamExt;
 use futures_util::future::{LocalBoxFuture, join_all};
-use ha_core::cas::{ObjectId, Objects, Update, Watched};
+use ha_core::cas::{ObjectId, Objects};
 use ha_core::defects::Bug;
 use ha_core::lock::MutexGuard;
 use ha_core::runtime::{Runtime, TokioRuntime};
@@ -47,7 +46,6 @@ macro_rules! scenarios {
 
 /// Each scenario, and the planted defect that it must catch.
 const SCENARIOS: &[(&str, Scenario, &[Bug])] = scenarios! {
-    the_adapter_swaps_only_the_expected_version,
     a_counter_equals_the_acknowledged_commits catches LostAnswerMeansNotApplied,
     a_renewing_holder_stays_despite_frozen_watches catches ExpiredWithoutMark,
     a_deleted_lease_gives_no_overlap catches MissingLeaseIsExpired,
@@ -206,40 +204,6 @@ async fn until(what: &str, condition: impl AsyncFn() -> bool) {
             crate::timed_out(format!("waited {LONG:?} until {what}"));
         }
         sleep(Duration::from_millis(20)).await;
-    }
-}
-
-async fn the_adapter_swaps_only_the_expected_version(scene: Scene) {
-    let (objects, session) = (scene.objects().await, SessionId::parse("0123abcd").unwrap());
-    for (id, watched) in
-        [(ObjectId::State, Watched::State), (ObjectId::Lease(session.clone()), Watched::Leases)]
-    {
-        let swap =
-            async |expected, text: &'static str| objects.swap(&id, expected, text.into()).await.unwrap();
-        assert_eq!(objects.version(&id).await.unwrap(), None);
-        let first = swap(None, "1").await.unwrap();
-        let second = swap(Some(&first), "2").await.unwrap();
-        assert!(second != first && second.incarnation == first.incarnation, "{first:?}, then {second:?}");
-        assert_eq!((swap(None, "3").await, swap(Some(&first), "3").await), (None, None));
-
-        let read = objects.read(&id).await.unwrap().unwrap();
-        assert_eq!((&read.id, &read.version, &read.content[..]), (&id, &second, &b"2"[..]));
-        assert_eq!(objects.version(&id).await.unwrap().as_ref(), Some(&second));
-        assert_eq!(objects.leases().await.unwrap().contains(&read), watched == Watched::Leases);
-        let mut updates = objects.watch(watched).await.unwrap();
-        let mut sees = async |update: Update| {
-            while timeout(LONG, updates.next()).await.unwrap().unwrap().unwrap() != update {}
-        };
-        sees(Update::Written(read)).await;
-
-        match watched {
-            Watched::State => scene.setup.delete_state(&scene.namespace).await,
-            Watched::Leases => objects.delete_lease(&session).await.unwrap(),
-        }
-        sees(Update::Deleted(id.clone())).await;
-        assert_eq!((swap(Some(&second), "4").await, objects.read(&id).await.unwrap()), (None, None));
-        assert_ne!(swap(None, "5").await.unwrap().incarnation, first.incarnation);
-        assert_eq!(swap(Some(&second), "6").await, None);
     }
 }
 

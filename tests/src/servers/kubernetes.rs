@@ -92,6 +92,15 @@ impl Kubernetes {
         &self.administrator
     }
 
+    /// Writes the kubeconfig of an administrator who connects through `proxy`.
+    #[must_use]
+    pub fn administrator_via(&self, proxy: SocketAddr) -> PathBuf {
+        let server = format!("'https://{proxy}', tls-server-name: '{}'", self.address.ip());
+        let text = std::fs::read_to_string(&self.administrator).unwrap();
+        let text = text.replace(&format!("'https://{}'", self.address), &server);
+        self.authority.write(&format!("admin-{}.yaml", proxy.ip()), &text)
+    }
+
     /// Writes the kubeconfig `name`. `user` is one line of YAML, such as `token: abc`.
     #[must_use]
     pub fn kubeconfig(&self, name: &str, namespace: &str, user: &str) -> PathBuf {

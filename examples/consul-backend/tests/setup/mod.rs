@@ -1,5 +1,6 @@
 //! The adapter on a real Consul server.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -15,20 +16,18 @@ use hyper_util::rt::TokioExecutor;
 #[derive(Debug)]
 pub(crate) struct Setup(pub(crate) Consul);
 
-impl Setup {
-    fn adapter(&self) -> ConsulStore {
-        ConsulStore::from_url(&StoreUrl::parse(&format!("consul://{}", self.0.address())).unwrap()).unwrap()
-    }
+fn adapter(address: SocketAddr) -> ConsulStore {
+    ConsulStore::from_url(&StoreUrl::parse(&format!("consul://{address}")).unwrap()).unwrap()
 }
 
 #[async_trait]
 impl CasSetup for Setup {
     fn store(&self) -> Arc<dyn CasStore> {
-        Arc::new(self.adapter())
+        Arc::new(adapter(self.0.address()))
     }
 
     fn settings(&self) -> CasSettings {
-        self.adapter().settings
+        adapter(self.0.address()).settings
     }
 
     async fn delete_state(&self, namespace: &Name) {
@@ -36,5 +35,13 @@ impl CasSetup for Setup {
             http::Request::delete(format!("http://{}/v1/kv/ha/{namespace}/state", self.0.address()));
         let client = Client::builder(TokioExecutor::new()).build_http();
         assert!(client.request(request.body(String::new()).unwrap()).await.unwrap().status().is_success());
+    }
+
+    fn server_address(&self) -> Option<SocketAddr> {
+        Some(self.0.address())
+    }
+
+    fn store_via(&self, proxy: SocketAddr) -> Arc<dyn CasStore> {
+        Arc::new(adapter(proxy))
     }
 }
