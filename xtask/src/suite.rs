@@ -218,7 +218,7 @@ pub(crate) const SUITES: &[Suite] = &[
         ]],
     ),
     suite("postgres-failover", &[&[all("ha_postgres"), short("postgres_failover")]]),
-    suite("cas", &[&[with_takes("cas_memory")], &[all("cas_scenarios")]]),
+    suite("cas", &[&[with_takes("cas_memory")], &[all("cas_scenarios"), all("cas_mutants")]]),
     suite("kubernetes-suite", &[&[only_in_full("kubernetes_conformance").on(Kube)]]),
     suite(
         "kubernetes-faults",
