@@ -23,6 +23,7 @@ use tokio::time::{sleep, timeout};
 
 use super::CasSetup;
 use super::faults::{Network, SwapFault};
+use crate::InTime;
 use crate::faults::CommitFault;
 use crate::fixtures::verbs::{Verbs, refused};
 use crate::fixtures::{Stopwatch, name};
@@ -164,7 +165,7 @@ impl Scene {
     /// Connects the node "holder", which takes the lock.
     async fn holder(&self, ttl: Duration) -> (Coordinator, MutexGuard) {
         let holder = self.node("holder", ttl).await;
-        let held = holder.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+        let held = holder.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
         (holder, held)
     }
 
@@ -192,7 +193,7 @@ fn key(text: &str) -> Key {
 
 /// Lets `rival` take the lock, and checks that `held` has ended before.
 async fn take_over(rival: &Coordinator, held: &MutexGuard) {
-    let taken = rival.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+    let taken = rival.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
     assert!(!held.is_valid(), "unsafe: two nodes hold the lock");
     assert!(taken.token() > held.token(), "unsafe: token {} follows {}", taken.token(), held.token());
 }

@@ -11,6 +11,7 @@ use tokio::task::JoinHandle;
 
 use super::scene::CENTURY;
 use super::{LONG, until};
+use crate::InTime;
 
 /// The number, the node, the end and the reason of an attempt.
 type Past<'a> = (u32, Option<&'a str>, AttemptEnd, &'a str);
@@ -80,7 +81,7 @@ async fn has_history(work_set: &WorkSet<u8>, id: &str, expected: &[Past<'_>]) {
 }
 
 pub(super) async fn next(work_set: &WorkSet<u8>) -> Claim<u8> {
-    tokio::time::timeout(LONG, work_set.next(1)).await.unwrap().unwrap().remove(0)
+    tokio::time::timeout(LONG, work_set.next(1)).await.in_time().unwrap().remove(0)
 }
 
 fn imports(node: &Coordinator) -> WorkSet<u8> {

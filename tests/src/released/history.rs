@@ -11,6 +11,7 @@ use ha_core::steer::Answer;
 
 use super::operations::{AGES, job};
 use super::{LONG, Stored, until};
+use crate::InTime;
 
 /// Lets `cleanup` succeed, fail and time out, and pauses it. Asks for a run of `sync`, for which no
 /// node stands.
@@ -62,7 +63,7 @@ pub(super) async fn judge(today: &Coordinator) {
 }
 
 async fn next(job: &Job) -> Run {
-    tokio::time::timeout(LONG, job.next()).await.unwrap().unwrap()
+    tokio::time::timeout(LONG, job.next()).await.in_time().unwrap()
 }
 
 /// A run of `job` that `operator` has asked for.

@@ -15,6 +15,7 @@ use super::{
     LONG, Stored, administrator, attempts, connect, crashes, history, keys, limits, operations, rollouts,
     tasks, terms, times, until,
 };
+use crate::InTime;
 
 /// The scene adds this base to all tokens.
 const TOKEN_BASE: u64 = 1_000;
@@ -256,15 +257,15 @@ impl Opened {
             assert!(!queue.is_finished(), "the new node overtook {node}");
             self.end(node, found).await;
         }
-        let guard = tokio::time::timeout(LONG, queue).await.unwrap().unwrap();
-        let leadership = tokio::time::timeout(LONG, campaign).await.unwrap().unwrap();
+        let guard = tokio::time::timeout(LONG, queue).await.in_time().unwrap();
+        let leadership = tokio::time::timeout(LONG, campaign).await.in_time().unwrap();
         self.is_newer(&guard);
         self.is_newer(&leadership);
         guard.release().await.unwrap();
         let today = &self.today;
-        self.is_newer(&today.rw_lock("config").unwrap().write_timeout(LONG).await.unwrap());
-        self.is_newer(&today.semaphore("runners", 3).unwrap().acquire_many_timeout(3, LONG).await.unwrap());
-        let both = today.lock_all(["volume-a", "volume-b"]).unwrap().acquire_timeout(LONG).await.unwrap();
+        self.is_newer(&today.rw_lock("config").unwrap().write_timeout(LONG).await.in_time());
+        self.is_newer(&today.semaphore("runners", 3).unwrap().acquire_many_timeout(3, LONG).await.in_time());
+        let both = today.lock_all(["volume-a", "volume-b"]).unwrap().acquire_timeout(LONG).await.in_time();
         both.grants().for_each(|grant| self.is_newer(grant));
     }
 
@@ -327,7 +328,7 @@ impl Opened {
         let mut ownership = self.today.partitions("sensors", 4).unwrap().join().await.unwrap();
         let mut owned = Vec::new();
         while owned.len() < 4 {
-            let partition = tokio::time::timeout(LONG, ownership.next()).await.unwrap().unwrap();
+            let partition = tokio::time::timeout(LONG, ownership.next()).await.in_time().unwrap();
             self.is_newer(&partition);
             owned.push(partition);
         }
@@ -345,5 +346,5 @@ async fn next_leader(timers: &mut Observer) -> Option<Leader> {
             }
         }
     };
-    tokio::time::timeout(LONG, known).await.unwrap()
+    tokio::time::timeout(LONG, known).await.in_time()
 }

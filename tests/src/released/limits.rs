@@ -10,6 +10,7 @@ use ha_core::work_set::{Cancelled, Claim, Headers, Item, Replaced, Retention, St
 
 use super::scene::CENTURY;
 use super::{LONG, Stored};
+use crate::InTime;
 
 /// Creates all of them. The item `running` runs until the result is dropped.
 pub(super) async fn play(one: &Coordinator, two: &Coordinator) -> Claim<u8> {
@@ -75,7 +76,7 @@ pub(super) async fn judge(today: &Coordinator) {
 /// The uses of a dump have an age but no date, so they count however old the dump is.
 async fn stored_uses_count(today: &Coordinator) {
     let geocoder = geocoder(today);
-    tokio::time::timeout(LONG, geocoder.acquire_many(2)).await.unwrap().unwrap();
+    tokio::time::timeout(LONG, geocoder.acquire_many(2)).await.in_time().unwrap();
     assert!(!matches!(geocoder.try_acquire().await, Ok(true)), "a sixth of five uses has begun");
 
     let calls = work_set(today, "calls");
@@ -86,7 +87,7 @@ async fn stored_uses_count(today: &Coordinator) {
 
 /// Asks for more items than the limit allows. Checks the payload and the headers of the one claim.
 async fn only_claim(work_set: &WorkSet<u8>) -> Claim<u8> {
-    let mut claims = tokio::time::timeout(LONG, work_set.next(4)).await.unwrap().unwrap();
+    let mut claims = tokio::time::timeout(LONG, work_set.next(4)).await.in_time().unwrap();
     assert_eq!(claims.len(), 1, "the limit of {} is exceeded", work_set.name());
     let claim = claims.remove(0);
     assert_eq!((*claim.item(), claim.headers()), (17, headers(claim.id())), "{}", claim.id());

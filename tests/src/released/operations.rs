@@ -13,6 +13,7 @@ use ha_core::steer::{Action, Answer};
 use ha_core::work_set::WorkSet;
 
 use super::{LONG, Stored, connect, until};
+use crate::InTime;
 
 /// An interval so long that it has not ended when a dump is read.
 pub(super) const AGES: Duration = Duration::from_secs(1 << 40);
@@ -58,7 +59,7 @@ async fn no_job_runs_again(today: &Coordinator) {
     for (name, node, is_finished) in [("backup", "box-2", true), ("report", "box-1", false)] {
         assert!(job(today, name, AGES).begin_if_due().await.unwrap().is_none(), "{name} runs again");
         let soon = job(today, name, Duration::from_secs(1));
-        let next = tokio::time::timeout(LONG, soon.next()).await.unwrap().unwrap();
+        let next = tokio::time::timeout(LONG, soon.next()).await.in_time().unwrap();
         let previous = next.previous().unwrap();
         assert_eq!((&*previous.node, previous.finished.is_some()), (node, is_finished), "{name}");
         assert!(previous.token < next.token() && previous.due < next.due(), "{previous:?}");
@@ -79,7 +80,7 @@ async fn the_pause_holds_until_it_is_lifted(today: &Coordinator) {
     let mails = mails(today);
     assert!(mails.claim(1).await.unwrap().is_empty(), "an item of a paused work-set is claimed");
     assert_eq!(today.steer().resume("mails").await.unwrap(), Answer::Done);
-    let claim = tokio::time::timeout(LONG, mails.next(1)).await.unwrap().unwrap().remove(0);
+    let claim = tokio::time::timeout(LONG, mails.next(1)).await.in_time().unwrap().remove(0);
     assert_eq!(claim.id(), "welcome");
     assert!(claim.complete(&()).await.unwrap().is_applied());
 }

@@ -10,6 +10,7 @@ use ha_core::inspect::TermInfo;
 use ha_core::steer::Answer;
 
 use super::{LONG, Stored, until};
+use crate::InTime;
 
 /// The finished terms of `scheduler`, the newest first.
 const FINISHED: [(&str, TermEnd); 5] = [
@@ -82,7 +83,7 @@ pub(super) async fn judge(today: &Coordinator) {
 }
 
 pub(super) async fn lead(node: &Coordinator, name: &str) -> Leadership {
-    tokio::time::timeout(LONG, node.election(name).unwrap().campaign()).await.unwrap().unwrap()
+    tokio::time::timeout(LONG, node.election(name).unwrap().campaign()).await.in_time().unwrap()
 }
 
 pub(super) async fn terms(node: &Coordinator, name: &str) -> Vec<TermInfo> {

@@ -13,6 +13,7 @@ use ha_core::work_set::{Item, WorkSet};
 
 use super::operations::job;
 use super::{LONG, connect};
+use crate::InTime;
 use crate::fixtures::Counting;
 
 const DAY: Duration = Duration::from_secs(86_400);
@@ -64,7 +65,7 @@ async fn on_day(day: u32, backend: Arc<dyn Backend>) -> Coordinator {
 }
 
 async fn complete_one(letters: &WorkSet<u8>) {
-    let claims = tokio::time::timeout(LONG, letters.next(1)).await.unwrap().unwrap();
+    let claims = tokio::time::timeout(LONG, letters.next(1)).await.in_time().unwrap();
     assert!(claims[0].complete(&()).await.unwrap().is_applied());
 }
 

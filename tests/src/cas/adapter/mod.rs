@@ -12,21 +12,24 @@ mod reads;
 mod swaps;
 mod watches;
 
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
-use libtest_mimic::{Completion, Trial};
+use libtest_mimic::{Completion, Failed, Trial};
 
 use super::CasSetup;
 use crate::harness::Missing;
 use crate::servers::testbed::run_on_one_thread;
-use crate::servers::{need, trial};
+use crate::servers::{need, run_within, trial};
 use call::Call;
 use probe::Probe;
 
 const NO_ADDRESS: &str =
     "the suite cannot break the connection; implement `CasSetup::server_address` and `store_via`";
+
+/// The time after which a rule about HTTP counts as stuck, like any other trial.
+const HTTP_RULE_MAX: Duration = Duration::from_secs(300);
 
 struct Rule {
     module: &'static str,
@@ -59,7 +62,7 @@ pub(super) fn trials(setup: &Result<Arc<dyn CasSetup>, Missing>, bound: Duration
             Trial::ignorable_test(rule.name(), || Ok(Completion::ignored_with(NO_ADDRESS)))
         }
         Ok(setup) if rule.module == "http" => {
-            Trial::ignorable_test(rule.name(), move || Ok(rule.check_if_http(&setup, bound)))
+            Trial::ignorable_test(rule.name(), move || rule.check_if_http(setup, bound))
         }
         _ => plain(rule),
     };
@@ -78,12 +81,16 @@ impl Rule {
         }
     }
 
-    fn check_if_http(&self, setup: &Arc<dyn CasSetup>, bound: Duration) -> Completion {
-        let probe = || Probe::new(setup, self.sentence, Call::Leases, bound);
-        if !run_on_one_thread(async { http::is_spoken(&probe()).await }) {
-            return Completion::ignored_with("the adapter does not speak HTTP/1 without TLS");
-        }
-        self.check(setup, bound);
-        Completion::Completed
+    fn check_if_http(&'static self, setup: Arc<dyn CasSetup>, bound: Duration) -> Result<Completion, Failed> {
+        let (ignore, ignored) = mpsc::channel();
+        run_within(HTTP_RULE_MAX, move || {
+            let probe = || Probe::new(&setup, self.sentence, Call::Leases, bound);
+            if run_on_one_thread(async { http::is_spoken(&probe()).await }) {
+                self.check(&setup, bound);
+            } else {
+                ignore.send("the adapter does not speak HTTP/1 without TLS").ok();
+            }
+        })?;
+        Ok(ignored.try_recv().map_or(Completion::Completed, Completion::ignored_with))
     }
 }

@@ -87,7 +87,7 @@ impl Probe {
     pub(super) async fn within<T>(&self, what: impl Fn() -> String, future: impl Future<Output = T>) -> T {
         match timeout(self.bound, Box::pin(future)).await {
             Ok(value) => value,
-            Err(_) => panic!("{self}: waited {:?} until {}", self.bound, what()),
+            Err(_) => crate::timed_out(format!("{self}: waited {:?} until {}", self.bound, what())),
         }
     }
 

@@ -11,6 +11,7 @@ use ha_core::spi::Txn;
 use tokio::time::{sleep, timeout};
 
 use super::{Scene, TTL, key, until};
+use crate::InTime;
 use crate::fixtures::verbs::{Verbs, refused};
 use crate::fixtures::{Stopwatch, name};
 use crate::servers::testbed::LONG;
@@ -51,7 +52,7 @@ pub(super) async fn a_session_pauses_when_the_store_asks_for_it(mut scene: Scene
     for asked in [TTL / 3, LONG * 100] {
         let begun = Stopwatch::start();
         *lock(&scene.network.node(&name("node")).retry_after) = Some(asked);
-        timeout(LONG, session.put(&key(&format!("{asked:?}")), "")).await.unwrap();
+        timeout(LONG, session.put(&key(&format!("{asked:?}")), "")).await.in_time();
         assert!(begun.elapsed() >= asked.min(TTL), "sent again after {:?}", begun.elapsed());
     }
 }
@@ -76,7 +77,7 @@ pub(super) async fn a_short_program_waits_only_for_holders_that_seem_dead(scene:
     let living = scene.node("living", LONG * 20).await;
     let first = scene.node("first", TTL).await;
     // The living node renews much later, so only the time in its lease shows that it lives.
-    timeout(LONG, first.catch_up()).await.unwrap().unwrap();
+    timeout(LONG, first.catch_up()).await.in_time().unwrap();
     for node in [first, living] {
         node.shutdown(LONG).await.unwrap();
     }
@@ -91,7 +92,7 @@ pub(super) async fn a_short_program_waits_only_for_holders_that_seem_dead(scene:
         .await;
 
     let next = scene.node("next", TTL).await;
-    timeout(LONG, next.catch_up()).await.unwrap().unwrap();
+    timeout(LONG, next.catch_up()).await.in_time().unwrap();
     assert!(next.mutex("m").unwrap().try_acquire().await.unwrap().is_some());
     assert_eq!(problems().await, []);
 }
@@ -99,7 +100,7 @@ pub(super) async fn a_short_program_waits_only_for_holders_that_seem_dead(scene:
 pub(super) async fn a_short_program_outlasts_the_hold_of_a_new_store(mut scene: Scene) {
     scene.network.settings.trusts_first_use = false;
     let node = scene.node("node", TTL).await;
-    timeout(LONG, node.catch_up()).await.unwrap().unwrap();
+    timeout(LONG, node.catch_up()).await.in_time().unwrap();
     assert!(node.mutex("m").unwrap().try_acquire().await.unwrap().is_some());
 }
 
@@ -113,9 +114,9 @@ pub(super) async fn a_lost_state_keeps_the_base_of_tokens(scene: Scene) {
     scene.setup.delete_state(&scene.namespace).await;
     let newcomer = scene.node("newcomer", TTL).await;
     scene.network.node(&name("holder")).link.change(|state| state.heal());
-    held.lost().await;
+    timeout(LONG, held.lost()).await.expect("the holder is not notified of its loss");
     for node in [&newcomer, &holder] {
-        let taken = node.mutex("m").unwrap().acquire_timeout(LONG).await.unwrap();
+        let taken = node.mutex("m").unwrap().acquire_timeout(LONG).await.in_time();
         assert!(
             taken.token() > held.token(),
             "unsafe: {} got {} after {}",

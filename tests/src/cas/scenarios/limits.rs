@@ -13,6 +13,7 @@ use ha_core::{Coordinator, ErrorKind};
 use tokio::time::{sleep, timeout};
 
 use super::{SOAK, Scene, TTL, key, until};
+use crate::InTime;
 use crate::fixtures::verbs::{Verbs, only_stamp};
 use crate::fixtures::{Stopwatch, name};
 use crate::servers::testbed::LONG;
@@ -77,7 +78,7 @@ pub(super) async fn a_used_up_budget_delays_no_election(mut scene: Scene) {
     let next = tokio::select! {
         biased;
         () = write => unreachable!(),
-        next = timeout(LONG, campaign) => next.expect("no leader was elected").unwrap(),
+        next = timeout(LONG, campaign) => next.in_time().unwrap(),
     };
     assert!(!leading.is_valid() && next.token() > leading.token(), "unsafe: two nodes lead");
 }
@@ -186,7 +187,7 @@ pub(super) async fn the_ends_of_many_sessions_lock_no_newcomer_out(mut scene: Sc
     }
     last.close().await.unwrap();
     // 6 MB would take 23 s.
-    timeout(Duration::from_secs(15), open("newcomer")).await.unwrap().unwrap();
+    timeout(Duration::from_secs(15), open("newcomer")).await.in_time().unwrap();
 }
 
 pub(super) async fn a_full_state_refuses_only_additions(scene: Scene) {
@@ -211,7 +212,7 @@ pub(super) async fn a_full_state_refuses_only_additions(scene: Scene) {
     until("a dead session has expired", async || reader.read(&key("killed")).await.is_none()).await;
     held.release().await.unwrap();
     let newcomer = scene.node("newcomer", TTL * 5).await;
-    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.unwrap().unwrap();
+    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.in_time().unwrap();
 
     // The queue can be worked off, and then takes items again.
     let claims = work.claim(50).await.unwrap();
@@ -246,7 +247,7 @@ pub(super) async fn results_that_fill_the_state_lock_no_newcomer_out(scene: Scen
     let claims = work.claim(100).await.unwrap();
     let done = fill_with_results(&claims).await;
     let newcomer = scene.node("newcomer", TTL * 5).await;
-    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.unwrap().unwrap();
+    timeout(LONG, newcomer.election("e").unwrap().run(|_| async {})).await.in_time().unwrap();
     let removed = newcomer.work_set::<u32>("work").unwrap().remove([claims[0].id()]).await.unwrap();
     assert_eq!(removed, [true]);
     assert!(claims[done].complete(&()).await.unwrap().is_applied());
@@ -271,10 +272,10 @@ pub(super) async fn the_items_of_a_dead_worker_return_once_a_full_state_has_room
         again.extend(more.unwrap());
     }
     assert!(again.len() < HELD, "the state was not full");
-    let removed = timeout(LONG, work.remove(claims[..5].iter().map(Claim::id))).await.unwrap();
+    let removed = timeout(LONG, work.remove(claims[..5].iter().map(Claim::id))).await.in_time();
     assert_eq!(removed.unwrap(), [true; 5]);
     while again.len() < HELD {
-        again.extend(timeout(LONG, work.next(500)).await.unwrap().unwrap());
+        again.extend(timeout(LONG, work.next(500)).await.in_time().unwrap());
     }
 }
 
@@ -306,9 +307,9 @@ pub(super) async fn the_locks_of_one_node_lock_no_newcomer_out(mut scene: Scene)
     let _held = fill_with_locks(&filler).await;
 
     let newcomer = scene.node("newcomer", TTL * 5).await;
-    let _leadership = timeout(LONG, newcomer.election("e").unwrap().campaign()).await.unwrap().unwrap();
+    let _leadership = timeout(LONG, newcomer.election("e").unwrap().campaign()).await.in_time().unwrap();
     let job = newcomer.job("j", Schedule::every(LONG).unwrap()).unwrap();
-    timeout(LONG, job.begin_if_due()).await.unwrap().unwrap().unwrap().finish().await.unwrap();
+    timeout(LONG, job.begin_if_due()).await.in_time().unwrap().unwrap().finish().await.unwrap();
     let operator = scene.node("operator", TTL * 5).await;
     assert_eq!(causes(&operator).await, [Cause::NoWorker, Cause::Full]);
     assert_eq!(operator.work_set::<String>("work").unwrap().remove(["0"]).await.unwrap(), [true]);

@@ -109,7 +109,12 @@ impl Member {
     /// # Panics
     /// If the server replies with an error, or not at all.
     pub fn tell(&self, command: &[&str]) -> Vec<String> {
-        ask(self.back, command).unwrap_or_else(|error| panic!("{command:?} failed on {self:?}: {error}"))
+        ask(self.back, command).unwrap_or_else(|error| {
+            if matches!(error.kind(), std::io::ErrorKind::WouldBlock | std::io::ErrorKind::TimedOut) {
+                crate::timed_out(format!("{self:?} does not answer {command:?}"));
+            }
+            panic!("{command:?} failed on {self:?}: {error}")
+        })
     }
 
     /// The number of online replicas of a primary, or `None` for any other member.
