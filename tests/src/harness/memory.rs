@@ -33,7 +33,8 @@ impl Harness for MemoryHarness {
     }
 
     fn ttl(&self) -> Duration {
-        Duration::from_millis(300)
+        // With half of this, a stall of 250 ms expires sessions that a case expects to live.
+        Duration::from_millis(600)
     }
 }
 
