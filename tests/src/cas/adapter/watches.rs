@@ -84,7 +84,10 @@ impl<'a> Watcher<'a> {
     /// Whether the watch reports `update`, or ends so that the backend would open another.
     async fn follows(&mut self, update: Update) -> bool {
         self.history.push(update.clone());
-        self.has_ended || self.reports(&mut vec![update]).await || self.has_ended
+        if self.has_ended {
+            return true;
+        }
+        self.reports(&mut vec![update]).await || self.has_ended
     }
 }
 
