@@ -341,15 +341,19 @@ async fn inspect_servers(settings: &Settings) -> Option<Duration> {
         // These questions would not be encrypted.
         return None;
     }
-    // All at once, so that a silent server does not switch the checks off.
-    let describe = |server: String| async move { Some((ask(&server, "srvr").await.ok()?, server)) };
+    // All at once, so that a server that is silent, or not serving, does not switch the checks off.
+    let describe = |server: String| async move {
+        let release = release(&ask(&server, "srvr").await.ok()?);
+        let tick = ask(&server, "conf").await.ok().and_then(|settings| tick(&settings));
+        (release.is_some() || tick.is_some()).then_some(Description { server, release, tick })
+    };
     let mut asking: JoinSet<_> = settings.servers.iter().cloned().map(describe).collect();
-    let (description, server) = loop {
-        if let Ok(Some(answer)) = asking.join_next().await? {
-            break answer;
+    let Description { server, release, tick } = loop {
+        if let Ok(Some(description)) = asking.join_next().await? {
+            break description;
         }
     };
-    if let Some([major, minor, patch]) = release(&description).filter(|release| *release < SOUND) {
+    if let Some([major, minor, patch]) = release.filter(|release| *release < SOUND) {
         log::warn!(
             server,
             version = format_args!("{major}.{minor}.{patch}"),
@@ -357,7 +361,14 @@ async fn inspect_servers(settings: &Settings) -> Option<Duration> {
              processes can hold the same lock; run 3.9.4 or later"
         );
     }
-    tick(&ask(&server, "conf").await.ok()?)
+    tick
+}
+
+/// What one server has reported.
+struct Description {
+    server: String,
+    release: Option<[u32; 3]>,
+    tick: Option<Duration>,
 }
 
 /// Sends a four-letter command.
