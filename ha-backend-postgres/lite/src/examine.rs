@@ -9,8 +9,9 @@ use crate::schema;
 
 const EXAMINE: &str = "examine the server";
 
-const REPLICATION: &str =
-    "select exists (select from pg_stat_replication), current_setting('synchronous_standby_names')";
+/// Whether a standby is connected, the accepted names, and whether several standbys share one.
+const REPLICATION: &str = "select count(*) > 0, current_setting('synchronous_standby_names'), \
+                           count(*) > count(distinct lower(application_name)) from pg_stat_replication";
 
 /// What [`PostgresBackend::examine`](crate::PostgresBackend::examine) has found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,8 +24,9 @@ pub struct Examination {
     pub checks_revocation: bool,
     /// Whether a standby, or another replication client, is connected to the primary.
     pub is_replicated: bool,
-    /// Whether `synchronous_standby_names` accepts more standbys than a commit waits for. An old
-    /// primary can then continue with a spare one after another was promoted.
+    /// Whether `synchronous_standby_names` accepts more standbys than a commit waits for, or
+    /// standbys share a name. An old primary can then continue with a spare one after another was
+    /// promoted.
     pub allows_spare_standby: bool,
     /// Whether the store has the routines of an earlier release. This release can use it only after
     /// its owner has connected, or has run [`upgrade_sql`](crate::PostgresConfig::upgrade_sql).
@@ -44,7 +46,8 @@ pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
         is_verified: mode == SslMode::VerifyFull || !has_network,
         checks_revocation: requires_tls && !config.tls.revocation_lists()?.is_empty(),
         is_replicated: row.try_get(0).map_err(unreadable)?,
-        allows_spare_standby: allows_spare(row.try_get(1).map_err(unreadable)?),
+        allows_spare_standby: allows_spare(row.try_get(1).map_err(unreadable)?)
+            || row.try_get(2).map_err(unreadable)?,
         needs_upgrade: formats.is_some_and(|formats| schema::is_outdated(&formats)),
     })
 }
