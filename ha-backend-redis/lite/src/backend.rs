@@ -222,7 +222,15 @@ async fn open(
 async fn attempt(session: &SessionInner, request: &SessionRequest) -> Result<(), Failure> {
     let channel = session.requests.channel(&session.client).await?;
     refuse_eviction(session, &channel)?;
-    check_rights(session, &channel).await?;
+    // The opening counts as a renewal. The name is checked first, so that a failure leaves no session.
+    let named = async {
+        match request.ttl {
+            Some(_) => session.client.check_name(&channel, session.config().timeout).await,
+            None => Ok(()),
+        }
+    };
+    let (allowed, named) = tokio::join!(check_rights(session, &channel), named);
+    allowed.and(named)?;
     let ttl = request.ttl.map_or(0, micros);
     let call = Call::new(Script::Open, session.caller());
     let call = call.with(ttl.to_string()).with(request.node.as_str());

@@ -11,6 +11,7 @@
 //! Nothing else counts. An error reply or a replica may belong to the new primary, and a balancer
 //! has one address for all its servers.
 
+use std::future::ready;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
@@ -32,8 +33,7 @@ const REPLICAS_MAX: usize = 8;
 /// How many entries of the `ACL LOG` are read. A server keeps this many by default.
 const LOG_ENTRIES: &[u8] = b"128";
 
-const UNREACHABLE: &str =
-    "the server may have been replaced behind this name; if it never is, acks=0 skips this check";
+const OPT_OUT: &str = "if no other server ever takes over this name, acks=0 skips this check";
 const REFUSED: &str = "give this process a valid password; without one, the check needs +acl|log";
 
 /// The server that a new connection has reached.
@@ -55,8 +55,12 @@ pub(crate) struct NameCheck<'a> {
 }
 
 impl NameCheck<'_> {
-    /// Connects to each address of the name. A failure is always transient, like an outage.
+    /// Connects to each address of the name. Without evidence it fails like an outage.
     pub(crate) async fn run(&self) -> Result<Reached, Failure> {
+        if self.server.id.is_none() {
+            let text = format!("{} reports no run_id, so its replacement would go unnoticed", self.address);
+            return Err(Failure::new(FailureKind::Unsupported, text).advising(OPT_OUT));
+        }
         let asking = async {
             let routes = Route::all(self.address).await?;
             let answers = routes.iter().map(|route| self.follow(route)).collect();
@@ -64,7 +68,7 @@ impl NameCheck<'_> {
         };
         self.dialer.in_time(self.address, self.limit, asking).await.map_err(|failure| {
             let text = format!("cannot confirm that {} still leads to the same server", self.address);
-            let advice = if failure.is_denial() { REFUSED } else { UNREACHABLE };
+            let advice = if failure.is_denial() { REFUSED } else { OPT_OUT };
             Failure::new(FailureKind::NotSent, format_args!("{text}: {failure}")).advising(advice)
         })
     }
@@ -74,8 +78,9 @@ impl NameCheck<'_> {
         for _ in 0..REPLICAS_MAX {
             let ask = |credentials| self.ask(route, credentials);
             match ask_logged_in(login, runtime, self.limit / 4, ask).await {
-                Ok(found) if found.is_primary => return self.compare(&found),
-                Ok(_replica) => {}
+                Ok(found) if !found.is_primary => {}
+                Ok(found) if found.id == self.server.id => return Ok(Reached::SameServer),
+                Ok(_) => return Ok(Reached::OtherPrimary),
                 Err(refusal) if refusal.is_denial() => {
                     let is_same = self.finds_own_attempt(route).await.unwrap_or(false);
                     return if is_same { Ok(Reached::SameServer) } else { Err(refusal) };
@@ -96,14 +101,6 @@ impl NameCheck<'_> {
         info.await
     }
 
-    fn compare(&self, found: &ServerInfo) -> Result<Reached, Failure> {
-        match (&found.id, &self.server.id) {
-            (None, None) => Err(Failure::new(FailureKind::Unsupported, "its INFO has no run_id")),
-            (found, known) if found == known => Ok(Reached::SameServer),
-            _ => Ok(Reached::OtherPrimary),
-        }
-    }
-
     /// Whether the server of the open connection logs a failed login by `route`. Servers do not
     /// replicate that log, and no other client knows the name of the user.
     async fn finds_own_attempt(&self, route: &Route<'_>) -> Result<bool, Failure> {
@@ -118,7 +115,8 @@ impl NameCheck<'_> {
     }
 }
 
-/// Combines the answers from the addresses of one name. Another primary at any of them decides.
+/// Combines the answers from the addresses of one name. Another primary at any of them decides, and
+/// so does a refused login, which may come from one.
 ///
 /// Once the same server has answered, the rest have `patience`. Otherwise one dead replica behind
 /// the name would end every session.
@@ -127,23 +125,26 @@ async fn conclude(
     patience: Duration,
     mut answers: FuturesUnordered<impl Future<Output = Result<Reached, Failure>>>,
 ) -> Result<Reached, Failure> {
+    let decides = |answer: &Result<Reached, Failure>| match answer {
+        Ok(reached) => *reached == Reached::OtherPrimary,
+        Err(failure) => failure.is_denial(),
+    };
     let mut failure = Failure::new(FailureKind::NotSent, "it has no address");
     loop {
         match answers.next().await {
-            Some(Ok(Reached::SameServer)) => break,
-            Some(Ok(Reached::OtherPrimary)) => return Ok(Reached::OtherPrimary),
+            Some(answer) if decides(&answer) => return answer,
+            Some(Ok(_same)) => break,
             Some(Err(next)) => failure = next,
             None => return Err(failure),
         }
     }
-    let other = answers.any(|answer| std::future::ready(matches!(answer, Ok(Reached::OtherPrimary))));
-    let has_other = within(runtime, patience, other).await == Some(true);
-    Ok(if has_other { Reached::OtherPrimary } else { Reached::SameServer })
+    let mut objections = answers.filter(|answer| ready(decides(answer)));
+    within(runtime, patience, objections.next()).await.flatten().unwrap_or(Ok(Reached::SameServer))
 }
 
 #[cfg(test)]
 mod tests {
-    use std::future::{pending, ready};
+    use std::future::pending;
 
     use ha_core::runtime::{BoxFuture, TokioRuntime};
 
@@ -155,6 +156,7 @@ mod tests {
             "same" => Box::pin(ready(Ok(SameServer))),
             "other" => Box::pin(ready(Ok(OtherPrimary))),
             "error" => Box::pin(ready(Err(Failure::of_reply("LOADING")))),
+            "refusal" => Box::pin(ready(Err(Failure::of_reply("WRONGPASS")))),
             _ => Box::pin(pending()),
         }
     }
@@ -167,6 +169,8 @@ mod tests {
             ("same error other", Some(OtherPrimary)),
             ("other same", Some(OtherPrimary)),
             ("error error", None),
+            ("same refusal", None),
+            ("refusal same", None),
             ("", None),
         ] {
             let answers = addresses.split_whitespace().map(address).collect();

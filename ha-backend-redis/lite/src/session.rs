@@ -193,7 +193,7 @@ impl SessionInner {
         let mut attempt = 1;
         loop {
             let answered = match self.renewals.channel(&self.client).await {
-                Ok(channel) => self.call_acknowledged(&channel, &call, limit).await,
+                Ok(channel) => self.renew_on(&channel, &call, limit).await,
                 Err(failure) => Err(failure),
             };
             self.context.end().check(RENEW)?;
@@ -209,8 +209,22 @@ impl SessionInner {
         }
     }
 
+    async fn renew_on(&self, channel: &Channel, call: &Call, limit: Duration) -> Result<Answer, Failure> {
+        // The check begins after the instant from which the renewal counts. If the URL still leads
+        // to this server, the hold of any successor begins later.
+        let (answer, named) = tokio::join!(
+            self.call_acknowledged(channel, call, limit),
+            self.client.check_name(channel, limit)
+        );
+        let answer = answer?;
+        if answer.status == Status::Done {
+            named?;
+        }
+        Ok(answer)
+    }
+
     /// Calls a script that renews or opens the session. Its answer counts once enough replicas have
-    /// it, and the URL still leads to its server.
+    /// it.
     ///
     /// A renewal that only the primary knows is worthless after a failover: the next primary ends
     /// the session by what it knows. A promoted replica stops following at that instant, so all
@@ -222,16 +236,7 @@ impl SessionInner {
         limit: Duration,
     ) -> Result<Answer, Failure> {
         // The whole exchange is repeated, since a `WAIT` covers only the writes before it.
-        let acknowledged =
-            channel.again_with_script(|| self.call_acknowledged_if_loaded(channel, call, limit));
-        // The check begins after the instant from which the renewal counts. If the URL still leads
-        // to this server, the hold of any successor begins later.
-        let (answer, named) = tokio::join!(acknowledged, self.client.check_name(channel, limit));
-        let answer = answer?;
-        if answer.status == Status::Done {
-            named?;
-        }
-        Ok(answer)
+        channel.again_with_script(|| self.call_acknowledged_if_loaded(channel, call, limit)).await
     }
 
     async fn call_acknowledged_if_loaded(

@@ -237,14 +237,14 @@ impl Call {
     pub(crate) fn command(&self, layout: &Layout, config: &RedisConfig, known: Known) -> Cmd {
         let Self { script, fields, arguments, vouched_after: _ } = self;
         let keys = layout.keys();
-        let trust = u8::from(config.trusts_first_use);
+        let (trust, named) = (u8::from(config.trusts_first_use), u8::from(config.checks_name));
         let Known { generation, revision, hold, replicas, checked, expiry } = known;
         let replicas = replicas.min(99);
         let mut known = Vec::with_capacity(96);
         [generation, revision, hold, checked, expiry.latest_deadline()]
             .into_iter()
             .for_each(|number| push_digits(&mut known, number, 16));
-        known.extend(format!("{trust}{replicas:02}{FORMAT}").into_bytes());
+        known.extend(format!("{trust}{named}{replicas:02}{FORMAT}").into_bytes());
         let mut command = Cmd::with_capacity(32, 512);
         command.arg("EVALSHA").arg(script.name()).arg(keys.len()).arg(keys);
         command.arg(known).arg(fields.args_iter().len());

@@ -52,7 +52,8 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     end
     local known_generation, known_revision = sub(known, 1, 16), sub(known, 17, 32)
     local hold, trusts_first_use = tonumber(sub(known, 33, 48)), sub(known, 81, 81) == '1'
-    local replicas, format = tonumber(sub(known, 82, 83)), sub(known, 84)
+    local is_behind_name = sub(known, 82, 82) == '1'
+    local replicas, format = tonumber(sub(known, 83, 84)), sub(known, 85)
     -- The latest deadline for which the caller lets this script end a session: see `Expiry`.
     local ends_until = sub(known, 65, 80)
     -- Format 2 has a common log in the place of mailboxes, and is the same otherwise.
@@ -208,9 +209,11 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
         elseif is_continued and not is_restarted and not has_followed then
             -- The first replica has come, or the last one is long gone. The server took a new id
             -- for the same history.
-        elseif is_continued and is_restarted and not has_followed and not find(server, '_mode:cluster', 1, true) then
+        elseif is_continued and is_restarted and not has_followed and not is_behind_name
+            and not find(server, '_mode:cluster', 1, true) then
             -- The server restarted, so each forgotten renewal was answered before its start. That
             -- does not hold in a cluster, where the namespace may have come from another node.
+            -- Nor does it behind a name, which may have moved to a server that runs on a copy.
             begin_history(clock - uptime * 1000000 + believed)
         else
             begin_history(clock + believed)

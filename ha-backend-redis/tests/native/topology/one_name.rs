@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use ha_backend_redis::{Acks, RedisBackend, RedisConfig};
 use ha_conformance::servers::redis::{Member, Redis};
 use ha_conformance::servers::{Test, need, testbed};
-use ha_core::runtime::TokioRuntime;
+use ha_core::runtime::{Runtime as _, TokioRuntime};
 use ha_core::spi::{Backend as _, Name, Page, Session, SessionRequest};
 use ha_core::{ErrorKind, Secret};
 
@@ -22,6 +22,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("topology::one_name", t
     an_acknowledgement_does_not_replace_the_check,
     a_session_never_renews_on_one_server_and_commits_on_another,
     an_observer_follows_the_name,
+    a_server_that_runs_on_a_copy_holds_grants_back_from_its_first_request,
     a_login_that_the_new_primary_refuses_is_an_outage,
     a_login_that_the_same_server_refuses_is_harmless_if_its_log_shows_that,
     an_error_reply_is_no_evidence,
@@ -173,6 +174,22 @@ async fn an_observer_follows_the_name() {
     until("an answer of the new primary", async || generation().await > before).await;
 }
 
+async fn a_server_that_runs_on_a_copy_holds_grants_back_from_its_first_request() {
+    let (site, other) = (Site::start(0), need(Redis::builder().start()));
+    let _holder = running(site.config()).await;
+    let copy = other.server(0).address();
+    for key in site.redis.server(0).tell(&["KEYS", "*"]) {
+        let (ip, port) = (copy.ip().to_string(), copy.port().to_string());
+        site.redis.server(0).tell(&["MIGRATE", &ip, &port, &key, "0", "10000", "COPY"]);
+    }
+    // A hold that counted from the start of that server would be so much shorter.
+    tokio::time::sleep(TTL / 10).await;
+    let moved = TokioRuntime::current().unwrap().now();
+    site.name.lead_to(copy);
+    let hold = lineage(&running(config(&site.name)).await).await.hold_until();
+    assert!(hold >= Some(moved + TTL), "the holder's last renewal outlasts the hold");
+}
+
 async fn a_login_that_the_new_primary_refuses_is_an_outage() {
     let site = Site::start(1);
     let session = running(site.config()).await;
@@ -233,7 +250,7 @@ async fn servers_that_hide_their_ids_are_not_taken_for_the_same() {
         command.starts_with("INFO").then(|| bulk("role:master\r\nrun_id:0"))
     });
     let error = open(&RedisBackend::new(config(&service)), TTL).await.unwrap_err();
-    assert!(error.to_string().contains("no run_id"), "{error}");
+    assert!(error.kind() == ErrorKind::Unsupported && error.to_string().contains("no run_id"), "{error}");
     running(config(&service).acks(Acks::None).unwrap()).await;
 }
 
