@@ -1,13 +1,14 @@
 //! Requests to the primary: connections that are logged in and checked, and timeouts.
 
 use std::future::poll_fn;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
 use ha_core::Error;
 use ha_core::backend::lock;
+use ha_core::log;
 use ha_core::runtime::{Instant, Runtime, within};
 use ha_core::tls::TlsClient;
 use redis::{Cmd, Value};
@@ -38,6 +39,8 @@ pub(crate) struct Client {
     topology: Arc<Topology>,
     /// A connection to a server that is still loading its data, and until when it is kept.
     starting: Mutex<Option<(Arc<Connection>, Instant)>>,
+    /// Whether the latest check of the name has failed. Only the first failure in a row is logged.
+    is_unconfirmed: AtomicBool,
 }
 
 /// A connection that is logged in to a primary.
@@ -66,7 +69,13 @@ impl Client {
         topology: Arc<Topology>,
     ) -> Result<Self, Error> {
         config.tls.as_ref().map(RedisTls::load).transpose()?;
-        Ok(Self { dialer: Dialer { config, runtime }, layout, topology, starting: Mutex::default() })
+        Ok(Self {
+            dialer: Dialer { config, runtime },
+            layout,
+            topology,
+            starting: Mutex::default(),
+            is_unconfirmed: AtomicBool::new(false),
+        })
     }
 
     /// A new connection to the present primary, ready to use.
@@ -210,7 +219,13 @@ impl Client {
             server: &channel.info,
             limit,
         };
-        match Box::pin(check.run()).await? {
+        let reached = Box::pin(check.run()).await;
+        let was_unconfirmed = self.is_unconfirmed.swap(reached.is_err(), Ordering::Relaxed);
+        if !was_unconfirmed && let Err(failure) = &reached {
+            // The open connections may work, so nothing else shows why the grants are about to end.
+            log::warn!("{}", failure.clone().into_error("check the name of the server"));
+        }
+        match reached? {
             Reached::SameServer => Ok(()),
             Reached::OtherPrimary => Err(self.leave(channel.primary())),
         }
@@ -235,7 +250,7 @@ impl Client {
     fn leave(&self, primary: &Primary) -> Failure {
         self.topology.leave(primary);
         Failure::new(FailureKind::Elsewhere, format_args!("{} now leads to another server", primary.address))
-            .advising("it is tried again; the name must lead to only one primary at a time")
+            .advising("the name must lead to only one primary at a time")
     }
 
     /// Whether the server has as many replicas as its `min-replicas-to-write` asks for.
