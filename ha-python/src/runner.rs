@@ -154,7 +154,8 @@ impl Runner {
         let queue = Arc::new(Queue { receiver: Mutex::new(receiver), emptied: Notify::new() });
         let (paced, timers) = (Arc::clone(&queue), Arc::clone(runtime));
         let capacity = Arc::<Capacity>::default();
-        let handler = ToPython { queue: sender.clone(), capacity: Arc::clone(&capacity), losses: lost };
+        let handler =
+            ToPython { queue: sender.clone(), capacity: Arc::clone(&capacity), losses: lost.clone() };
         let runner = async move {
             let mut run = pin!(set.run_service(concurrency, handler));
             let ended = tokio::select! {
@@ -168,6 +169,8 @@ impl Runner {
                 // One more poll settles the outcomes that came before the stop.
                 None => drop(run.now_or_never()),
             }
+            // Python looks for the error as soon as the losses end, so they must end after it is sent.
+            drop(lost);
         };
         runtime.spawn("runner for Python", Box::pin(runner));
         let shared = Arc::clone(&queue);

@@ -256,6 +256,14 @@ def test_a_handler_of_the_wrong_form_is_refused_and_fails_no_item(local):
     assert work.next(PATIENCE).failures == 0
 
 
+def test_the_error_that_ends_a_runner_is_never_missed(local):
+    work = local.open().work_set("mails")
+    # The threads race for it in about one of 2,000 runs.
+    for _ in range(5_000):
+        with pytest.raises(ValueError, match="concurrency"):
+            work.run(print, 0)
+
+
 def test_the_block_of_a_claim_settles_it(cluster):
     work = cluster.open().work_set("mails", backoff=0.01)
     work.add("one", "text")
