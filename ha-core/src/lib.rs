@@ -31,6 +31,9 @@
 //! Services use the crate `ha-toolkit`, which chooses the backend by URL:
 //! `ha::builder().connect("memory:")`. The manual is the folder `docs` of the repository.
 //!
+//! A backend implements the traits [`spi::Backend`] and [`spi::Session`]. Each recipe is a struct
+//! that is written once on top of them.
+//!
 //! # What is where
 //!
 //! | | |
@@ -53,7 +56,7 @@
 //!
 //! * `cron`: cron expressions for [`job`]s.
 //! * `metrics`: metrics for a recorder of the `metrics` crate, listed in the module `metrics`.
-//! * `test-util`: fault injection and statistics of the in-memory backend, for tests.
+//! * `test-util`: helpers for the tests of the backends in this repository.
 //! * `tls`, `tls-ring`, `tls-own-provider`: the [TLS client](tls) of the backends, with `aws-lc-rs`,
 //!   with `ring`, or with the default provider that the service installs in `rustls`.
 //! * `tower`: a service of `tower` as the handler of a work-set.

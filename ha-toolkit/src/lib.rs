@@ -20,10 +20,16 @@
 //! let node = ha::builder().namespace("platform").node("node-1").connect("memory:").await?;
 //! # node.shutdown(Duration::ZERO).await?;
 //! let timers = node.election("timers")?;
-//! tokio::try_join!(timers.run_with((), tick), node.shutdown_on_signal(Duration::from_secs(30)))?;
-//! # Ok(())
+//! let deadline = Duration::from_secs(30);
+//! let ended = tokio::try_join!(timers.run_with((), tick), node.shutdown_on_signal(deadline));
+//! ended.and(node.shutdown(deadline).await) // Also hands over after an error.
 //! # }
 //! ```
+//!
+//! A backend implements two traits. [`spi::Backend`] opens sessions, and a [`spi::Session`] renews
+//! itself, commits guarded transactions, lists and watches. Each recipe is a struct that is written
+//! once on top of them, so it runs the same protocol on every store. A store that can only compare
+//! and swap implements [`cas::CasStore`] and [`cas::Objects`] instead.
 //!
 //! These pages describe the API. The manual, in the folder `docs` of the repository, has a tutorial
 //! and a guide for each task.
@@ -77,10 +83,10 @@
 //!
 //! | module | what it has |
 //! |---|---|
-//! | [`ha_core::cas`] | an engine for any store that can compare and swap |
-//! | [`ha_core::spi`] | the contract between the recipes and a store |
-//! | [`ha_core::backend`] | the parts that backends share, and the registration of a URL scheme |
-//! | [`ha_core::runtime`], [`ha_core::setting`] | clocks and tasks; parsers of settings |
+//! | [`cas`] | an engine for any store that can compare and swap |
+//! | [`spi`] | the contract between the recipes and a store |
+//! | [`backend`] | the parts that backends share, and the registration of a URL scheme |
+//! | [`runtime`], [`setting`] | clocks and tasks; parsers of settings |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod backends;
@@ -108,8 +114,7 @@ pub use ha_core::{
     election, group, inspect, job, lock, memory, partition, probe, rate, slots, steer, store, work_set,
 };
 
-// For authors of backends. The end of the first page links to their docs in `ha-core`.
-#[doc(hidden)]
+// Mostly for authors of backends, but the recipes return types of `runtime` and `spi` too.
 pub use ha_core::{backend, cas, runtime, setting, spi};
 
 #[cfg(feature = "metrics")]

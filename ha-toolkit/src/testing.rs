@@ -3,21 +3,18 @@
 //! | to test | use |
 //! |---|---|
 //! | one call of a handler | [`Attempt::for_test`], [`Occurrence::for_test`] |
-//! | schedules, retries and failover | a [`Cluster`], with `#[tokio::test(start_paused = true)]` |
+//! | schedules, retries, crashes and network partitions | a [`Cluster`], with `#[tokio::test(start_paused = true)]` |
 //!
 //! [`Attempt::for_test`]: crate::work_set::Attempt::for_test
 //! [`Occurrence::for_test`]: crate::job::Occurrence::for_test
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ha_core::memory::MemoryBackend;
-use ha_core::runtime::{BoxFuture, Instant, Runtime};
+use ha_core::memory::{Faults, MemoryBackend};
+use ha_core::runtime::virtual_time::{Clock, NodeRuntime};
 use ha_core::{Coordinator, CoordinatorBuilder, Error, Timestamp};
-use tokio::runtime::Handle;
-use tokio_util::sync::CancellationToken;
 
 /// A private store in memory, whose nodes run on the Tokio runtime of the test and use its clock.
 ///
@@ -53,7 +50,7 @@ use tokio_util::sync::CancellationToken;
 #[derive(Debug)]
 pub struct Cluster {
     store: MemoryBackend,
-    clock: Clock,
+    clock: Arc<Clock>,
     /// The runtime of the latest node with each name.
     nodes: Mutex<BTreeMap<String, Arc<NodeRuntime>>>,
 }
@@ -77,8 +74,7 @@ impl Cluster {
     /// Outside of a Tokio runtime.
     #[must_use]
     pub fn starting_at(since_1970: Duration) -> Self {
-        let clock = Clock { tokio: Handle::current(), started: tokio::time::Instant::now(), since_1970 };
-        Self { store: MemoryBackend::new(), clock, nodes: Mutex::default() }
+        Self { store: MemoryBackend::new(), clock: Clock::start(since_1970), nodes: Mutex::default() }
     }
 
     /// Connects a node with this name and the default settings.
@@ -91,13 +87,8 @@ impl Cluster {
 
     /// Returns the builder of a node with this name, for other settings such as its capabilities.
     pub fn builder(&self, node: &str) -> CoordinatorBuilder {
-        let mut nodes = lock(&self.nodes);
-        let runtime = Arc::new(NodeRuntime {
-            clock: self.clock.clone(),
-            crashed: CancellationToken::new(),
-            random: AtomicU64::new((nodes.len() as u64) << 32),
-        });
-        nodes.insert(node.to_owned(), Arc::clone(&runtime));
+        let runtime = self.clock.node();
+        lock(&self.nodes).insert(node.to_owned(), Arc::clone(&runtime));
         Coordinator::builder(Arc::new(self.store.clone())).node(node).runtime(runtime)
     }
 
@@ -107,10 +98,60 @@ impl Cluster {
     /// # Panics
     /// If the cluster has no node with this name.
     pub fn crash(&self, node: &str) {
-        let runtime = lock(&self.nodes).get(node).cloned();
-        let runtime =
-            runtime.unwrap_or_else(|| panic!("cannot crash {node:?}: the cluster has no such node"));
-        runtime.crashed.cancel();
+        self.runtime_of(node, "crash").crash();
+    }
+
+    /// Cuts the node off from the store, as a network partition would, until it is
+    /// [healed](Self::heal).
+    ///
+    /// The node keeps running, but its requests get no answer. It loses its grants shortly before
+    /// its ttl has passed, and then other nodes take over. A restart under the same name is cut off
+    /// too.
+    ///
+    /// ```
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// let cluster = ha::testing::Cluster::new();
+    /// let (a, b) = (cluster.connect("a").await?, cluster.connect("b").await?);
+    /// let old = a.mutex("deploy")?.acquire().await?;
+    /// cluster.cut("a");
+    /// let new = b.mutex("deploy")?.acquire().await?;
+    /// assert!(!old.is_valid() && new.token() > old.token());
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Panics
+    /// If the cluster has no node with this name.
+    pub fn cut(&self, node: &str) {
+        self.faults_of(node, "cut off").cut(node);
+    }
+
+    /// Ends a [`cut`](Self::cut). After a short one the node keeps its grants. If its session has
+    /// expired, it opens a new one by itself.
+    ///
+    /// # Panics
+    /// If the cluster has no node with this name.
+    pub fn heal(&self, node: &str) {
+        self.faults_of(node, "heal").heal(node);
+    }
+
+    /// Ends the session of the node in the store at once, as an administrator can. The node loses
+    /// its grants when it notices, and opens a new session.
+    ///
+    /// Until it notices, it can work beside its successor. So this tests that your resources check
+    /// the [token](crate::Token).
+    ///
+    /// # Panics
+    /// If the cluster has no node with this name.
+    pub fn expire(&self, node: &str) {
+        self.faults_of(node, "expire the session of").expire(node);
+    }
+
+    /// Returns the further faults of the store, such as slow requests and lost replies.
+    #[must_use]
+    pub fn faults(&self) -> Faults {
+        self.store.faults()
     }
 
     /// The time on the wall clock of the nodes.
@@ -118,79 +159,22 @@ impl Cluster {
     pub fn now(&self) -> Timestamp {
         Timestamp::from_millis(u64::try_from(self.clock.wall().as_millis()).unwrap_or(u64::MAX))
     }
+
+    fn runtime_of(&self, node: &str, action: &str) -> Arc<NodeRuntime> {
+        let runtime = lock(&self.nodes).get(node).cloned();
+        runtime.unwrap_or_else(|| panic!("cannot {action} {node:?}: the cluster has no such node"))
+    }
+
+    /// With a misspelt name, a test would pass without its fault.
+    fn faults_of(&self, node: &str, action: &str) -> Faults {
+        self.runtime_of(node, action);
+        self.faults()
+    }
 }
 
 impl Default for Cluster {
     fn default() -> Self {
         Self::new()
-    }
-}
-
-/// Tokio's clock, from the creation of the cluster on. Any thread can read it.
-#[derive(Clone, Debug)]
-struct Clock {
-    tokio: Handle,
-    started: tokio::time::Instant,
-    /// The wall clock at `started`.
-    since_1970: Duration,
-}
-
-impl Clock {
-    /// The instant at which the clock starts. The core subtracts from instants, so it is not zero.
-    const UPTIME: Duration = Duration::from_secs(24 * 3_600);
-    /// Lets a timer of the test end before one of a node with the same deadline.
-    const LAG: Duration = Duration::from_millis(1);
-
-    fn elapsed(&self) -> Duration {
-        let _entered = self.tokio.enter();
-        self.started.elapsed()
-    }
-
-    fn wall(&self) -> Duration {
-        self.since_1970.saturating_add(self.elapsed())
-    }
-}
-
-#[derive(Debug)]
-struct NodeRuntime {
-    clock: Clock,
-    crashed: CancellationToken,
-    random: AtomicU64,
-}
-
-impl Runtime for NodeRuntime {
-    fn now(&self) -> Instant {
-        Instant::from_start(Clock::UPTIME + self.clock.elapsed())
-    }
-
-    fn wall_clock(&self) -> Duration {
-        self.clock.wall()
-    }
-
-    fn sleep_until(&self, deadline: Instant) -> BoxFuture<'static, ()> {
-        let _entered = self.clock.tokio.enter();
-        let elapsed = deadline.since_start().saturating_sub(Clock::UPTIME);
-        Box::pin(tokio::time::sleep_until(self.clock.started + elapsed + Clock::LAG))
-    }
-
-    fn spawn(&self, _: &'static str, task: BoxFuture<'static, ()>) {
-        let crashed = self.crashed.clone();
-        self.clock.tokio.spawn(async move {
-            tokio::select! {
-                biased;
-                () = crashed.cancelled() => {}
-                () = task => {}
-            }
-        });
-    }
-
-    /// The same sequence in each run of a test. The factor only scatters the numbers.
-    fn random(&self) -> u64 {
-        self.random.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9_7f4a_7c15)
-    }
-
-    fn tokio(&self) -> Option<&Handle> {
-        Some(&self.clock.tokio)
     }
 }
 

@@ -68,6 +68,66 @@ async fn a_crashed_node_is_replaced_after_its_ttl() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_leader_that_is_cut_off_stops_first_and_returns_when_healed() {
+    let cluster = Cluster::new();
+    let (a, b) = (cluster.connect("a").await.unwrap(), cluster.connect("b").await.unwrap());
+    let (on_a, on_b) = (a.election("timers").unwrap(), b.election("timers").unwrap());
+    let (old, cut) = (on_a.campaign().await.unwrap(), Instant::now());
+    cluster.cut("a");
+    let new = timeout(HOUR, on_b.campaign()).await.unwrap().unwrap();
+    assert!(!old.is_valid() && new.token() > old.token());
+    assert_eq!(cut.elapsed().as_secs(), 10);
+    drop((old, new));
+    for_a_while(60 * SECOND, on_a.campaign()).await;
+    cluster.heal("a");
+    assert!(timeout(10 * SECOND, on_a.campaign()).await.unwrap().unwrap().is_valid());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_short_cut_costs_no_grant_and_an_expiry_frees_it_at_once() {
+    let cluster = Cluster::new();
+    let (a, b) = (cluster.connect("a").await.unwrap(), cluster.connect("b").await.unwrap());
+    let old = a.mutex("deploy").unwrap().acquire().await.unwrap();
+    cluster.cut("a");
+    sleep(5 * SECOND).await;
+    cluster.heal("a");
+    for_a_while(60 * SECOND, old.lost()).await;
+    cluster.expire("a");
+    assert!(b.mutex("deploy").unwrap().try_acquire().await.unwrap().is_some());
+    timeout(SECOND, old.lost()).await.unwrap();
+    assert!(a.mutex("other").unwrap().acquire_timeout(10 * SECOND).await.unwrap().is_valid());
+}
+
+#[tokio::test]
+#[should_panic = "cannot cut off \"A\": the cluster has no such node"]
+async fn a_fault_of_an_unknown_node_fails_the_test() {
+    let cluster = Cluster::new();
+    let _node = cluster.connect("a").await.unwrap();
+    cluster.cut("A");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_shutdown_after_a_failed_join_hands_everything_over() {
+    let cluster = Cluster::new();
+    let (a, b) = (cluster.connect("a").await.unwrap(), cluster.connect("b").await.unwrap());
+    let (election, mails) = (a.election("timers").unwrap(), a.work_set("mails").unwrap());
+    assert!(mails.add("1", &()).await.unwrap().is_new());
+    let server = async {
+        sleep(SECOND).await;
+        Err(io::Error::other("port in use"))
+    };
+    let ended = tokio::try_join!(
+        Box::pin(election.run_with((), |(), _| pending())),
+        Box::pin(mails.run_with(1, (), |(), _| pending::<Result<(), Failure>>())),
+        a.serve(server),
+    );
+    assert_eq!(ended.and(a.shutdown(5 * SECOND).await).unwrap_err().kind(), ErrorKind::ServerFailed);
+    cluster.crash("a"); // The process exits.
+    drop(timeout(SECOND, b.election("timers").unwrap().campaign()).await.unwrap().unwrap());
+    assert_eq!(b.work_set::<()>("mails").unwrap().claim(1).await.unwrap()[0].abandonments(), 0);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_leader_that_fails_hands_over_and_its_reason_is_stored() {
     let cluster = Cluster::new();
     let (a, b) = (cluster.connect("a").await.unwrap(), cluster.connect("b").await.unwrap());

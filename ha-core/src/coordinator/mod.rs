@@ -403,6 +403,12 @@ impl Coordinator {
         self.0.connection.shutdown(deadline).await
     }
 
+    /// Ends a coordinator that has its own thread, and releases nothing. `hatk.testing` uses it.
+    #[doc(hidden)]
+    pub async fn crash_for_test(&self) {
+        self.0.connection.crash().await;
+    }
+
     /// Waits for SIGTERM or SIGINT, then [shuts down](Self::shutdown) within `deadline`. If another
     /// caller starts a shutdown first, it returns when that one has ended.
     ///
@@ -417,16 +423,19 @@ impl Coordinator {
     /// # async fn send((): (), _: Attempt<String>) -> Result<(), Failure> { Ok(()) }
     /// # async fn example(node: ha::Coordinator, app: ()) -> Result<(), ha::Error> {
     /// let (timers, mails) = (node.election("timers")?, node.work_set("mails")?);
-    /// tokio::try_join!(
+    /// let ended = tokio::try_join!(
     ///     timers.run_with(app.clone(), lead),
     ///     mails.run_with(10, app, send),
     ///     node.shutdown_on_signal(Duration::from_secs(30)),
-    /// )?;
-    /// # Ok(())
+    /// );
+    /// // If a part has failed, this releases what the others held before the process exits.
+    /// ended.and(node.shutdown(Duration::from_secs(5)).await)
     /// # }
     /// ```
     ///
-    /// A further signal changes nothing, because service managers and shells often send two.
+    /// A further signal changes nothing, because service managers and shells often send two. These
+    /// signals no longer end the process, even after the call. So keep it in `main`, and let tests
+    /// call [`shutdown`](Self::shutdown).
     ///
     /// # Errors
     /// Those of [`terminated`](Self::terminated) and of [`shutdown`](Self::shutdown).

@@ -69,11 +69,11 @@ use state::{Candidacy, OnDrain, Request, State, TRANSFER};
 /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
 /// # node.shutdown(Duration::ZERO).await?;
 /// let reminders = node.election("reminders")?;
-/// tokio::try_join!(
+/// let ended = tokio::try_join!(
 ///     reminders.run_with("ops@example.org".to_owned(), remind),
 ///     node.shutdown_on_signal(Duration::from_secs(30)),
-/// )?;
-/// # Ok(())
+/// );
+/// ended.and(node.shutdown(Duration::from_secs(5)).await) // Also hands over after an error.
 /// # }
 /// ```
 ///

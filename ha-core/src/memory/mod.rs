@@ -14,15 +14,12 @@
 // `watch`. `contents` has the rules of reads and transactions.
 //
 // Those files call a few hooks of `faults`, which tests use to delay requests and roll the store
-// back. Without the feature `test-util`, the empty hooks of `no_faults` take their place.
+// back. Until a fault is injected, those hooks only count requests.
 
 mod contents;
 mod expiry;
-#[cfg(feature = "test-util")]
 mod faults;
 mod namespace;
-#[cfg(not(feature = "test-util"))]
-mod no_faults;
 mod session;
 mod store;
 mod table;
@@ -37,13 +34,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 pub(crate) use contents::Contents;
-#[cfg(feature = "test-util")]
 #[doc(hidden)]
 pub use faults::Snapshot as Copy;
-#[cfg(feature = "test-util")]
 pub use faults::{Faults, RequestFault, Snapshot, Stats};
-#[cfg(not(feature = "test-util"))]
-use no_faults as faults;
 pub(crate) use table::Tables;
 
 use crate::error::{Error, ErrorKind};

@@ -8,7 +8,7 @@ use std::task::Waker;
 use bytes::Bytes;
 
 use crate::error::Error;
-use crate::memory::faults::FaultState;
+use crate::memory::faults::{FaultState, StoreFaults};
 use crate::memory::namespace::Namespace;
 use crate::runtime::Instant;
 use crate::spi::{Name, SessionId};
@@ -18,8 +18,7 @@ use crate::sync::lock;
 #[derive(Default)]
 pub(super) struct Store {
     state: Mutex<State>,
-    #[cfg(feature = "test-util")]
-    pub(super) faults: super::faults::StoreFaults,
+    pub(super) faults: StoreFaults,
 }
 
 /// The index of a namespace in its store. Namespaces are never removed.

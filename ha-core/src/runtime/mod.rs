@@ -13,6 +13,8 @@ mod feed;
 mod inline;
 mod io_thread;
 mod processes;
+#[doc(hidden)]
+pub mod virtual_time;
 mod waiting;
 
 use std::fmt;

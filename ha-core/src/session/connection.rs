@@ -1,8 +1,8 @@
 //! Starts the supervisor of a session, and stops it when the last handle is dropped.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -30,6 +30,8 @@ pub(crate) struct Connection {
     writer: Option<Options>,
     /// This process; `None` for an observer.
     process: Option<Process>,
+    /// The supervisor owns it, unless the service has supplied a runtime.
+    thread: Weak<IoThread>,
 }
 
 impl Connection {
@@ -43,6 +45,14 @@ impl Connection {
 
     pub(crate) fn process(&self) -> Option<&Process> {
         self.process.as_ref()
+    }
+
+    /// Stops the I/O thread, and waits until that has ended the grants.
+    pub(crate) async fn crash(&self) {
+        if let Some(thread) = self.thread.upgrade() {
+            thread.stop();
+            self.shared.until_closed().await;
+        }
     }
 
     /// See [`Coordinator::shutdown`](crate::Coordinator::shutdown).
@@ -123,7 +133,7 @@ impl Options {
             Some(runtime) => (runtime, None),
             None => {
                 let thread = IoThread::start()?;
-                (Arc::new(thread.runtime()) as Arc<dyn Runtime>, Some(thread))
+                (Arc::new(thread.runtime()) as Arc<dyn Runtime>, Some(Arc::new(thread)))
             }
         };
         let mut request =
@@ -153,9 +163,10 @@ impl Options {
             runtime: Some(Arc::clone(&runtime)),
             ..Self::new(Arc::clone(&self.backend))
         });
+        let thread = io_thread.as_ref().map(Arc::downgrade).unwrap_or_default();
         let supervisor =
             Supervisor::new(Arc::clone(&shared), self.backend, request, settings, controls, io_thread);
-        let connection = Connection { shared, dropped: CancellationToken::new(), writer, process };
+        let connection = Connection { shared, dropped: CancellationToken::new(), writer, process, thread };
         let (connected, result) = oneshot::channel();
         runtime.spawn("supervisor", connection.shared.in_span(supervisor.run(connected)));
         result.await.map_err(|_gone| closed("connect", "coordinator"))??;

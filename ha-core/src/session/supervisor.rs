@@ -76,7 +76,7 @@ pub(crate) struct Supervisor {
     sessions: Vec<SessionId>,
     closing: Option<Closing>,
     /// The I/O thread, if the coordinator has its own. It ends with the supervisor.
-    _io_thread: Option<IoThread>,
+    _io_thread: Option<Arc<IoThread>>,
 }
 
 struct Closing {
@@ -106,7 +106,7 @@ impl Supervisor {
         request: SessionRequest,
         settings: Settings,
         controls: mpsc::UnboundedReceiver<Control>,
-        io_thread: Option<IoThread>,
+        io_thread: Option<Arc<IoThread>>,
     ) -> Self {
         let give_up = shared.runtime().now() + settings.connect_timeout;
         Self {

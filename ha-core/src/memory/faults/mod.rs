@@ -3,8 +3,6 @@
 //! Tests steer it through [`Faults`], in this file. `requests` delays, loses and blocks the
 //! requests of a node, and `watches` does that to its watches. `rollback` keeps a journal, and
 //! undoes commits with it. `stats` counts the requests.
-//!
-//! The rest of the backend calls only the hooks that `no_faults` lists.
 
 mod requests;
 mod rollback;
@@ -104,6 +102,17 @@ impl Faults {
     /// continue, and watches send a `Snapshot`.
     pub fn heal(&self, node: &str) {
         self.set_cut(node, None);
+    }
+
+    /// Cuts `node` off or heals it in one namespace only, for tests that share a store. It has no
+    /// effect on a namespace that was never used.
+    #[doc(hidden)]
+    pub fn set_cut_in(&self, namespace: &str, node: &str, is_cut: bool) {
+        self.change_cut(node, |state, node| {
+            let Some(namespace) = state.number(namespace) else { return };
+            node.cut_in.retain(|other| *other != namespace);
+            node.cut_in.extend(is_cut.then_some(namespace));
+        });
     }
 
     /// Delays every request of `node` by `request`, and every answer and watch item by `reply`.
@@ -255,17 +264,22 @@ impl Faults {
     }
 
     fn set_cut(&self, name: &str, cut: Option<Cut>) {
+        self.change_cut(name, |_, node| node.cut = cut);
+    }
+
+    fn change_cut(&self, name: &str, change: impl FnOnce(&State, &mut Node)) {
         self.store.faults.has_nodes.store(true, Ordering::Release);
         self.store.with(|state, wakes| {
-            let node = state.faults.nodes.entry(name.to_owned()).or_default();
-            node.cut = cut;
+            let mut node = state.faults.nodes.remove(name).unwrap_or_default();
+            change(state, &mut node);
             node.blocked.wake(wakes);
-            for namespace in state.namespaces_mut() {
-                match cut {
+            for (id, namespace) in state.namespaces_mut().enumerate() {
+                match node.cut(id) {
                     Some(_) => namespace.cut_watches(name, wakes),
                     None => namespace.heal_watches(name, wakes),
                 }
             }
+            state.faults.nodes.insert(name.to_owned(), node);
         });
     }
 }

@@ -25,7 +25,8 @@ pub(in crate::memory) async fn open(
     request: SessionRequest,
 ) -> Result<SessionInner, Error> {
     let (node, runtime) = (request.node.clone(), Arc::clone(&request.runtime));
-    let client = Client { store: &store, node: &node, runtime: &*runtime, session: None };
+    let namespace = store.with(|state, _| state.namespace(&request.namespace));
+    let client = Client { store: &store, namespace, node: &node, runtime: &*runtime, session: None };
     let route = client.route(Node::route);
     client.send(&route).await;
     let session = SessionInner::open(Arc::clone(&store), request)?;
@@ -173,7 +174,8 @@ impl SessionInner {
             store: self.store(),
             node: &self.faults.node,
             runtime: &**self.runtime(),
-            session: Some((self.namespace(), self.id())),
+            namespace: self.namespace(),
+            session: Some(self.id()),
         }
     }
 }
@@ -187,11 +189,17 @@ pub(super) struct Node {
     pub(super) yields: Phases<u32>,
     pub(super) delays: Phases<Duration>,
     pub(super) cut: Option<Cut>,
+    /// The namespaces in which its requests are cut off, regardless of `cut`.
+    pub(super) cut_in: Vec<NamespaceId>,
     pub(super) fail_renewals: bool,
     pub(super) blocked: Blocked,
 }
 
 impl Node {
+    pub(super) fn cut(&self, namespace: NamespaceId) -> Option<Cut> {
+        if self.cut_in.contains(&namespace) { Some(Cut::Requests) } else { self.cut }
+    }
+
     /// The faults that every request of this node meets.
     fn route(&mut self) -> Route {
         Route { delays: self.delays, ..Route::default() }
@@ -267,8 +275,9 @@ struct Client<'a> {
     store: &'a Store,
     node: &'a Name,
     runtime: &'a dyn Runtime,
+    namespace: NamespaceId,
     /// It is `None` while the session is being opened.
-    session: Option<(NamespaceId, &'a SessionId)>,
+    session: Option<&'a SessionId>,
 }
 
 impl Client<'_> {
@@ -299,12 +308,12 @@ impl Client<'_> {
     /// Waits until the direction `way` is open. It yields false if the session ends first.
     fn poll_cut(&self, state: &mut State, way: Cut, waker: &Waker) -> Poll<bool> {
         let Some(node) = state.faults.nodes.get_mut(self.node.as_str()) else { return Poll::Ready(true) };
-        if !node.cut.is_some_and(|cut| cut == Cut::Requests || cut == way) {
+        if !node.cut(self.namespace).is_some_and(|cut| cut == Cut::Requests || cut == way) {
             return Poll::Ready(true);
         }
         node.blocked.register(waker);
-        let Some((namespace, id)) = self.session else { return Poll::Pending };
-        let Some(row) = state.namespace_mut(namespace).sessions.row_mut(id) else {
+        let Some(id) = self.session else { return Poll::Pending };
+        let Some(row) = state.namespace_mut(self.namespace).sessions.row_mut(id) else {
             return Poll::Ready(false);
         };
         row.blocked.register(waker);

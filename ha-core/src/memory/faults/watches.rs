@@ -18,7 +18,7 @@ pub(in crate::memory) fn watch(watch: Watch) -> WatchStream {
     session.store().with(|state, _| {
         let node = state.faults.nodes.get(session.faults.node.as_str());
         if let Some(id) = watch.id
-            && node.is_some_and(|node| node.cut.is_some())
+            && node.is_some_and(|node| node.cut(session.namespace()).is_some())
         {
             state.namespace_mut(session.namespace()).cut_watch(id);
         }
