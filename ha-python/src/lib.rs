@@ -31,6 +31,7 @@ mod planner;
 mod rate;
 mod runner;
 mod store;
+mod testing;
 mod value;
 mod work_set;
 
@@ -53,6 +54,7 @@ mod _native {
         rate::RateLimit,
         runner::{Outcome, Runner},
         store::{Collection, Entry, Transaction},
+        testing::{crash, expire, set_cut},
         value::set_exceptions,
         work_set::WorkSet,
     };

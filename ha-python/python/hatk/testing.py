@@ -16,6 +16,7 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
+from . import _native
 from ._errors import Timeout
 from ._grant import Grant
 from ._handle import M, Self
@@ -32,11 +33,15 @@ _staged: weakref.WeakKeyDictionary[Signals, list[Grant[Any]]] = weakref.WeakKeyD
 
 
 class Cluster:
-    """An empty namespace in the memory of this process. Its block closes all of its nodes."""
+    """An empty namespace in the memory of this process. Its block closes all of its nodes.
+
+    Time is real. So connect a node with a short ``ttl`` if the test crashes it or cuts it off.
+    """
 
     def __init__(self) -> None:
         self.url, self.namespace = "memory:", f"test-{uuid.uuid4().hex}"
         self._nodes: list[Node[Blocking]] = []
+        self._cut: set[str] = set()
 
     def connect(self, node: str | None = None, **settings: Any) -> Node[Blocking]:
         """Opens a node, with further settings of `hatk.connect`. For asyncio, call `as_async`."""
@@ -46,8 +51,36 @@ class Cluster:
         )
         return self._nodes[-1]
 
+    def crash(self, node: str) -> None:
+        """Ends the node with this name as a crash would, so others take over after its ttl.
+
+        Its grants are lost, and its calls end as after `Node.close`. Its threads are not killed.
+        """
+        crashing = self._named(node, "crash")
+        crashing._stop_deadline.set(0)
+        BLOCKING.run(crashing._call(_native.crash(crashing._node)))
+
+    def cut(self, node: str) -> None:
+        """Cuts the node off from the store until `heal`, as a network partition would.
+
+        It loses its grants shortly before its ttl has passed, and then other nodes take over.
+        """
+        _native.set_cut(self.namespace, self._named(node, "cut off").name, True)
+        self._cut.add(node)
+
+    def heal(self, node: str) -> None:
+        """Ends a `cut`. If the session of the node has expired, it opens a new one by itself."""
+        _native.set_cut(self.namespace, self._named(node, "heal").name, False)
+        self._cut.discard(node)
+
+    def expire(self, node: str) -> None:
+        """Ends the session of the node at once. Until it notices, it works beside its successor."""
+        _native.expire(self.namespace, self._named(node, "expire the session of").name)
+
     def close(self) -> None:
         """Closes all nodes at once, also if they still hold something."""
+        for name in self._cut.copy():
+            self.heal(name)
         for node in self._nodes:
             with contextlib.suppress(Timeout):
                 node.close(0)
@@ -57,6 +90,12 @@ class Cluster:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _named(self, name: str, action: str) -> Node[Blocking]:
+        nodes = {node.name: node for node in self._nodes}
+        if name not in nodes:
+            raise ValueError(f"cannot {action} {name!r}: pass one of the names {sorted(nodes)}")
+        return nodes[name]
 
 
 class StagedAttempt(Claim[M]):

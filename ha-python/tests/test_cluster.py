@@ -1,0 +1,74 @@
+"""The faults that `hatk.testing.Cluster` offers to the tests of a service."""
+
+import threading
+
+import pytest
+
+import hatk
+import hatk.testing
+from support import PATIENCE, in_thread
+
+
+def test_a_crashed_node_loses_its_grants_and_releases_nothing(hatk_cluster):
+    a, b = hatk_cluster.connect("a", ttl="10m"), hatk_cluster.connect("b")
+    with pytest.raises(hatk.Lost), a.mutex("deploy") as held:
+        hatk_cluster.crash("a")
+        assert not held.is_valid
+        held.sleep(PATIENCE)
+    a.close()
+    assert b.mutex("deploy").try_acquire() is None
+    hatk_cluster.expire("a")
+    restarted = hatk_cluster.connect("a")
+    assert restarted.mutex("deploy", timeout=PATIENCE).acquire().token > held.token
+
+
+def test_the_item_of_a_crashed_worker_is_abandoned(hatk_cluster):
+    a, b = hatk_cluster.connect("a", ttl="10m"), hatk_cluster.connect("b")
+    begun = threading.Event()
+
+    def hang(attempt):
+        begun.set()
+        attempt.sleep(PATIENCE)
+
+    def finish(attempt):
+        abandonments.append(attempt.abandonments)
+        b.stop()
+
+    abandonments = []
+    b.work_set("mails").add("1")
+    worker = in_thread(lambda: a.work_set("mails").run(hang))
+    assert begun.wait(PATIENCE)
+    hatk_cluster.crash("a")
+    worker.result(PATIENCE)
+    hatk_cluster.expire("a")
+    in_thread(lambda: b.work_set("mails").run(finish)).result(PATIENCE)
+    assert abandonments == [1]
+
+
+def test_a_node_that_is_cut_off_loses_its_lock_first_and_returns_when_healed(hatk_cluster):
+    a, b = hatk_cluster.connect("a", ttl=2), hatk_cluster.connect("b")
+    old = a.mutex("deploy").acquire()
+    hatk_cluster.cut("a")
+    with b.mutex("deploy", timeout=PATIENCE) as new:
+        assert not old.is_valid
+    with pytest.raises(hatk.Timeout):
+        a.mutex("other", timeout=0.2).acquire()
+    hatk_cluster.heal("a")
+    assert a.mutex("other", timeout=PATIENCE).acquire().token > new.token
+
+
+def test_a_fault_spares_the_node_of_that_name_in_another_cluster(hatk_cluster):
+    spared = hatk_cluster.connect("a")
+    with spared.mutex("deploy"), hatk.testing.Cluster() as other:
+        other.connect("a")
+        other.cut("a")
+        other.expire("a")
+        assert spared.mutex("other", timeout=PATIENCE).acquire().is_valid
+        assert hatk_cluster.connect("b").mutex("deploy").try_acquire() is None
+
+
+@pytest.mark.parametrize("fault", ["crash", "cut", "heal", "expire"])
+def test_an_unknown_name_is_refused(hatk_cluster, fault):
+    hatk_cluster.connect("a")
+    with pytest.raises(ValueError, match=r"'A': pass one of the names \['a'\]"):
+        getattr(hatk_cluster, fault)("A")
