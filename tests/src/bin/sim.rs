@@ -12,7 +12,7 @@ const HELP: &str = "\
 Runs the recipes in a simulated world, where a seed decides everything.
 
   defects              plant each defect in turn, and show a seed that catches it (default: within
-                       30,000 seeds); `zoo` is another name for this command
+                       2,000 seeds); `zoo` is another name for this command
   --recipe NAME        run one recipe: mutex, election, shared, group, partitions, work, workers,
                        store, steering, service, keys, crashes or cas (default: all)
   --seed N             run one seed, and print its verdict
@@ -94,7 +94,7 @@ fn parse() -> Result<Option<Arguments>, String> {
             "defects with --span: the known seeds catch their defects only with the default span".to_owned()
         );
     }
-    parsed.batch.count = parsed.count.unwrap_or(if parsed.defects { 30_000 } else { parsed.batch.count });
+    parsed.batch.count = parsed.count.unwrap_or(if parsed.defects { 2_000 } else { parsed.batch.count });
     Ok(Some(parsed))
 }
 

@@ -163,12 +163,12 @@ impl Defect {
         };
         match bug {
             Bug::WithdrawnWhileGranted | Bug::UnwantedLeadershipKept => Some((Subject::Election, 81)),
-            Bug::ResignsWhatItSees => Some((Subject::Election, 28_850)),
-            Bug::EvictedUnheard => Some((Subject::Partitions, 561)),
+            Bug::ResignsWhatItSees => Some((Subject::Election, 67)),
+            Bug::EvictedUnheard => Some((Subject::Partitions, 118)),
             Bug::OwnersForgotten => Some((Subject::Partitions, 283)),
-            Bug::DeadlineFromReply => Some((Subject::Election, 1_290)),
+            Bug::DeadlineFromReply => Some((Subject::Election, 135)),
             Bug::WatchEndIgnored => Some((Subject::Election, 888)),
-            Bug::UpdateOvertaken => Some((Subject::Group, 765)),
+            Bug::UpdateOvertaken => Some((Subject::Group, 259)),
             Bug::OrdersNotAwaited => Some((Subject::Steering, 94)),
             Bug::SlowClockRepeatsRun | Bug::WithdrawnWishObeyed | Bug::JobDeletionUnguarded => {
                 Some((Subject::Steering, 11))
@@ -186,7 +186,7 @@ impl Defect {
             Bug::NewLimitMissed => Some((Subject::Workers, 1)),
             Bug::ForgottenSlotsKept => Some((Subject::Work, 52)),
             Bug::DeletedAckUnseen => Some((Subject::Partitions, 93)),
-            Bug::DeletedUnguarded => Some((Subject::Partitions, 2_184)),
+            Bug::DeletedUnguarded => Some((Subject::Partitions, 326)),
             Bug::OldHistoryBelieved => Some((Subject::Mutex, 299)),
             Bug::ExpiredGrantHandedOut => Some((Subject::Mutex, 14)),
             Bug::RenewalBeforeReconciled => Some((Subject::Election, 64)),

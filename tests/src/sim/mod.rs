@@ -4,7 +4,8 @@
 //! The real coordinator and the real recipes run unchanged in a [`World`]. [`run()`] runs one seed,
 //! and [`batch`] runs many. A run has these parts:
 //!
-//! * `plan` draws the faults and options of the run from the seed.
+//! * `plan` draws the faults and options of the run from the seed. `focus` steers some runs towards
+//!   a rare race.
 //! * `world/` has the executor, the nodes, the network, the store, and the nemesis that injects the
 //!   faults.
 //! * `workloads/` has the programs that the nodes run, one for each recipe.
@@ -18,6 +19,7 @@
 pub mod batch;
 mod counters;
 mod defects;
+mod focus;
 mod judge;
 mod plan;
 mod recorder;

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use super::focus::Focus;
 use super::recorder::steps::AssignorCrash;
 use super::world::network::Conditions;
 use crate::random::Random;
@@ -51,6 +52,8 @@ pub(super) struct Plan {
     pub(super) only_crashes: bool,
     /// Whether the run has no faults at all. Only a workload that needs such runs uses this.
     pub(super) fault_free: bool,
+    /// The race that the run aims at.
+    pub(super) focus: Option<Focus>,
 }
 
 /// A kind of fault that the nemesis injects.
@@ -152,6 +155,7 @@ impl Plan {
             deletes_partitions: false,
             detects_crashes: false,
             only_crashes: false,
+            focus: None,
         };
         plan.faults.extend(choose(random, FaultKind::LATER));
         plan

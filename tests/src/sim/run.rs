@@ -8,6 +8,7 @@ use ha_core::spi::Collection;
 
 use super::counters::{Counter, Counters};
 use super::defects::{Defect, Planted};
+use super::focus::Focus;
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
@@ -252,6 +253,9 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Election => plan.cuts_leader_data = !plan.uses_old_primary && seed.is_multiple_of(2),
         Subject::Cas => cas::Trouble::of(seed).shape(&mut plan),
         _ => {}
+    }
+    if let Some(focus) = Focus::of(subject, seed) {
+        focus.shape(&mut plan);
     }
     plan
 }

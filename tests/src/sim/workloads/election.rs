@@ -8,6 +8,7 @@ use ha_core::election::{Election, Leadership, Leading, Observation, Predecessor}
 use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe, Sight};
 use crate::sim::counters::Counter;
+use crate::sim::focus::Focus;
 use crate::sim::recorder::events;
 use crate::sim::world::cluster::{Cluster, Process, Program};
 
@@ -131,6 +132,18 @@ async fn lead(
         if !cluster.recorder.wrote(NAME, leadership.token()) {
             cluster.counters.add(Counter::StaleWrite);
         }
+    }
+    step_down(cluster, process, grant, leadership).await;
+}
+
+/// Hands over, resigns, or drops the leadership.
+async fn step_down(cluster: &Arc<Cluster>, process: &Process, grant: u64, leadership: Leadership) {
+    if cluster.plan.focus == Some(Focus::DeposedLeader)
+        && !cluster.is_healed()
+        && cluster.world.draw(|random| random.chance(300))
+        && let Some(leader) = cluster.leader_entry()
+    {
+        cluster.delete_entry(&leader);
     }
     let (how, target, cancel) = cluster.world.draw(|random| {
         let cancel = Cancel::draw(random, 100 + cluster.plan.drop_calls, Duration::from_millis(50));

@@ -14,6 +14,7 @@ use ha_core::{Coordinator, Error};
 use super::cancel::{Cancel, run_or_drop};
 use crate::history::{EndReason, Recipe};
 use crate::sim::counters::Counter;
+use crate::sim::focus::Focus;
 use crate::sim::recorder::events;
 use crate::sim::world::cluster::{Cluster, Process, Program, nanos};
 
@@ -91,8 +92,16 @@ fn deletes(cluster: &Cluster) -> bool {
 fn delete_soon(cluster: &Arc<Cluster>, process: &Process, coordinator: &Coordinator) -> Duration {
     let (before, pause) = cluster.world.draw(|random| (random.between(200, 600), random.between(400, 800)));
     let (cluster_, steering) = (Arc::clone(cluster), coordinator.steer().timeout(Duration::from_millis(300)));
+    let victim = (cluster.plan.focus == Some(Focus::LateDeletion)).then(|| process.clone());
+    if victim.is_some() && process.index > 0 {
+        // A second deletion would overtake the frozen one.
+        return Duration::from_millis(pause);
+    }
     cluster.spawn(process, async move {
         cluster_.world.sleep(Duration::from_millis(before)).await;
+        if let Some(victim) = victim {
+            cluster_.freeze_until_elected(victim, Duration::from_millis(35));
+        }
         if matches!(steering.delete_partitions(NAME).await, Ok(Answer::Done)) {
             cluster_.counters.add(Counter::PartitionsDeleted);
         }

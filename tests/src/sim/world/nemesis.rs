@@ -131,10 +131,7 @@ impl Cluster {
     /// lost.
     fn cut_data_of_leader(self: &Arc<Self>, span: Duration) {
         let memory = self.server.memory();
-        let mut entries =
-            self.collections.iter().flat_map(|collection| memory.entries(NAMESPACE, collection));
-        let leader = entries.find(|entry| entry.key().name().as_str() == "leader");
-        let Some(owner) = leader.and_then(|entry| entry.owner().cloned()) else {
+        let Some(owner) = self.leader_entry().and_then(|entry| entry.owner().cloned()) else {
             return;
         };
         let processes = self.processes().clone();
@@ -146,6 +143,12 @@ impl Cluster {
             process.link.cut_data();
             self.heal_cut_after(process, span);
         }
+    }
+
+    /// The entry of the leader, if there is one.
+    pub(crate) fn leader_entry(&self) -> Option<Entry> {
+        let entries = |collection| self.server.memory().entries(NAMESPACE, collection);
+        self.collections.iter().flat_map(entries).find(|entry| entry.key().name().as_str() == "leader")
     }
 
     /// Lets a node keep talking to the primary that a failover is about to replace.
@@ -201,6 +204,25 @@ impl Cluster {
         });
     }
 
+    /// Freezes `process` from a random instant within `window` until there is a leader, but for at
+    /// most a second.
+    pub(crate) fn freeze_until_elected(self: &Arc<Self>, process: Process, window: Duration) {
+        let cluster = Arc::clone(self);
+        let task = async move {
+            let delay = cluster.world.draw(|random| random.below(nanos(window)));
+            cluster.world.sleep(Duration::from_nanos(delay)).await;
+            cluster.world.freeze(process.node);
+            cluster.recorder.frozen(&process, true);
+            let end = cluster.world.now() + nanos(Duration::from_secs(1));
+            while cluster.leader_entry().is_none() && cluster.world.now() < end {
+                cluster.world.sleep(Duration::from_millis(1)).await;
+            }
+            cluster.world.thaw(process.node);
+            cluster.recorder.frozen(&process, false);
+        };
+        self.world.spawn(self.nemesis, Box::pin(task));
+    }
+
     fn freeze(self: &Arc<Self>, process: &Process, span: Duration) {
         self.counters.add(Counter::Frozen);
         if span > self.plan.ttl {
@@ -243,6 +265,11 @@ impl Cluster {
             .collect();
         let at = self.world.draw(|random| random.below(entries.len() as u64));
         let Some(entry) = usize::try_from(at).ok().and_then(|at| entries.get(at)) else { return };
+        self.delete_entry(entry);
+    }
+
+    /// An administrator deletes this entry.
+    pub(crate) fn delete_entry(self: &Arc<Self>, entry: &Entry) {
         self.counters.add(Counter::Deleted);
         let fault = self.recorder.fault(&format!("delete {}", entry.key()), None);
         self.recorder.healed(fault);
