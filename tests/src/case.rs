@@ -8,6 +8,7 @@ use ha_core::spi::Capabilities;
 
 use crate::faults::{FaultKind, Faults};
 use crate::fixtures::Context;
+use crate::harness::Harness;
 
 /// The future of a case. It runs on a thread of its own, so that it need not be `Send`.
 pub type CaseFuture = Pin<Box<dyn Future<Output = ()>>>;
@@ -44,6 +45,11 @@ impl Case {
         self.needs.iter().find_map(|need| need.unmet(capabilities, faults))
     }
 
+    /// Whether the case runs on virtual time with this harness.
+    pub(crate) fn has_virtual_time(&self, harness: &dyn Harness) -> bool {
+        harness.has_virtual_time() && !self.needs.contains(&Need::RealThreads)
+    }
+
     /// Whether the case injects faults into the link between a node and the store.
     pub(crate) fn has_link_faults(&self) -> bool {
         self.needs.iter().any(|need| matches!(need, Need::Fault(kind) if kind.is_on_the_way()))
@@ -74,6 +80,8 @@ pub enum Need {
     Reconciliation,
     /// The backend can read a clock of the store.
     Clock,
+    /// The case blocks a thread or waits for one, so it runs in real time. Every harness meets this.
+    RealThreads,
 }
 
 impl Need {

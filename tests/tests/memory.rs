@@ -1,9 +1,9 @@
-//! The suite on the in-memory backend.
+//! The suite on the in-memory backend, on virtual time.
 
 use std::process::ExitCode;
 
 use ha_conformance::{MemoryHarness, Suite};
 
 fn main() -> ExitCode {
-    Suite::new(MemoryHarness::new()).run()
+    Suite::new(MemoryHarness::on_virtual_time()).run()
 }

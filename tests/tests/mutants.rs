@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::Duration;
 
 use ha_conformance::mutants::{self, Mutant};
-use ha_conformance::{Harness, MemoryHarness, Missing, Store, Verdict, cases, judge};
+use ha_conformance::{Harness, MemoryHarness, Verdict, cases, judge};
 use libtest_mimic::{Arguments, Failed, Trial};
 
 fn main() -> ExitCode {
@@ -31,35 +30,13 @@ fn is_caught(mutant: &'static Mutant) -> Result<(), Failed> {
     let Some(case) = cases::find(mutant.caught_by) else {
         return Err(format!("there is no case {}", mutant.caught_by).into());
     };
-    let original: Arc<dyn Harness> = Arc::new(Impatient);
+    let original: Arc<dyn Harness> = Arc::new(MemoryHarness::on_virtual_time());
     if let Verdict::Failed(how) | Verdict::Ignored(how) = judge(case, &original) {
         return Err(format!("{} does not pass without the defect: {how}", case.name).into());
     }
-    let mutated: Arc<dyn Harness> = Arc::new(mutant.of(Impatient));
+    let mutated: Arc<dyn Harness> = Arc::new(mutant.of(MemoryHarness::on_virtual_time()));
     match judge(case, &mutated) {
         Verdict::Failed(_) => Ok(()),
         _ => Err(format!("{} passes in spite of the defect", case.name).into()),
-    }
-}
-
-/// The in-memory backend with short timeouts. A mutant often makes a case wait until one of them.
-#[derive(Debug)]
-struct Impatient;
-
-impl Harness for Impatient {
-    fn name(&self) -> &str {
-        "memory"
-    }
-
-    fn store(&self) -> Result<Arc<dyn Store>, Missing> {
-        MemoryHarness::new().store()
-    }
-
-    fn ttl(&self) -> Duration {
-        Duration::from_millis(200)
-    }
-
-    fn margin(&self) -> Duration {
-        Duration::from_millis(500)
     }
 }

@@ -142,6 +142,8 @@ fn main() -> ExitCode {
         eprintln!("hactl: {} of {} scenarios; HA_TEST_ALL=1 runs all", SHORT.len(), trials.len());
         trials.retain(|trial| SHORT.contains(&trial.name()));
         assert_eq!(trials.len(), SHORT.len(), "a scenario of the short selection was renamed");
+    } else if std::env::var_os("HA_TEST_ALL").is_some_and(|value| value == "rest") {
+        trials.retain(|trial| !SHORT.contains(&trial.name()));
     }
     run_trials(THREADS, trials)
 }

@@ -26,6 +26,7 @@ pub(super) const DELETE: Need = Need::Fault(FaultKind::Delete);
 pub(super) const EXPIRE: Need = Need::Fault(FaultKind::Expire);
 pub(super) const FAIL_RENEWALS: Need = Need::Fault(FaultKind::FailRenewals);
 pub(super) const INTERRUPT: Need = Need::Fault(FaultKind::InterruptWatches);
+pub(super) const REAL_THREADS: Need = Need::RealThreads;
 pub(super) const SLOW: Need = Need::Fault(FaultKind::Slow);
 pub(super) const YIELDS: Need = Need::Fault(FaultKind::YieldAlways);
 

@@ -38,9 +38,8 @@ mod work_set;
 
 use crate::case::Case;
 
-/// The cases of each file. The order matters: the short selection takes the first case of each
-/// guarantee.
-const REGISTRY: &[&[Case]] = &[
+// The order of the files matters: the short selection takes the first case of each guarantee.
+const CONTRACT: &[&[Case]] = &[
     contract::guards::CASES,
     contract::incarnations::CASES,
     contract::txn::CASES,
@@ -53,6 +52,9 @@ const REGISTRY: &[&[Case]] = &[
     contract::watch::CASES,
     contract::exactly_once::CASES,
     contract::rollback::CASES,
+];
+
+const RECIPES: &[&[Case]] = &[
     session::connecting::CASES,
     session::coordinator::CASES,
     session::grants::CASES,
@@ -124,7 +126,13 @@ const REGISTRY: &[&[Case]] = &[
 // Benchmarks and the simulator do not. Debug builds generate it once, for all test programs.
 #[cfg_attr(not(debug_assertions), inline)]
 pub fn all() -> impl Iterator<Item = &'static Case> {
-    REGISTRY.iter().copied().flatten()
+    of_contract().chain(RECIPES.iter().copied().flatten())
+}
+
+/// The cases that test a backend without a recipe.
+#[cfg_attr(not(debug_assertions), inline)]
+pub(crate) fn of_contract() -> impl Iterator<Item = &'static Case> {
+    CONTRACT.iter().copied().flatten()
 }
 
 /// The case called `name`.

@@ -169,7 +169,7 @@ async fn a_restart_gives_no_new_allowance(cx: Context) {
 }
 
 async fn the_uses_of_a_dead_process_outlast_its_session(cx: Context) {
-    let ((dying, thread), node) = (cx.doomed_node("dying").await, cx.node("node").await);
+    let ((dying, thread), node) = (cx.dying_node("dying").await, cx.node("node").await);
     limit(&dying, 3, DAY).acquire_many(2).await.unwrap();
     thread.stop();
     let is_gone = async || node.inspect().node("dying").await.unwrap().found.is_none();

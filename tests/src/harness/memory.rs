@@ -13,13 +13,21 @@ use crate::faults::{CommitFault, Fault, FaultKind, Faults};
 /// The harness of the in-memory backend. Each case gets a fresh store.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
-pub struct MemoryHarness {}
+pub struct MemoryHarness {
+    has_virtual_time: bool,
+}
 
 impl MemoryHarness {
-    /// Creates the harness.
+    /// Creates a harness whose cases run in real time.
     #[must_use]
     pub fn new() -> Self {
-        Self {}
+        Self::default()
+    }
+
+    /// Creates a harness whose cases run on [virtual time](Harness::has_virtual_time).
+    #[must_use]
+    pub fn on_virtual_time() -> Self {
+        Self { has_virtual_time: true }
     }
 }
 
@@ -33,8 +41,12 @@ impl Harness for MemoryHarness {
     }
 
     fn ttl(&self) -> Duration {
-        // With half of this, a stall of 250 ms expires sessions that a case expects to live.
+        // With half of this, a real stall of 250 ms expires sessions that a case expects to live.
         Duration::from_millis(600)
+    }
+
+    fn has_virtual_time(&self) -> bool {
+        self.has_virtual_time
     }
 }
 

@@ -44,6 +44,14 @@ pub trait Harness: Send + Sync + fmt::Debug + 'static {
         self.ttl() * 40 + Duration::from_secs(120)
     }
 
+    /// Whether cases run on one thread and on Tokio's paused clock, so that no load can make them
+    /// late. That suits only a store that does no I/O, and gets all its time from the sessions.
+    ///
+    /// The few cases that need real threads still run in real time, with five times the limits.
+    fn has_virtual_time(&self) -> bool {
+        false
+    }
+
     /// Names the documented limit of the store that `case` exceeds, if there is one. The case then
     /// shows as ignored with that reason.
     fn exceeded_limit(&self, case: &Case) -> Option<String> {

@@ -162,6 +162,10 @@ impl<H: Harness> Harness for MutantHarness<H> {
         self.harness.bound()
     }
 
+    fn has_virtual_time(&self) -> bool {
+        self.harness.has_virtual_time()
+    }
+
     fn exceeded_limit(&self, case: &Case) -> Option<String> {
         self.harness.exceeded_limit(case)
     }

@@ -90,19 +90,16 @@ impl Suite {
 
     /// Runs one case for each guarantee.
     ///
-    /// With `HA_TEST_ALL=1` in the environment it runs all cases. A filter on the command line also
-    /// chooses among all cases.
+    /// With `HA_TEST_ALL=1` in the environment it runs all cases. With `HA_TEST_ALL=contract` it
+    /// adds only those that test the backend without a recipe, which suits a second setup of the
+    /// same store. Without that variable, a filter on the command line chooses among all cases.
     #[must_use]
     #[cfg_attr(not(debug_assertions), inline)]
     pub fn run_short(self) -> ExitCode {
-        let selection = if is_short_run() {
+        let selection = Selection::requested();
+        if selection == Selection::OnePerGuarantee {
             eprintln!("{}: one case for each guarantee; {}=1 runs all", self.harness.name(), selection::ALL);
-            Selection::OnePerGuarantee
-        } else if std::env::var_os(selection::ALL).is_some_and(|value| value == "rest") {
-            Selection::Rest
-        } else {
-            Selection::All
-        };
+        }
         self.run_selection(selection, THREADS_ON_A_SLOW_STORE)
     }
 
@@ -158,10 +155,10 @@ fn trials(harness: &Arc<dyn Harness>, selection: Selection, threads: usize, lack
         |case: &Case| case.unmet(backend.capabilities(), faults.as_deref()).or_else(|| exceeded(case));
     let declared = lacks.trial(backend.capabilities(), faults.as_deref());
     let mut chosen = selection.cases(|case| unmet(case).is_none());
-    // Cases with faults on links wait longest, so they start first.
-    chosen.sort_by_key(|case| !case.has_link_faults());
+    // Cases in real time and with faults on links wait longest, so they start first.
+    chosen.sort_by_key(|case| (case.has_virtual_time(&**harness), !case.has_link_faults()));
     let pace = Pace::of(store, threads);
-    let takes = selection != Selection::OnePerGuarantee && backend.capabilities().takes;
+    let takes = matches!(selection, Selection::All | Selection::Rest) && backend.capabilities().takes;
     let without = trials_without_takes(harness, &pace, |case| takes && exceeded(case).is_none());
     let judged = chosen.into_iter().map(|case| {
         let (harness, pace, reason) = (Arc::clone(harness), Arc::clone(&pace), unmet(case));
@@ -178,7 +175,8 @@ fn judge_in_turn(
     harness: &Arc<dyn Harness>,
     pace: &Arc<Pace>,
 ) -> Result<Completion, Failed> {
-    let _turn = if case.name == RUNS_ALONE { pace.begin_alone() } else { pace.begin() };
+    let begin = if case.name == RUNS_ALONE { Pace::begin_alone } else { Pace::begin };
+    let _turn = (!harness.has_virtual_time()).then(|| begin(pace));
     match judge(case, harness) {
         Verdict::Passed => Ok(Completion::Completed),
         Verdict::Ignored(reason) => Ok(Completion::ignored_with(reason)),

@@ -25,12 +25,16 @@ struct Patient {
 pub(crate) fn patient(harness: Arc<dyn Harness>) -> Arc<dyn Harness> {
     let Some(wanted) = std::env::var_os(PATIENCE) else { return harness };
     match times(&wanted.to_string_lossy()) {
-        Some(times) => Arc::new(Patient { harness, times }),
+        Some(times) => stretched(harness, times),
         None => {
             eprintln!("{PATIENCE} must be a number from 1 to {TIMES_MAX}; {wanted:?} is ignored");
             harness
         }
     }
+}
+
+pub(super) fn stretched(harness: Arc<dyn Harness>, times: u32) -> Arc<dyn Harness> {
+    Arc::new(Patient { harness, times })
 }
 
 fn times(text: &str) -> Option<u32> {
@@ -56,6 +60,10 @@ impl Harness for Patient {
 
     fn bound(&self) -> Duration {
         self.harness.bound() * self.times
+    }
+
+    fn has_virtual_time(&self) -> bool {
+        self.harness.has_virtual_time()
     }
 
     fn exceeded_limit(&self, case: &Case) -> Option<String> {

@@ -19,3 +19,7 @@ fn passes(_: Context) -> CaseFuture {
 pub fn all() -> impl Iterator<Item = &'static Case> {
     CASES.iter()
 }
+
+pub(crate) fn of_contract() -> impl Iterator<Item = &'static Case> {
+    all().take(1)
+}

@@ -1,4 +1,4 @@
-//! Chooses the cases of a run: all of them, one for each guarantee, or the rest.
+//! Chooses the cases of a run.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,8 @@ use libtest_mimic::Arguments;
 use crate::case::Case;
 use crate::cases;
 
-/// With this variable set to `1`, a program that has a short selection runs all its tests. With
-/// `rest`, the suite leaves out the short selection, which `cargo xtask test` runs.
+/// With this variable set to `1`, a program that has a short selection runs all its tests. The
+/// suite also knows the values `contract` and `rest`.
 pub(crate) const ALL: &str = "HA_TEST_ALL";
 
 /// The cases that a run covers.
@@ -16,19 +16,33 @@ pub(crate) const ALL: &str = "HA_TEST_ALL";
 pub(super) enum Selection {
     All,
     OnePerGuarantee,
+    /// One case for each guarantee, and all cases of the contract.
+    Contract,
+    /// All but one case for each guarantee, which `cargo xtask test` runs.
     Rest,
 }
 
 impl Selection {
+    /// The selection that the environment and the command line ask for.
+    pub(super) fn requested() -> Self {
+        match std::env::var(ALL).as_deref() {
+            Ok("1") => Self::All,
+            Ok("contract") => Self::Contract,
+            Ok("rest") => Self::Rest,
+            _ if Arguments::from_args().filter.is_some() => Self::All,
+            _ => Self::OnePerGuarantee,
+        }
+    }
+
     #[cfg_attr(not(debug_assertions), inline)]
     pub(super) fn cases(self, can_run: impl Fn(&Case) -> bool) -> Vec<&'static Case> {
+        let short = one_per_guarantee(cases::all(), can_run);
+        let is_further = |case: &&Case| short.iter().all(|it| it.name != case.name);
         match self {
             Self::All => cases::all().collect(),
-            Self::OnePerGuarantee => one_per_guarantee(cases::all(), can_run),
-            Self::Rest => {
-                let short = one_per_guarantee(cases::all(), can_run);
-                cases::all().filter(|case| short.iter().all(|it| it.name != case.name)).collect()
-            }
+            Self::OnePerGuarantee => short,
+            Self::Contract => cases::of_contract().filter(is_further).chain(short.clone()).collect(),
+            Self::Rest => cases::all().filter(is_further).collect(),
         }
     }
 }
@@ -38,8 +52,7 @@ impl Selection {
 /// This is true unless the environment has `HA_TEST_ALL=1` or the command line names tests.
 #[must_use]
 pub fn is_short_run() -> bool {
-    std::env::var_os(ALL).is_none_or(|value| value != "1" && value != "rest")
-        && Arguments::from_args().filter.is_none()
+    Selection::requested() == Selection::OnePerGuarantee
 }
 
 /// Chooses the first case of each guarantee that `can_run`. If none can, it chooses the first one,
@@ -79,6 +92,13 @@ mod tests {
         let mut names: Vec<&str> = parts.iter().flatten().map(|case| case.name).collect();
         names.sort_unstable();
         assert_eq!(names, Vec::from_iter(BTreeSet::from_iter(cases::all().map(|case| case.name))));
+    }
+
+    #[test]
+    fn a_further_setup_runs_the_whole_contract_and_one_case_of_each_other_guarantee() {
+        let chosen = Selection::Contract.cases(|case| case.name != "sample::first");
+        assert_eq!(chosen.iter().map(|case| case.guarantee).collect::<Vec<_>>(), ["G1", "G1", "G2", "G3"]);
+        assert!(Selection::Contract.cases(|_| true).iter().all(|case| case.name != "sample::second"));
     }
 
     #[test]

@@ -5,6 +5,9 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
+use tokio::runtime::{Builder, Runtime};
+
+use super::patience::stretched;
 use crate::case::Case;
 use crate::fixtures::{Context, Opened, name};
 use crate::harness::Harness;
@@ -14,6 +17,10 @@ use crate::timed_out;
 /// How long the runner waits for the sessions of a case to close, and again for its runtime to
 /// stop.
 const TIDY_UP: Duration = Duration::from_secs(2);
+
+/// A harness with virtual time has no margin for a busy machine. So its times are multiplied by this
+/// for a case that needs real threads, and for the real time after which any case counts as hung.
+const IN_REAL_TIME: u32 = 5;
 
 /// The result of a case.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,10 +37,12 @@ pub enum Verdict {
 /// Runs one case on a store of `harness`.
 #[must_use]
 pub fn judge(case: &'static Case, harness: &Arc<dyn Harness>) -> Verdict {
-    let bound = harness.bound();
+    let real = stretched(Arc::clone(harness), if harness.has_virtual_time() { IN_REAL_TIME } else { 1 });
+    let bound = real.bound();
+    let harness = if case.has_virtual_time(&**harness) { Arc::clone(harness) } else { real };
     let (sender, receiver) = mpsc::channel();
     let panics = Panics::silent();
-    let (harness, of_case) = (Arc::clone(harness), panics.clone());
+    let of_case = panics.clone();
     let thread = std::thread::Builder::new().name(case.name.into()).spawn(move || {
         // The receiver is gone if the bound has passed.
         drop(sender.send(judge_here(case, &*harness, &of_case)));
@@ -64,19 +73,13 @@ fn judge_here(case: &'static Case, harness: &dyn Harness, panics: &Panics) -> Ve
         return Verdict::Ignored(reason);
     }
     panics.collect_on_this_thread();
-    let on_worker = panics.clone();
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .on_thread_start(move || on_worker.collect_on_this_thread())
-        .build();
-    let runtime = match runtime {
+    let runtime = match runtime(case.has_virtual_time(harness), panics.clone()) {
         Ok(runtime) => runtime,
         Err(error) => return Verdict::Failed(format!("cannot start a runtime for the case: {error}")),
     };
     let (bound, opened) = (harness.bound(), Opened::default());
     let run = async {
-        let context = Context::new(harness, store, case.has_link_faults(), opened.clone());
+        let context = Context::new(harness, store, case, opened.clone());
         // The case is dropped after its timeout is recorded, because that can make its tasks fail.
         let mut running = (case.run)(context);
         if tokio::time::timeout(bound, &mut running).await.is_err() {
@@ -92,4 +95,11 @@ fn judge_here(case: &'static Case, harness: &dyn Harness, panics: &Panics) -> Ve
     drop(runtime.block_on(async { tokio::time::timeout(TIDY_UP, opened.close()).await }));
     runtime.shutdown_timeout(TIDY_UP);
     verdict
+}
+
+fn runtime(has_virtual_time: bool, panics: Panics) -> std::io::Result<Runtime> {
+    let mut builder =
+        if has_virtual_time { Builder::new_current_thread() } else { Builder::new_multi_thread() };
+    builder.start_paused(has_virtual_time).worker_threads(2).enable_all();
+    builder.on_thread_start(move || panics.collect_on_this_thread()).build()
 }

@@ -36,6 +36,10 @@ impl Harness for WithoutTakes {
         self.0.bound()
     }
 
+    fn has_virtual_time(&self) -> bool {
+        self.0.has_virtual_time()
+    }
+
     fn exceeded_limit(&self, case: &Case) -> Option<String> {
         self.0.exceeded_limit(case)
     }

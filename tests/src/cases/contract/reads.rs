@@ -225,6 +225,7 @@ async fn updated_for_a_while(cx: &Context) -> JoinHandle<()> {
     tokio::spawn(async move {
         for _ in 0..200 {
             stamp = only_stamp(writer.apply(Txn::new().update(stamp, "")).await);
+            tokio::task::yield_now().await;
         }
     })
 }

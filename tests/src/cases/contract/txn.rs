@@ -7,6 +7,7 @@ use ha_core::spi::{Naming, Outcome, Page, Session, Stamp, Txn, WatchTarget};
 use ha_core::{Effect, ErrorKind};
 use tokio::task::JoinSet;
 
+use crate::cases::common::REAL_THREADS;
 use crate::fixtures::{Context, name};
 use crate::mirror::Mirror;
 use crate::verbs::{Verbs, names, only_stamp};
@@ -16,8 +17,8 @@ crate::case::cases! {
     a_failed_guard_leaves_every_operation_undone { guarantee: "G1" }
     a_failed_operation_leaves_every_other_undone { guarantee: "G1" }
     a_page_never_shows_half_a_transaction { guarantee: "G1" }
-    concurrent_increments_are_never_lost { guarantee: "G1" }
-    one_of_many_concurrent_creations_wins { guarantee: "G1" }
+    concurrent_increments_are_never_lost { guarantee: "G1", needs: [REAL_THREADS] }
+    one_of_many_concurrent_creations_wins { guarantee: "G1", needs: [REAL_THREADS] }
     a_transaction_without_operations_only_checks { guarantee: "G1" }
     entries_of_one_transaction_share_its_revision { guarantee: "G6" }
     many_changes_of_one_transaction_reach_whoever_watches { guarantee: "G31" }

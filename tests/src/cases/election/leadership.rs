@@ -11,7 +11,7 @@ use ha_core::{Coordinator, Error, ErrorKind, Grant, LossReason};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{TRIES, best_leads, campaign, campaign_in};
-use crate::cases::common::{ENDS_SESSIONS, counted_node, panic_quietly};
+use crate::cases::common::{ENDS_SESSIONS, REAL_THREADS, counted_node, panic_quietly};
 use crate::fixtures::{Context, Stopwatch, candidates, leader_entry, name};
 use crate::timed_out;
 use crate::verbs::{Verbs, only_stamp, refused};
@@ -19,7 +19,7 @@ use crate::verbs::{Verbs, only_stamp, refused};
 crate::case::cases! {
     "leadership";
     work_runs_while_it_leads_and_its_output_comes_back { guarantee: "G64" }
-    work_is_dropped_before_the_next_leader_is_elected { guarantee: "G64" }
+    work_is_dropped_before_the_next_leader_is_elected { guarantee: "G64", needs: [REAL_THREADS] }
     work_begins_again_with_a_larger_term_after_a_loss { guarantee: "G64", needs: [ENDS_SESSIONS] }
     leading_follows_this_node_through_its_terms { guarantee: "G285" }
     leading_ends_by_the_clock_before_another_node_leads { guarantee: "G285" }
@@ -314,7 +314,7 @@ async fn leading_follows_this_node_through_its_terms(cx: Context) {
 }
 
 async fn leading_ends_by_the_clock_before_another_node_leads(cx: Context) {
-    let ((frozen, thread), next) = (cx.doomed_node("frozen").await, cx.node("next").await);
+    let ((frozen, thread), next) = (cx.dying_node("frozen").await, cx.node("next").await);
     let leading = frozen.election("timers").unwrap().leading();
     let _leadership = cx.within("the first node leads", 20, campaign(&frozen, 0)).await.unwrap();
     // No task of the coordinator runs any more, so none can report the loss.

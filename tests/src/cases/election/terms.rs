@@ -199,7 +199,7 @@ async fn a_leader_that_resigned_does_not_lead_by_its_old_record(cx: Context) {
 
 async fn the_next_leader_is_told_how_the_one_before_ended(cx: Context) {
     let (first, second) = (cx.node("first").await, cx.node("second").await);
-    let (doomed, thread) = cx.doomed_node("doomed").await;
+    let (doomed, thread) = cx.dying_node("doomed").await;
     let election = second.election("timers").unwrap();
     first.election("timers").unwrap().campaign().await.unwrap().resign().await.unwrap();
     let leadership = election.campaign().await.unwrap();

@@ -38,7 +38,7 @@ async fn it_waits_for_all_members_and_for_latecomers_unless_told_otherwise(cx: C
 }
 
 async fn it_passes_over_drained_members_and_waits_until_silent_ones_are_gone(cx: Context) {
-    let (a, b, (c, thread)) = (cx.node("a").await, cx.node("b").await, cx.doomed_node("c").await);
+    let (a, b, (c, thread)) = (cx.node("a").await, cx.node("b").await, cx.dying_node("c").await);
     let _members = (member(&a, 7).await, member(&b, 1).await, member(&c, 1).await);
     let group = a.group("g").unwrap();
     group.set_status("b", Status::Drained).await.unwrap();

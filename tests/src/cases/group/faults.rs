@@ -36,7 +36,7 @@ async fn a_dead_member_is_out_of_every_view_within_its_ttl_and_not_before(cx: Co
     let (watching, other) = (cx.node("watching").await, cx.node("other").await);
     let _stays = join(&other).await;
     for _ in 0..3 {
-        let (doomed, thread) = cx.doomed_node("doomed").await;
+        let (doomed, thread) = cx.dying_node("doomed").await;
         let _member = join(&doomed).await;
         for node in [&watching, &other] {
             until_members(&cx, &group(node), &["doomed", "other"]).await;

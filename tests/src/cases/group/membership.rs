@@ -10,8 +10,8 @@ use ha_core::{ErrorKind, Event, Heartbeat, LossReason};
 use tokio::task::JoinSet;
 
 use super::{entries, group, join, until_members};
-use crate::cases::common::counted_node;
 use crate::cases::common::panic_quietly;
+use crate::cases::common::{REAL_THREADS, counted_node};
 use crate::fixtures::{Context, name};
 use crate::verbs::{Verbs, only_stamp, refused};
 
@@ -28,7 +28,7 @@ crate::case::cases! {
     updates_of_several_tasks_lose_nothing { guarantee: "G124" }
     a_record_that_was_changed_by_hand_is_written_again { guarantee: "G124" }
     a_member_whose_entry_is_deleted_joins_again { guarantee: "G123" }
-    a_member_whose_health_check_fails_is_not_ready { guarantee: "G128" }
+    a_member_whose_health_check_fails_is_not_ready { guarantee: "G128", needs: [REAL_THREADS] }
     what_is_wrong_with_a_profile_is_a_clear_error { guarantee: "G129" }
     a_shutdown_leaves_the_group_and_answers_who_waits { guarantee: "G130" }
     a_join_an_update_and_a_leave_cost_one_commit_each { guarantee: "G131" }
@@ -220,7 +220,7 @@ async fn a_member_whose_health_check_fails_is_not_ready(cx: Context) {
         }
         is_healthy
     };
-    let heartbeat = Heartbeat::checked(Duration::from_millis(200), check).unwrap();
+    let heartbeat = Heartbeat::checked((cx.ttl() / 3).max(Duration::from_millis(200)), check).unwrap();
     membership.ready_while(&heartbeat);
     let ready = |ready| move |view: &View| view.get("a").is_some_and(|member| member.ready == ready);
     for round in [true, false, true] {

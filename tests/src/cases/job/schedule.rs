@@ -65,7 +65,7 @@ async fn of_programs_that_start_at_once_one_runs(cx: Context) {
 }
 
 async fn a_run_that_dies_is_not_repeated_and_the_next_one_knows(cx: Context) {
-    let ((a, thread), b) = (cx.doomed_node("a").await, cx.node("b").await);
+    let ((a, thread), b) = (cx.dying_node("a").await, cx.node("b").await);
     let dying = job(&a, cx.ttl() * 3).next().await.unwrap();
     thread.stop();
     let next = job(&b, cx.ttl() * 3).next().await.unwrap();

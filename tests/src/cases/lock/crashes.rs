@@ -33,7 +33,7 @@ crate::case::cases! {
 
 async fn the_lock_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     let second = cx.node("second").await;
-    let (first, thread) = cx.doomed_node("first").await;
+    let (first, thread) = cx.dying_node("first").await;
     let guard = first.mutex("deploy").unwrap().acquire().await.unwrap();
     let dead = Stopwatch::start();
     thread.stop();
@@ -46,7 +46,7 @@ async fn the_lock_of_a_dead_node_passes_within_its_ttl(cx: Context) {
 
 async fn leadership_of_a_dead_node_passes_within_its_ttl(cx: Context) {
     let second = cx.node("second").await;
-    let (first, thread) = cx.doomed_node("first").await;
+    let (first, thread) = cx.dying_node("first").await;
     let leading = first.election("timers").unwrap().campaign().await.unwrap();
     let dead = Stopwatch::start();
     thread.stop();

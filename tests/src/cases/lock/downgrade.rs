@@ -61,12 +61,8 @@ async fn a_downgrade_lets_readers_in_and_no_writer(cx: Context) {
     let reading = cx.within("the downgrade returns", 20, writing.downgrade()).await.unwrap();
     let near = cx.within("the next reader has the lock", 20, near).await.unwrap();
     assert!(reading.is_valid() && near.is_valid() && reading.token() == token);
-    cx.not_within("the waiting writer", cx.ttl() / 2, async {
-        while !waiting.is_finished() {
-            tokio::task::yield_now().await
-        }
-    })
-    .await;
+    tokio::time::sleep(cx.ttl() / 2).await;
+    assert!(!waiting.is_finished(), "the writer must wait for the readers");
     assert!(!far.is_finished(), "the last reader must wait behind the writer");
     reading.release().await.unwrap();
     near.release().await.unwrap();

@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use ha_core::Coordinator;
 use ha_core::lock::Semaphore;
-use ha_core::runtime::IoThread;
 use tokio::task::JoinSet;
 
-use crate::fixtures::{Context, Shares, queue_entries};
+use crate::fixtures::{Context, NodeThread, Shares, queue_entries};
 
 crate::case::cases! {
     "schedulers";
@@ -89,14 +88,14 @@ impl Cluster {
 struct Scheduler {
     id: usize,
     dead: Arc<AtomicBool>,
-    thread: Option<IoThread>,
+    thread: Option<NodeThread>,
     tasks: JoinSet<()>,
     _node: Coordinator,
 }
 
 impl Scheduler {
     async fn start(cx: &Context, id: usize, cluster: &Arc<Cluster>) -> Self {
-        let (node, thread) = cx.doomed_node(&format!("scheduler-{id}")).await;
+        let (node, thread) = cx.dying_node(&format!("scheduler-{id}")).await;
         let dead = Arc::new(AtomicBool::new(false));
         let mut tasks = JoinSet::new();
         for _ in 0..4 {

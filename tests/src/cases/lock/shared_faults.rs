@@ -180,7 +180,7 @@ async fn lost_requests_and_replies_give_nobody_too_much(cx: Context) {
 
 async fn the_permits_of_a_dead_node_are_free_within_its_ttl(cx: Context) {
     let survivor = cx.node("survivor").await;
-    let (doomed, thread) = cx.doomed_node("doomed").await;
+    let (doomed, thread) = cx.dying_node("doomed").await;
     let semaphore = doomed.semaphore("runs", 3).unwrap();
     let held = [semaphore.acquire().await.unwrap(), semaphore.acquire().await.unwrap()];
     let dead = Stopwatch::start();
@@ -195,7 +195,7 @@ async fn the_permits_of_a_dead_node_are_free_within_its_ttl(cx: Context) {
 
 async fn a_frozen_reader_is_not_valid_when_a_writer_has_the_lock(cx: Context) {
     let writer = cx.node("writer").await;
-    let (frozen, thread) = cx.doomed_node("frozen").await;
+    let (frozen, thread) = cx.dying_node("frozen").await;
     let reading = frozen.rw_lock("config").unwrap().read().await.unwrap();
     thread.stop();
     let writing =

@@ -76,7 +76,7 @@ async fn an_item_has_the_time_the_worker_and_the_reason_of_five_attempts(cx: Con
 }
 
 async fn the_death_of_a_worker_is_an_attempt(cx: Context) {
-    let (rescuer, (doomed, thread)) = (cx.node("rescuer").await, cx.doomed_node("doomed").await);
+    let (rescuer, (doomed, thread)) = (cx.node("rescuer").await, cx.dying_node("doomed").await);
     assert!(work(&rescuer).add("item", &0).await.unwrap().is_new());
     let (_abandoned, session) = (claim(&work(&doomed)).await, session_of(&cx, "doomed").await);
     thread.stop();

@@ -1,12 +1,10 @@
 //! Operator commands: hand over, let go, drain, pause, and end a dead node.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::group::{Profile, Status};
 use ha_core::inspect::Kind;
 use ha_core::job::Schedule;
-use ha_core::runtime::IoThread;
 use ha_core::spi::Name;
 use ha_core::steer::{Action, Answer};
 use ha_core::{Coordinator, Error, ErrorKind, LossReason};
@@ -223,8 +221,8 @@ async fn a_paused_work_set_takes_items_and_hands_none_out(cx: Context) {
 }
 
 async fn what_a_dead_node_held_is_free_once_an_operator_ends_it(cx: Context) {
-    let thread = IoThread::start().unwrap();
-    let dead = cx.builder("dead").runtime(Arc::new(thread.runtime())).connect().await.unwrap();
+    let thread = cx.thread();
+    let dead = cx.builder("dead").runtime(thread.runtime()).connect().await.unwrap();
     let _guard = dead.mutex("m").unwrap().acquire().await.unwrap();
     thread.stop();
     let (b, operator) = (cx.node("b").await, cx.operator().await);

@@ -65,7 +65,7 @@ async fn a_hand_over_a_drain_a_panic_and_a_death_are_told_apart(cx: Context) {
         panic_quietly()
     };
     assert!(tokio::spawn(work).await.is_err());
-    let (doomed, thread) = cx.doomed_node("doomed").await;
+    let (doomed, thread) = cx.dying_node("doomed").await;
     let _fourth = lead(&doomed).await;
     thread.stop();
 

@@ -44,7 +44,7 @@ async fn entries(session: &dyn Session, part: &str) -> Vec<Entry> {
 async fn the_partitions_of_a_dead_member_have_another_owner_within_its_ttl(cx: Context) {
     let (ledger, a) = (Ledger::new(), cx.node("a").await);
     let _a = work(&ledger, &a, 6);
-    let (b, thread) = cx.doomed_node("b").await;
+    let (b, thread) = cx.dying_node("b").await;
     let _b = work(&ledger, &b, 6);
     ledger.until(&cx, ["a", "b"], [3, 3]).await;
     drop(thread);
@@ -74,7 +74,7 @@ async fn a_member_that_lost_its_session_owns_again_with_larger_tokens(cx: Contex
 
 async fn the_death_of_the_assignor_stops_no_owner_and_another_goes_on(cx: Context) {
     let ledger = Ledger::new();
-    let (a, thread) = cx.doomed_node("a").await;
+    let (a, thread) = cx.dying_node("a").await;
     // The first member becomes the assignor.
     let _a = work(&ledger, &a, 6);
     ledger.until(&cx, ["a"], [6]).await;
@@ -92,7 +92,7 @@ async fn the_death_of_the_assignor_stops_no_owner_and_another_goes_on(cx: Contex
 
 async fn all_die_and_the_next_ones_go_on(cx: Context) {
     let ledger = Ledger::new();
-    let (a, thread) = cx.doomed_node("a").await;
+    let (a, thread) = cx.dying_node("a").await;
     let first = work(&ledger, &a, 4);
     ledger.until(&cx, ["a"], [4]).await;
     drop((thread, first));

@@ -8,15 +8,15 @@ use ha_core::{Event, Events};
 use tokio::sync::oneshot;
 
 use super::{NAME, partitions, work};
-use crate::cases::common::panic_quietly;
+use crate::cases::common::{REAL_THREADS, panic_quietly};
 use crate::fixtures::{Context, Ledger, Worker};
 
 crate::case::cases! {
     "partitions_planners";
     a_planner_that_panics_once_plans_again { guarantee: "G299" }
     another_member_takes_over_from_a_planner_that_always_panics { guarantee: "G299" }
-    a_planner_that_hangs_costs_no_grant_and_another_member_takes_over { guarantee: "G299" }
-    a_planner_is_dropped_on_a_thread_of_its_own { guarantee: "G299" }
+    a_planner_that_hangs_costs_no_grant_and_another_member_takes_over { guarantee: "G299", needs: [REAL_THREADS] }
+    a_planner_is_dropped_on_a_thread_of_its_own { guarantee: "G299", needs: [REAL_THREADS] }
 }
 
 async fn next_failure(cx: &Context, events: &mut Events) -> String {

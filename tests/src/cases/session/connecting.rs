@@ -9,7 +9,7 @@ use ha_core::spi::{Collection, Name, Naming, Scope, SessionId, Txn};
 use ha_core::{CoordinatorBuilder, Error, ErrorKind, Heartbeat, Ttl};
 use tokio::task::JoinSet;
 
-use crate::cases::common::{CUT, DELETE, EXPIRE, SLOW};
+use crate::cases::common::{CUT, DELETE, EXPIRE, REAL_THREADS, SLOW};
 use crate::faults::{Fault, FaultKind};
 use crate::fixtures::{Context, Stopwatch, name};
 use crate::verbs::{Verbs, refused};
@@ -25,7 +25,7 @@ crate::case::cases! {
     a_heartbeat_without_a_sensible_limit_is_refused { guarantee: "G58" }
     a_store_that_cannot_be_reached_is_an_error_in_time { guarantee: "G58", needs: [CUT] }
     a_way_that_takes_a_sixth_of_the_validity_is_short_enough { guarantee: "G54", needs: [SLOW] }
-    futures_work_without_a_runtime_of_the_user { guarantee: "G55" }
+    futures_work_without_a_runtime_of_the_user { guarantee: "G55", needs: [REAL_THREADS] }
     a_namespace_of_a_newer_format_is_refused { guarantee: "G59" }
     a_namespace_with_a_broken_record_is_refused { guarantee: "G59" }
     nodes_of_one_namespace_write_its_record_once { guarantee: "G59" }

@@ -7,10 +7,11 @@ use std::time::Duration;
 use ha_core::{Coordinator, ErrorKind, Event, Events, Heartbeat, LossReason, Standing};
 use tokio::task::{JoinHandle, JoinSet};
 
-use crate::cases::common::{ENDS_SESSIONS, FAIL_RENEWALS};
+use crate::cases::common::{ENDS_SESSIONS, FAIL_RENEWALS, REAL_THREADS};
 use crate::faults::Fault;
 use crate::fixtures::{
-    Context, Counting, Counts, Protected, candidates, holder_session, leader_entry, name, queue_entries,
+    Context, Counting, Counts, Protected, Stopwatch, candidates, holder_session, leader_entry, name,
+    queue_entries,
 };
 use crate::verbs::refused;
 
@@ -19,7 +20,7 @@ crate::case::cases! {
     a_lost_session_is_replaced_by_itself { guarantee: "G54", needs: [ENDS_SESSIONS] }
     a_waiting_caller_goes_on_with_the_new_session { guarantee: "G54", needs: [ENDS_SESSIONS] }
     nothing_of_an_old_session_is_taken_for_a_new_grant { guarantee: "G54", needs: [FAIL_RENEWALS] }
-    a_blocked_runtime_of_the_user_loses_nothing { guarantee: "G55" }
+    a_blocked_runtime_of_the_user_loses_nothing { guarantee: "G55", needs: [REAL_THREADS] }
     a_service_that_stops_feeding_its_heartbeat_gives_up { guarantee: "G55" }
     a_leader_that_stops_feeding_its_heartbeat_resigns_and_keeps_the_rest { guarantee: "G55" }
     ten_thousand_locks_cost_the_renewals_of_one { guarantee: "G56" }
@@ -118,8 +119,8 @@ async fn a_blocked_runtime_of_the_user_loses_nothing(cx: Context) {
     let (node, judge) = (cx.mortal_node("node").await, cx.session().await);
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let session = holder_session(&*judge, "deploy").await;
-    let blocked = cx.ttl() * 4;
-    let sleep = || tokio::spawn(async move { std::thread::sleep(blocked) });
+    let (blocked, since) = (cx.ttl() * 3, Stopwatch::start());
+    let sleep = || tokio::spawn(async move { std::thread::sleep(blocked.saturating_sub(since.elapsed())) });
     let workers: Vec<_> = (0..4).map(|_| sleep()).collect();
     std::thread::sleep(blocked);
     assert!(guard.is_valid(), "renewals must run on their own thread");

@@ -8,13 +8,13 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use ha_core::election::{Predecessor, TermEnd};
 use ha_core::group::Profile;
-use ha_core::runtime::{BoxFuture, Instant, IoThread, Runtime, TokioRuntime};
+use ha_core::runtime::{BoxFuture, Instant, Runtime};
 use ha_core::spi::{Collection, Txn};
 use ha_core::{Coordinator, CoordinatorBuilder, Event};
 
 use crate::cases::common::{COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, script_commits};
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, Counting, Counts, Machine, Running, name, session_of, stand};
+use crate::fixtures::{Context, Counting, Counts, Machine, NodeThread, Running, name, session_of, stand};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
@@ -40,7 +40,7 @@ const SOON: u32 = 20;
 struct Peer {
     node: Coordinator,
     process: Arc<Running>,
-    thread: IoThread,
+    thread: NodeThread,
     requests: Arc<Counts>,
 }
 
@@ -55,10 +55,9 @@ impl Peer {
         node: &str,
         adjust: impl FnOnce(CoordinatorBuilder) -> CoordinatorBuilder,
     ) -> Self {
-        let (process, thread) = (machine.process(), IoThread::start().unwrap());
+        let (process, thread) = (machine.process(), cx.thread());
         let (backend, requests) = Counting::wrap(cx.connect_as(node));
-        let builder =
-            cx.builder_on(backend, node).processes(process.clone()).runtime(Arc::new(thread.runtime()));
+        let builder = cx.builder_on(backend, node).processes(process.clone()).runtime(thread.runtime());
         Self { node: adjust(builder).connect().await.unwrap(), process, thread, requests }
     }
 
@@ -273,7 +272,7 @@ async fn old_records_of_crashes_are_deleted(cx: Context) {
         let keys = (0..50).map(|number| records.key(name(&format!("old-{batch}-{number}"))));
         judge.apply(keys.fold(Txn::new(), |txn, key| txn.create(key, "{}"))).await;
     }
-    let runtime = IoThread::start().unwrap();
+    let runtime = cx.thread();
     let lucky = Arc::new(Predictable(runtime.runtime()));
     let watcher = Peer::start_with(&cx, &machine, "watcher", |it| it.crash_detection().runtime(lucky)).await;
     let dying = Peer::start(&cx, &machine, "dying").await;
@@ -285,7 +284,7 @@ async fn old_records_of_crashes_are_deleted(cx: Context) {
 
 /// A runtime whose random numbers are multiples of 16, so that each report deletes old records.
 #[derive(Debug)]
-struct Predictable(TokioRuntime);
+struct Predictable(Arc<dyn Runtime>);
 
 impl Runtime for Predictable {
     fn now(&self) -> Instant {

@@ -99,7 +99,7 @@ async fn a_holder_that_hears_nothing_loses_the_lock_before_the_next_has_it(cx: C
 /// must end it.
 async fn a_frozen_holder_is_not_valid_when_the_next_has_the_lock(cx: Context) {
     let second = cx.node("second").await;
-    let (first, thread) = cx.doomed_node("first").await;
+    let (first, thread) = cx.dying_node("first").await;
     let guard = held_by(&first).await;
     thread.stop();
     let next =

@@ -9,12 +9,13 @@ use ha_core::work_set::Failure;
 use ha_core::{Coordinator, Grant, LossReason};
 use tokio::sync::oneshot;
 
+use crate::cases::common::REAL_THREADS;
 use crate::fixtures::{Context, HOUR};
 
 crate::case::cases! {
     "stuck";
-    the_work_of_each_recipe_ends_with_the_validity_of_its_session { guarantee: "G298" }
-    a_handler_and_a_run_end_at_their_own_deadlines { guarantee: "G298" }
+    the_work_of_each_recipe_ends_with_the_validity_of_its_session { guarantee: "G298", needs: [REAL_THREADS] }
+    a_handler_and_a_run_end_at_their_own_deadlines { guarantee: "G298", needs: [REAL_THREADS] }
 }
 
 /// Blocks the I/O thread of `node` until the result is dropped.
@@ -92,7 +93,7 @@ async fn a_handler_and_a_run_end_at_their_own_deadlines(cx: Context) {
     let node = cx.node("node").await;
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let (sender, mut begun) = tokio::sync::mpsc::unbounded_channel();
-    Endless(sender).as_item_and_job(&node, Duration::from_millis(500)).await;
+    Endless(sender).as_item_and_job(&node, cx.ttl()).await;
     let handler = cx.within("work begins", 20, begun.recv()).await.unwrap();
     let run = cx.within("work begins", 20, begun.recv()).await.unwrap();
 

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use ha_core::group::Profile;
-use ha_core::runtime::{IoThread, Processes};
+use ha_core::runtime::Processes;
 use ha_core::spi::{Collection, Entry, Session, Txn};
 use ha_core::{Coordinator, CoordinatorBuilder, ErrorKind, Event, LossReason};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{COMMITS, ENDS_SESSIONS, FAIL_RENEWALS, RECONCILIATION};
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, Counting, Machine, Stopwatch, name};
+use crate::fixtures::{Context, Counting, Machine, NodeThread, Stopwatch, name};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
@@ -48,9 +48,9 @@ fn process(cx: &Context, processes: Arc<dyn Processes>) -> CoordinatorBuilder {
 }
 
 /// Connects the node on a thread that the case can stop. A `mortal` node has the short ttl.
-async fn doomed(cx: &Context, processes: Arc<dyn Processes>, mortal: bool) -> (Coordinator, IoThread) {
-    let thread = IoThread::start().unwrap();
-    let builder = process(cx, processes).runtime(Arc::new(thread.runtime()));
+async fn doomed(cx: &Context, processes: Arc<dyn Processes>, mortal: bool) -> (Coordinator, NodeThread) {
+    let thread = cx.thread();
+    let builder = process(cx, processes).runtime(thread.runtime());
     let builder = if mortal { builder.ttl(cx.ttl()) } else { builder };
     (builder.connect().await.unwrap(), thread)
 }
@@ -310,8 +310,8 @@ async fn the_name_is_free_when_a_waiting_connect_is_dropped(cx: Context) {
 async fn another_boot_proves_death_only_where_machine_ids_are_unique(cx: Context) {
     let machine = Machine::started();
     for declared in [true, false] {
-        let thread = IoThread::start().unwrap();
-        let old = process(&cx, machine.process()).runtime(Arc::new(thread.runtime()));
+        let thread = cx.thread();
+        let old = process(&cx, machine.process()).runtime(thread.runtime());
         let new = process(&cx, machine.restarted().process());
         let (old, new) =
             if declared { (old.unique_machine_ids(), new.unique_machine_ids()) } else { (old, new) };

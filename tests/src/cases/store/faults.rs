@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 
 use super::{entries, key};
 use crate::cases::common::{
-    COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, RECONCILIATION, YIELDS, script_commits,
+    COMMITS, CUT, CUT_REPLIES, ENDS_SESSIONS, REAL_THREADS, RECONCILIATION, YIELDS, script_commits,
 };
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, abandon_after, holder_session, name, poll_once, polls_of};
@@ -32,7 +32,7 @@ crate::case::cases! {
     a_write_dropped_at_any_point_is_applied_whole_or_not_at_all { guarantee: "G103", needs: [YIELDS] }
     a_dropped_write_whose_reply_is_lost_blocks_nobody { guarantee: "G103", needs: [COMMITS] }
     a_shutdown_waits_for_a_write_under_way { guarantee: "G103", needs: [COMMITS] }
-    a_blocked_runtime_does_not_hold_up_a_write { guarantee: "G103", needs: [COMMITS] }
+    a_blocked_runtime_does_not_hold_up_a_write { guarantee: "G103", needs: [COMMITS, REAL_THREADS] }
     the_hold_refuses_only_what_is_marked_as_granting { guarantee: "G106", needs: [RECONCILIATION] }
     a_forgotten_write_satisfies_no_stamp { guarantee: "G106", needs: [RECONCILIATION] }
 }

@@ -127,7 +127,7 @@ async fn a_refill_that_arrives_while_the_last_handler_runs_is_used(cx: Context) 
 }
 
 async fn the_item_of_a_dead_worker_does_not_starve_behind_refills(cx: Context) {
-    let (node, (dying, thread)) = (cx.node("node").await, cx.doomed_node("dying").await);
+    let (node, (dying, thread)) = (cx.node("node").await, cx.dying_node("dying").await);
     assert!(work(&node).add("suspect", &0).await.unwrap().is_new());
     // A dead process gives nothing back. One of two allowed deaths makes the item a suspect.
     std::mem::forget(work(&dying).retry(Retry::default().max_abandons(2)).next(1).await.unwrap());
@@ -207,7 +207,7 @@ async fn a_stream_prefetches_too(cx: Context) {
 }
 
 async fn the_items_that_a_dead_worker_had_prefetched_run_side_by_side(cx: Context) {
-    let (node, (dying, thread)) = (cx.node("node").await, cx.doomed_node("dying").await);
+    let (node, (dying, thread)) = (cx.node("node").await, cx.dying_node("dying").await);
     add(&work(&node), 9).await;
     let mut claims = work(&dying).prefetch(8).stream(1);
     // A dead process gives nothing back.
@@ -223,7 +223,7 @@ async fn a_death_counts_against_a_prefetched_item_only_from_its_next_attempt_on(
     add(&work(&producer), 3).await;
     let mut killer = String::new();
     for name in ["first", "second"] {
-        let ((dying, thread), begun) = (cx.doomed_node(name).await, watch::Sender::new(None));
+        let ((dying, thread), begun) = (cx.dying_node(name).await, watch::Sender::new(None));
         let doomed = work(&dying).prefetch(9);
         let mut runner = Box::pin(doomed.run(1, |attempt| {
             begun.send_replace(Some((attempt.id().to_owned(), attempt.number())));

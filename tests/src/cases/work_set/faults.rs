@@ -34,7 +34,7 @@ crate::case::cases! {
 
 async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
     let successor = cx.node("successor").await;
-    let (dying, thread) = cx.doomed_node("dying").await;
+    let (dying, thread) = cx.dying_node("dying").await;
     add(&work(&successor), 10).await;
     let held = work(&dying).claim(10).await.unwrap();
     assert_eq!(held.len(), 10);
@@ -56,7 +56,7 @@ async fn claims_of_a_dead_worker_are_there_again_in_time(cx: Context) {
 
 async fn thousands_of_claims_of_a_dead_worker_are_taken_back(cx: Context) {
     let successor = cx.node("successor").await;
-    let (dying, thread) = cx.doomed_node("dying").await;
+    let (dying, thread) = cx.dying_node("dying").await;
     add(&work(&successor), 2_000).await;
     // On a busy machine the worker can also lose a session before it dies. By default, a second
     // abandonment makes the items suspects, and the successor would get only one a minute.
@@ -88,7 +88,7 @@ async fn what_workers_die_of_is_a_dead_letter(cx: Context) {
     retry.max_abandons = 2;
     add(&work(&successor), 1).await;
     for round in 0..2 {
-        let (dying, thread) = cx.doomed_node(&format!("dying-{round}")).await;
+        let (dying, thread) = cx.dying_node(&format!("dying-{round}")).await;
         let claims = cx.within("the item is claimed", 20, work(&dying).retry(retry).next(1)).await.unwrap();
         assert_eq!(claims[0].abandonments(), round);
         std::mem::forget(claims);
@@ -107,7 +107,7 @@ async fn what_workers_die_of_is_a_dead_letter(cx: Context) {
 }
 
 async fn a_worker_that_comes_first_takes_back_what_was_left(cx: Context) {
-    let (dying, thread) = cx.doomed_node("dying").await;
+    let (dying, thread) = cx.dying_node("dying").await;
     add(&work(&dying), 3).await;
     std::mem::forget(work(&dying).claim(2).await.unwrap());
     thread.stop();
@@ -129,7 +129,7 @@ async fn a_worker_that_comes_first_takes_back_what_was_left(cx: Context) {
 async fn numbers_of_dead_workers_are_kept(cx: Context) {
     let successor = cx.node("successor").await;
     for round in 0..5_u32 {
-        let (dying, thread) = cx.doomed_node(&format!("dying-{round}")).await;
+        let (dying, thread) = cx.dying_node(&format!("dying-{round}")).await;
         assert!(work(&dying).add(&format!("done-{round}"), &round).await.unwrap().is_new());
         let claim = take(&work(&dying)).await;
         assert!(claim.complete(&()).await.unwrap().is_applied());

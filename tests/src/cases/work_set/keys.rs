@@ -208,7 +208,7 @@ async fn a_retry_and_a_delay_hold_up_their_key(cx: Context) {
 }
 
 async fn the_item_of_a_dead_worker_runs_again_before_the_next(cx: Context) {
-    let (node, (dying, thread)) = (cx.node("node").await, cx.doomed_node("dying").await);
+    let (node, (dying, thread)) = (cx.node("node").await, cx.dying_node("dying").await);
     add(&keyed(&node).await, ["a1", "a2"]).await;
     // A dead process gives nothing back.
     std::mem::forget(take(&work(&dying)).await);

@@ -59,7 +59,7 @@ async fn all_workers_together_run_no_more_items_than_the_limit(cx: Context) {
 async fn room_comes_back_with_a_cancellation_and_with_the_items_of_a_dead_worker(cx: Context) {
     let node = cx.node("node").await;
     let successor = work(&node);
-    let (dying, thread) = cx.doomed_node("dying").await;
+    let (dying, thread) = cx.dying_node("dying").await;
     successor.set_max_running(Some(2)).await.unwrap();
     add(&successor, 4).await;
     let held = work(&dying).claim(4).await.unwrap();

@@ -85,7 +85,7 @@ async fn a_long_retention_keeps_no_later_item_from_being_forgotten(cx: Context) 
 }
 
 async fn a_process_with_fewer_attempts_buries_nothing_early(cx: Context) {
-    let ((doomed, thread), other) = (cx.doomed_node("doomed").await, cx.node("other").await);
+    let ((doomed, thread), other) = (cx.dying_node("doomed").await, cx.node("other").await);
     add(&work(&other), 1).await;
     let _held = take(&work(&doomed)).await;
     thread.stop();

@@ -134,7 +134,7 @@ async fn an_item_that_kills_its_workers_takes_no_other_with_it(cx: Context) {
     // A process that dies drops nothing, so the case keeps its node and its claims.
     let mut dead_workers = Vec::new();
     for life in 0..2 {
-        let (node, thread) = cx.doomed_node(&format!("worker-{life}")).await;
+        let (node, thread) = cx.dying_node(&format!("worker-{life}")).await;
         let work = work(&node).retry(Retry::default().max_abandons(2));
         loop {
             let claims = cx.within("items are claimed", 20, work.next(10)).await.unwrap();
@@ -160,7 +160,7 @@ async fn an_item_that_kills_its_workers_takes_no_other_with_it(cx: Context) {
 }
 
 async fn suspects_that_wait_keep_no_other_item_out(cx: Context) {
-    let ((doomed, thread), node) = (cx.doomed_node("doomed").await, cx.node("node").await);
+    let ((doomed, thread), node) = (cx.dying_node("doomed").await, cx.node("node").await);
     let (dying, work) = (work(&doomed).retry(Retry::default().max_abandons(2)), work(&node));
     add(&work, 12).await;
     let mut held = Vec::new();

@@ -76,7 +76,7 @@ async fn a_slot_that_is_given_back_is_issued_again_with_a_larger_token(cx: Conte
 
 async fn the_slot_of_a_dead_holder_is_issued_again(cx: Context) {
     let successor = cx.node("successor").await;
-    let (dying, thread) = cx.doomed_node("dying").await;
+    let (dying, thread) = cx.dying_node("dying").await;
     let lost = slots(&dying).acquire().await.unwrap();
     let _others = [slots(&successor).acquire().await.unwrap(), slots(&successor).acquire().await.unwrap()];
     let dead = Stopwatch::start();

@@ -60,18 +60,21 @@ impl<S> Testbed<S> {
     }
 
     /// A scene whose holders connect directly to `store`.
+    #[doc(hidden)]
     #[must_use]
     pub fn scene(&self, store: &S) -> Scene {
         self.scene_at((self.url)(store))
     }
 
     /// A scene whose holders find their store at `url`.
+    #[doc(hidden)]
     #[must_use]
     pub fn scene_at(&self, url: impl Into<String>) -> Scene {
         Scene::new(Site::new(url, NAMESPACE, self.ttl))
     }
 
     /// The time bounds for a busy machine: tight for safety, loose for progress.
+    #[doc(hidden)]
     #[must_use]
     pub fn bounds(&self) -> Bounds {
         let nanoseconds = |span: Duration| u64::try_from(span.as_nanos()).unwrap();
@@ -84,6 +87,7 @@ impl<S> Testbed<S> {
 
     /// Waits until each holder gets one more grant after the last fault, then [ends](Self::end)
     /// them.
+    #[doc(hidden)]
     pub fn finish(&self, scene: &Scene, holders: &mut [Holder]) {
         scene.calm();
         wait_for_more_grants(holders, 1);
@@ -91,6 +95,7 @@ impl<S> Testbed<S> {
     }
 
     /// Ends the holders and checks their history. They must leave no entry in the store.
+    #[doc(hidden)]
     pub fn end(&self, scene: &Scene, holders: &mut [Holder]) {
         holders.iter_mut().for_each(Holder::end);
         scene.find_ghosts(&*(self.connect)(scene.url()), self.ttl * 4);
@@ -171,18 +176,21 @@ pub async fn session(backend: &dyn Backend, node: &str) -> Arc<dyn Session> {
 }
 
 /// The work of two callers that take turns quickly.
+#[doc(hidden)]
 #[must_use]
 pub fn turns(recipe: Recipe) -> Work {
     Work::take_turns(recipe, "shared", 2, Duration::from_millis(60), Duration::from_millis(30))
 }
 
 /// The number of grants that `holder` has had.
+#[doc(hidden)]
 #[must_use]
 pub fn grants(holder: &Holder) -> usize {
     holder.count(|event| matches!(event, Event::Granted { .. }))
 }
 
 /// Waits until each holder has had `more` grants from now on.
+#[doc(hidden)]
 pub fn wait_for_more_grants(holders: &mut [Holder], more: usize) {
     let so_far: Vec<usize> = holders.iter().map(grants).collect();
     for (holder, so_far) in holders.iter_mut().zip(so_far) {

@@ -1,0 +1,67 @@
+//! A few seconds of simulation: fixed seeds that must pass, and defects that must be caught.
+//!
+//! `sim_regressions` has more fixed seeds, and the stage `sim` runs fresh ones.
+
+use ha_conformance::sim::batch::{self, Batch};
+use ha_conformance::sim::{Defect, Settings, Subject, run};
+
+fn batch(from: u64, count: u64) -> Batch {
+    let mut batch = Batch::default();
+    (batch.from, batch.count) = (from, count);
+    batch
+}
+
+macro_rules! the_first_seeds_pass {
+    ($($name:ident: $subject:ident,)*) => {$(
+        #[test]
+        fn $name() {
+            let outcome = batch::run_plain(&batch(0, 2), Subject::$subject);
+            assert!(outcome.failed.is_empty(), "{}", outcome.failed[0]);
+        }
+    )*};
+}
+
+the_first_seeds_pass! {
+    mutexes_keep_their_invariants: Mutex,
+    shared_locks_keep_their_invariants: Shared,
+    elections_keep_their_invariants: Election,
+    groups_keep_their_invariants: Group,
+    partitions_keep_their_invariants: Partitions,
+    work_sets_keep_their_invariants: Work,
+    commands_of_operators_keep_their_invariants: Steering,
+    stored_entries_keep_their_invariants: Store,
+}
+
+#[test]
+fn defects_of_each_part_are_caught() {
+    let defects = [
+        "VanishedMeansTurn",
+        "HintObeyed",
+        "NoLocalDeadline",
+        "CreateReplaces",
+        "WatchLosesRemovals",
+        "AttemptAsToken",
+    ];
+    for name in defects {
+        let defect = Defect::named(name).unwrap();
+        assert!(batch::catch(&batch(0, 100), defect).is_some(), "{name}");
+    }
+}
+
+#[test]
+fn a_machine_that_breaks_its_own_invariant_fails_the_run() {
+    let defect = Defect::named("PendingOutlivesSession").unwrap();
+    let catch = batch::catch(&batch(0, 100), defect).unwrap();
+    assert!(catch.invariants.iter().any(|id| id == "A1"), "{catch:?}");
+}
+
+#[test]
+fn a_defect_is_planted_in_its_own_run_only() {
+    let mut planted = Settings::default();
+    planted.defect = Defect::named("VanishedMeansTurn");
+    let clean = run(Subject::Mutex, 3, Settings::default());
+    let broken = run(Subject::Mutex, 3, planted);
+    let again = run(Subject::Mutex, 3, Settings::default());
+    assert_ne!(clean.trace, broken.trace);
+    assert_eq!(clean.trace, again.trace);
+}

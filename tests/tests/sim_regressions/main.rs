@@ -1,0 +1,92 @@
+//! Fixed seeds of the simulation beyond those of `sim`, above all those that once failed.
+//!
+//! The stage `sim` checks that two processes also run a seed alike.
+
+mod bursts;
+mod restarts;
+
+use ha_conformance::sim::batch::{self, Batch};
+use ha_conformance::sim::{Settings, Subject, run};
+
+fn batch(from: u64, count: u64) -> Batch {
+    let mut batch = Batch::default();
+    (batch.from, batch.count) = (from, count);
+    batch
+}
+
+#[test]
+fn the_seeds_up_to_ten_violate_no_invariant() {
+    use Subject::{Election, Mutex, Partitions, Shared, Steering, Store, Work};
+    for subject in [Mutex, Election, Store, Partitions, Work, Shared, Steering] {
+        let outcome = batch::run_plain(&batch(2, 8), subject);
+        assert!(outcome.failed.is_empty(), "{subject:?}: {}", outcome.failed[0]);
+    }
+}
+
+/// Each seed has another kind of trouble.
+#[test]
+fn no_seed_of_the_compare_and_swap_backend_violates_an_invariant() {
+    seeds_pass(Subject::Cas, &[0, 4, 10, 12, 14, 17, 18, 19]);
+}
+
+/// Runs seeds that once found a defect, in the product or in a checker. A seed protects only the
+/// code that it still reaches, so a unit test is the better regression test.
+fn seeds_pass(subject: Subject, seeds: &[u64]) {
+    for seed in seeds {
+        let outcome = batch::run_plain(&batch(*seed, 1), subject);
+        assert!(outcome.failed.is_empty(), "{}", outcome.failed[0]);
+    }
+}
+
+#[test]
+fn seeds_of_the_mutex_that_found_something_pass() {
+    seeds_pass(Subject::Mutex, &[400_149_046, 600_105_362, 900_823_126, 2_000_007_032, 2_000_213_880]);
+}
+
+#[test]
+fn seeds_of_the_election_that_found_something_pass() {
+    seeds_pass(Subject::Election, &[75, 264, 309, 3_001_202_026]);
+}
+
+#[test]
+fn seeds_of_shared_locks_that_found_something_pass() {
+    seeds_pass(Subject::Shared, &[2, 7, 280, 297, 90_000_664, 94_117_302_914_001_505]);
+}
+
+#[test]
+fn seeds_of_partitions_that_found_something_pass() {
+    seeds_pass(Subject::Partitions, &[15, 23, 29, 49, 64, 94, 97, 101, 111, 124, 163]);
+    seeds_pass(Subject::Partitions, &[1_736, 1_902, 1_994, 3_036, 8_898, 11_378, 7_000_062_846]);
+    seeds_pass(Subject::Partitions, &[7_000_065_893, 7_000_092_724]);
+    seeds_pass(Subject::Partitions, &[628_169_489_092_001_198, 725_349_417_538_000_329]);
+}
+
+#[test]
+fn seeds_of_work_sets_that_found_something_pass() {
+    seeds_pass(Subject::Work, &[3, 13, 426, 482, 1_154, 20_351]);
+}
+
+#[test]
+fn seeds_of_workers_that_found_something_pass() {
+    seeds_pass(Subject::Workers, &[0, 2, 19, 72]);
+}
+
+#[test]
+fn seeds_of_the_store_that_found_something_pass() {
+    seeds_pass(Subject::Store, &[1_827, 500_169_233]);
+}
+
+#[test]
+fn seeds_of_the_service_that_found_something_pass() {
+    seeds_pass(Subject::Service, &[884_138_177_948_000_219]);
+}
+
+#[test]
+fn a_seed_takes_the_same_course_every_time() {
+    for subject in Subject::ALL {
+        let first = run(*subject, 7, Settings::default());
+        let second = run(*subject, 7, Settings::default());
+        assert_eq!((first.trace, first.polls), (second.trace, second.polls));
+        assert_eq!(first.history, second.history);
+    }
+}
