@@ -1,4 +1,4 @@
-//! Short programs that show one recipe each. Start with `election.rs` and `mutex.rs`.
+//! Programs that show one recipe each under faults. The shortest examples are in `recipes`.
 //!
 //! Each program runs several nodes in one process, on the in-memory store, and exits by itself. Run
 //! one with `cargo run -p ha-examples --bin NAME`. A program is either the file `NAME.rs`, or the
