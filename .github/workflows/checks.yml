@@ -4,7 +4,7 @@ on:
   pull_request:
   push:
     branches: [main]
-  # The full check takes hours.
+  # These two run the full check.
   schedule:
     - cron: "17 3 * * 6"
   workflow_dispatch:
@@ -15,15 +15,43 @@ permissions:
 env:
   CARGO_INCREMENTAL: "0"
   HA_TEST_REQUIRE: "1"
+  TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--full' || '' }}
 
 jobs:
-  checks:
+  # The README's commands, with nothing but Rust and a C compiler.
+  readme:
+    runs-on: ubuntu-latest
+    container: rust:1-slim-bookworm
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo quick-test
+      - run: cargo run --example election
+
+  plan:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    outputs:
+      groups: ${{ steps.list.outputs.groups }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: |
+          groups=$(cargo xtask ci --groups ${{ env.TIER }})
+          echo "groups=$groups" >>"$GITHUB_OUTPUT"
+
+  stages:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        group: ${{ fromJSON(needs.plan.outputs.groups) }}
     runs-on: ubuntu-latest
     # The servers come from Debian's packages, and some tests make network namespaces.
     container:
       image: rust:1-bookworm
       options: --privileged --shm-size=4g
-    timeout-minutes: 360
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -31,10 +59,17 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/setup
       - run: cargo xtask ci setup
-      - run: cargo xtask ci
-        if: github.event_name == 'pull_request' || github.event_name == 'push'
-      - run: cargo xtask ci --full
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+      - run: cargo xtask ci ${{ env.TIER }} ${{ matrix.group }}
+
+  # One result for the protection of a branch. A skipped job would count as passed.
+  checks:
+    needs: [readme, stages]
+    if: always()
+    runs-on: ubuntu-latest
+    steps:
+      - run: test "$RESULTS" = "success success"
+        env:
+          RESULTS: ${{ join(needs.*.result, ' ') }}
 
   macos:
     runs-on: macos-latest

@@ -143,6 +143,35 @@ fn differences(listed: &str, today: &str) -> Vec<String> {
 mod tests {
     use super::*;
 
+    /// The listing gives each visible type its full path, and declares it on a line of its own.
+    #[test]
+    fn no_public_function_returns_a_type_that_the_docs_hide() {
+        let listing = include_str!("../../docs/public-api.txt");
+        let paths = |text: &'static str| {
+            text.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c)).map(|it| it.trim_end_matches(':'))
+        };
+        let name = |path: &'static str| path.rsplit("::").next().unwrap();
+        let declarations =
+            ["pub struct ", "pub enum ", "pub trait ", "pub type "].map(|it| listing.split(it).skip(1));
+        let declared: BTreeSet<_> =
+            declarations.into_iter().flatten().map(|it| name(paths(it).next().unwrap())).collect();
+        for (function, result) in listing.lines().filter_map(|line| line.split_once(") -> ")) {
+            for path in paths(result).filter(|path| name(path).starts_with(char::is_uppercase)) {
+                let is_visible = match path.split("::").collect::<Vec<_>>()[..] {
+                    [word] => word.len() <= 3 || ["Self", "Item", "Output"].contains(&word),
+                    ["ha_core", module, _] if function.contains("fn ha_core::") && module != "tls" => {
+                        declared.contains(name(path)) && listing.contains(&format!("pub use ha::{module}\n"))
+                    }
+                    _ => {
+                        declared.contains(name(path))
+                            || !["ha", "crate", "super"].iter().any(|it| path.starts_with(it))
+                    }
+                };
+                assert!(is_visible, "{function}) returns the hidden {path}");
+            }
+        }
+    }
+
     #[test]
     fn a_changed_item_shows_with_both_forms_and_a_new_one_counts_too() {
         assert!(differences("a: fn()\n", "a: fn()\r\n").is_empty());

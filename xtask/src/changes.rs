@@ -139,6 +139,7 @@ impl<'a> Changes<'a> {
         let is_own = |name: &str| package.programs.iter().any(|program| program.name == name);
         let suites = SUITES.iter().filter(|suite| suite.runs(Tier::Full).any(|run| is_own(run.program)));
         self.beyond.extend(suites.map(|suite| group_of(suite.stage)));
+        self.beyond.extend((package.name == "ha-recipes").then_some("examples"));
         self.beyond.extend((package.name == crate::hatk::FOLDER).then_some("hatk"));
         self.beyond.extend((package.name == crate::console::FOLDER).then_some("console"));
     }

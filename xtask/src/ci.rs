@@ -1,5 +1,7 @@
 //! `cargo xtask ci`: the checks for each merge. With `--full`, they run on every setup.
 
+use std::collections::BTreeSet;
+
 use crate::failure::Failure;
 use crate::full::{self, Mode};
 use crate::stage::Tier::{Ci, Full};
@@ -13,7 +15,7 @@ use crate::{
 };
 
 const FIRST: &[Stage] = &[
-    Stage::new("test", |workspace, _| quick::stage(workspace)),
+    Stage::new("test", quick::stage),
     Stage::new("tidy", |workspace, _| tidy::run(workspace)),
     Stage::new("fmt", |workspace, _| lints::fmt(workspace)),
     Stage::new("tree", |workspace, _| dependencies::run(workspace)),
@@ -23,13 +25,24 @@ const FIRST: &[Stage] = &[
     Stage::new("setup", |workspace, _| setup::what_can_be_had(workspace)).only_in(Full),
     Stage::new("alerts", |workspace, _| alerts::run(workspace)),
     Stage::new("console-browser", console::stage),
-    // These stages keep cargo busy, so they start here, where no test needs it any more.
+    Stage::new("examples-recipes", |workspace, _| examples::recipes(workspace)),
+    // These stages keep cargo busy, so they start here, where no test of `ci` needs it any more.
     Stage::new("clippy", |workspace, _| lints::clippy_with_etcd_client(workspace)).beside_others(),
     Stage::new("doc", |workspace, _| docs::build(workspace)).beside_others(),
     Stage::new("python", |workspace, _| python::run(workspace)).beside_others(),
     Stage::new("javascript", |workspace, _| javascript::run(workspace)).beside_others(),
     Stage::new("fuzz", soak::fuzz_stage).beside_others(),
     Stage::new("sim", sim::stage).beside_others(),
+    Stage::new("released", |workspace, _| released::compile_programs(workspace))
+        .only_in(Full)
+        .beside_others(),
+    Stage::new("api", |workspace, _| api::check_listing(workspace)).only_in(Full).beside_others(),
+    Stage::new("semver", |workspace, _| api::check_semver(workspace)).only_in(Full).beside_others(),
+    Stage::new("model", |workspace, _| model::stage(workspace)).only_in(Full).beside_others(),
+    Stage::new("msrv", |workspace, _| portability::oldest_rust(workspace)).only_in(Full).beside_others(),
+    Stage::new("targets", |workspace, _| portability::other_systems(workspace)).only_in(Full).beside_others(),
+    Stage::new("projects", |workspace, _| projects::run(workspace)).only_in(Full).beside_others(),
+    Stage::new("wheel-git", |workspace, _| wheel::from_git(workspace)).only_in(Full).beside_others(),
 ];
 
 const LAST: &[Stage] = &[
@@ -37,22 +50,14 @@ const LAST: &[Stage] = &[
     Stage::new("retries", |workspace, _| retries::stage(workspace)),
     Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in(Full),
     Stage::new("kubernetes-docs", |workspace, _| docs::test_kubernetes(workspace)).only_in(Full),
-    Stage::new("model", |workspace, _| model::stage(workspace)).only_in(Full),
     Stage::new("pythons", |workspace, _| hatk::pythons_stage(workspace)).only_in(Full),
     Stage::new("hatk-portable", |workspace, _| hatk::portable_stage(workspace)).only_in(Full),
     Stage::new("wheel-release", |workspace, _| wheel::from_wheel(workspace)).only_in(Full),
-    Stage::new("wheel-git", |workspace, _| wheel::from_git(workspace)).only_in(Full),
     Stage::new("readme", |workspace, _| examples::run(workspace)).only_in(Full),
     Stage::new("package", |workspace, _| package::run(workspace).map(|()| Verdict::Passed)).only_in(Full),
     Stage::new("tls-choices", |workspace, _| tls_choices::run(workspace)).only_in(Full),
-    Stage::new("projects", |workspace, _| projects::run(workspace)).only_in(Full),
     Stage::new("manual", |workspace, _| manual::build(workspace).map(|()| Verdict::Passed)).only_in(Full),
     Stage::new("workflows", |workspace, _| workflows::run(workspace)).only_in(Full),
-    Stage::new("released", |workspace, _| released::compile_programs(workspace)).only_in(Full),
-    Stage::new("api", |workspace, _| api::check_listing(workspace)).only_in(Full),
-    Stage::new("semver", |workspace, _| api::check_semver(workspace)).only_in(Full),
-    Stage::new("msrv", |workspace, _| portability::oldest_rust(workspace)).only_in(Full),
-    Stage::new("targets", |workspace, _| portability::other_systems(workspace)).only_in(Full),
 ];
 
 pub(crate) fn stages() -> Vec<Stage> {
@@ -75,6 +80,18 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
     }
     println!("passed: {}", [&["ci"], arguments].concat().join(" "));
     Ok(())
+}
+
+/// Prints the groups of stages as a JSON array. A workflow starts one job for each.
+pub(crate) fn print_groups(arguments: &[&str]) -> Result<(), Failure> {
+    println!("{}", serde_json::json!(groups(arguments)?));
+    Ok(())
+}
+
+fn groups(arguments: &[&str]) -> Result<BTreeSet<&'static str>, Failure> {
+    let groups = choose(arguments)?.stages.into_iter().map(|stage| stage::group_of(stage.name));
+    // Each job prepares itself.
+    Ok(groups.filter(|group| !["build", "servers", "setup"].contains(group)).collect())
 }
 
 #[derive(Debug)]
@@ -118,11 +135,14 @@ mod tests {
     }
 
     #[test]
-    fn the_full_check_has_every_stage_that_does_not_only_prepare_others() {
+    fn the_full_check_has_every_stage_that_does_not_only_prepare_or_combine_others() {
         let (names, tier) = chosen(&["--full"]);
         let left_out: Vec<&str> =
             stages().iter().map(|it| it.name).filter(|it| !names.contains(it)).collect();
-        assert_eq!((left_out, tier), (vec!["build", "servers"], Full));
+        assert_eq!(
+            (left_out, tier),
+            (vec!["build", "servers", "etcd-client-setups", "zk-client-setups"], Full)
+        );
     }
 
     #[test]
@@ -139,6 +159,19 @@ mod tests {
         assert_eq!(chosen(&["hactl"]).0, ["hactl-scenarios"]);
         assert_eq!(chosen(&["--full", "hactl"]).0, ["hactl-scenarios", "hactl-stores"]);
         assert!(chosen(&["--full", "--skip", "zk"]).0.iter().all(|name| !name.starts_with("zk")));
+    }
+
+    #[test]
+    fn the_parallel_jobs_run_each_stage_of_their_tier_once() {
+        for (flags, preparing) in [(&[][..], &["build", "servers"][..]), (&["--full"], &["setup"])] {
+            let of_job = |group| chosen(&[flags, &[group]].concat()).0;
+            let mut run: Vec<_> = groups(flags).unwrap().into_iter().flat_map(of_job).collect();
+            run.extend(preparing);
+            let mut all = chosen(flags).0;
+            run.sort_unstable();
+            all.sort_unstable();
+            assert_eq!(run, all);
+        }
     }
 
     #[test]

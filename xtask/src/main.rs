@@ -66,8 +66,8 @@ mod workspace;
 const HELP: &str = "\
 cargo xtask <command>
 
-  test                the unit tests, the suite in memory, and one case for each guarantee on each store;
-                      fetches the servers below target/, and needs no root
+  test [--rest]       the tests of `cargo quick-test` (except with --rest), the unit tests, and one case for
+                      each guarantee on each store; fetches the servers below target/, and needs no root
   verify [--since commit]
                       before each commit: the lints and the tests that the changed files can break
   verify stage ..     some of these checks, whole
@@ -75,9 +75,11 @@ cargo xtask <command>
                       before each merge: test, lints, docs, fuzzing, simulation, and the whole suite and
                       the faults on one setup of each backend
   ci --full [--again | --table] [part ..]
-                      all of that on every setup, and the programs of earlier releases, in parts of at most
+                      all of that, every further setup, and the programs of earlier releases, in parts of at most
                       20 minutes. It leaves out parts that have passed for the present sources, except with
                       --again; --table only shows what has run. `etcd` chooses all parts called `etcd-…`
+  ci --groups [--full]
+                      lists the groups of stages as JSON, for parallel jobs
   api                 writes docs/public-api.txt, with cargo-public-api
   fetch tool ..       unpacks servers below target/tools, such as etcd, redis-server or zookeeper
   fix                 applies the automatic fixes of clippy and rustfmt
@@ -116,6 +118,8 @@ cargo xtask <command>
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak kubernetes     lets twenty writers exhaust the write budget on an API server for ten minutes
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
+  soak matrix [part ..]
+                      runs the whole suite on every setup and transport, and on their combinations
   soak postgres       runs locks and items beside an open or hung transaction, a full queue of NOTIFY, and 200 nodes
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
   help                this text
@@ -137,10 +141,12 @@ fn main() -> ExitCode {
 
 fn run(arguments: &[&str]) -> Result<(), Failure> {
     match arguments {
-        ["test"] => quick::stage(&Workspace::load()?).map(drop),
+        ["test"] => quick::stage(&Workspace::load()?, stage::Tier::Ci).map(drop),
+        ["test", "--rest"] => quick::rest(&Workspace::load()?).map(drop),
         ["api"] => api::write_listing(&Workspace::load()?),
         ["fetch", names @ ..] if !names.is_empty() => setup::fetch(&Workspace::load()?, names),
         ["verify", names @ ..] => verify::run(&Workspace::load()?, names),
+        ["ci", "--groups", arguments @ ..] => ci::print_groups(arguments),
         ["ci", names @ ..] => ci::run(&Workspace::load()?, names),
         ["fix"] => fix::run(&Workspace::load()?),
         ["bench", arguments @ ..] => bench::run(&Workspace::load()?, arguments),
@@ -164,6 +170,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
             soak::upgrade(&Workspace::load()?, soak::Part::Workers, choice)
         }
         ["soak", "upgrade", choice @ ..] => soak::upgrade(&Workspace::load()?, soak::Part::All, choice),
+        ["soak", "matrix", names @ ..] => soak::matrix(&Workspace::load()?, names),
         ["soak", name] => soak::by_name(&Workspace::load()?, name),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {

@@ -11,7 +11,8 @@ use std::time::Duration;
 use crate::failure::Failure;
 use crate::outcome::{self, Outcome};
 use crate::packages::Program;
-use crate::stage::{Verdict, now};
+use crate::stage::{Tier, Verdict, now};
+use crate::suite::SUITES;
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{command, executables, second_try, setup};
 
@@ -38,14 +39,15 @@ const DOCS: Part = Part { name: "examples in docs", programs: &[], pace: Pace::B
 
 const PARTS: &[Part] = &[
     UNIT_TESTS,
-    Part { name: "suite in memory", programs: &["memory"], pace: Pace::RealTime },
+    Part { name: "suite in memory", programs: &["memory", "mutants"], pace: Pace::Ordinary },
+    Part { name: "real processes", programs: &["local_processes"], pace: Pace::Ordinary },
     Part { name: "on a file", programs: &["local_conformance"], pace: Pace::RealTime },
     Part { name: "on etcd", programs: &["etcd_conformance"], pace: Pace::RealTime },
     Part { name: "on ZooKeeper", programs: &["zk_conformance"], pace: Pace::RealTime },
     Part { name: "on Redis", programs: &["redis_conformance"], pace: Pace::RealTime },
     Part { name: "on PostgreSQL", programs: &["postgres_conformance"], pace: Pace::RealTime },
     Part { name: "hactl", programs: &["hactl_scenarios"], pace: Pace::RealTime },
-    Part { name: "simulator", programs: &["sim"], pace: Pace::Background },
+    Part { name: "simulator", programs: &["sim", "sim_regressions"], pace: Pace::Background },
 ];
 
 /// The server that a program needs.
@@ -59,9 +61,26 @@ const SERVERS: [(&str, &str); 4] = [
 /// The number of tests per progress dot.
 const TESTS_PER_DOT: usize = 20;
 
-pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
-    let programs: Vec<&Program> = workspace.programs()?.filter(|program| program.is_quick).collect();
-    run(workspace, &programs, Some(&[]))
+/// The programs of the alias `cargo quick-test`. They are never retried.
+const OF_QUICK_TEST: [&str; 4] = ["memory", "mutants", "sim", "local_processes"];
+
+/// In the full check, this leaves out the programs that another part runs whole.
+pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+    let elsewhere = SUITES.iter().filter(|_| tier == Tier::Full).flat_map(|suite| suite.runs(tier));
+    run_all_but(workspace, &Vec::from_iter(elsewhere.map(|run| run.program)))
+}
+
+/// Leaves out what `cargo quick-test` runs.
+pub(crate) fn rest(workspace: &Workspace) -> Result<Verdict, Failure> {
+    run_all_but(workspace, &OF_QUICK_TEST)
+}
+
+/// Builds the `skipped` programs too, because cargo keeps more cores busy with one call.
+fn run_all_but(workspace: &Workspace, skipped: &[&str]) -> Result<Verdict, Failure> {
+    let mut programs: Vec<&Program> = workspace.programs()?.filter(|program| program.is_quick).collect();
+    let report = prepare(workspace, &programs)?;
+    programs.retain(|program| !skipped.contains(&program.name.as_str()));
+    run_prepared(workspace, report, &programs, Some(&[]))
 }
 
 /// Runs `programs`. With `docs` it also runs the examples in the docs below these folders, or all.
@@ -70,8 +89,16 @@ pub(crate) fn run(
     programs: &[&Program],
     docs: Option<&[&Path]>,
 ) -> Result<Verdict, Failure> {
+    run_prepared(workspace, prepare(workspace, programs)?, programs, docs)
+}
+
+fn run_prepared(
+    workspace: &Workspace,
+    mut report: Report,
+    programs: &[&Program],
+    docs: Option<&[&Path]>,
+) -> Result<Verdict, Failure> {
     let start = now();
-    let mut report = prepare(workspace, programs)?;
     let mut programs = programs.to_vec();
     programs.sort_by_key(|program| part_of(program));
     let steps: Vec<Step<'_>> = programs.into_iter().map(Step::Program).chain(docs.map(Step::Docs)).collect();
@@ -96,7 +123,7 @@ pub(crate) fn run(
         }
         Ok::<_, Failure>(())
     })?;
-    report.took = now() - start;
+    report.took += now() - start;
     println!("\n{}", report.table());
     if report.failures.is_empty() {
         Ok(Verdict::passed_with(report.late))
@@ -123,7 +150,7 @@ fn prepare(workspace: &Workspace, programs: &[&Program]) -> Result<Report, Failu
         )));
     }
     let build = Row { name: "build", took: now() - start, ..Row::default() };
-    Ok(Report { rows: vec![build], left_out, ..Report::default() })
+    Ok(Report { took: build.took, rows: vec![build], left_out, ..Report::default() })
 }
 
 fn part_of(program: &Program) -> usize {
@@ -293,6 +320,13 @@ mod tests {
         for name in names {
             assert!(workspace.program(name).unwrap().is_quick, "{name}");
         }
+    }
+
+    #[test]
+    fn the_rest_leaves_out_exactly_the_programs_of_the_alias() {
+        let config: toml::Table = include_str!("../../.cargo/config.toml").parse().unwrap();
+        let alias = config["alias"]["quick-test"].as_str().unwrap();
+        assert_eq!(Vec::from_iter(alias.split("--test").skip(1).map(str::trim)), OF_QUICK_TEST);
     }
 
     #[test]

@@ -273,6 +273,8 @@ const ONLY_IN_FULL: &[Tool] = &[
 
 /// Like [`everything`], but without `micromamba` it skips the tools that only the full check uses.
 pub(crate) fn what_can_be_had(workspace: &Workspace) -> Result<Verdict, Failure> {
+    // Two parts that run at the same time need it.
+    protoc(workspace)?;
     if command::succeeds(Command::new("micromamba").arg("--version")) {
         return everything(workspace).map(|()| Verdict::Passed);
     }

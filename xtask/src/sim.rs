@@ -32,12 +32,9 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
 
 /// Runs new seeds derived from the commit, each planted defect, and a determinism check.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    // The number of new seeds per recipe, and of seeds that two processes must run identically. A
-    // short time limit would allow only a few seeds while the server stages run.
-    let (fresh, alike): (&[&str], _) = match tier {
-        Tier::Ci => (&["--count", "15"], "4"),
-        Tier::Full => (&["--count", "2000", "--for", "30"], "250"),
-    };
+    // The number of new seeds per recipe, and of seeds that two processes must run identically. The
+    // full check runs as many as are needed to catch each planted defect.
+    let (fresh, alike) = if tier == Tier::Ci { ("15", "4") } else { ("2000", "250") };
     if tier == Tier::Ci {
         // Building the simulator's tests also builds its binary.
         executables::build(workspace, &[workspace.program("sim")?])?;
@@ -47,8 +44,8 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     for recipe in RECIPES {
         // A seed of these workloads takes three times as long as one of `work`.
         let is_slow = ["workers", "service", "keys", "cas"].contains(&recipe);
-        let fresh: &[&str] = if is_slow && tier == Tier::Ci { &["--count", "5"] } else { fresh };
-        let seeds = [&["--recipe", recipe, "--from", &from], fresh].concat();
+        let fresh = if is_slow && tier == Tier::Ci { "5" } else { fresh };
+        let seeds = ["--recipe", recipe, "--from", &from, "--count", fresh];
         command::run(&mut simulation(workspace, tier, &seeds))?;
     }
     command::run(&mut simulation(workspace, tier, &["defects"]))?;
@@ -67,7 +64,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
 fn simulation(workspace: &Workspace, tier: Tier, arguments: &[&str]) -> Command {
     let mut simulation = match tier {
         Tier::Ci => Command::new(workspace.target().join("debug/sim")),
-        Tier::Full => {
+        Tier::Full | Tier::Matrix => {
             let mut cargo = workspace.cargo(["run", "--locked", "--release", "--quiet"]);
             cargo.args(["--package", "ha-conformance", "--features", "sim", "--bin", "sim", "--"]);
             cargo

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::failure::Failure;
 use crate::released::{RELEASES, Release};
-use crate::stage::{Tier, Verdict};
+use crate::stage::{self, Stage, Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables, setup, suite};
 
@@ -65,6 +65,15 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
         _ => _ = setup::run(workspace)?,
     }
     suite::soak(workspace, program, variables, arguments)
+}
+
+/// Runs the named parts whole, or all those that the full check shortens.
+pub(crate) fn matrix(workspace: &Workspace, names: &[&str]) -> Result<(), Failure> {
+    let stages: Vec<Stage> =
+        suite::SUITES.iter().filter(|it| it.is_in_matrix()).copied().map(Stage::of).collect();
+    let report = stage::run(workspace, &stage::select(&stages, names)?, Tier::Matrix);
+    println!("\n{}", report.table());
+    report.into_result("soak matrix")
 }
 
 /// How much of the upgrade is tested.

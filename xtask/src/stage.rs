@@ -17,8 +17,10 @@ use crate::workspace::Workspace;
 pub(crate) enum Tier {
     /// For each merge: few rounds, and one setup of each backend in full.
     Ci,
-    /// Every setup in full.
+    /// Every case, and every setup.
     Full,
+    /// For `soak matrix`: every case on every combination of setups.
+    Matrix,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -32,7 +34,7 @@ enum Check {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Stage {
     pub(crate) name: &'static str,
-    /// The only tier that runs it, or `None` if both do.
+    /// The only tier that runs it, or `None` if `ci` and `ci --full` both do.
     only_in: Option<Tier>,
     check: Check,
     is_beside: bool,
@@ -47,7 +49,8 @@ impl Stage {
     }
 
     pub(crate) fn of(suite: Suite) -> Self {
-        let only_in = suite.runs(Tier::Ci).next().is_none().then_some(Tier::Full);
+        let first = [Tier::Ci, Tier::Full, Tier::Matrix].into_iter().find(|it| suite.runs(*it).count() > 0);
+        let only_in = first.filter(|tier| *tier != Tier::Ci);
         Self { name: suite.stage, only_in, check: Check::Suite(suite), is_beside: false }
     }
 
@@ -79,7 +82,7 @@ impl Stage {
 
     /// Runs the stage in this process, and prints its name before and after.
     pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Row {
-        let (name, tier, start) = (self.name, self.only_in.unwrap_or(tier), now());
+        let (name, tier, start) = (self.name, self.only_in.map_or(tier, |only| only.max(tier)), now());
         println!("\n== {name}");
         let result = match self.check {
             Check::Function(check) => check(workspace, tier),
@@ -140,6 +143,26 @@ pub(crate) fn select(stages: &[Stage], names: &[&str]) -> Result<Vec<Stage>, Fai
     Ok(stages.iter().filter(is_chosen).copied().collect())
 }
 
+/// The order of a run: first `before`, then `after` and `beside` in parallel.
+#[derive(Debug)]
+pub(crate) struct Lines {
+    pub(crate) before: Vec<Stage>,
+    pub(crate) beside: Vec<Stage>,
+    pub(crate) after: Vec<Stage>,
+}
+
+impl Lines {
+    pub(crate) fn of(stages: &[Stage]) -> Self {
+        let first = stages.iter().position(|stage| stage.is_beside).unwrap_or(stages.len());
+        let (mut beside, mut after): (Vec<Stage>, Vec<Stage>) =
+            stages[first..].iter().partition(|it| it.is_beside);
+        if after.is_empty() {
+            after.extend(beside.drain(..).map(|stage| Stage { is_beside: false, ..stage }));
+        }
+        Self { before: stages[..first].to_vec(), beside, after }
+    }
+}
+
 /// Runs the stages until one fails. Background stages run in sequence on a second thread, which
 /// starts when the first of them is reached.
 pub(crate) fn run(workspace: &Workspace, stages: &[Stage], tier: Tier) -> Report {
@@ -149,13 +172,8 @@ pub(crate) fn run(workspace: &Workspace, stages: &[Stage], tier: Tier) -> Report
         let rows = going_on.map(|stage| Row::of(workspace, *stage, tier));
         rows.inspect(|row| _ = has_failed.fetch_or(row.result.is_err(), Ordering::SeqCst)).collect()
     };
-    let (before, rest) =
-        stages.split_at(stages.iter().position(|stage| stage.is_beside).unwrap_or(stages.len()));
-    let (mut beside, after): (Vec<Stage>, Vec<Stage>) = rest.iter().partition(|stage| stage.is_beside);
-    if after.is_empty() {
-        beside.iter_mut().for_each(|stage| stage.is_beside = false);
-    }
-    let mut rows = run_line(before);
+    let Lines { before, beside, after } = Lines::of(stages);
+    let mut rows = run_line(&before);
     thread::scope(|scope| {
         let second_line = scope.spawn(|| run_line(&beside));
         rows.extend(run_line(&after));
@@ -173,7 +191,7 @@ impl Row {
             return stage.run(workspace, tier);
         }
         let start = now();
-        let result = run_in_background(workspace, stage.name);
+        let result = run_in_background(workspace, &[], stage.name);
         Self { stage, took: now() - start, result }
     }
 
@@ -187,11 +205,15 @@ impl Row {
 }
 
 /// Runs a stage of `ci` in a process of the lowest priority, with its output in a log.
-fn run_in_background(workspace: &Workspace, name: &str) -> Result<Verdict, Failure> {
+pub(crate) fn run_in_background(
+    workspace: &Workspace,
+    flags: &[&str],
+    name: &str,
+) -> Result<Verdict, Failure> {
     let attempt = || Failure::because(format!("run the stage {name} beside others"));
     let output = File::create(workspace.log(name)).map_err(attempt())?;
     let xtask = std::env::current_exe().map_err(attempt())?;
-    let mut nice = command::at_lowest_priority(Command::new(xtask).args(["ci", name]));
+    let mut nice = command::at_lowest_priority(Command::new(xtask).args(["ci", name]).args(flags));
     nice.stderr(output.try_clone().map_err(attempt())?);
     let status = nice.stdout(output).status().map_err(attempt())?;
     command::check(&nice, status)?;

@@ -20,8 +20,9 @@ const ALL: (&str, &str) = ("HA_TEST_ALL", "1");
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Run {
     pub(crate) program: &'static str,
-    /// The tests that `ci` runs. `ci --full` runs all of them.
+    /// The tests that `ci` and `ci --full` run. `soak matrix` runs all of them.
     in_ci: Share,
+    in_full: Share,
     /// How many of its tests run at a time, unless the program decides that itself.
     threads: Option<&'static str>,
     transport: Transport,
@@ -33,6 +34,8 @@ pub(crate) struct Run {
 enum Share {
     All,
     Short,
+    /// The cases of the contract, and one case for each guarantee.
+    Contract,
     /// The tests whose names contain this.
     Named(&'static str),
     /// All tests except those whose names contain this.
@@ -41,7 +44,7 @@ enum Share {
 }
 
 impl Share {
-    /// Whether it goes beyond the short selection of a program.
+    /// Whether it chooses among all tests of a program.
     fn is_long(self) -> bool {
         matches!(self, Self::All | Self::Except(_))
     }
@@ -50,13 +53,20 @@ impl Share {
         match self {
             Self::Named(name) => vec![name],
             Self::Except(name) => vec!["--skip", name],
-            Self::All | Self::Short | Self::Nothing => Vec::new(),
+            Self::All | Self::Short | Self::Contract | Self::Nothing => Vec::new(),
         }
     }
 }
 
 const fn all(program: &'static str) -> Run {
-    Run { program, in_ci: Share::All, threads: None, transport: Transport::Default, variable: None }
+    Run {
+        program,
+        in_ci: Share::All,
+        in_full: Share::All,
+        threads: None,
+        transport: Transport::Default,
+        variable: None,
+    }
 }
 
 const fn short(program: &'static str) -> Run {
@@ -71,6 +81,16 @@ const fn with_takes(program: &'static str) -> Run {
 
 const fn only_in_full(program: &'static str) -> Run {
     Run { in_ci: Share::Nothing, ..all(program) }
+}
+
+/// The suite on a further setup or transport of a backend. The recipes are the same as on the first.
+const fn further(program: &'static str) -> Run {
+    Run { in_full: Share::Contract, ..only_in_full(program) }
+}
+
+/// The suite on a combination of setups, each of which the full check runs by itself.
+const fn combined(program: &'static str) -> Run {
+    Run { in_full: Share::Nothing, ..only_in_full(program) }
 }
 
 /// The programs of a stage. Lanes run in parallel, and the programs of a lane in sequence.
@@ -89,15 +109,15 @@ const fn scenarios_on(store: &'static str) -> Run {
     Run { variable: Some(("HA_TEST_STORE", store)), ..only_in_full("hactl_scenarios") }
 }
 
-const fn on_the_newest_postgres(program: &'static str) -> Run {
-    Run { variable: Some(("HA_TEST_POSTGRES", "newest")), ..only_in_full(program) }
+const fn on_the_newest_postgres(run: Run) -> Run {
+    Run { variable: Some(("HA_TEST_POSTGRES", "newest")), ..run }
 }
 
 const fn suite(stage: &'static str, lanes: &'static [&'static [Run]]) -> Suite {
     Suite { stage, lanes }
 }
 
-/// Each is a part of the full check, and takes at most 20 minutes on two cores.
+/// In the full check, each takes at most 20 minutes on two cores.
 pub(crate) const SUITES: &[Suite] = &[
     suite(
         "examples",
@@ -114,6 +134,7 @@ pub(crate) const SUITES: &[Suite] = &[
             Run { threads: Some("16"), ..all("manual_samples") },
         ]],
     ),
+    suite("memory", &[&[only_in_full("memory_real_time")]]),
     suite("console-server", &[&[all("ha_console")]]),
     suite("hactl-scenarios", &[&[all("hactl_scenarios")]]),
     suite(
@@ -138,14 +159,11 @@ pub(crate) const SUITES: &[Suite] = &[
     // The tests of the launchers themselves. Every other server stage relies on the launchers.
     suite("launchers", &[&[only_in_full("launchers")]]),
     suite("etcd-single", &[&[all("etcd_conformance"), short("etcd_faults")]]),
-    suite(
-        "etcd-setups",
-        &[&[only_in_full("etcd_conformance_3_5"), only_in_full("etcd_conformance_cluster")]],
-    ),
+    suite("etcd-setups", &[&[further("etcd_conformance_3_5"), further("etcd_conformance_cluster")]]),
     suite(
         "etcd-client",
         &[&[
-            only_in_full("etcd_conformance").on(EtcdClient),
+            further("etcd_conformance").on(EtcdClient),
             only_in_full("etcd_faults").on(EtcdClient),
             only_in_full("ha_backend_etcd_lite").on(EtcdClient),
         ]],
@@ -153,8 +171,8 @@ pub(crate) const SUITES: &[Suite] = &[
     suite(
         "etcd-client-setups",
         &[&[
-            only_in_full("etcd_conformance_3_5").on(EtcdClient),
-            only_in_full("etcd_conformance_cluster").on(EtcdClient),
+            combined("etcd_conformance_3_5").on(EtcdClient),
+            combined("etcd_conformance_cluster").on(EtcdClient),
         ]],
     ),
     suite(
@@ -166,24 +184,21 @@ pub(crate) const SUITES: &[Suite] = &[
         "zk-single",
         &[&[all("zk_conformance"), Run { in_ci: Share::Except("members::"), ..all("zk_faults") }]],
     ),
-    suite("zk-setups", &[&[only_in_full("zk_conformance_ensemble")]]),
+    suite("zk-setups", &[&[further("zk_conformance_ensemble")]]),
     suite(
         "zk-client",
-        &[&[
-            only_in_full("zk_conformance").on(ZookeeperClient),
-            only_in_full("zk_faults").on(ZookeeperClient),
-        ]],
+        &[&[further("zk_conformance").on(ZookeeperClient), only_in_full("zk_faults").on(ZookeeperClient)]],
     ),
-    suite("zk-client-setups", &[&[only_in_full("zk_conformance_ensemble").on(ZookeeperClient)]]),
+    suite("zk-client-setups", &[&[combined("zk_conformance_ensemble").on(ZookeeperClient)]]),
     suite("zk-platform", &[&[only_in_full("zk_platform")]]),
     suite(
         "redis",
         &[
             &[
                 with_takes("redis_conformance"),
-                only_in_full("redis_conformance_cluster"),
-                only_in_full("redis_conformance_sentinels"),
-                only_in_full("redis_conformance_valkey"),
+                further("redis_conformance_cluster"),
+                further("redis_conformance_sentinels"),
+                further("redis_conformance_valkey"),
             ],
             &[
                 short("redis_faults"),
@@ -205,16 +220,16 @@ pub(crate) const SUITES: &[Suite] = &[
     ),
     suite(
         "postgres-setups",
-        &[&[only_in_full("postgres_conformance_pooled"), only_in_full("postgres_conformance_restricted")]],
+        &[&[further("postgres_conformance_pooled"), further("postgres_conformance_restricted")]],
     ),
     suite(
         "postgres-newest",
         &[&[
-            on_the_newest_postgres("postgres_conformance"),
-            on_the_newest_postgres("postgres_conformance_pooled"),
-            on_the_newest_postgres("postgres_conformance_restricted"),
-            on_the_newest_postgres("postgres_faults"),
-            on_the_newest_postgres("postgres_connections"),
+            on_the_newest_postgres(further("postgres_conformance")),
+            on_the_newest_postgres(combined("postgres_conformance_pooled")),
+            on_the_newest_postgres(combined("postgres_conformance_restricted")),
+            on_the_newest_postgres(only_in_full("postgres_faults")),
+            on_the_newest_postgres(only_in_full("postgres_connections")),
         ]],
     ),
     suite("postgres-failover", &[&[all("ha_postgres"), short("postgres_failover")]]),
@@ -228,7 +243,8 @@ pub(crate) const SUITES: &[Suite] = &[
             only_in_full("kubernetes_hactl").on(Kube),
         ]],
     ),
-    suite("consul", &[&[only_in_full("consul_conformance"), only_in_full("consul_faults")]]),
+    // An adapter of the same backend as `cas`.
+    suite("consul", &[&[further("consul_conformance"), only_in_full("consul_faults")]]),
     suite("burst", &[&[only_in_full("burst")]]),
 ];
 
@@ -244,8 +260,13 @@ impl Suite {
             .filter(move |run| run.share(tier) != Share::Nothing)
     }
 
+    /// Whether the full check leaves some of its tests to `soak matrix`.
+    pub(crate) fn is_in_matrix(self) -> bool {
+        self.runs(Tier::Matrix).any(|run| run.in_full != Share::All)
+    }
+
     pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-        if tier == Tier::Full {
+        if tier != Tier::Ci {
             setup::everything(workspace)?;
         }
         build(workspace, &[self], tier)?;
@@ -312,7 +333,11 @@ impl Run {
     }
 
     fn share(self, tier: Tier) -> Share {
-        if tier == Tier::Full { Share::All } else { self.in_ci }
+        match tier {
+            Tier::Ci => self.in_ci,
+            Tier::Full => self.in_full,
+            Tier::Matrix => Share::All,
+        }
     }
 
     fn command(self, workspace: &Workspace, tier: Tier, threads: Option<&str>) -> Result<Command, Failure> {
@@ -322,6 +347,7 @@ impl Run {
         // In `ci`, the stage `test` has run the short selection.
         let all = if tier == Tier::Ci && source.is_quick { (ALL.0, "rest") } else { ALL };
         program.envs(self.share(tier).is_long().then_some(all)).envs(self.variable);
+        program.envs((self.share(tier) == Share::Contract).then_some((ALL.0, "contract")));
         Ok(program)
     }
 }
@@ -391,25 +417,29 @@ mod tests {
     }
 
     #[test]
-    fn both_transports_of_a_backend_run_the_same_suite_and_faults_in_the_full_check() {
+    fn both_transports_of_a_backend_run_the_same_suite_and_faults_in_the_matrix() {
         for (group, transport) in [("etcd", EtcdClient), ("zk", ZookeeperClient)] {
             let programs = |tier, transport| -> Vec<&str> {
                 let runs = runs_of(group, tier).into_iter().filter(|run| run.transport == transport);
                 let names = runs.map(|run| run.program);
                 names.filter(|name| name.contains("conformance") || name.ends_with("_faults")).collect()
             };
-            assert_eq!(programs(Tier::Full, transport), programs(Tier::Full, Transport::Default));
+            assert_eq!(programs(Tier::Matrix, transport), programs(Tier::Matrix, Transport::Default));
+            assert_eq!(programs(Tier::Full, transport), programs(Tier::Ci, Transport::Default));
         }
     }
 
     #[test]
-    fn each_backend_has_one_setup_in_whole_and_the_full_check_runs_all_of_each() {
+    fn each_backend_has_one_setup_with_the_whole_suite_and_the_full_check_leaves_out_no_fault() {
         for group in ["local", "etcd", "zk", "redis", "postgres"] {
             let runs = runs_of(group, Tier::Ci);
             let is_whole = |run: &&Run| run.program.contains("conformance") && run.share(Tier::Ci).is_long();
             assert_eq!(runs.iter().filter(is_whole).count(), 1, "{runs:?}");
             assert!(runs.iter().any(|run| run.program.ends_with("_faults")), "{group}");
-            assert!(runs_of(group, Tier::Full).iter().all(|run| run.share(Tier::Full) == Share::All));
+            for run in runs_of(group, Tier::Matrix) {
+                let is_further = run.program.contains("conformance") && run.in_ci == Share::Nothing;
+                assert_eq!(run.in_full == Share::All, !is_further, "{run:?}");
+            }
         }
     }
 }

@@ -20,8 +20,7 @@ const LINTS: &[Stage] = &[
 ];
 
 /// When selected by name, these stages run in full, regardless of what has changed.
-const TESTS: &[Stage] =
-    &[Stage::new("doctest", doctests), Stage::new("test", |workspace, _| quick::stage(workspace))];
+const TESTS: &[Stage] = &[Stage::new("doctest", doctests), Stage::new("test", quick::stage)];
 
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     match arguments {

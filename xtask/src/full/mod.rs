@@ -7,11 +7,13 @@
 mod record;
 mod sources;
 
+use std::fs;
 use std::path::Path;
+use std::thread;
 use std::time::Duration;
 
 use crate::failure::Failure;
-use crate::stage::{Stage, Tier, Verdict};
+use crate::stage::{self, Lines, Stage, Tier, Verdict};
 use crate::table::Table;
 use crate::workspace::Workspace;
 use record::{Ending, Record};
@@ -33,23 +35,52 @@ pub(crate) enum Mode {
 pub(crate) fn run(workspace: &Workspace, parts: &[Stage], mode: Mode) -> Result<(), Failure> {
     let folder = workspace.target().join("full-check");
     let hash = |part: Stage| sources::hash(workspace, part);
-    for part in parts.iter().filter(|_| mode != Mode::Table) {
-        run_part(workspace, &folder, *part, mode, || hash(*part))?;
-    }
+    let start = stage::now();
+    let chosen = if mode == Mode::Table { &[] } else { parts };
+    let ran = run_in_two_lines(workspace, chosen, mode, |part| {
+        run_part(workspace, &folder, part, mode, || hash(part))
+    });
     let mut rows = Vec::new();
     for part in parts {
         rows.push((part.name, Record::load(&folder, part.name, &hash(*part)?)));
     }
     println!("\n{}", table(&rows));
+    if mode != Mode::Table {
+        println!("this run took {:.1} minutes", (stage::now() - start).as_secs_f64() / 60.0);
+    }
     let open = rows.iter().filter(|(_, record)| record.as_ref().is_none_or(|it| it.ending == Ending::Failed));
     let open: Vec<&str> = open.map(|(name, _)| *name).collect();
     if open.is_empty() {
-        return Ok(());
+        return ran;
     }
     Err(Failure::new(format!(
         "some parts have not passed; to run them: cargo xtask ci --full {}",
         open.join(" ")
     )))
+}
+
+/// Runs the parts that only compute at the lowest priority, beside those that wait for servers. As
+/// in `ci`, that second line starts when its first part is reached.
+fn run_in_two_lines(
+    workspace: &Workspace,
+    parts: &[Stage],
+    mode: Mode,
+    run: impl Fn(Stage) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let Lines { before, beside, after } = Lines::of(parts);
+    let flags: &[&str] = if mode == Mode::Again { &["--full", "--again"] } else { &["--full"] };
+    let run_beside = |part: &Stage| {
+        let result = stage::run_in_background(workspace, flags, part.name);
+        print!("{}", String::from_utf8_lossy(&fs::read(workspace.log(part.name)).unwrap_or_default()));
+        result.err()
+    };
+    before.into_iter().try_for_each(&run)?;
+    thread::scope(|scope| {
+        let second_line = scope.spawn(|| beside.iter().filter_map(run_beside).collect::<Vec<_>>());
+        after.into_iter().try_for_each(&run)?;
+        let mut failures = second_line.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        failures.pop().map_or(Ok(()), Err)
+    })
 }
 
 fn run_part(
@@ -95,7 +126,9 @@ fn table(rows: &[(&str, Option<Record>)]) -> String {
             continue;
         };
         let result = match &record.ending {
-            Ending::Passed if record.took > PART_MAX => "passed, but is too long for one part".to_owned(),
+            Ending::Passed if record.took > PART_MAX => {
+                "passed; split it if it takes so long alone".to_owned()
+            }
             Ending::Passed => "passed".to_owned(),
             Ending::Skipped(why) => format!("skipped: {why}"),
             Ending::Failed => "FAILED".to_owned(),
@@ -134,7 +167,7 @@ mod tests {
 
     impl Drop for Records {
         fn drop(&mut self) {
-            drop(std::fs::remove_dir_all(&self.0));
+            drop(fs::remove_dir_all(&self.0));
         }
     }
 
