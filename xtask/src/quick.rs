@@ -64,9 +64,9 @@ const TESTS_PER_DOT: usize = 20;
 /// The programs of the alias `cargo quick-test`. They are never retried.
 const OF_QUICK_TEST: [&str; 4] = ["memory", "mutants", "sim", "local_processes"];
 
-/// In the full check, this leaves out the programs that another part runs whole.
+/// In the full check, this leaves out the programs that another part runs whole on the same setup.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    let elsewhere = SUITES.iter().filter(|_| tier == Tier::Full).flat_map(|suite| suite.runs(tier));
+    let elsewhere = SUITES.iter().filter(|_| tier == Tier::Full).flat_map(|suite| suite.runs(Tier::Ci));
     run_all_but(workspace, &Vec::from_iter(elsewhere.map(|run| run.program)))
 }
 
