@@ -1,12 +1,13 @@
 """The faults that `hatk.testing.Cluster` offers to the tests of a service."""
 
+import asyncio
 import threading
 
 import pytest
 
 import hatk
 import hatk.testing
-from support import PATIENCE, in_thread
+from support import PATIENCE, in_thread, on_asyncio
 
 
 def test_a_crashed_node_loses_its_grants_and_releases_nothing(hatk_cluster):
@@ -43,6 +44,26 @@ def test_the_item_of_a_crashed_worker_is_abandoned(hatk_cluster):
     hatk_cluster.expire("a")
     in_thread(lambda: b.work_set("mails").run(finish)).result(PATIENCE)
     assert abandonments == [1]
+
+
+@on_asyncio
+async def test_a_crash_cancels_a_coroutine(hatk_cluster):
+    begun = asyncio.Queue()
+
+    async def hang(attempt):
+        begun.put_nowait(attempt)
+        await asyncio.sleep(PATIENCE)
+        raise AssertionError("the handler was not cancelled")
+
+    # The tasks of a node end in another order each time.
+    for name in "abcdefgh":
+        mails = hatk_cluster.connect(name).as_async().work_set(name)
+        await mails.add("1")
+        worker = asyncio.ensure_future(mails.run(hang))
+        attempt = await begun.get()
+        hatk_cluster.crash(name)
+        assert attempt.loss == "shutdown"
+        await worker
 
 
 def test_a_node_that_is_cut_off_loses_its_lock_first_and_returns_when_healed(hatk_cluster):

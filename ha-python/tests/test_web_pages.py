@@ -143,7 +143,7 @@ print(len(opened), sum(it.connection is not None for it in opened))
 def test_the_tests_for_pytest(tmp_path):
     write_files("pytest", tmp_path)
     write_files("Python", tmp_path)
-    assert "6 passed" in output_of("-m", "pytest", "-p", "no:cacheprovider", cwd=tmp_path)
+    assert "8 passed" in output_of("-m", "pytest", "-p", "no:cacheprovider", cwd=tmp_path)
 
 
 def test_the_complete_service_finishes_its_work_at_sigterm(postgres, tmp_path):

@@ -93,12 +93,16 @@ impl Cluster {
     }
 
     /// Ends the node with this name as a crash would. It releases nothing, so the other nodes take
-    /// over after its ttl. Its own grants are lost, and its calls end as after a shutdown.
+    /// over after its ttl. As soon as the test waits for anything, the grants of the node are lost,
+    /// and its calls end as after a shutdown.
     ///
     /// # Panics
     /// If the cluster has no node with this name.
     pub fn crash(&self, node: &str) {
         self.runtime_of(node, "crash").crash();
+        // Until the test awaits, a dropped guard still begins its commit on the caller's thread. The
+        // yield hands that commit to the dead runtime before it has an effect.
+        self.faults().yield_always(node, 1, 0);
     }
 
     /// Cuts the node off from the store, as a network partition would, until it is

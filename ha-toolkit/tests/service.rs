@@ -68,6 +68,18 @@ async fn a_crashed_node_is_replaced_after_its_ttl() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_guard_that_is_dropped_right_after_a_crash_releases_nothing() {
+    let cluster = Cluster::new();
+    let (a, b) = (cluster.connect("a").await.unwrap(), cluster.connect("b").await.unwrap());
+    let guard = a.mutex("deploy").unwrap().acquire().await.unwrap();
+    cluster.crash("a");
+    drop(guard);
+    for_a_while(9 * SECOND, b.mutex("deploy").unwrap().acquire()).await;
+    let restarted = cluster.connect("a").await.unwrap();
+    assert!(restarted.mutex("deploy").unwrap().try_acquire().await.unwrap().is_some());
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_leader_that_is_cut_off_stops_first_and_returns_when_healed() {
     let cluster = Cluster::new();
     let (a, b) = (cluster.connect("a").await.unwrap(), cluster.connect("b").await.unwrap());

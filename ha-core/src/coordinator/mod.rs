@@ -383,7 +383,7 @@ impl Coordinator {
     ///    or changing items work as before.
     /// 2. **The session closes.** Locks are lost, and all waiting callers get `Closed`. The
     ///    shutdown waits until all guards are dropped. At `deadline` it closes the session in any
-    ///    case.
+    ///    case. That takes up to five more seconds if the store does not answer.
     ///
     /// The second phase begins once no item is claimed, no job runs, each [server](Self::serve) has
     /// returned, and no `on_revoked` of [`Partitions::each`] is pending. At the latest it starts a
@@ -403,7 +403,8 @@ impl Coordinator {
         self.0.connection.shutdown(deadline).await
     }
 
-    /// Ends a coordinator that has its own thread, and releases nothing. `hatk.testing` uses it.
+    /// Ends a coordinator that has its own thread, without a shutdown. `hatk.testing` cuts the node
+    /// off meanwhile, so that it releases nothing.
     #[doc(hidden)]
     pub async fn crash_for_test(&self) {
         self.0.connection.crash().await;

@@ -47,12 +47,15 @@ impl Connection {
         self.process.as_ref()
     }
 
-    /// Stops the I/O thread, and waits until that has ended the grants.
+    /// Ends the grants, and waits until the I/O thread has stopped.
     pub(crate) async fn crash(&self) {
-        if let Some(thread) = self.thread.upgrade() {
-            thread.stop();
-            self.shared.until_closed().await;
-        }
+        let Some(thread) = self.thread.upgrade() else { return };
+        let (mut running, stopped) = oneshot::channel::<()>();
+        self.shared.runtime().spawn("until stopped", Box::pin(async move { running.closed().await }));
+        // The thread drops its tasks in any order, so a grant of theirs could end as released.
+        self.shared.abandon();
+        thread.stop();
+        stopped.await.ok();
     }
 
     /// See [`Coordinator::shutdown`](crate::Coordinator::shutdown).

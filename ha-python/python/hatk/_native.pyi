@@ -26,9 +26,12 @@ __all__ = [
     "Transaction",
     "WorkSet",
     "connect",
+    "crash",
+    "expire",
     "log_records",
     "notify_systemd",
     "parse_duration",
+    "set_cut",
     "set_exceptions",
     "set_log_level",
 ]

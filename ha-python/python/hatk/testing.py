@@ -58,7 +58,10 @@ class Cluster:
         """
         crashing = self._named(node, "crash")
         crashing._stop_deadline.set(0)
+        # The destructors of its tasks must not reach the store.
+        _native.set_cut(self.namespace, node, True)
         BLOCKING.run(crashing._call(_native.crash(crashing._node)))
+        _native.set_cut(self.namespace, node, node in self._cut)
 
     def cut(self, node: str) -> None:
         """Cuts the node off from the store until `heal`, as a network partition would.
