@@ -17,6 +17,7 @@ async fn main() -> Result<(), Error> {
     let (on_first, on_second) = (first.election("timers")?, second.election("timers")?);
 
     let standby = async {
+        // Only for the story: box-2 campaigns after box-1 has won.
         let mut changes = on_second.observe();
         while let Some(change) = changes.next().await {
             if let Observation::Leader(leader) = change {

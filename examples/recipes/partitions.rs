@@ -37,7 +37,7 @@ async fn poll(name: &str, sensor: Partition, grant: Grant) -> Result<(), Failure
     while !sensor.is_revoked() {
         sleep(SECOND / 10).await; // A real service would read the sensor here.
     }
-    // The next owner waits for this function, so there is time to save a cursor.
+    // When a partition is revoked, its next owner waits until this function has returned.
     println!("  {name} hands over sensor {}", sensor.id());
     Ok(())
 }
