@@ -32,9 +32,9 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
 
 /// Runs new seeds derived from the commit, each planted defect, and a determinism check.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    // The number of new seeds per recipe, and of seeds that two processes must run identically. The
-    // full check runs as many as are needed to catch each planted defect.
-    let (fresh, alike) = if tier == Tier::Ci { ("15", "4") } else { ("2000", "250") };
+    // The number of new seeds per recipe and per slow recipe, and of seeds that two processes must
+    // run identically. In the full check they exceed the first seed that catches each planted defect.
+    let (fresh, if_slow, alike) = if tier == Tier::Ci { ("15", "5", "4") } else { ("2000", "500", "250") };
     if tier == Tier::Ci {
         // Building the simulator's tests also builds its binary.
         executables::build(workspace, &[workspace.program("sim")?])?;
@@ -44,7 +44,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     for recipe in RECIPES {
         // A seed of these workloads takes three times as long as one of `work`.
         let is_slow = ["workers", "service", "keys", "cas"].contains(&recipe);
-        let fresh = if is_slow && tier == Tier::Ci { "5" } else { fresh };
+        let fresh = if is_slow { if_slow } else { fresh };
         let seeds = ["--recipe", recipe, "--from", &from, "--count", fresh];
         command::run(&mut simulation(workspace, tier, &seeds))?;
     }
