@@ -28,15 +28,16 @@ fn start(builder: ZooKeeperBuilder) -> ZooKeeper {
     builder.start().unwrap_or_else(|missing| panic!("{missing}"))
 }
 
-async fn node(zookeeper: &ZooKeeper) -> Coordinator {
+async fn node(zookeeper: &ZooKeeper, ttl: Duration) -> Coordinator {
     let builder = Coordinator::builder(site::connect(&site::url(zookeeper))).namespace(site::NAMESPACE);
-    builder.node("node").ttl(TTL).connect().await.unwrap()
+    builder.node("node").ttl(ttl).connect().await.unwrap()
 }
 
 fn shorter_ttl() {
     let zookeeper = site::servers(1);
     site::runtime().block_on(async {
-        let node = node(&zookeeper).await;
+        // The grant must outlast the restart, however long Java takes to start.
+        let node = node(&zookeeper, Duration::from_secs(300)).await;
         let kept = node.mutex("kept").unwrap().acquire().await.unwrap();
         // As in a rolling restart with other settings.
         zookeeper.member(0).end();
@@ -92,7 +93,7 @@ fn many_locks() {
     const LOCKS: usize = 5_000;
     let zookeeper = site::servers(1);
     site::runtime().block_on(async {
-        let node = node(&zookeeper).await;
+        let node = node(&zookeeper, TTL).await;
         let mut events = node.events();
         let acquire = |number: usize| {
             let mutex = node.mutex(&format!("{number}")).unwrap();
