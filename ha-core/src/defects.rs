@@ -298,6 +298,10 @@ defects! {
     DeadSessionsNotAwaited,
     /// A node forgets the base of the tokens when the store does.
     TokenBaseForgotten,
+
+    // Stalls.
+    /// A step of the assignor does not count the guards on dead members.
+    DeadMembersUncounted,
 }
 
 #[cfg(feature = "zoo")]

@@ -19,6 +19,7 @@
 //!   session: the member entry and the acknowledgement.
 
 mod defects;
+mod room;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -36,6 +37,7 @@ use crate::names::Name;
 use crate::spi::{Entry, Guard, Listing, Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::view::View;
+use room::Room;
 
 /// The back-off after a failed request, or after a record has turned out to be full.
 const BACK_OFF: Duration = Duration::from_millis(50);
@@ -45,13 +47,6 @@ const CONFLICT_BACK_OFF: Duration = Duration::from_millis(10);
 const CORRUPT_BACK_OFF: Duration = Duration::from_secs(1);
 /// How long the assignor waits beyond the drain time, so that an acknowledgement can arrive.
 const DRAIN_GRACE: Duration = Duration::from_millis(50);
-
-/// A step takes no further partition beyond this size. Each server accepts larger requests.
-const STEP_BYTES: usize = 400 * 1024;
-/// The most that a record takes for each partition.
-const PARTITION_BYTES: usize = 3;
-/// The allowance for the rest of a record.
-const RECORD_BYTES: usize = 512;
 
 /// The ids of the watches.
 const MEMBERS: u8 = 0;
@@ -104,8 +99,8 @@ type Outputs = Vec<Output<Delivery>>;
 
 #[derive(Clone, Debug)]
 pub(super) struct Assignor {
-    /// The most records that one step writes.
-    records_max: usize,
+    /// The most entries that one step may name.
+    operations_max: usize,
     /// The most bytes of one record.
     value_max: usize,
     session: SessionState,
@@ -212,8 +207,7 @@ impl Assignor {
     /// Makes an assignor for a store with these limits on a transaction and on a value.
     pub(super) fn new(keys: Keys, operations_max: usize, value_max: usize) -> Self {
         Self {
-            // Each record takes a write and a guard. The rest is for the step itself.
-            records_max: (operations_max.saturating_sub(4) / 2).max(2),
+            operations_max,
             value_max,
             session: SessionState::default(),
             pending: Pending::default(),
@@ -311,7 +305,7 @@ impl Assignor {
             watches,
             waits: &self.waits,
             full: &self.full,
-            records_max: self.records_max,
+            room: Room::new(self.operations_max),
             now,
             wake_at,
             effects: Effects::default(),
@@ -397,6 +391,9 @@ impl Assignor {
                     unplaced: unplaced.len(),
                     reason: unplaced.first().map(|first| first.reason),
                 }));
+                if table.is_cluttered() {
+                    self.records = Records::Unread;
+                }
             }
             Ok(Outcome::Conflict(_)) => {
                 // A member has joined or left, or another process leads.
@@ -463,7 +460,7 @@ struct Step<'a> {
     watches: &'a Watches,
     waits: &'a Waits,
     full: &'a [Name],
-    records_max: usize,
+    room: Room,
     now: Instant,
     /// The state of each holder that the table had before this step.
     holders: Vec<HolderState>,
@@ -484,22 +481,34 @@ enum Action {
 }
 
 impl Step<'_> {
-    /// Decides for one partition after the other, until the transaction is full.
+    /// Decides for one partition after the other, and applies each action that fits. A full step
+    /// still takes the actions that only concern records which it writes anyway.
     fn move_partitions(&mut self) {
-        let mut bytes = 0;
         for partition in 0..self.table.plan.count {
-            // One partition can change two records.
-            let touched = self.table.touched().len();
-            if touched + 2 > self.records_max || bytes > STEP_BYTES {
-                return;
-            }
             let Some(action) = self.decide(partition) else { continue };
-            self.apply(partition, action);
-            if self.table.touched().len() > touched {
-                let holders = self.table.touched().iter().map(|holder| &self.table.holders[*holder]);
-                bytes = holders.map(|holder| holder.partitions.len() * PARTITION_BYTES + RECORD_BYTES).sum();
+            if self.room.has_space(self.effects.entries() + self.added_by(partition, &action), self.table) {
+                self.apply(partition, action);
+                self.room.count_action(self.table);
             }
         }
+    }
+
+    /// How many further entries the transaction names if it includes `action`.
+    fn added_by(&self, partition: u32, action: &Action) -> usize {
+        let of_holder = self.table.placement(partition).map_or(0, |Placement { holder, .. }| {
+            let is_newly_dead = self.holders[holder].presence == Presence::Gone
+                && !self.effects.dead.contains(&self.table.holders[holder].member);
+            self.table.added_by(Some(holder)) + 2 * usize::from(is_newly_dead)
+        });
+        let of_action = match action {
+            Action::Grant(member) => {
+                let guard = usize::from(!self.effects.receivers.contains(member));
+                self.table.added_by(self.table.index_of(member)) + guard
+            }
+            Action::Evict(_) => 2,
+            Action::Free | Action::Revoke => 0,
+        };
+        of_holder + of_action
     }
 
     /// Decides whether `partition` moves now. `None` leaves it as it is.
@@ -614,8 +623,8 @@ impl Step<'_> {
     fn update_records(&mut self) {
         let mut standbys = self.target.standbys_by_member();
         for (index, state) in self.holders.iter().enumerate() {
-            if self.table.touched().len() >= self.records_max {
-                return;
+            if !self.room.has_space(self.effects.entries() + self.table.added_by(Some(index)), self.table) {
+                continue;
             }
             let holder = &mut self.table.holders[index];
             match state.presence {
@@ -628,6 +637,7 @@ impl Step<'_> {
                     if holder.standby != standby || holder.keep_ms != keep_ms {
                         (holder.standby, holder.keep_ms) = (standby, keep_ms);
                         self.table.touch(index);
+                        self.room.count_record(index, self.table);
                     }
                 }
                 Presence::Gone if holder.partitions.is_empty() && holder.is_stored() => {
@@ -674,6 +684,12 @@ struct Effects {
 }
 
 impl Effects {
+    /// How many entries [`add_to`](Self::add_to) names.
+    fn entries(&self) -> usize {
+        let dead = if planted(Bug::DeadMembersUncounted) { 0 } else { self.dead.len() };
+        self.receivers.len() + 2 * (dead + self.evicted.len())
+    }
+
     /// Adds the evictions to `txn`, and guards that fail if the watches were out of date.
     fn add_to(&self, mut txn: Txn, keys: &Keys) -> Txn {
         for member in &self.receivers {
@@ -801,13 +817,13 @@ impl Candidate {
     fn all(table: &Table, watches: &Watches, waits: &Waits, now: Instant) -> Vec<Self> {
         let mut all: Vec<Self> =
             watches.members.entries().filter_map(|entry| Self::of_member(entry, table, watches)).collect();
-        let replaced: Vec<String> = all.iter().map(|candidate| candidate.replaces.clone()).collect();
-        all.retain(|candidate| !replaced.iter().any(|node| node == candidate.seat.node()));
+        let replaced: BTreeSet<String> = all.iter().map(|candidate| candidate.replaces.clone()).collect();
+        all.retain(|candidate| !replaced.contains(candidate.seat.node()));
+        let mut seated: BTreeSet<String> =
+            all.iter().flat_map(|it| [it.seat.node().to_owned(), it.replaces.clone()]).collect();
         for holder in table.holders.iter().filter(|it| !it.partitions.is_empty() && waits.is_kept(it, now)) {
             let Some(seat) = seat_of(holder) else { continue };
-            let is_successor =
-                |other: &Self| other.seat.node() == seat.node() || other.replaces == seat.node();
-            if !all.iter().any(is_successor) {
+            if seated.insert(seat.node().to_owned()) {
                 all.push(Self {
                     member: None,
                     profile: holder.profile.clone(),
@@ -1003,7 +1019,7 @@ impl Watches {
     }
 
     fn is_drained(&self, node: &str) -> bool {
-        self.status.entries().find(|entry| entry.key().name().as_str() == node).is_some_and(is_drained)
+        self.status.get(&self.keys.status.key(Name::internal(node))).is_some_and(is_drained)
     }
 
     fn presence(&self, member: &Name) -> Presence {

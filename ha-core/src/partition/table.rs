@@ -135,6 +135,15 @@ impl Table {
         holder
     }
 
+    pub(super) fn index_of(&self, member: &Name) -> Option<usize> {
+        self.by_member.get(member).copied()
+    }
+
+    /// Whether most holders are past members. Each step visits them until the table is loaded again.
+    pub(super) fn is_cluttered(&self) -> bool {
+        self.holders.len() > 2 * self.stamps().count() + 64
+    }
+
     /// The stamps of the records, as they were last read or written.
     pub(super) fn stamps(&self) -> impl Iterator<Item = &Stamp> {
         self.holders.iter().filter_map(|holder| holder.stamp.as_ref())
@@ -183,6 +192,16 @@ impl Table {
 
     pub(super) fn touched(&self) -> &BTreeSet<usize> {
         &self.touched
+    }
+
+    /// How many more records the step writes if it touches `holder`. `None` stands for a new one.
+    pub(super) fn added_by(&self, holder: Option<usize>) -> usize {
+        usize::from(holder.is_none_or(|holder| !self.touched.contains(&holder)))
+    }
+
+    /// The size of the record of `holder`, if the step ended now.
+    pub(super) fn record_bytes(&self, holder: usize) -> usize {
+        self.encode(&self.holders[holder], self.next_seq()).len()
     }
 
     pub(super) fn is_changed(&self) -> bool {
