@@ -302,6 +302,8 @@ defects! {
     // Stalls.
     /// A step of the assignor does not count the guards on dead members.
     DeadMembersUncounted,
+    /// The plan may give the partitions of others to a node that is away.
+    AbsentNodeFilled,
 }
 
 #[cfg(feature = "zoo")]

@@ -827,7 +827,7 @@ impl Candidate {
                 all.push(Self {
                     member: None,
                     profile: holder.profile.clone(),
-                    seat,
+                    seat: seat.away(),
                     replaces: String::new(),
                 });
             }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::planner::{Plan, Planner, Problem, plan_within_counts};
+use super::planner::{Plan, Planner, Problem, feasible_plan};
 use crate::contain::{Panic, contain};
 use crate::defects::{Bug, planted};
 use crate::runtime::{Backoff, Runtime, within};
@@ -41,7 +41,7 @@ impl PlannerThread {
         let planner = self.planner.clone();
         let work = move || {
             let Some(planner) = planner else { return };
-            drop(answer.send(contain(move || plan_within_counts(&*planner, &problem))));
+            drop(answer.send(contain(move || feasible_plan(&*planner, &problem))));
         };
         if planted(Bug::PlannerOnIoThread) {
             self.runtime.spawn("planner", Box::pin(async move { work() }));

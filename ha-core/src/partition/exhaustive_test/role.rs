@@ -6,7 +6,7 @@ use std::convert::Infallible;
 use crate::engine::{Context, Input, Machine, Output};
 use crate::partition::assignor::{self, Assignor};
 use crate::partition::owner::{self, OwnerState};
-use crate::partition::planner::{Sticky, plan_within_counts};
+use crate::partition::planner::{Sticky, feasible_plan};
 use crate::testing::model_test::{Hosted, Process};
 use crate::time::Instant;
 
@@ -119,7 +119,7 @@ fn assign(
     for delivery in step(assignor, input, context, out) {
         match delivery {
             assignor::Delivery::Ask { number, problem } => {
-                let plan = plan_within_counts(&Sticky::new(), &problem);
+                let plan = feasible_plan(&Sticky::new(), &problem);
                 assign(assignor, Input::Request(assignor::Request::Plan { number, plan }), context, out);
             }
             // A listing of the records is newer than the plan entry that was read before it.

@@ -4,7 +4,7 @@ use super::{Plan, Planner, Problem};
 
 /// Calls `planner`. If it chooses a seat that does not know the partition, calls it again without
 /// the seats that know the fewest.
-pub(crate) fn plan_within_counts(planner: &dyn Planner, problem: &Problem) -> Plan {
+pub(super) fn plan_within_counts(planner: &dyn Planner, problem: &Problem) -> Plan {
     let seats = problem.seats();
     let mut plan = planner.plan(problem).checked(problem.partitions(), seats.len());
     let knows = |seat: u32, partition: u32| seats[seat as usize].knows(partition);
@@ -18,7 +18,7 @@ pub(crate) fn plan_within_counts(planner: &dyn Planner, problem: &Problem) -> Pl
         }
         let others: Vec<u32> =
             (0..).zip(seats).filter(|(_, seat)| seat.knows(count)).map(|(at, _)| at).collect();
-        let again = planner.plan(&among(problem, &others)).checked(problem.partitions(), others.len());
+        let again = planner.plan(&problem.among(&others)).checked(problem.partitions(), others.len());
         for ((partition, owner), other) in (0..).zip(&mut plan.owners).zip(again.owners) {
             if is_wrong(partition, *owner) {
                 *owner = other.map(|at| others[at as usize]);
@@ -29,13 +29,6 @@ pub(crate) fn plan_within_counts(planner: &dyn Planner, problem: &Problem) -> Pl
         standbys.retain(|seat| knows(*seat, partition) && Some(*seat) != *owner);
     }
     plan.complete("it is beyond the count of each member that may run it")
-}
-
-/// The same problem with only the seats in `some`, which is in ascending order.
-fn among(problem: &Problem, some: &[u32]) -> Problem {
-    let seats = some.iter().map(|seat| problem.seats()[*seat as usize].clone()).collect();
-    let renumber = |owner: &Option<u32>| some.binary_search(owner.as_ref()?).ok()?.try_into().ok();
-    Problem::new(seats, problem.owners().iter().map(renumber).collect())
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@
 //! | [`StaticMap`], [`HashRanges`] | fixed maps; the partitions of a missing node have no owner |
 //! | a closure | your own: `Fn(&Problem) -> Plan` |
 
+mod absent;
 mod counts;
 mod fixed;
 mod level;
@@ -21,7 +22,7 @@ mod rendezvous;
 mod standby;
 mod sticky;
 
-pub(crate) use counts::plan_within_counts;
+pub(crate) use absent::feasible_plan;
 pub use fixed::{HashRanges, StaticMap};
 pub use load::{ByLoad, Loads};
 pub use problem::{Plan, Problem, Seat, Unplaced};
@@ -54,7 +55,8 @@ pub trait Planner: Send + Sync + 'static {
     ///
     /// A partition counts as unplaced if the plan omits it, or gives it to a seat that does not
     /// exist. If the plan gives it to a seat that does not [know](Seat::knows) it, the planner is
-    /// called again without such seats.
+    /// called again without such seats. The same happens if it gives further partitions to a node
+    /// that is away for a restart.
     fn plan(&self, problem: &Problem) -> Plan;
 }
 

@@ -13,6 +13,8 @@ pub struct Seat {
     pub(super) roles: BTreeSet<String>,
     pub(super) labels: BTreeMap<String, String>,
     pub(super) partitions: u32,
+    /// Its node is expected back from a restart.
+    pub(super) is_away: bool,
 }
 
 impl Seat {
@@ -35,7 +37,13 @@ impl Seat {
             roles: BTreeSet::new(),
             labels: BTreeMap::new(),
             partitions: u32::MAX,
+            is_away: false,
         }
+    }
+
+    /// Marks the seat of a node that is expected back. It only keeps the partitions that it has.
+    pub(crate) fn away(self) -> Self {
+        Self { is_away: true, ..self }
     }
 
     /// Sets the size of its share, relative to the other seats. With 0 it gets no partition, and
@@ -110,6 +118,15 @@ impl Problem {
         let known = seats.len();
         owners.iter_mut().for_each(|owner| *owner = owner.filter(|seat| (*seat as usize) < known));
         Self { seats, owners, standbys: Vec::new() }
+    }
+
+    /// The same problem with only the seats in `some`, which is in ascending order.
+    pub(super) fn among(&self, some: &[u32]) -> Self {
+        let seats = some.iter().map(|seat| self.seats[*seat as usize].clone()).collect();
+        let renumber = |seat: &u32| u32::try_from(some.binary_search(seat).ok()?).ok();
+        let standbys = self.standbys.iter().map(|seats| seats.iter().filter_map(renumber).collect());
+        Self::new(seats, self.owners.iter().map(|owner| renumber(owner.as_ref()?)).collect())
+            .with_standbys(standbys.collect())
     }
 
     /// Sets the present standbys of each partition, in the order in which they take over.
