@@ -297,7 +297,9 @@ impl Assignor {
         let replan_at = if target.candidates == candidates { target.replan_at(policy) } else { Some(now) };
         let wake_at = earliest(self.waits.next_end_of_keeping(table, now), replan_at);
 
+        let members = target.candidates.iter().filter(|candidate| candidate.member.is_some()).count();
         let mut step = Step {
+            awaits_members: members > 0 && members < policy.min_members && !watches.has_started(table),
             holders: watches.holder_states(table),
             table,
             policy,
@@ -461,6 +463,8 @@ struct Step<'a> {
     waits: &'a Waits,
     full: &'a [Name],
     room: Room,
+    /// The group starts cold, and has fewer members than its minimum.
+    awaits_members: bool,
     now: Instant,
     /// The state of each holder that the table had before this step.
     holders: Vec<HolderState>,
@@ -513,10 +517,12 @@ impl Step<'_> {
 
     /// Decides whether `partition` moves now. `None` leaves it as it is.
     fn decide(&mut self, partition: u32) -> Option<Action> {
+        if self.awaits_members {
+            return None;
+        }
         let goal = self.goal(partition);
         let Some(placement) = self.table.placement(partition) else {
             let Goal::Member(member) = goal else { return None };
-            // Otherwise the first member of a cold start would get all partitions.
             let has_enough_members = self.target.candidates.len() >= self.policy.min_members;
             return has_enough_members.then_some(Action::Grant(member));
         };
@@ -621,12 +627,12 @@ impl Step<'_> {
     /// Stores the standbys and announced restarts of members, and deletes the empty records of dead
     /// ones, as far as the transaction has room.
     fn update_records(&mut self) {
-        let mut standbys = self.target.standbys_by_member();
-        for (index, state) in self.holders.iter().enumerate() {
-            if !self.room.has_space(self.effects.entries() + self.table.added_by(Some(index)), self.table) {
+        let mut standbys = self.standbys();
+        for index in 0..self.holders.len() {
+            if !self.has_space_for(Some(index)) {
                 continue;
             }
-            let holder = &mut self.table.holders[index];
+            let (holder, state) = (&mut self.table.holders[index], &self.holders[index]);
             match state.presence {
                 Presence::Here => {
                     let standby = standbys.remove(&holder.member).unwrap_or_default();
@@ -646,6 +652,49 @@ impl Step<'_> {
                 Presence::Gone | Presence::Partial => {}
             }
         }
+        self.add_idle_members(standbys);
+    }
+
+    /// Creates the records of members without partitions. They need one to stand by, or to show
+    /// that the group [has started](Watches::has_started).
+    fn add_idle_members(&mut self, mut standbys: BTreeMap<Name, Vec<u32>>) {
+        for Candidate { member, profile, .. } in &self.target.candidates {
+            let Some(member) = member.as_ref().filter(|it| self.table.index_of(it).is_none()) else {
+                continue;
+            };
+            let standby = standbys.remove(member).unwrap_or_default();
+            let is_needed = !standby.is_empty() || self.policy.min_members > 1;
+            if is_needed && !self.awaits_members && self.has_space_for(None) {
+                let index = self.table.holder(member);
+                self.table.holders[index].set_profile(profile);
+                self.table.holders[index].standby = standby;
+                self.table.touch(index);
+                self.room.count_record(index, self.table);
+            }
+        }
+    }
+
+    fn has_space_for(&self, holder: Option<usize>) -> bool {
+        self.room.has_space(self.effects.entries() + self.table.added_by(holder), self.table)
+    }
+
+    /// The partitions for which each member should stand by. A partition keeps its standbys until
+    /// it has moved. Otherwise the next plan would send it to the standby of its successor.
+    fn standbys(&self) -> BTreeMap<Name, Vec<u32>> {
+        let has_arrived = |partition: u32| {
+            let placement = self.table.placements().get(partition as usize).copied().flatten();
+            let goal = self.target.owner_of(partition).and_then(|candidate| candidate.member.as_ref());
+            placement.map(|placement| &self.table.holders[placement.holder].member) == goal
+        };
+        let planned = self.target.standbys().filter(|(_, partition)| has_arrived(*partition));
+        let stored = self.table.holders.iter().flat_map(|it| it.standby.iter().map(|at| (&it.member, *at)));
+        let mut by_member: BTreeMap<Name, Vec<u32>> = BTreeMap::new();
+        for (member, partition) in planned.chain(stored.filter(|(_, partition)| !has_arrived(*partition))) {
+            by_member.entry(member.clone()).or_default().push(partition);
+        }
+        by_member.retain(|member, _| !self.full.contains(member));
+        by_member.values_mut().for_each(|partitions| partitions.sort_unstable());
+        by_member
     }
 }
 
@@ -787,16 +836,11 @@ impl Target {
         self.candidates.get(seat as usize)
     }
 
-    /// The partitions for which each member should be a standby.
-    fn standbys_by_member(&self) -> BTreeMap<&Name, Vec<u32>> {
-        let mut by_member: BTreeMap<&Name, Vec<u32>> = BTreeMap::new();
-        for (partition, seats) in (0_u32..).zip(&self.plan.standbys) {
-            for member in seats.iter().filter_map(|seat| self.candidates.get(*seat as usize)?.member.as_ref())
-            {
-                by_member.entry(member).or_default().push(partition);
-            }
-        }
-        by_member
+    /// Each planned standby, with its partition.
+    fn standbys(&self) -> impl Iterator<Item = (&Name, u32)> {
+        let member = |seat: &u32| self.candidates.get(*seat as usize)?.member.as_ref();
+        let partitions = self.plan.standbys.iter().zip(0..);
+        partitions.flat_map(move |(seats, at)| seats.iter().filter_map(member).map(move |it| (it, at)))
     }
 }
 
@@ -1029,6 +1073,14 @@ impl Watches {
             (None, Some(_)) if planted(Bug::EvictedAtOnce) => Presence::Gone,
             _ => Presence::Partial,
         }
+    }
+
+    /// Whether a living process has been part of the running group. If not, this is a cold start,
+    /// whichever records dead members have left.
+    fn has_started(&self, table: &Table) -> bool {
+        let mut budget = Budget::default();
+        table.holders.iter().any(|holder| self.presence(&holder.member) != Presence::Gone)
+            || self.acks.entries().any(|entry| budget.ack(entry).is_some_and(|ack| ack.has_rejoined))
     }
 
     fn holder_states(&self, table: &Table) -> Vec<HolderState> {

@@ -66,6 +66,7 @@ fn an_acknowledgement_is_read_back_also_after_a_mutation() {
             replaces: random.text(),
             grown: random.number() as u32,
             shrinks: random.flag(),
+            has_rejoined: random.flag(),
         };
         let mutated = Ack::decode(&entry(random.mutate(&ack.encode())));
         for ack in [ack].into_iter().chain(mutated) {

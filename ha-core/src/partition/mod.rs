@@ -231,6 +231,9 @@ impl Partitions {
 
     /// Assigns no unowned partition until this many members are present. So the first member of a
     /// cold start does not get them all. Default: 1.
+    ///
+    /// A start is cold if no process of the running group is left. While one is, partitions also
+    /// fail over below the minimum, and run again after an outage of the store.
     pub fn min_members(mut self, members: usize) -> Self {
         self.policy.min_members = members;
         self

@@ -95,7 +95,7 @@ pub(super) struct OwnerState {
     pending: Pending<Purpose>,
     reconciler: Reconciler,
     intent: Intent,
-    /// The fields of the acknowledgement that the service sets. The others have their defaults.
+    /// The fields of the acknowledgement that answer no record. The others have their defaults.
     settings: Ack,
     /// The callers of `Leave`.
     leavers: Vec<u64>,
@@ -380,6 +380,7 @@ impl OwnerState {
             }
             if is_done && (self.must_stop() || self.intent == Intent::Leave) {
                 self.member = None;
+                self.settings.has_rejoined |= self.record.seq() > 0;
                 self.record.forget(out);
             }
         }
@@ -618,6 +619,7 @@ impl OwnerState {
         self.runs.end_all(LossReason::SessionLost, out);
         (self.member, self.watched, self.ack) = (None, None, OwnAck::Absent);
         self.reset_views();
+        self.settings.has_rejoined |= self.record.seq() > 0;
         self.gone.clear();
         self.pending.clear();
         self.record.forget(out);

@@ -198,11 +198,14 @@ pub(super) struct Ack {
     pub(super) count: u32,
     /// The node that the member replaces, or the empty string.
     pub(super) replaces: String,
-    /// The count that the member has passed to `grow`. This field and the next are written last,
+    /// The count that the member has passed to `grow`. This field and the next ones come last,
     /// because earlier releases do not read them.
     pub(super) grown: u32,
     /// The member knows only `count` partitions, even if other members have grown them.
     pub(super) shrinks: bool,
+    /// The process had a record before it lost its session or its member entry. This is written
+    /// only if it is true.
+    pub(super) has_rejoined: bool,
 }
 
 impl Ack {
@@ -216,6 +219,9 @@ impl Ack {
         out.bytes(self.replaces.as_bytes());
         out.number(u64::from(self.grown));
         out.number(u64::from(self.shrinks));
+        if self.has_rejoined {
+            out.number(1);
+        }
         out.finish().into()
     }
 
@@ -230,7 +236,8 @@ impl Ack {
         let (except, void) = (set()?, set()?);
         let replaces = String::from_utf8(from.bytes()?.to_vec()).ok()?;
         let (grown, shrinks) = (from.small().unwrap_or(count), from.number() == Some(1));
-        Some(Self { seq, except, void, restart_ms, count, replaces, grown, shrinks })
+        let has_rejoined = from.number() == Some(1);
+        Some(Self { seq, except, void, restart_ms, count, replaces, grown, shrinks, has_rejoined })
     }
 
     /// How many partitions the member can run, counted from partition 0.
@@ -349,6 +356,7 @@ mod tests {
             replaces: "ä".into(),
             grown: 2,
             shrinks: true,
+            has_rejoined: false,
         };
         let bytes = ack.encode();
         assert_eq!(Ack::decode(&entry(bytes.clone())), Some(ack.clone()));

@@ -1,8 +1,8 @@
 //! The default planner, which keeps shares even and moves as few partitions as it can.
 //!
 //! It groups the partitions into classes that the same seats may run. For each class it computes a
-//! quota per seat, and leaves partitions with their owners up to that quota. The other partitions
-//! go to their standbys, or to the seats that have room.
+//! quota per seat. Up to that quota, a seat takes the ownerless partitions for which it stands by,
+//! and then keeps its own. The other partitions go to the seats that have room.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,13 +46,20 @@ impl Sticky {
         self
     }
 
-    /// Names `count` standbys for each partition. A standby is the first to take over.
+    /// Names `count` standbys for each partition. A standby is the first to take over, for as many
+    /// partitions as its share has. It then hands other partitions on if it has too many, so a
+    /// failover can move more than the minimum.
     ///
     /// The owner and the standbys are all in different zones. A member without a zone counts as a
     /// zone of its own.
     pub fn standbys(mut self, count: usize) -> Self {
         self.standbys = count;
         self
+    }
+
+    fn may_run(&self, seat: &Seat, partition: u32) -> bool {
+        let mut rules = self.rules.iter().filter(|(range, _)| range.contains(&partition));
+        seat.knows(partition) && rules.all(|(_, requirement)| requirement.is_met_by(seat))
     }
 
     /// Groups the partitions by the rules that they fall under, and by the seats that know them.
@@ -141,7 +148,12 @@ impl Planner for Sticky {
         }
         let mut plan = Plan { owners: filling.owners, ..Plan::default() }.complete(NO_MEMBER);
         if self.standbys > 0 {
-            standby::choose(problem, self.standbys, &mut plan);
+            standby::choose(
+                problem,
+                self.standbys,
+                &|seat, partition| self.may_run(seat, partition),
+                &mut plan,
+            );
         }
         plan
     }
@@ -168,6 +180,7 @@ impl<'a> Filling<'a> {
                 present[owner as usize] += 1;
             }
         }
+        let heirs = self.heirs(partitions, seats, &mut present);
         let of = self.problem.seats();
         let share = |seat: &usize| Share::new(*seat, &of[*seat], self.held[*seat], present[*seat]);
         let shares: Vec<Share> = seats.iter().filter_map(share).collect();
@@ -175,8 +188,26 @@ impl<'a> Filling<'a> {
         for (share, quota) in shares.iter().zip(quotas(&shares, partitions.len())) {
             room[share.seat] = quota;
         }
+        for (partition, heir) in heirs {
+            if room[heir as usize] > 0 {
+                self.put(partition, heir, &mut room);
+            }
+        }
         let unowned = self.keep(partitions, &mut room);
         self.fill(&unowned, &mut room);
+    }
+
+    /// Pairs each ownerless partition with its emptiest standby, and counts it as `present` there.
+    fn heirs(&self, partitions: &[u32], seats: &[usize], present: &mut [usize]) -> Vec<(u32, u32)> {
+        let ownerless = partitions.iter().filter(|it| self.problem.owners()[**it as usize].is_none());
+        let heir = |partition: &u32| {
+            let standbys = self.problem.standbys_of(*partition as usize).iter();
+            let eligible = standbys.filter(|seat| seats.binary_search(&(**seat as usize)).is_ok());
+            let heir = *eligible.min_by_key(|seat| present[**seat as usize])?;
+            present[heir as usize] += 1;
+            Some((*partition, heir))
+        };
+        ownerless.filter_map(heir).collect()
     }
 
     fn put(&mut self, partition: u32, seat: u32, room: &mut [usize]) {
@@ -190,6 +221,7 @@ impl<'a> Filling<'a> {
         let mut unowned = Vec::new();
         for &partition in partitions {
             match self.problem.owners()[partition as usize] {
+                _ if self.owners[partition as usize].is_some() => {}
                 Some(owner) if room[owner as usize] > 0 => self.put(partition, owner, room),
                 _ => unowned.push(partition),
             }

@@ -66,7 +66,30 @@ fn standbys_are_in_zones_of_their_own_and_take_over_first() {
     let unowned = (0..90).filter(|partition| plan.owners()[*partition] == Some(0));
     let by_standby = unowned
         .filter(|partition| without.standbys_of(*partition).contains(&next.owners()[*partition].unwrap()));
-    assert!(by_standby.count() >= 5, "most partitions of the lost member go to a standby");
+    assert_eq!(by_standby.count(), 10);
+}
+
+#[test]
+fn standbys_are_spread_evenly_after_members_joined_one_by_one() {
+    let planner = Sticky::new().standbys(1);
+    let mut problem = fresh(zoned(1, 10), 100);
+    for members in 2..=10 {
+        problem = after(&problem, &planner.plan(&problem), zoned(members, 10));
+    }
+    let plan = planner.plan(&problem);
+    for seat in 0..10 {
+        let count = (0..100).filter(|partition| plan.standbys_of(*partition) == [seat]).count();
+        assert!((9..=11).contains(&count), "seat {seat} stands by for {count}");
+    }
+    assert_eq!(planner.plan(&after(&problem, &plan, zoned(10, 10))), plan);
+}
+
+#[test]
+fn a_standby_meets_the_requirements_of_its_partition() {
+    let seats = vec![Seat::new("a").role("gpu"), Seat::new("b"), Seat::new("c").role("gpu")];
+    let plan =
+        Sticky::new().standbys(1).require(0..6, Requirement::Role("gpu".into())).plan(&fresh(seats, 6));
+    assert!((0..6).all(|partition| matches!(plan.standbys_of(partition), [0 | 2])), "{plan:?}");
 }
 
 #[test]
