@@ -304,6 +304,8 @@ defects! {
     DeadMembersUncounted,
     /// The plan may give the partitions of others to a node that is away.
     AbsentNodeFilled,
+    /// A member that shuts down acknowledges nothing until all its partitions have stopped.
+    SlowPartitionHoldsAll,
 }
 
 #[cfg(feature = "zoo")]

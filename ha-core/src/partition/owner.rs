@@ -462,7 +462,7 @@ impl OwnerState {
     /// Creates the acknowledgement, or updates it if it is out of date.
     fn send_ack(&mut self, out: &mut Outputs) {
         let Some(member) = &self.member else { return };
-        if !self.reconciler.is_settled() || self.must_stop() {
+        if !self.reconciler.is_settled() || (self.must_stop() && !self.may_release_some()) {
             return;
         }
         let (purpose, txn) = match &self.ack {
@@ -490,6 +490,15 @@ impl OwnerState {
         };
         self.ack = OwnAck::Changing;
         self.pending.commit(purpose, txn, out);
+    }
+
+    /// Whether a member that has to stop still waits for work, while the assignor asks for its
+    /// partitions. Those that have stopped can then move ahead of the others.
+    fn may_release_some(&self) -> bool {
+        matches!(self.ack, OwnAck::Stored { .. })
+            && !self.runs.is_empty()
+            && self.record.in_force().is_some_and(|record| !record.revoked.is_empty())
+            && !planted(Bug::SlowPartitionHoldsAll)
     }
 
     /// The acknowledgement that should follow `stored`. It answers the newest record only if the
