@@ -43,7 +43,7 @@ use crate::note::Note;
 use crate::session::{Grant, Heartbeat, Kind, Shared, guarded};
 use crate::visible::Visible;
 use driver::ElectionCallers;
-use state::{Candidacy, OnDrain, Request, State, TRANSFER};
+use state::{Candidacy, OnDrain, Order, Request, State, TRANSFER};
 
 /// Elects one node as the leader, and replaces it when it fails.
 ///
@@ -107,11 +107,16 @@ impl Election {
     /// The election inside a recipe. Its keys begin with `kind`, and its grants are called
     /// `office`.
     pub(crate) fn of(kind: &'static str, office: &'static str, shared: &Arc<Shared>, name: Name) -> Self {
-        // A drain needs an assignor to move the partitions away, so that office is exempt.
-        let on_drain = if kind == Kind::Partitions.segment() { OnDrain::Ignore } else { OnDrain::StepDown };
+        // A drain needs an assignor to move the partitions away, so that office is exempt. It may have
+        // a thousand candidates, all of one priority.
+        let (on_drain, order) = if kind == Kind::Partitions.segment() {
+            (OnDrain::Ignore, Order::Random)
+        } else {
+            (OnDrain::StepDown, Order::Ranked)
+        };
         let engine = Engine::of(shared, office, &name, || {
             let state = State::new(Keys::new(kind, &name), shared.identity().node.clone(), on_drain);
-            (state, ElectionCallers::new(office))
+            (state.in_order(order), ElectionCallers::new(office))
         });
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }

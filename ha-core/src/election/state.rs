@@ -42,6 +42,9 @@ use crate::view::View;
 
 /// How much later each rank tries than the rank before it. The better candidates may be dead.
 const RANK_DELAY: Duration = Duration::from_millis(100);
+/// Candidates in [random order](Order::Random) spread their attempts over this time. Most of them
+/// see the winner before their turn.
+const SPREAD: Duration = Duration::from_millis(50);
 /// How much longer the others wait if the last leader has named a successor. An operator chose that
 /// node, so a short pause of it must not hand the lead to another.
 const SUCCESSOR_DELAY: Duration = Duration::from_secs(1);
@@ -73,6 +76,15 @@ impl Default for Candidacy {
     fn default() -> Self {
         Self { priority: 0, address: None, preempt: true, note: Note::default() }
     }
+}
+
+/// How the candidates decide which of them tries first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Order {
+    /// By priority and age. Each candidate watches all others.
+    Ranked,
+    /// By chance. A candidate watches only the record, so its cost does not grow with their number.
+    Random,
 }
 
 /// How an election treats a drain of this node.
@@ -154,6 +166,7 @@ pub(super) struct State {
     keys: Keys,
     node: Name,
     on_drain: OnDrain,
+    order: Order,
     session: SessionState,
     restraint: Restraint,
     is_healthy: bool,
@@ -283,12 +296,13 @@ struct Watches {
 }
 
 impl Watches {
-    fn set_open(&mut self, are_wanted: bool, keys: &Keys, out: &mut Outputs) {
+    fn set_open(&mut self, are_wanted: bool, keys: &Keys, order: Order, out: &mut Outputs) {
         if are_wanted == self.are_open {
             return;
         }
         *self = Self { are_open: are_wanted, ..Self::default() };
-        for (watch_id, collection) in [(RECORD, &keys.record), (CANDIDATES, &keys.candidates)] {
+        let candidates = (order == Order::Ranked).then_some((CANDIDATES, &keys.candidates));
+        for (watch_id, collection) in [(RECORD, &keys.record)].into_iter().chain(candidates) {
             out.push(if are_wanted {
                 Output::Watch { watch_id, target: WatchTarget::Collection(collection.clone()) }
             } else {
@@ -421,6 +435,7 @@ impl State {
             keys,
             node,
             on_drain,
+            order: Order::Ranked,
             session: SessionState::default(),
             restraint: Restraint::Free,
             is_healthy: true,
@@ -436,6 +451,10 @@ impl State {
             joins_first: false,
             last_leadership: 0,
         }
+    }
+
+    pub(super) fn in_order(self, order: Order) -> Self {
+        Self { order, ..self }
     }
 
     /// The number of the leadership that a caller holds.
@@ -546,7 +565,10 @@ impl State {
     }
 
     fn find_successor(&mut self, transfer: Transfer, out: &mut Outputs) {
-        let page = Page::oldest(Page::MAX_LIMIT);
+        self.find_successor_in(Page::by_name(Page::MAX_LIMIT), transfer, out);
+    }
+
+    fn find_successor_in(&mut self, page: Page, transfer: Transfer, out: &mut Outputs) {
         self.pending.list(Purpose::FindSuccessor(transfer), &self.keys.candidates, page, out);
     }
 
@@ -583,7 +605,7 @@ impl State {
             return;
         }
         let takes_part = self.wants_to_lead() || self.candidate != Candidate::None || self.lead != Lead::None;
-        self.watches.set_open(takes_part, &self.keys, out);
+        self.watches.set_open(takes_part, &self.keys, self.order, out);
         self.check_record(context.now, out);
         if self.restraint == Restraint::Stopped {
             out.extend(self.leadership().map(|leadership| ended(leadership, LossReason::Drained)));
@@ -697,7 +719,8 @@ impl State {
     fn send_join(&mut self, context: &Context<'_>, out: &mut Outputs) {
         let Watches { record, candidates, vacant_since, .. } = &self.watches;
         let is_free = self.candidate == Candidate::None && self.lead == Lead::None;
-        if !is_free || !record.is_known() || !candidates.is_known() || !self.may_lead() {
+        let is_known = record.is_known() && (candidates.is_known() || self.order == Order::Random);
+        if !is_free || !is_known || !self.may_lead() {
             return;
         }
         let (Some(session), Some(waiter)) = (self.session.id(), self.waiters.front()) else { return };
@@ -729,7 +752,12 @@ impl State {
             return;
         }
         let Candidate::Standing { stamp, candidacy } = &self.candidate else { return };
-        let (txn, vacancy) = self.with_grant(Txn::new().held(stamp.clone()), candidacy, context);
+        let txn = match self.order {
+            Order::Ranked => Txn::new().held(stamp.clone()),
+            // No watch would show that the candidate entry was deleted, so it must not matter.
+            Order::Random => Txn::new(),
+        };
+        let (txn, vacancy) = self.with_grant(txn, candidacy, context);
         self.lead = Lead::Granting { saw_own_entry: false };
         self.pending.commit(Purpose::Grant(vacancy), txn, out);
     }
@@ -778,6 +806,9 @@ impl State {
         let Candidate::Standing { stamp, .. } = &self.candidate else { return None };
         if self.lead != Lead::None || !self.may_lead() {
             return None;
+        }
+        if self.order == Order::Random {
+            return Some(self.watches.vacant_since? + scattered(stamp.created()));
         }
         // The machine decides only from a view that shows its own candidate (R9).
         let candidates = &self.watches.candidates;
@@ -1042,7 +1073,12 @@ impl State {
         let Transfer { leadership, ref target, caller } = *transfer;
         let is_target =
             |entry: &&Entry| decode::<CandidateRecord>(entry).is_ok_and(|it| it.node == target.as_str());
-        let reason = match listing.entries().iter().find(is_target) {
+        let found = listing.entries().iter().find(is_target);
+        if let Some(last) = listing.entries().last().filter(|_| found.is_none() && listing.has_more()) {
+            let next = Page::after(last.key().name().clone(), Page::MAX_LIMIT);
+            return self.find_successor_in(next, transfer.clone(), out);
+        }
+        let reason = match found {
             None => "no such node is a candidate; nothing was changed",
             Some(_) if self.leadership() != Some(leadership) => {
                 "this node has lost that leadership meanwhile"
@@ -1149,6 +1185,12 @@ impl State {
         }
         self.orphans.add(entry.stamp().clone());
     }
+}
+
+/// A delay below [`SPREAD`]. Multiples of the golden ratio scatter neighbouring revisions evenly.
+fn scattered(created: Revision) -> Duration {
+    let [high, low, ..] = created.as_u64().wrapping_mul(0x9E37_79B9_7F4A_7C15).to_be_bytes();
+    SPREAD * u32::from(u16::from_be_bytes([high, low])) / (1 << 16)
 }
 
 fn ended(leadership: u64, reason: LossReason) -> Output<Delivery> {
