@@ -306,6 +306,8 @@ defects! {
     AbsentNodeFilled,
     /// A member that shuts down acknowledges nothing until all its partitions have stopped.
     SlowPartitionHoldsAll,
+    /// A view drops its members at once when an outage has ended their sessions.
+    ViewEmptiesAfterOutage,
 }
 
 #[cfg(feature = "zoo")]

@@ -124,8 +124,13 @@ impl Client {
         let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&clock))
             .with_ttl(Duration::from_secs(10));
         let session = runtime.block_on(backend.open_session(request)).unwrap();
-        let identity =
-            Identity { namespace: name("n"), node: name("a"), capabilities: [].into(), observer: false };
+        let identity = Identity {
+            namespace: name("n"),
+            node: name("a"),
+            capabilities: [].into(),
+            observer: false,
+            ttl: Duration::from_secs(10),
+        };
         let (shared, controls) = Shared::new(identity, backend.capabilities().clone(), clock);
         let log = Log::default();
         let probe = Probe { log: Arc::clone(&log), busy: false, wake: None, prompt };

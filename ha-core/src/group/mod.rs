@@ -13,6 +13,7 @@ mod barrier;
 mod driver;
 #[cfg(test)]
 mod fuzz_test;
+mod grace;
 mod membership;
 mod observer;
 mod profile;
@@ -32,6 +33,7 @@ pub use profile::Profile;
 pub use view::{Change, Member, Status, View};
 
 pub(crate) use driver::Presence;
+pub(crate) use grace::Grace;
 pub(crate) use record::MemberRecord;
 pub(crate) use view::is_drained;
 
@@ -79,8 +81,9 @@ use state::{Request, State};
 ///   appears in none.
 /// * A member that loses its session, or whose entry is deleted, rejoins automatically with a
 ///   larger incarnation.
-/// * A member that dies is removed from every view within its ttl and the backend's expiry slack. A
-///   member that renews its session in time stays in.
+/// * A member that dies is removed from every current view within its ttl and the backend's expiry
+///   slack. A member that renews its session in time stays in.
+/// * An outage of the store does not empty a view: see [`View::is_current`].
 /// * A node is a member at most once. Its next incarnation is larger, and the late end of an
 ///   earlier one never removes it.
 /// * Views and changes are numbered without a gap. [`Change::Resynced`] marks each point where a
@@ -282,7 +285,8 @@ impl Group {
         self.observer.get_or_init(|| {
             let (shared, name) = (self.engine.shared(), self.engine.name());
             Engine::of(shared, self.observer_kind, name, || {
-                (ViewState::new(Keys::of(self.kind, name, &shared.identity().node)), Latest::default())
+                let keys = Keys::of(self.kind, name, &shared.identity().node);
+                (ViewState::new(keys, Grace::new(shared)), Latest::default())
             })
         })
     }

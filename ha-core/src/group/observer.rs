@@ -3,7 +3,8 @@
 //! The machine watches the member entries and the status entries. After each event it builds the
 //! view again, compares it with the one that it delivered last, and delivers the difference. So a
 //! reader that applies every change has the view, in whichever batches the events arrive. After a
-//! gap the machine delivers a whole view, because members may have come and gone unseen.
+//! gap the machine delivers a whole view, because members may have come and gone unseen. After an
+//! outage it keeps missing members for a period of [`Grace`].
 //!
 //! The driver keeps the view and its latest changes in a [`Log`]. [`Changes`] and the waiting
 //! methods of a group read that.
@@ -20,6 +21,7 @@ use std::task::{self, Poll};
 use futures_core::Stream;
 use futures_util::stream::unfold;
 
+use super::grace::Grace;
 use super::record::Keys;
 use super::view::{Change, Member, View};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
@@ -101,6 +103,8 @@ pub(super) enum Delivery {
     Changed(Vec<Step>),
     /// The whole view: the first one, or one after a gap.
     Resynced(Members),
+    /// The same, but it keeps members that the store lacks, so it is not current.
+    Provisional(Members),
     /// The view has become current, or has ceased to be.
     Current(bool),
 }
@@ -123,6 +127,9 @@ pub(super) struct ViewState {
     has_gap: bool,
     is_current: bool,
     delivered: Members,
+    grace: Grace,
+    /// The incarnations from before an outage, during the grace period.
+    awaited: BTreeMap<String, Token>,
     /// The newest incarnation of each node since the last rollback, also of nodes that have left.
     newest: BTreeMap<String, Sighting>,
     /// How many views the machine has built.
@@ -140,7 +147,8 @@ impl Machine for ViewState {
     type Request = ();
     type Delivery = Delivery;
 
-    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
+    fn on_input(&mut self, input: Input<()>, context: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
+        self.grace.apply(&input);
         match input {
             Input::SessionUp { .. } => {
                 for (watch_id, collection) in [(MEMBERS, &self.keys.members), (STATUS, &self.keys.status)] {
@@ -169,7 +177,7 @@ impl Machine for ViewState {
             | Input::Closing
             | Input::Request(()) => {}
         }
-        self.deliver_changes(out);
+        self.deliver_changes(context, out);
     }
 
     fn check_invariants(&self) {
@@ -188,7 +196,7 @@ impl Machine for ViewState {
     }
 
     fn next_wake(&self) -> Option<Instant> {
-        None
+        self.grace.until().filter(|_| !self.is_current)
     }
 
     fn is_idle(&self) -> bool {
@@ -197,7 +205,7 @@ impl Machine for ViewState {
 }
 
 impl ViewState {
-    pub(super) fn new(keys: Keys) -> Self {
+    pub(super) fn new(keys: Keys, grace: Grace) -> Self {
         Self {
             keys,
             members: Source::default(),
@@ -205,34 +213,56 @@ impl ViewState {
             has_gap: true,
             is_current: false,
             delivered: Members::new(),
+            grace,
+            awaited: BTreeMap::new(),
             newest: BTreeMap::new(),
             views: 0,
         }
     }
 
-    fn deliver_changes(&mut self, out: &mut Vec<Output<Delivery>>) {
+    fn deliver_changes(&mut self, context: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
         let (has_members, has_status) = (self.members.catch_up(), self.status.catch_up());
-        let was_current = std::mem::replace(&mut self.is_current, has_members && has_status);
-        if !self.is_current {
-            if was_current {
-                out.push(Output::Deliver(Delivery::Current(false)));
-            }
-            return;
+        if self.grace.advance(has_members && has_status, context) {
+            self.awaited = self.delivered.values().map(|it| (it.node.clone(), it.incarnation)).collect();
+        } else if self.grace.until().is_none() {
+            self.awaited.clear();
         }
-        let members = self.shown_members();
+        if !(has_members && has_status) {
+            return self.set_current(false, out);
+        }
+        let mut members = self.shown_members();
+        let kept = self.awaited_besides(&members);
+        let is_current = kept.is_empty();
+        members.extend(kept.clone());
         if std::mem::take(&mut self.has_gap) {
-            out.push(Output::Deliver(Delivery::Resynced(members.clone())));
+            self.is_current = is_current;
+            let whole = if is_current { Delivery::Resynced } else { Delivery::Provisional };
+            out.push(Output::Deliver(whole(members.clone())));
         } else {
-            if !was_current {
-                out.push(Output::Deliver(Delivery::Current(true)));
-            }
+            // A reader may look between two deliveries, and must not take an old view as current.
+            self.set_current(self.is_current && is_current, out);
             let steps = self.steps_to(&members);
             if !steps.is_empty() {
                 out.push(Output::Deliver(Delivery::Changed(steps)));
             }
+            self.set_current(is_current, out);
         }
-        self.remember(&members);
+        self.remember(members.values().filter(|member| !kept.contains_key(&member.node)));
         self.delivered = members;
+    }
+
+    fn set_current(&mut self, is_current: bool, out: &mut Vec<Output<Delivery>>) {
+        if std::mem::replace(&mut self.is_current, is_current) != is_current {
+            out.push(Output::Deliver(Delivery::Current(is_current)));
+        }
+    }
+
+    /// The members from before an outage that are not `shown`, and have not rejoined since.
+    fn awaited_besides(&self, shown: &Members) -> Members {
+        let missing = self.awaited.iter().filter(|(node, _)| !shown.contains_key(*node));
+        let kept = missing
+            .filter_map(|(node, before)| self.delivered.get(node).filter(|it| it.incarnation == *before));
+        kept.map(|member| (member.node.clone(), member.clone())).collect()
     }
 
     fn newest_of(&self, node: &str) -> Option<Token> {
@@ -280,10 +310,11 @@ impl ViewState {
     }
 
     /// Records the incarnations of `members`, and forgets those that have long left.
-    fn remember(&mut self, members: &Members) {
+    fn remember<'a>(&mut self, members: impl Iterator<Item = &'a Member>) {
         self.views += 1;
-        for (node, member) in members {
-            self.newest.insert(node.clone(), Sighting { incarnation: member.incarnation, view: self.views });
+        for member in members {
+            self.newest
+                .insert(member.node.clone(), Sighting { incarnation: member.incarnation, view: self.views });
         }
         self.newest.retain(|_, sighting| self.views - sighting.view < REMEMBERED_VIEWS);
     }
@@ -341,6 +372,10 @@ impl Driver for ViewState {
             match delivery {
                 Delivery::Changed(steps) => steps.into_iter().for_each(|step| log.apply(step, base)),
                 Delivery::Resynced(members) => log.resync(members, base),
+                Delivery::Provisional(members) => {
+                    log.resync(members, base);
+                    log.is_current = false;
+                }
                 Delivery::Current(is_current) => log.is_current = is_current,
             }
             engine.shared().meters().members(engine.name().as_str(), log.members.len());

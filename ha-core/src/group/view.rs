@@ -107,8 +107,11 @@ impl View {
         self.number
     }
 
-    /// Whether the watch on the store was running when the view was taken. If not, this is the last
-    /// known state: there is no session, or the store cannot be reached.
+    /// Whether the view showed the state of the store when it was taken.
+    ///
+    /// During an outage this is false, and the view is the last known one. Afterwards the view
+    /// keeps missing members, so that they can rejoin, and is not current while it does. They have
+    /// the ttl of this node plus the backend's expiry slack, from when the store grants again.
     #[must_use]
     pub fn is_current(&self) -> bool {
         self.is_current

@@ -4,12 +4,13 @@
 //! each change. It writes nothing, so a process can follow the layout without joining.
 //!
 //! Only an assignor corrects the records, and only a member can be the assignor. So the observer
-//! also watches the members, and ignores the records while there is none.
+//! also watches the members, and ignores the records while there is none. After an outage it first
+//! gives them time to rejoin.
 
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -20,11 +21,11 @@ use futures_util::stream::unfold;
 
 use super::record::{Assigned, Budget, Keys, decode_plan};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
-use crate::group::MemberRecord;
+use crate::group::{Grace, MemberRecord};
 use crate::names::Name;
 use crate::runtime::Feed;
 use crate::session::{Lifetime, Shared};
-use crate::spi::{Entry, WatchTarget};
+use crate::spi::{Change, Entry, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::token::Token;
 use crate::view::View;
@@ -47,18 +48,26 @@ pub struct Owner {
 }
 
 /// The partitions of one member.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Holding {
     node: String,
     address: Option<String>,
-    record: Assigned,
+    record: Arc<Assigned>,
 }
 
 impl Holding {
     /// Returns `None` if the profile in `record` is unreadable.
     fn new(record: Assigned) -> Option<Self> {
         let member: MemberRecord = serde_json::from_slice(&record.profile).ok()?;
-        Some(Self { node: member.node().to_owned(), address: member.address().map(str::to_owned), record })
+        let (node, address) = (member.node().to_owned(), member.address().map(str::to_owned));
+        Some(Self { node, address, record: Arc::new(record) })
+    }
+
+    /// A record has the profile of its latest grant, so the member entry may have a newer address.
+    fn take_address(&mut self, member: &Entry) {
+        if let Ok(profile) = serde_json::from_slice::<MemberRecord>(member.value()) {
+            self.address = profile.address().map(str::to_owned);
+        }
     }
 }
 
@@ -69,7 +78,8 @@ pub struct Layout {
     count: u32,
     moves: u64,
     base: u64,
-    holdings: BTreeMap<Name, Arc<Holding>>,
+    is_current: bool,
+    holdings: Arc<BTreeMap<Name, Arc<Holding>>>,
 }
 
 impl Layout {
@@ -78,6 +88,13 @@ impl Layout {
     #[must_use]
     pub fn number(&self) -> u64 {
         self.number
+    }
+
+    /// Whether the layout showed the state of the store when it was taken. That is false during an
+    /// outage, and while it then [waits](crate::group::View::is_current) for owners to rejoin.
+    #[must_use]
+    pub fn is_current(&self) -> bool {
+        self.is_current
     }
 
     /// How many partitions there are; 0 before the first assignment.
@@ -137,9 +154,7 @@ pub struct Layouts {
 }
 
 impl Layouts {
-    pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
-        let make = || (LayoutObserver::new(Keys::new(name)), Latest::default());
-        let engine = Engine::of(shared, "partition layout", name, make);
+    pub(super) fn new(engine: Arc<Engine<LayoutObserver>>) -> Self {
         let layouts = unfold((engine, 0), |(engine, seen)| async move {
             let newer = |layout: &Layout| (layout.number > seen).then(|| layout.clone());
             let layout = engine.callers.wait_for(engine.shared(), |latest| latest.read(newer)).await?;
@@ -175,11 +190,15 @@ impl fmt::Debug for Layouts {
 
 /// The machine that turns the watches into layouts.
 #[derive(Debug)]
-struct LayoutObserver {
+pub(super) struct LayoutObserver {
     keys: Keys,
     assigned: View,
     plan: View,
     members: View,
+    /// The ids of the watches that are interrupted.
+    interrupted: BTreeSet<u8>,
+    grace: Grace,
+    published: Option<Layout>,
     /// The decoded records. A layout shares those that have not changed with the layout before it.
     holdings: BTreeMap<Name, Arc<Holding>>,
 }
@@ -188,7 +207,8 @@ impl Machine for LayoutObserver {
     type Request = ();
     type Delivery = Layout;
 
-    fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Layout>>) {
+    fn on_input(&mut self, input: Input<()>, context: &Context<'_>, out: &mut Vec<Output<Layout>>) {
+        self.grace.apply(&input);
         match input {
             Input::SessionUp { .. } => {
                 let assigned = WatchTarget::Collection(self.keys.assigned.clone());
@@ -200,18 +220,7 @@ impl Machine for LayoutObserver {
                 let members = WatchTarget::Collection(self.keys.members.clone());
                 out.push(Output::Watch { watch_id: MEMBERS, target: members });
             }
-            Input::Watched { watch_id: MEMBERS, event } => {
-                let before = self.has_members();
-                self.members.apply(event);
-                if self.has_members() != before {
-                    self.publish(out);
-                }
-            }
-            Input::Watched { watch_id, event } => {
-                let view = if watch_id == PLAN { &mut self.plan } else { &mut self.assigned };
-                view.apply(event);
-                self.publish(out);
-            }
+            Input::Watched { watch_id, event } => self.on_event(watch_id, event),
             Input::SessionDown => self.reset_views(),
             Input::Rollback { .. } => {
                 self.reset_views();
@@ -224,18 +233,23 @@ impl Machine for LayoutObserver {
             | Input::Closing
             | Input::Request(()) => {}
         }
+        // A slow start is no outage.
+        if self.published.is_some() {
+            self.grace.advance(self.is_running(), context);
+        }
+        self.publish(out);
     }
 
     fn check_invariants(&self) {
         let is_shown = |member: &Name| self.assigned.get(&self.keys.assigned.key(member.clone())).is_some();
         invariant(
-            !self.is_known() || self.holdings.keys().take(SAMPLE).all(is_shown),
+            !self.assigned.is_known() || self.holdings.keys().take(SAMPLE).all(is_shown),
             "a layout has only records that the watch shows",
         );
     }
 
     fn next_wake(&self) -> Option<Instant> {
-        None
+        self.grace.until()
     }
 
     fn is_idle(&self) -> bool {
@@ -244,23 +258,57 @@ impl Machine for LayoutObserver {
 }
 
 impl LayoutObserver {
-    fn new(keys: Keys) -> Self {
+    /// The observer that all handles of these partitions share.
+    pub(super) fn engine(shared: &Arc<Shared>, name: &Name) -> Arc<Engine<Self>> {
+        let make = || (Self::new(Keys::new(name), Grace::new(shared)), Latest::default());
+        Engine::of(shared, "partition layout", name, make)
+    }
+
+    fn new(keys: Keys, grace: Grace) -> Self {
         Self {
             keys,
             assigned: View::default(),
             plan: View::default(),
             members: View::default(),
+            interrupted: BTreeSet::new(),
+            grace,
+            published: None,
             holdings: BTreeMap::new(),
         }
     }
 
-    fn is_known(&self) -> bool {
-        self.assigned.is_known() && self.plan.is_known() && self.members.is_known()
+    fn is_running(&self) -> bool {
+        self.assigned.is_known()
+            && self.plan.is_known()
+            && self.members.is_known()
+            && self.interrupted.is_empty()
     }
 
-    /// `None` until the watch has shown them.
-    fn has_members(&self) -> Option<bool> {
-        self.members.is_known().then(|| self.members.entries().next().is_some())
+    fn on_event(&mut self, watch_id: u8, event: WatchEvent) {
+        if event == WatchEvent::Interrupted {
+            self.interrupted.insert(watch_id);
+            return;
+        }
+        self.interrupted.remove(&watch_id);
+        match watch_id {
+            PLAN => self.plan.apply(event),
+            MEMBERS => {
+                for member in written(&event) {
+                    if let Some(holding) = self.holdings.get_mut(member.key().name()) {
+                        Arc::make_mut(holding).take_address(member);
+                    }
+                }
+                self.members.apply(event);
+            }
+            _ => {
+                self.assigned.apply(event);
+                self.decode_records();
+            }
+        }
+    }
+
+    fn member(&self, name: &Name) -> Option<&Entry> {
+        self.members.get(&self.keys.members.key(name.clone()))
     }
 
     /// Readers keep the last layout until all watches have shown a new snapshot.
@@ -271,24 +319,41 @@ impl LayoutObserver {
     }
 
     fn publish(&mut self, out: &mut Vec<Output<Layout>>) {
-        if !self.is_known() {
-            return;
+        let layout = if self.is_running() { self.layout() } else { self.last_known() };
+        if let Some(layout) = layout {
+            self.published = Some(layout.clone());
+            out.push(Output::Deliver(layout));
         }
-        self.decode_records();
+    }
+
+    fn last_known(&self) -> Option<Layout> {
+        self.published.clone().map(|last| Layout { is_current: false, ..last })
+    }
+
+    /// The layout that the watches show, unless they are out of step.
+    fn layout(&self) -> Option<Layout> {
         let plan =
             self.plan.get(&self.keys.plan).and_then(|entry| decode_plan(entry).ok()).unwrap_or_default();
         if self.holdings.values().any(|holding| plan.seq < holding.record.seq) {
             // The step of that record also wrote the plan entry, whose watch has yet to show it.
-            return;
+            return None;
         }
-        let holdings = if self.has_members() == Some(true) { self.holdings.clone() } else { BTreeMap::new() };
-        out.push(Output::Deliver(Layout {
+        let is_waiting = self.grace.until().is_some();
+        let holdings = if self.members.len() > 0 { self.holdings.clone() } else { BTreeMap::new() };
+        if is_waiting
+            && holdings.is_empty()
+            && let Some(last) = self.last_known().filter(|last| !last.holdings.is_empty())
+        {
+            return Some(last);
+        }
+        Some(Layout {
             number: 0,
             count: plan.count,
             moves: plan.moves,
             base: 0,
-            holdings,
-        }));
+            is_current: !is_waiting || holdings.keys().all(|name| self.member(name).is_some()),
+            holdings: Arc::new(holdings),
+        })
     }
 
     /// Decodes the records of the view. The partitions of an unreadable one count as unowned.
@@ -297,13 +362,28 @@ impl LayoutObserver {
         let decode = |entry: &Entry| {
             let (member, record) = (entry.key().name(), budget.assigned(entry).ok()?);
             let holding = match before.get(member) {
-                Some(holding) if holding.record == record => Arc::clone(holding),
-                _ => Arc::new(Holding::new(record)?),
+                Some(holding) if *holding.record == record => Arc::clone(holding),
+                _ => {
+                    let mut holding = Holding::new(record)?;
+                    self.member(member).into_iter().for_each(|entry| holding.take_address(entry));
+                    Arc::new(holding)
+                }
             };
             Some((member.clone(), holding))
         };
         self.holdings = self.assigned.entries().filter_map(decode).collect();
     }
+}
+
+/// The entries whose values `event` brings.
+fn written(event: &WatchEvent) -> impl Iterator<Item = &Entry> {
+    let (entries, changes): (&[Entry], &[Change]) = match event {
+        WatchEvent::Snapshot { entries, .. } => (entries, &[]),
+        WatchEvent::Changed { changes, .. } => (&[], changes),
+        WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => (&[], &[]),
+    };
+    let puts = changes.iter().filter_map(|it| if let Change::Put(entry) = it { Some(entry) } else { None });
+    entries.iter().chain(puts)
 }
 
 impl Driver for LayoutObserver {

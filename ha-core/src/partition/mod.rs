@@ -37,7 +37,7 @@ mod run;
 mod table;
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
@@ -55,6 +55,7 @@ use crate::session::{Shared, closed};
 use crate::visible::Visible;
 use assignor::Policy;
 use driver::OwnerCallers;
+use layout::LayoutObserver;
 use owner::{OwnerState, Request};
 use planner::{Planner, Sticky};
 use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
@@ -125,6 +126,8 @@ pub struct Partitions {
     planner: Arc<dyn Planner>,
     group: Group,
     engine: Arc<Engine<OwnerState>>,
+    /// Starts at the first look-up, so a member that makes none watches only its own entries.
+    observer: Arc<OnceLock<Arc<Engine<LayoutObserver>>>>,
 }
 
 impl Partitions {
@@ -161,6 +164,7 @@ impl Partitions {
             planner: Arc::new(Sticky::new()),
             group,
             engine,
+            observer: Arc::default(),
         })
     }
 
@@ -336,7 +340,8 @@ impl Partitions {
     /// The owner of `partition`, as far as this process knows. The answer may be out of date, and
     /// gives no right to run the partition. Partitions without a member have no owner.
     ///
-    /// Members and observers may call this. The first call waits for a layout from the store.
+    /// Members and observers may call this. Only the first call waits: see
+    /// [`layout`](Self::layout).
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -347,8 +352,10 @@ impl Partitions {
         Ok(self.layout().await?.owner_of(partition))
     }
 
-    /// The owners of all partitions, as far as this process knows. The first call waits for a
-    /// layout from the store.
+    /// The owners of all partitions, as far as this process knows.
+    ///
+    /// The first call opens watches and waits for them. While this handle or a clone is kept, later
+    /// calls answer from memory, also during an outage.
     ///
     /// # Errors
     /// `Closed` after a shutdown.
@@ -356,14 +363,16 @@ impl Partitions {
     /// # Cancel safety
     /// Reads only.
     pub async fn layout(&self) -> Result<Layout, Error> {
-        let mut layouts = self.layouts();
+        self.shared.refuse_fork("read layout of partitions", self.name())?;
+        let observer = self.observer.get_or_init(|| LayoutObserver::engine(&self.shared, &self.name));
+        let mut layouts = Layouts::new(Arc::clone(observer));
         layouts.next().await.ok_or_else(|| closed("read layout of partitions", self.name()))
     }
 
     /// Follows the owners of all partitions as they change.
     #[must_use]
     pub fn layouts(&self) -> Layouts {
-        Layouts::new(&self.shared, &self.name)
+        Layouts::new(LayoutObserver::engine(&self.shared, &self.name))
     }
 
     /// The available member that ranks highest for `key` by [rendezvous

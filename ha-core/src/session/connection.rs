@@ -202,6 +202,7 @@ impl Options {
     fn identity(&self) -> Result<Identity, Error> {
         let node = self.node.clone().unwrap_or_else(default_node);
         Ok(Identity {
+            ttl: self.ttl,
             namespace: Name::parse_user("namespace", &self.namespace)?,
             node: Name::parse_user("node", &node)?,
             capabilities: self

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::time::Duration;
 
 use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
@@ -88,6 +89,8 @@ pub(crate) struct Identity {
     pub(crate) node: Name,
     pub(crate) capabilities: BTreeSet<Name>,
     pub(crate) observer: bool,
+    /// The configured ttl, also of an observer.
+    pub(crate) ttl: Duration,
 }
 
 /// Above this many engines, an idle engine ends at once with its last handle.

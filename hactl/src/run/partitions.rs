@@ -123,11 +123,10 @@ impl Owner<'_> {
             // A node that has rejoined may now be the younger member. The grant can arrive before
             // the view that shows this.
             let own = |view: &View| view.get(self.unit.daemon.node.node()).map(|member| member.incarnation);
-            drop(
-                self.group
-                    .wait_until(|view| own(view) >= incarnation && self.is_first_with_count(view))
-                    .await,
-            );
+            // The view need not be current: members that it keeps after an outage only add caution.
+            let must_wait = |view: View| own(&view) < incarnation || !self.is_first_with_count(&view);
+            let mut changes = self.group.changes();
+            while changes.next().await.is_some() && self.group.view().await.is_ok_and(must_wait) {}
             until(&self.unit.is_healthy, |healthy| *healthy).await;
         };
         if self.while_owned(&owned, may_begin).await.is_none() {

@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 
-use super::{ASSIGNED, Layout, LayoutObserver, MEMBERS, PLAN};
+use super::{ASSIGNED, Grace, Layout, LayoutObserver, MEMBERS, PLAN};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::names::{Key, Name};
 use crate::partition::record::{Assigned, Granted, Keys, PlanRecord, encode_plan};
@@ -35,7 +35,7 @@ fn feed(observer: &mut LayoutObserver, watch_id: u8, event: WatchEvent) -> Vec<L
 }
 
 fn with_a_member(keys: &Keys) -> LayoutObserver {
-    let mut observer = LayoutObserver::new(keys.clone());
+    let mut observer = LayoutObserver::new(keys.clone(), Grace::default());
     feed(&mut observer, MEMBERS, shown(keys.members.key(Name::internal("s-1")), 1, Bytes::new()));
     observer
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Delivery, MEMBERS, STATUS, Step, ViewState};
+use super::{Delivery, Grace, MEMBERS, STATUS, Step, ViewState};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::group::profile::Profile;
 use crate::group::record::{Keys, MemberRecord, StatusRecord, encode};
@@ -40,7 +40,7 @@ struct Client {
 impl Client {
     fn new() -> Self {
         let mut client = Self {
-            machine: ViewState::new(keys()),
+            machine: ViewState::new(keys(), Grace::default()),
             revision: 0,
             tables: [BTreeMap::new(), BTreeMap::new()],
             shown: [BTreeMap::new(), BTreeMap::new()],
@@ -79,13 +79,14 @@ impl Client {
                 self.folded.clone_from(members);
                 self.current = true;
             }
+            Delivery::Provisional(_) => panic!("this machine has no grace period"),
             Delivery::Changed(steps) => steps.iter().for_each(|step| self.step(step)),
         }
         self.deliveries.push(delivery);
     }
 
     fn step(&mut self, step: &Step) {
-        assert!(self.current, "only a current view has changes");
+        assert!(self.machine.is_current, "only a current view has changes");
         let (member, before) = match step {
             Step::Left(member) => {
                 let gone = self.folded.remove(&member.node);

@@ -42,8 +42,13 @@ impl Client {
         let name = |text| Name::parse(text).unwrap();
         let request = SessionRequest::observer(name("n"), name("a"), Arc::clone(&clock)).with_ttl(TTL);
         let session = runtime.block_on(backend.open_session(request)).unwrap();
-        let identity =
-            Identity { namespace: name("n"), node: name("a"), capabilities: [].into(), observer: false };
+        let identity = Identity {
+            namespace: name("n"),
+            node: name("a"),
+            capabilities: [].into(),
+            observer: false,
+            ttl: TTL,
+        };
         let (shared, _control) = Shared::new(identity, backend.capabilities().clone(), Arc::clone(&clock));
         let validity = Validity::new(TTL, 1_000);
         let schedule = Schedule::new(validity, clock.now());
