@@ -40,6 +40,7 @@ impl Failure {
         Error::new(kind, operation)
             .on(format_args!("in {}", path.display()))
             .because(format_args!("{error}; {advice}"))
+            .with_store_full(error.sqlite_error_code() == Some(ErrorCode::DiskFull))
             .with_source(error)
     }
 }

@@ -308,6 +308,8 @@ defects! {
     SlowPartitionHoldsAll,
     /// A view drops its members at once when an outage has ended their sessions.
     ViewEmptiesAfterOutage,
+    /// Requests that keep failing are retried in silence.
+    StallUnreported,
 }
 
 #[cfg(feature = "zoo")]

@@ -33,6 +33,7 @@ struct Inner {
     reason: String,
     until: Option<Instant>,
     lineage: Option<Lineage>,
+    is_store_full: bool,
     source: Option<Box<dyn std::error::Error + Send + Sync>>,
 }
 
@@ -97,6 +98,7 @@ impl Error {
             reason: String::new(),
             until: None,
             lineage: None,
+            is_store_full: false,
             source: None,
         }))
     }
@@ -135,6 +137,14 @@ impl Error {
     pub fn with_lineage(mut self, lineage: Lineage) -> Self {
         self.0.lineage = Some(lineage);
         self.0.until = lineage.hold_until();
+        self
+    }
+
+    /// Sets whether the store has refused the request for lack of space. A recipe then reports a
+    /// stall without waiting for a ttl, and a work-set deletes its expired items.
+    #[must_use]
+    pub fn with_store_full(mut self, is_full: bool) -> Self {
+        self.0.is_store_full = is_full;
         self
     }
 
@@ -187,6 +197,13 @@ impl Error {
         self.0.lineage
     }
 
+    /// Whether the store has refused the request for lack of space. The kind of such an error
+    /// depends on the backend.
+    #[must_use]
+    pub fn is_store_full(&self) -> bool {
+        self.0.is_store_full
+    }
+
     /// Whether the same call can succeed later, because the backend was unreachable or recovering.
     #[must_use]
     pub fn is_transient(&self) -> bool {
@@ -211,6 +228,7 @@ impl Error {
             reason,
             until: inner.until,
             lineage: inner.lineage,
+            is_store_full: inner.is_store_full,
             source: None,
         }))
     }

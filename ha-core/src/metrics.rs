@@ -123,6 +123,7 @@ pub const ALL: &[Metric] = &[
         &[],
         "crashes of other processes on this host that this node reported",
     ),
+    gauge("ha_stalls", &["recipe", "cause"], "recipes of this node whose requests do not get through"),
     counter("ha_overruns_total", &[], "times at which guarded work went on after its grant was lost"),
     gauge(
         "ha_gauges_read_timestamp_seconds",
@@ -223,6 +224,7 @@ mod tests {
             "ha_partition_work_ended_total{partitions,how}",
             "ha_planner_failures_total{partitions}",
             "ha_crashes_reported_total{}",
+            "ha_stalls{recipe,cause}",
             "ha_overruns_total{}",
             "ha_gauges_read_timestamp_seconds{}",
             "ha_work_set_items{work_set,state}",

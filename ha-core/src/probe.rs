@@ -26,7 +26,7 @@ use serde::Serialize;
 
 use crate::coordinator::Coordinator;
 use crate::election::{Leader, LeaderObserver, Observation};
-use crate::session::Standing;
+use crate::session::{Stall, Standing};
 
 /// A status code and what to send with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,6 +75,9 @@ pub struct HealthReport {
     pub state: &'static str,
     /// How much longer grants are valid without a renewal, in milliseconds, while `suspect`.
     pub remaining_ms: Option<u64>,
+    /// The recipes that have stalled. They change neither the status nor `state`, because a full
+    /// store must not take every node out of its load balancer.
+    pub stalls: Vec<Stall>,
 }
 
 /// Whether `node` can do its part: for a load balancer or a readiness probe.
@@ -101,6 +104,7 @@ pub fn health(node: &Coordinator) -> Answer<HealthReport> {
         backend: node.capabilities().backend,
         state,
         remaining_ms: remaining.map(|left| u64::try_from(left.as_millis()).unwrap_or(u64::MAX)),
+        stalls: health.stalls,
     };
     Answer { status, body }
 }

@@ -114,6 +114,7 @@ impl Node {
             "recovering": health.recovering,
             "closing": health.closing,
             "drained": health.drained,
+            "stalls": health.stalls.iter().map(stall).collect::<Vec<_>>(),
         })))
     }
 
@@ -166,6 +167,10 @@ impl Node {
     }
 }
 
+fn stall(ha::Stall { recipe, name, cause, message, .. }: &ha::Stall) -> Value {
+    json!({ "recipe": recipe, "name": name, "cause": cause, "message": message })
+}
+
 fn details(event: Event) -> Value {
     match event {
         Event::SessionOpened { session, ttl } => {
@@ -191,6 +196,8 @@ fn details(event: Event) -> Value {
         Event::Overrun { what } => json!({ "what": what }),
         Event::PlannerFailed { name, cause } => json!({ "name": name, "cause": cause }),
         Event::CrashReported { node, session } => json!({ "node": node, "session": session }),
+        Event::Stalled(stalled) => stall(&stalled),
+        Event::Resumed { recipe, name } => json!({ "recipe": recipe, "name": name }),
         Event::Missed(count) => json!({ "count": count }),
         _ => json!({}),
     }

@@ -107,7 +107,7 @@ pub use builder::{Builder, builder};
 pub use config::Config;
 
 pub use ha_core::{
-    Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
+    Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat, Stall,
     LossReason, Token, with_causes,
 };
 pub use ha_core::{

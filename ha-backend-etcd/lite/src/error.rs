@@ -144,6 +144,7 @@ impl Failure {
         };
         let error = Error::new(kind, operation)
             .because(format_args!("{}; {advice}", self.text))
+            .with_store_full(self.kind == FailureKind::NoSpace)
             .with_effect(Effect::NotApplied);
         match self.source {
             Some(source) => error.with_source(source),

@@ -13,6 +13,7 @@ pub(crate) fn translate(operation: &'static str, endpoint: &Endpoint, error: tok
         None => of_client(&error.source().map_or(error.to_string(), |cause| format!("{error}: {cause}"))),
     };
     let translated = Error::new(kind, operation).on(format_args!("on {endpoint}")).because(reason);
+    let translated = translated.with_store_full(error.code().is_some_and(|state| state.code() == "53100"));
     // A refused login quotes the user, which may be a password whose colon was forgotten.
     if kind == ErrorKind::Denied { translated } else { translated.with_source(error) }
 }
@@ -39,7 +40,10 @@ pub(crate) fn malformed(operation: &'static str, mismatch: impl std::fmt::Displa
 
 /// The failure of a shared call, for one of its callers.
 pub(crate) fn for_operation(cause: &Error, operation: &'static str) -> Error {
-    Error::new(cause.kind(), operation).on(cause.subject()).because(cause.reason())
+    Error::new(cause.kind(), operation)
+        .on(cause.subject())
+        .because(cause.reason())
+        .with_store_full(cause.is_store_full())
 }
 
 /// The SQLSTATE that PostgreSQL has for the cause of a refusal.
@@ -102,6 +106,7 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
         "53300" => {
             advise(Unavailable, "a process needs up to three; raise the limit, or connect through a pooler")
         }
+        "53100" => advise(Unavailable, "make room on the disk of the server"),
         "25006" => advise(Unavailable, "the server is not the primary; name all servers in the url"),
         "HA002" => advise(Unavailable, "set synchronous_standby_names, or remove failover=sync from the url"),
         "55P03" => advise(Unavailable, "look in pg_locks for a transaction that holds a lock of the store"),

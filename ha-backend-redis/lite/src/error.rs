@@ -272,7 +272,9 @@ impl Failure {
             FailureKind::Incompatible => ErrorKind::Incompatible,
             FailureKind::Corrupt => ErrorKind::Corrupt,
         };
-        Error::new(kind, operation).because(format_args!("{}; {}", self.text, self.advice))
+        Error::new(kind, operation)
+            .because(format_args!("{}; {}", self.text, self.advice))
+            .with_store_full(self.said == Some("OOM"))
     }
 }
 

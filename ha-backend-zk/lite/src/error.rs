@@ -13,6 +13,8 @@ pub(crate) mod code {
     pub(crate) const LOGIN_REQUIRED: i32 = -124;
 }
 
+pub(crate) const RAISE_QUOTA: &str = "raise the quota (setquota), or remove nodes that are not needed";
+
 /// The class of a failure. All but the last two prove that the request was not applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailureKind {
@@ -130,6 +132,7 @@ impl Failure {
         };
         let advice = self.advice.unwrap_or(advice);
         Error::new(kind, operation)
+            .with_store_full(advice == RAISE_QUOTA)
             .because(format_args!("{}; {advice}", self.text))
             .with_effect(Effect::NotApplied)
     }
@@ -174,7 +177,7 @@ fn advice(code: i32) -> Option<&'static str> {
     match code {
         -120 => Some("set localSessionsUpgradingEnabled=true on the servers, or localSessionsEnabled=false"),
         -124 => Some("log in with auth=sasl or auth=kerberos"),
-        -125 => Some("raise the quota (setquota), or remove nodes that are not needed"),
+        -125 => Some(RAISE_QUOTA),
         _ => None,
     }
 }

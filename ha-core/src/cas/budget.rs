@@ -180,7 +180,7 @@ impl CasSettings {
         if bytes <= self.limit(purpose) {
             return Ok(());
         }
-        Err(Error::new(ErrorKind::TooLarge, operation).because(format_args!(
+        Err(Error::new(ErrorKind::TooLarge, operation).with_store_full(true).because(format_args!(
             "the namespace would have {} KiB, and its limit on {} is {} KiB; delete finished items \
              (`hactl work-set remove NAME --done`) and stored values, or use a store that is made for queues",
             bytes.div_ceil(1_024),

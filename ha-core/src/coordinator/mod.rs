@@ -32,7 +32,7 @@ use crate::names::Name;
 use crate::partition::Partitions;
 use crate::rate::{Rate, RateLimit};
 use crate::runtime::Runtime;
-use crate::session::{Connection, Events, Shared, Standing, closed, crashes, format};
+use crate::session::{Connection, Events, Shared, Stall, Standing, closed, crashes, format};
 use crate::slots::Slots;
 use crate::spi::{Backend, Capabilities};
 use crate::steer::Steering;
@@ -105,6 +105,8 @@ pub struct Health {
     pub closing: bool,
     /// Whether an operator has [drained](Steering::drain) this node.
     pub drained: bool,
+    /// The recipes of this node that have stalled; at most 100.
+    pub stalls: Vec<Stall>,
 }
 
 impl Coordinator {
@@ -368,6 +370,7 @@ impl Coordinator {
             recovering: shared.is_on_hold(),
             closing: shared.is_shutting_down(),
             drained: shared.commands().is_drained,
+            stalls: shared.stalls(),
         }
     }
 

@@ -7,7 +7,8 @@
 //! The engine owns every commit that it sends (C1). A caller's future only waits for an answer, so
 //! dropping it is one more input and never cuts a request short (R5). The engine also filters the
 //! inputs. A machine sees no answer of an earlier session or of a replaced watch, and it learns of
-//! a rollback before any data of the new generation (C4).
+//! a rollback before any data of the new generation (C4). Every retry passes through the engine, so
+//! it also notices [stalls].
 //!
 //! The engine has no task. The thread that brings an input runs the machine, and other threads
 //! leave their inputs in a queue meanwhile. An uncontended lock therefore needs no switch of
@@ -29,6 +30,7 @@ mod machine;
 mod pending;
 mod reconcile;
 mod session_state;
+mod stalls;
 #[cfg(test)]
 mod tests;
 
@@ -53,6 +55,7 @@ use crate::log;
 use crate::names::{Collection, Name};
 use crate::runtime::{Instant, begin};
 use crate::session::commands::Successor;
+use crate::session::stalls::{Progress, Stall};
 use crate::session::{Control, Grant, Lifetime, Listener, Shared, Signal};
 use crate::spi::{Lineage, Listing, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use crate::sync::lock;
@@ -62,9 +65,13 @@ use crate::visible::Visible;
 pub(crate) struct Engine<D: Driver> {
     pub(crate) callers: D::Callers,
     shared: Arc<Shared>,
+    /// The recipe that its stalls name.
+    recipe: &'static str,
     name: Name,
     id: u64,
     cell: Mutex<Cell<D>>,
+    /// Shared with the cell, so that a check need not wait for a step.
+    progress: Arc<Mutex<Progress>>,
 }
 
 impl<D: Driver> Engine<D> {
@@ -76,21 +83,31 @@ impl<D: Driver> Engine<D> {
         name: &Name,
         make: impl FnOnce() -> (D, D::Callers),
     ) -> Arc<Self> {
+        let kind = kind.into();
+        let recipe = stalls::recipe_of(&kind);
         shared.recipe(kind, name, || {
             let (machine, callers) = make();
-            Self::start(shared, name.clone(), machine, callers)
+            Self::start(shared, recipe, name.clone(), machine, callers)
         })
     }
 
     /// Starts an engine that no other handle shares.
-    pub(crate) fn start(shared: &Arc<Shared>, name: Name, machine: D, callers: D::Callers) -> Arc<Self> {
-        let id = shared.next_listener();
+    pub(crate) fn start(
+        shared: &Arc<Shared>,
+        recipe: &'static str,
+        name: Name,
+        machine: D,
+        callers: D::Callers,
+    ) -> Arc<Self> {
+        let (id, cell) = (shared.next_listener(), Cell::new(machine));
         let engine = Arc::new(Self {
             callers,
             shared: Arc::clone(shared),
+            recipe,
             name,
             id,
-            cell: Mutex::new(Cell::new(machine)),
+            progress: Arc::clone(&cell.progress),
+            cell: Mutex::new(cell),
         });
         let weak: Weak<Self> = Arc::downgrade(&engine);
         for signal in shared.register(id, weak) {
@@ -300,6 +317,13 @@ impl<D: Driver> Listener for Engine<D> {
         }
     }
 
+    fn stall(&self, now: Instant) -> Option<Stall> {
+        // A step on another thread may be blocked in a subscriber, and must not delay the renewals.
+        let is_idle = self.cell.try_lock().is_ok_and(|cell| cell.machine.is_idle());
+        let trouble = lock(&self.progress).check(now, self.shared.identity().ttl, is_idle)?;
+        Some(trouble.into_stall(self.recipe, self.name.as_str(), &self.shared))
+    }
+
     fn grants(&self) -> Vec<(u64, Grant)> {
         D::grants(&self.callers)
     }
@@ -348,6 +372,7 @@ struct Cell<D: Driver> {
     /// Keeps the engine alive without a handle: see [`Cell::linger`].
     itself: Option<Arc<Engine<D>>>,
     idle_since: Option<Instant>,
+    progress: Arc<Mutex<Progress>>,
 }
 
 impl<D: Driver> Cell<D> {
@@ -364,6 +389,7 @@ impl<D: Driver> Cell<D> {
             armed: BTreeSet::new(),
             itself: None,
             idle_since: None,
+            progress: Arc::default(),
         }
     }
 
@@ -422,7 +448,12 @@ impl<D: Driver> Cell<D> {
         let numbers = self.life.as_ref().map_or(&none, |life| life.numbers());
         let ttl = self.life.as_ref().and_then(|life| life.session().ttl());
         let (now, wall) = (shared.runtime().now(), shared.runtime().wall_clock());
+        stalls::note_input(&self.progress, &input, now);
+        let earlier = out.len();
         self.machine.step(input, &Context { now, wall, numbers, ttl }, out);
+        if self.life.is_some() {
+            out[earlier..].iter().for_each(|output| stalls::note_output(&self.progress, output));
+        }
     }
 
     /// Turns an item into an input. Returns `None` for one of an earlier session or a replaced

@@ -35,6 +35,7 @@ use crate::log;
 use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::runtime::{Backoff, for_deadlines, within};
+use crate::session::stalls::Retries;
 use crate::session::{Client, Grant, Kind, Shared, guarded};
 use crate::spi::{Entry, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
@@ -369,9 +370,10 @@ impl Job {
     /// Records a run if one is due. `None` if the grant was lost first, or the node is drained.
     async fn attempt(&self, leadership: &Leadership, caller: Caller) -> Result<Option<Attempt>, Error> {
         let mut backoff = Backoff::urgent();
+        let retries = Retries::new(&self.shared, "job", self.name());
         // The shelter comes first, so that no drain falls between the record and the work.
         while let Some(grant) = leadership.shelter() {
-            let attempt = self.attempt_once(&grant, caller).await;
+            let attempt = retries.attempt(Box::pin(self.attempt_once(&grant, caller))).await;
             if !matches!(attempt, Ok(Some(Attempt::Begun(_)))) {
                 leadership.expose();
             }

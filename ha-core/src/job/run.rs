@@ -13,6 +13,7 @@ use crate::error::{Error, ErrorKind};
 use crate::failure::shorten;
 use crate::names::Name;
 use crate::runtime::Backoff;
+use crate::session::stalls::Retries;
 use crate::session::{Client, Grant, Shared};
 use crate::spi::{Stamp, Txn};
 use crate::time::Timestamp;
@@ -104,8 +105,9 @@ impl Run {
     pub(super) async fn end(self, failure: Option<Failure>) -> Result<(), Error> {
         let txn = self.fence(self.begun.ended(self.shared.timestamp(), failure));
         let mut backoff = Backoff::urgent();
+        let retries = Retries::new(&self.shared, "job", self.name());
         let outcome = loop {
-            match Client::of(&self.shared).commit(txn.clone()).await {
+            match retries.attempt(Client::of(&self.shared).commit(txn.clone())).await {
                 Err(error) if error.is_transient() && self.is_valid() => {
                     self.shared.pause(&mut backoff).await
                 }

@@ -14,6 +14,7 @@ use tokio::sync::broadcast;
 
 use super::lifetime::LossReason;
 use super::registration::Death;
+use super::stalls::Stall;
 use crate::contain::contain;
 use crate::error::{Error, ErrorKind};
 use crate::log;
@@ -141,6 +142,15 @@ pub enum Event {
         node: String,
         /// The backend's id of its session.
         session: String,
+    },
+    /// A recipe has stalled, or its stall has another cause.
+    Stalled(Stall),
+    /// A stall is over: the requests succeed again, or the recipe no longer needs them.
+    Resumed {
+        /// The kind of recipe, as in [`Stall::recipe`].
+        recipe: &'static str,
+        /// The name of the election, lock, …
+        name: String,
     },
 }
 

@@ -18,6 +18,7 @@
 //! | `client`, `throttle` | send single requests, and bound how many are under way |
 //! | `commands` | the commands of operators, and how this node obeys them |
 //! | `health`, `overrun` | notice a service that hangs, and work that outlives its grant |
+//! | `stalls` | finds the recipes whose requests do not get through |
 //! | `events`, `meters` | report to the service |
 
 mod client;
@@ -37,6 +38,7 @@ mod overrun;
 pub(crate) mod registration;
 mod running;
 mod shared;
+pub(crate) mod stalls;
 mod supervisor;
 mod throttle;
 mod watchdog;
@@ -48,6 +50,7 @@ pub use kind::Kind;
 pub use lifetime::{LossReason, Standing};
 pub use overrun::OverrunPolicy;
 pub use registration::Death;
+pub use stalls::Stall;
 
 pub(crate) use client::{Client, Work};
 pub(crate) use connection::{Connection, Options};

@@ -20,6 +20,7 @@ use super::grant::Grant;
 use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
 use super::running::Running;
+use super::stalls::{Stall, Stalls};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
@@ -52,6 +53,11 @@ pub(crate) enum Signal {
 pub(crate) trait Listener: Send + Sync {
     fn signal(self: Arc<Self>, signal: Signal);
     fn is_idle(&self) -> bool;
+
+    /// Checks whether its requests get through.
+    fn stall(&self, _now: Instant) -> Option<Stall> {
+        None
+    }
 
     /// The grants that an operator can ask back, each with its number in this engine.
     fn grants(&self) -> Vec<(u64, Grant)> {
@@ -140,6 +146,7 @@ pub(crate) struct Shared {
     /// The highest base of tokens that any session has read.
     token_base: AtomicU64,
     meters: Meters,
+    stalls: Stalls,
     reporter: OnceLock<Reporter>,
 }
 
@@ -174,6 +181,7 @@ impl Shared {
             own_commands: OwnCommands::default(),
             token_base: AtomicU64::new(0),
             meters,
+            stalls: Stalls::default(),
             reporter: OnceLock::new(),
         };
         (Arc::new(shared), controls)
@@ -572,6 +580,7 @@ impl Shared {
 
     /// Emits the last event, and ends the event streams.
     fn closed(&self) {
+        self.stalls.clear(self);
         self.emit(Event::Closed);
         lock(&self.events).take();
         self.closed.cancel();
@@ -639,6 +648,15 @@ impl Shared {
         let (Identity { namespace, node, .. }, backend) = (self.identity.clone(), self.backend.backend);
         let span = move || tracing::info_span!("coordinator", namespace = %Visible(&namespace), node = %Visible(&node), backend);
         Box::pin(log::in_span(span, task))
+    }
+
+    /// The stalls that the last check has found.
+    pub(crate) fn stalls(&self) -> Vec<Stall> {
+        if self.is_forked() { Vec::new() } else { self.stalls.list() }
+    }
+
+    pub(super) fn check_stalls(&self) {
+        self.stalls.check(self);
     }
 
     pub(crate) fn meters(&self) -> &Meters {

@@ -313,10 +313,14 @@ impl Supervisor {
     fn on_control(&mut self, control: Control, keepalive: &mut Keepalive) -> Option<Ended> {
         match control {
             Control::Renewed { epoch, sent, result } if epoch == self.epoch => {
+                let is_renewed = result.is_ok();
                 let lost = match result {
                     Ok(renewal) => keepalive.renewed(&self.shared, sent, renewal),
                     Err(error) => keepalive.failed(&self.shared, &error),
                 };
+                if is_renewed && lost.is_none() {
+                    self.shared.check_stalls();
+                }
                 return lost.map(Ended::Lost);
             }
             Control::Registered { epoch, generation, result } if epoch == self.epoch => {

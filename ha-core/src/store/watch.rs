@@ -39,7 +39,9 @@ pub struct Watch {
 
 impl Watch {
     pub(crate) fn open(shared: &Arc<Shared>, target: WatchTarget) -> Self {
-        Self { engine: Engine::start(shared, Name::internal("store"), State(target), Mutex::default()) }
+        Self {
+            engine: Engine::start(shared, "store", Name::internal("store"), State(target), Mutex::default()),
+        }
     }
 
     /// Waits for the next item. Returns `None` after a shutdown.

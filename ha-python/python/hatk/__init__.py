@@ -37,7 +37,7 @@ from ._items import (
 )
 from ._job import Job, LastRun, Run
 from ._locks import Lock, MultiGrant, RwLock, Slot, Slots, WriteGrant
-from ._node import Connecting, Event, Health, Node, connect, notify_systemd
+from ._node import Connecting, Event, Health, Node, Stall, connect, notify_systemd
 from ._operators import Inspector, Steering
 from ._partitions import Partition, Partitions
 from ._rate import RateLimit
@@ -92,6 +92,7 @@ __all__ = [
     "RwLock",
     "Slot",
     "Slots",
+    "Stall",
     "Stats",
     "Status",
     "Steering",

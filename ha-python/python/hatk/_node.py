@@ -159,6 +159,19 @@ _CLOSE_TIMEOUT = 5.0
 
 
 @dataclass(frozen=True)
+class Stall:
+    """A recipe whose requests do not get through. It keeps trying."""
+
+    recipe: str
+    """``election``, ``group``, ``partitions``, ``lock``, ``work-set``, …"""
+    name: str
+    cause: str
+    """``full``, ``too-large``, ``denied``, ``refused``, ``unavailable`` or ``no-answer``."""
+    message: str
+    """The latest error of the store, if there is one."""
+
+
+@dataclass(frozen=True)
 class Health:
     """How a node is doing."""
 
@@ -168,6 +181,7 @@ class Health:
     """Whether the store holds back new grants, because it may have forgotten some."""
     closing: bool
     drained: bool
+    stalls: tuple[Stall, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -424,7 +438,9 @@ class Node(Handle[M]):
 
     def health(self) -> Health:
         """How the node is doing right now, without asking the store."""
-        return Health(**self._node.health())
+        fields = self._node.health()
+        stalls = tuple(Stall(**stall) for stall in fields.pop("stalls"))
+        return Health(**fields, stalls=stalls)
 
     def feed(self) -> None:
         """Sends the signal that the ``heartbeat`` option of `connect` requires."""

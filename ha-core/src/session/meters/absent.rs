@@ -30,6 +30,8 @@ impl Meters {
 
     pub(crate) fn planned(&self, _partitions: &str, _moves: u64, _unplaced: usize) {}
 
+    pub(crate) fn stalled(&self, _recipe: &'static str, _cause: &'static str, _count: u32) {}
+
     pub(crate) fn members(&self, _group: &str, _count: usize) {}
 
     pub(crate) fn attempts(&self, _work_set: &str) -> AttemptMeters {

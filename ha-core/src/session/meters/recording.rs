@@ -59,7 +59,7 @@ impl Meters {
                 add("ha_planner_failures_total", self.with("partitions", name.clone()), 1);
             }
             Event::CrashReported { .. } => add("ha_crashes_reported_total", self.labels(), 1),
-            Event::Drained | Event::Undrained => {}
+            Event::Drained | Event::Undrained | Event::Stalled(_) | Event::Resumed { .. } => {}
             Event::Closed => self.down(),
             Event::Joined { group, .. } => set("ha_member", self.with("group", group.clone()), 1.0),
             Event::Left { group, .. } => set("ha_member", self.with("group", group.clone()), 0.0),
@@ -93,6 +93,12 @@ impl Meters {
         add("ha_partition_steps_total", labels(), 1);
         let unplaced = u32::try_from(unplaced).unwrap_or(u32::MAX);
         set("ha_partitions_unplaced", labels(), f64::from(unplaced));
+    }
+
+    pub(crate) fn stalled(&self, recipe: &'static str, cause: &'static str, count: u32) {
+        let mut labels = self.with("recipe", recipe);
+        labels.push(Label::from_static_parts("cause", cause));
+        set("ha_stalls", labels, f64::from(count));
     }
 
     /// Records the size of a group's view.
