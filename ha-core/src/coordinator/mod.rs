@@ -80,6 +80,7 @@ use crate::work_set::WorkSet;
 /// When the last clone is dropped without [`shutdown`](Self::shutdown), the grants end (`lost`
 /// fires). The coordinator then waits for guards that are still held, at most for a ttl, and closes
 /// the session, all in the background. If the process exits right away, its session has to expire.
+/// Each `run_with` then fails with `Closed`, so that the mistake does not look like a shutdown.
 ///
 /// # Forks
 /// A forked child does not share the session. In the child, every grant is lost, each call fails

@@ -60,7 +60,7 @@ impl<D: Driver> Engine<D> {
         self.shared().refuse_fork(operation, self.name().as_str())?;
         let (caller, answer) = callers.register();
         self.request(request(caller));
-        answer.await.unwrap_or_else(|_gone| Err(closed(operation, self.name().as_str())))
+        self.or_closed(operation, answer.await.ok())
     }
 
     /// Like [`call`](Self::call), but sends `cancel` if the future is dropped before the answer
@@ -78,7 +78,12 @@ impl<D: Driver> Engine<D> {
         self.request(request(caller));
         let answer = answer.await;
         guard.caller = None;
-        answer.unwrap_or_else(|_gone| Err(closed(operation, self.name().as_str())))
+        self.or_closed(operation, answer.ok())
+    }
+
+    fn or_closed<T>(&self, operation: &'static str, answer: Option<Result<T, Error>>) -> Result<T, Error> {
+        let answer = answer.unwrap_or_else(|| Err(closed(operation, self.name().as_str())));
+        answer.map_err(|error| self.shared().explain(error))
     }
 }
 

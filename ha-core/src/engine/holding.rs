@@ -37,8 +37,8 @@ where
     let mut backoff = first;
     loop {
         let held = match acquire().await {
-            Err(error) if shared.is_end_of_run(&error) => return Ok(()),
-            held => held?,
+            Ok(held) => held,
+            Err(error) => return shared.end_run(error),
         };
         let failure = hold(&held, async { work(&held).await }).await.err();
         if held.held_for() >= LONGEST_PAUSE {

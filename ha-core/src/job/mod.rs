@@ -211,8 +211,8 @@ impl Job {
     {
         loop {
             let run = match self.next().await {
-                Err(error) if self.shared.is_end_of_run(&error) => return Ok(()),
-                run => run?,
+                Ok(run) => run,
+                Err(error) => return self.shared.end_run(error),
             };
             let (job, due) = (Visible(self.name()), run.due());
             let working = Failure::catch(async { work(&run).await.err().map(Failure::of) });

@@ -60,10 +60,7 @@ impl Partitions {
         Fut: Future<Output = Result<(), Failure>> + Send,
     {
         let work = move |partition, grant| handler(state.clone(), partition, grant);
-        match self.supervise(self.restart_after.or(Some(FIRST_PAUSE)), work).await {
-            error if self.shared.is_end_of_run(&error) => Ok(()),
-            error => Err(error),
-        }
+        self.shared.end_run(self.supervise(self.restart_after.or(Some(FIRST_PAUSE)), work).await)
     }
 
     /// Joins, and runs `work` for each partition that this process owns, all in the calling task.

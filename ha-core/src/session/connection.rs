@@ -62,6 +62,7 @@ impl Connection {
     pub(crate) async fn shutdown(&self, deadline: Duration) -> Result<(), Error> {
         let (done, result) = oneshot::channel();
         let deadline = self.shared.runtime().now() + deadline;
+        self.shared.note_end(false);
         self.shared.control(Control::Shutdown { deadline, done: Some(done) });
         // No answer means that an earlier shutdown has ended the supervisor.
         result.await.unwrap_or(Ok(()))
@@ -73,6 +74,7 @@ impl Drop for Connection {
         if self.shared.is_forked() {
             return;
         }
+        self.shared.note_end(true);
         self.dropped.cancel();
         let ttl = self.shared.life().and_then(|life| life.session().ttl()).unwrap_or_default();
         let deadline = self.shared.runtime().now() + ttl;

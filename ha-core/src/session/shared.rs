@@ -130,6 +130,8 @@ pub(crate) struct Shared {
     /// Whether a shutdown has begun, and whether it has reached its second phase.
     shutting_down: AtomicBool,
     closing: AtomicBool,
+    /// Whether the coordinator was dropped before any shutdown. The first of the two sets it.
+    is_dropped: OnceLock<bool>,
     /// These wake the tasks that wait for `shutting_down`, for `closing`, and for the end.
     shutdown_begun: CancellationToken,
     closing_begun: CancellationToken,
@@ -169,6 +171,7 @@ impl Shared {
             generation: AtomicU64::new(0),
             shutting_down: AtomicBool::new(false),
             closing: AtomicBool::new(false),
+            is_dropped: OnceLock::new(),
             shutdown_begun: CancellationToken::new(),
             closing_begun: CancellationToken::new(),
             closed: CancellationToken::new(),
@@ -520,9 +523,31 @@ impl Shared {
         &self.runners
     }
 
+    /// Records why the coordinator ends, unless that is known.
+    pub(super) fn note_end(&self, is_dropped: bool) {
+        self.is_dropped.get_or_init(|| is_dropped && !self.is_shutting_down());
+    }
+
+    fn is_dropped(&self) -> bool {
+        !self.is_forked() && self.is_dropped.get() == Some(&true)
+    }
+
     /// Whether `error` only says that the coordinator shuts down. A fork has to hear its `Closed`.
-    pub(crate) fn is_end_of_run(&self, error: &Error) -> bool {
+    fn is_end_of_run(&self, error: &Error) -> bool {
         error.kind() == ErrorKind::Closed && !self.is_forked()
+    }
+
+    /// The result of a runner that `error` has ended. Only a shutdown on purpose is a success.
+    pub(crate) fn end_run(&self, error: Error) -> Result<(), Error> {
+        if self.is_end_of_run(&error) && !self.is_dropped() { Ok(()) } else { Err(self.explain(error)) }
+    }
+
+    /// Corrects the reason of a `Closed` if the coordinator was dropped.
+    pub(crate) fn explain(&self, error: Error) -> Error {
+        if error.kind() != ErrorKind::Closed || !self.is_dropped() {
+            return error;
+        }
+        error.because("the coordinator was dropped; keep a clone of it while you use its recipes")
     }
 
     /// Holds back the `Closed` of a shutdown until the running work has ended and is stored. In a
@@ -534,7 +559,7 @@ impl Shared {
             self.until_closing().await;
             self.closed.run_until_cancelled(self.runners.until_empty()).await;
         }
-        error
+        self.explain(error)
     }
 
     pub(crate) fn on_drained(&self, idle: bool) {
@@ -704,5 +729,5 @@ impl fmt::Debug for Shared {
 pub(crate) fn closed(operation: &'static str, name: &str) -> Error {
     Error::new(ErrorKind::Closed, operation)
         .on(format_args!("\"{name}\""))
-        .because("the coordinator was shut down; connect a new one")
+        .because("the coordinator was shut down or dropped; connect a new one")
 }

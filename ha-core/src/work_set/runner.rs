@@ -31,7 +31,7 @@ use crate::error::{Error, ErrorKind};
 use crate::failure::Next;
 use crate::log;
 use crate::runtime::{BoxFuture, Instant};
-use crate::session::{AttemptMeters, LossReason, guarded};
+use crate::session::{AttemptMeters, LossReason, closed, guarded};
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -63,8 +63,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///   [`UNSTORED_RESULTS`](Self::UNSTORED_RESULTS) more. If the store is slow, it claims less.
     ///
     /// # Errors
-    /// `InvalidInput` for a concurrency of zero, and `Unsupported` on an observer. The runner waits
-    /// through outages.
+    /// `InvalidInput` for a concurrency of zero, `Unsupported` on an observer, and `Closed` if the
+    /// coordinator is dropped. The runner waits through outages.
     ///
     /// # Cancel safety
     /// Dropping the future drops the handlers, and then gives their items back.
@@ -307,7 +307,8 @@ impl<T: DeserializeOwned> Runner<T> {
     fn stop(&mut self, end: Result<(), Error>) {
         let shared = self.work.engine.shared();
         let is_shutdown = !shared.is_forked() && shared.is_shutting_down();
-        (self.claiming, self.end) = (None, Some(if is_shutdown { Ok(()) } else { end }));
+        let end = if is_shutdown { shared.end_run(closed(RUN, self.work.name())) } else { end };
+        (self.claiming, self.end) = (None, Some(end));
         self.waiting.give_back();
     }
 }
