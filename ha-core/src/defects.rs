@@ -310,6 +310,8 @@ defects! {
     ViewEmptiesAfterOutage,
     /// Requests that keep failing are retried in silence.
     StallUnreported,
+    /// A work-set deletes expired items only after a successful write.
+    FullStoreKeepsExpired,
 }
 
 #[cfg(feature = "zoo")]

@@ -503,6 +503,9 @@ impl State {
             }
             Err(error) => {
                 self.core.on_failed(&error, context.now);
+                if error.is_store_full() {
+                    self.cleaner.on_store_full(context.now);
+                }
                 Reply::Failed(error)
             }
         };
@@ -743,6 +746,9 @@ impl State {
         self.watch_ready(out);
         let may_send = self.core.pending.is_empty() && !self.core.session.is_backing_off();
         if !may_send || self.recheck.send(&mut self.core, out) || self.send_join(context, out) {
+            return;
+        }
+        if self.cleaner.is_urgent() && self.cleaner.send(&mut self.core, context, out) {
             return;
         }
         for _ in 0..Turn::ALL.len() {

@@ -4,6 +4,8 @@
 //! deletes nothing. The cleaner reads the oldest lists in `done`, then their items. It deletes an
 //! item only if it is unchanged and was done no later than the list was written.
 //!
+//! A write that a full store refuses starts the cleaner too, because deletions may still succeed.
+//!
 //! The worker that completes an item decides its retention, and stores that in the item and in the
 //! name of the list. Earlier releases store none. Their items get the retention of recent lists, or
 //! that of this process if it is longer. A process that only adds, with the default, has no say.
@@ -42,6 +44,9 @@ const SKIP_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 #[derive(Debug, Default)]
 pub(super) struct Cleaner {
     is_running: bool,
+    /// The store is full, so the next page of lists goes before all other requests. Each of those
+    /// may take seconds to fail.
+    is_urgent: bool,
     /// The end of the rest. The first write after it starts the cleaner.
     rests_until: Option<Instant>,
     /// The number of claims that were settled since the last run.
@@ -76,6 +81,17 @@ impl Cleaner {
         self.is_running |= self.rests_until.is_none_or(|until| until <= now);
     }
 
+    pub(super) fn on_store_full(&mut self, now: Instant) {
+        if !planted(Bug::FullStoreKeepsExpired) {
+            self.start_if_due(now);
+            self.is_urgent = self.is_running;
+        }
+    }
+
+    pub(super) fn is_urgent(&self) -> bool {
+        self.is_urgent
+    }
+
     /// Counts settled claims. `kept` is the smallest count among their retentions.
     pub(super) fn on_settled(&mut self, claims: usize, kept: u64, now: Instant) {
         self.settled += claims as u64;
@@ -94,6 +110,7 @@ impl Cleaner {
         }
         let keys = &core.keys;
         if let Some((stamp, list)) = self.expired.pop_front() {
+            self.is_urgent &= !self.expired.is_empty();
             let txn = match list.ids.as_slice() {
                 // An empty list has no items to read, but the reply leads to its deletion.
                 [] => Txn::new().read_back(keys.done.clone(), Page::by_name(1)),
@@ -136,7 +153,9 @@ impl Cleaner {
     fn on_lists_read(&mut self, committed: &Committed, core: &Core, context: &Context<'_>) {
         let [first, tallies, recent, behind @ ..] = committed.reads.as_slice() else { return };
         let rule = Rule::new(core, recent, millis(context.wall));
-        let done = u64::try_from(Tally::sum(tallies.entries()).done).unwrap_or(0);
+        // A part of the tallies can add up to too much. Then only the age of a list counts.
+        let done = if tallies.has_more() { 0 } else { Tally::sum(tallies.entries()).done };
+        let done = u64::try_from(done).unwrap_or(0);
         let skipped_first = self.find_expired(first, done, &rule, context.now);
         if !self.expired.is_empty() {
             return;
