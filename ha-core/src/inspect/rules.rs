@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
-use super::{Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, PartitionsInfo, TermInfo};
+use super::{
+    Assignment, Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, PartitionsInfo, TermInfo,
+};
 use crate::election::TermEnd;
 use crate::group::Status;
 use crate::report::{Cause, Problem, ProcessInfo, TaskState};
@@ -140,10 +142,19 @@ impl Judged for PartitionsInfo {
         if self.members.is_empty() {
             return found.add(Cause::NoMember, None, "have no member, so none of them runs".to_owned());
         }
-        let is_member = |node: &str| self.members.binary_search_by(|it| it.node.as_str().cmp(node)).is_ok();
-        let absent = || self.owners.iter().filter(|owner| !is_member(&owner.node));
-        let orphaned: usize = absent().map(|owner| owner.assigned.len() + owner.revoking.len()).sum();
-        let why = match absent().next() {
+        if self.count == 0 {
+            return found.add(Cause::Incomplete, None, "have members, but no assignment yet".to_owned());
+        }
+        let idle_of =
+            |it: &Assignment| if it.live { it.stopped } else { it.assigned.len() + it.revoking.len() };
+        let orphaned: usize = self.owners.iter().map(idle_of).sum();
+        let why = match self.owners.iter().find(|owner| idle_of(owner) > 0) {
+            Some(owner) if owner.live => {
+                format!("{} has stopped some, and the assignor has not reacted", owner.node)
+            }
+            Some(owner) if self.members.iter().any(|member| member.node == owner.node) => {
+                format!("{} has restarted, and has not got them back", owner.node)
+            }
             Some(owner) => format!("{} is gone", owner.node),
             None if self.members.iter().any(|member| member.is_available()) => {
                 "no member has taken them".into()
@@ -182,6 +193,11 @@ impl Judged for (Backlog, Samples) {
                 since,
                 format!("is behind, with {items}, {claimed} running and {workers}"),
             );
+        }
+        if let Some(node) = samples.idle_workers.first() {
+            let (items, idle) =
+                (counted(ready, "ready item"), counted(samples.idle_workers.len() as u64, "idle worker"));
+            found.add(Cause::Unclaimed, since, format!("has {items} and {idle}; see the log of {node}"));
         }
         if let Some((Sample { id, reason }, failures)) = &samples.delayed
             && *failures >= STREAK.into()

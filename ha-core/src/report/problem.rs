@@ -161,7 +161,7 @@ causes! {
     Recovering = "recovering", Warning;
     /// A dead letter keeps the later items of its key from running.
     BlockedKeys = "blocked-keys", Critical;
-    /// The namespace uses half of the room that its store has for items and values.
+    /// Half of the room that the store has for items and values is used.
     Filling = "filling", Warning;
     /// The store refuses new items and values, or is about to.
     Full = "full", Critical;
@@ -171,6 +171,8 @@ causes! {
     Missing = "missing", Warning;
     /// Listed nodes no longer renew their sessions, and no node runs that would end them.
     Silent = "silent", Critical;
+    /// An item has been due for half a minute, and an idle worker does not claim it.
+    Unclaimed = "unclaimed", Warning;
 }
 
 impl Serialize for Cause {

@@ -30,6 +30,7 @@ mod driver;
 mod fuzz_test;
 mod headers;
 mod history;
+mod idle;
 mod item;
 mod lists;
 mod options;

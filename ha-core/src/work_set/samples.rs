@@ -4,7 +4,7 @@ use super::backlog::Backlog;
 use super::lists::List;
 use super::record::{Letter, Record, Stage};
 use super::report::{BlockedKey, blocked_keys, by_id};
-use super::{Settings, settings};
+use super::{Settings, idle, settings};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;
@@ -21,6 +21,8 @@ pub(crate) struct Samples {
     pub(crate) delayed: Option<(Sample, u32)>,
     pub(crate) blocked_keys: Vec<BlockedKey>,
     pub(crate) has_unreadable_settings: bool,
+    /// The nodes of the workers that should claim an item, and do not.
+    pub(crate) idle_workers: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -30,10 +32,14 @@ pub(crate) struct Sample {
 }
 
 /// It takes one request, up to two more for dead letters, and up to five more for delayed items.
+/// Items that have waited long cause a [search for idle workers](idle).
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
     let (stored, keys) = settings::read(reading, name).await?;
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
     let mut samples = Samples { has_unreadable_settings: settings.is_none(), ..Samples::default() };
+    if settings.is_some_and(|settings| idle::should_claim(backlog, settings, reading.began())) {
+        samples.idle_workers = Box::pin(idle::workers(reading, &keys)).await?;
+    }
     if backlog.dead > 0 {
         samples.blocked_keys = blocked_keys(reading, &keys, settings).await?;
         samples.dead = reading.page(&keys.dead, Page::by_name(1)).await?.items.pop().map(|letter| Sample {
