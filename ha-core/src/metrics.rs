@@ -156,7 +156,7 @@ pub const ALL: &[Metric] = &[
     gauge("ha_job_running", &["job_name"], "1 while a run goes on"),
     gauge("ha_job_paused", &["job_name"], "1 while an operator has paused the job"),
     gauge("ha_job_unreadable", &["job_name"], "1 while the record of the job is corrupt"),
-    gauge("ha_store_bytes", &[], "the size of the namespace, on a store that limits it"),
+    gauge("ha_store_bytes", &[], "the size that counts against the limit of the store"),
     gauge("ha_store_limit_bytes", &[], "the size beyond which that store refuses new items and values"),
     gauge(
         "ha_problems",

@@ -335,9 +335,9 @@ async fn check_version(client: &Client) -> Result<(), Error> {
 
 async fn ask_version(client: &Client, member: &Member) -> Result<Option<Version>, Failure> {
     let asking = client.attempt(member, Lane::Requests, client.timeout(), |connection| async move {
-        connection.version().await
+        connection.status().await
     });
-    Ok(Version::parse(&asking.await?))
+    Ok(Version::parse(&asking.await?.version))
 }
 
 /// Tries once, in the background, to revoke the lease that an attempt may have left.

@@ -243,9 +243,13 @@ pub struct EtcdTls {
 impl EtcdTls {
     /// Reads the files, and offers HTTP/2, which gRPC needs.
     pub(crate) fn client(&self) -> Result<TlsClient, Error> {
+        self.client_for(b"h2")
+    }
+
+    pub(crate) fn client_for(&self, protocol: &[u8]) -> Result<TlsClient, Error> {
         let files = TlsFiles::new(self.ca.clone(), self.certificate.clone(), self.key.clone());
         let client = files.load("configure TLS for etcd")?;
-        Ok(client.domain(self.domain.clone()).protocol(b"h2"))
+        Ok(client.domain(self.domain.clone()).protocol(protocol))
     }
 }
 

@@ -20,6 +20,7 @@ mod batch;
 pub mod client;
 mod clock;
 mod commit;
+mod condition;
 mod config;
 mod error;
 mod inner;

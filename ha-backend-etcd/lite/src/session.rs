@@ -8,7 +8,7 @@ use ha_core::log;
 use ha_core::runtime::{Instant, within};
 use ha_core::spi::{
     Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal,
-    SessionId, Txn, WatchStream, WatchTarget,
+    SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::mpsc;
@@ -51,6 +51,10 @@ impl SessionProtocol for SessionInner {
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
         self.read_clock().await.map_err(|failure| failure.into_error("read the store's clock"))
+    }
+
+    async fn condition(self: &Arc<Self>) -> Result<Option<StoreCondition>, Error> {
+        self.read_condition().await.map_err(|failure| failure.into_error("examine the store"))
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

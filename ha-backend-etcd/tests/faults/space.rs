@@ -9,6 +9,7 @@ use ha_conformance::kinds::key;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::verbs::{Verbs, only_stamp};
 use ha_conformance::{InTime, timed_out};
+use ha_core::inspect::Cause;
 use ha_core::spi::{Naming, Txn};
 use ha_core::{Coordinator, Effect, ErrorKind};
 use tokio::task::JoinSet;
@@ -63,12 +64,18 @@ fn full() {
         let kept = only_stamp(session.apply(kept).await);
         let (node, other) = (node(&etcd, "node").await, node(&etcd, "other").await);
         let guard = node.mutex("m").unwrap().acquire().await.unwrap();
+        let before = node.inspect().store_condition().await.in_time();
+        assert_eq!(before.problems, []);
+        let quota = before.found.unwrap_or_else(|| timed_out("the metrics were not read")).bytes_max;
+        assert_eq!(quota, 16_777_216);
         fill(&etcd).await;
+        let problem = node.inspect().store_condition().await.in_time().problems.remove(0);
+        assert!(problem.cause == Cause::Full && problem.message.contains("NOSPACE"), "{problem}");
 
         let refused = session.commit(Txn::new().create_owned(key("new"), "", Naming::Unique)).await;
         let refused = refused.expect_err("there is no room");
         assert_eq!((refused.kind(), refused.effect()), (ErrorKind::Unavailable, Effect::NotApplied));
-        assert!(refused.to_string().contains("the store is full"), "{refused}");
+        assert!(refused.is_store_full() && refused.to_string().contains("the store is full"), "{refused}");
 
         tokio::time::sleep(site::TTL * 2).await;
         assert!(guard.is_valid(), "a full store still takes renewals");

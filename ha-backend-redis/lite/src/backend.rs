@@ -12,7 +12,7 @@ use ha_core::log;
 use ha_core::runtime::Backoff;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Name, Outcome,
-    Page, Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Page, Renewal, Scope, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 use crate::client::{Channel, Client};
@@ -155,6 +155,13 @@ impl SessionProtocol for RedisSession {
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
         let operation = "read the store's clock";
         self.inner.retry(operation, || read::clock(&self.inner, operation)).await
+    }
+
+    async fn condition(self: &Arc<Self>) -> Result<Option<StoreCondition>, Error> {
+        let operation = "examine the store";
+        let read =
+            || async { crate::condition::read(&self.inner).await.map_err(|it| it.into_error(operation)) };
+        self.inner.retry(operation, read).await
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

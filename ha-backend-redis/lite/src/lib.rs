@@ -19,6 +19,7 @@
 mod backend;
 mod client;
 mod commit;
+mod condition;
 mod config;
 mod connection;
 mod error;

@@ -9,6 +9,7 @@ use ha_conformance::kinds::key;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::verbs::{Verbs, refused};
 use ha_conformance::{InTime, timed_out};
+use ha_core::inspect::Cause;
 use ha_core::spi::{Change, Naming, Txn, WatchEvent, WatchStream, WatchTarget};
 use ha_core::{Coordinator, Effect, ErrorKind, Event};
 
@@ -78,7 +79,9 @@ fn full() {
         server.tell(&["CONFIG", "SET", "maxmemory", "1"]);
         let new = Txn::new().create_owned(key("new"), "", Naming::Unique);
         let refused = refused(session.commit(new.clone()).await, ErrorKind::Unavailable);
-        assert_eq!(refused.effect(), Effect::NotApplied, "{refused}");
+        assert!(refused.is_store_full() && refused.effect() == Effect::NotApplied, "{refused}");
+        let problem = node.inspect().store_condition().await.in_time().problems.remove(0);
+        assert!(problem.cause == Cause::Full && problem.message.contains("maxmemory"), "{problem}");
         tokio::time::sleep(TTL * 3 / 2).await;
         assert!(guard.is_valid(), "a full server still takes renewals");
         guard.release().await.unwrap();

@@ -12,7 +12,7 @@ use ha_core::log;
 use ha_core::runtime::{Backoff, Instant, within};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page,
-    Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Renewal, Scope, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -253,6 +253,10 @@ impl SessionProtocol for SessionInner {
 
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
         self.retry_read("list collections", || self.read_collections(&page)).await
+    }
+
+    async fn condition(self: &Arc<Self>) -> Result<Option<StoreCondition>, Error> {
+        self.retry_read("examine the store", || self.read_condition()).await
     }
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {

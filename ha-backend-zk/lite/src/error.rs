@@ -13,7 +13,7 @@ pub(crate) mod code {
     pub(crate) const LOGIN_REQUIRED: i32 = -124;
 }
 
-pub(crate) const RAISE_QUOTA: &str = "raise the quota (setquota), or remove nodes that are not needed";
+const RAISE_QUOTA: &str = "raise the quota (setquota), or remove nodes that are not needed";
 
 /// The class of a failure. All but the last two prove that the request was not applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

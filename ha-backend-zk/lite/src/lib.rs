@@ -17,6 +17,7 @@ mod backend;
 mod batch;
 mod client;
 mod commit;
+mod condition;
 mod config;
 mod error;
 mod keys;

@@ -9,6 +9,7 @@ use ha_conformance::kinds::key;
 use ha_conformance::servers::zookeeper::{ZooKeeper, ZooKeeperBuilder};
 use ha_conformance::timed_out;
 use ha_conformance::verbs::{Verbs, refused};
+use ha_core::inspect::Cause;
 use ha_core::spi::{Collection, Name, Naming, Outcome, Page, Txn};
 use ha_core::{Coordinator, ErrorKind, Event, LossReason};
 
@@ -20,6 +21,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("limits::a_session_never_owns_more_than_the_servers_can_end", too_much),
     ("limits::thousands_of_locks_at_once_cost_no_session", many_locks),
     ("limits::a_collection_is_made_again_without_rights_above_the_chroot", rights_above),
+    ("limits::a_hard_quota_shows_as_filling_and_then_as_full", quota),
     ("limits::a_ttl_below_two_ticks_is_refused", short_ttl),
     ("limits::settings_of_servers_that_stand_in_the_way_are_named", settings),
 ];
@@ -130,6 +132,25 @@ fn rights_above() {
         operator.delete(&format!("/faults/{}/e/c", site::NAMESPACE)).await.unwrap();
         session.own(&key("second"), "").await;
         session.close().await.unwrap();
+    });
+}
+
+fn quota() {
+    let zookeeper = start(ZooKeeper::builder().java("-Dzookeeper.enforceQuota=true"));
+    site::runtime().block_on(async {
+        let node = node(&zookeeper, LONG).await;
+        assert_eq!(node.inspect().store_condition().await.unwrap().found, None);
+        // These are the nodes that `setquota -B 100000 /faults` creates.
+        let operator = Client::connect(&zookeeper.addresses(), LONG).await.unwrap();
+        let limits = "count=-1,bytes=-1=;byteHardLimit=100000;countHardLimit=-1";
+        for (name, data) in [("", ""), ("/zookeeper_limits", limits), ("/zookeeper_stats", "count=0,bytes=0")]
+        {
+            operator.create(&format!("/zookeeper/quota/faults{name}"), data.as_bytes()).await.unwrap();
+        }
+        for (bytes, cause) in [(60_000, Cause::Filling), (35_000, Cause::Full)] {
+            operator.create(&format!("/faults/{cause}"), &vec![0; bytes]).await.unwrap();
+            assert_eq!(node.inspect().store_condition().await.unwrap().problems[0].cause, cause);
+        }
     });
 }
 

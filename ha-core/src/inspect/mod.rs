@@ -120,7 +120,7 @@ impl Inspector {
     }
 
     /// How full and how busy the namespace is, with the problems that follow from that. It finds
-    /// `None` on a store without tight limits, which is any but Kubernetes and its like.
+    /// `None` on a store that has no limit, or does not show it.
     ///
     /// # Errors
     /// As [all reports](Self#errors).

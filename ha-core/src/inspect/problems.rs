@@ -84,17 +84,20 @@ pub(super) async fn of_store(
     reading: &Reading,
     condition: Option<&StoreCondition>,
 ) -> Result<Vec<Problem>, Error> {
-    let Some(StoreCondition { bytes, bytes_max, is_throttled, is_missing, silent_nodes }) = condition else {
+    let Some(StoreCondition { bytes, bytes_max, is_throttled, is_missing, silent_nodes, advice }) = condition
+    else {
         return Ok(Vec::new());
     };
     let mut found = Vec::new();
     if *bytes >= bytes_max / 2 {
         let cause = if *bytes >= bytes_max - bytes_max / 10 { Cause::Full } else { Cause::Filling };
         let (used, room, remedy) = (bytes >> 10, bytes_max >> 10, way_to_shrink(reading).await?);
-        found.push((
-            cause,
-            format!("uses {used} KiB, and takes no item or value beyond {room} KiB; {remedy}"),
-        ));
+        let message = if advice.is_empty() {
+            format!("uses {used} KiB, and takes no item or value beyond {room} KiB; {remedy}")
+        } else {
+            format!("is on a store that uses {used} of {room} KiB; {remedy}; {advice}")
+        };
+        found.push((cause, message));
     }
     if *is_throttled {
         let message = "has used up its write budget, so commits wait; commit less often, or store less";

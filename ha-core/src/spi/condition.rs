@@ -1,14 +1,14 @@
-//! What an operator should know about a store with tight limits.
+//! What an operator should know about a store with limits.
 
 use serde::Serialize;
 
-/// How full and how busy a namespace is, on a store that limits both.
+/// How full and how busy a namespace is, on a store that limits that.
 ///
 /// Start from [`new`](Self::new), and set the fields that differ.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct StoreCondition {
-    /// The size of the namespace.
+    /// The size of the namespace, or of all data that shares its limit.
     pub bytes: u64,
     /// The size beyond which the store refuses new items and values.
     pub bytes_max: u64,
@@ -19,12 +19,28 @@ pub struct StoreCondition {
     /// The nodes that are still listed, but have not renewed their sessions for twice their ttl. This
     /// compares wall clocks, so it is only a hint.
     pub silent_nodes: Vec<String>,
+    /// How an operator makes room, besides deleting items. It is empty if nothing else helps.
+    #[serde(skip)]
+    pub advice: &'static str,
 }
 
 impl StoreCondition {
     /// A namespace of this size that has no other trouble.
     #[must_use]
     pub fn new(bytes: u64, bytes_max: u64) -> Self {
-        Self { bytes, bytes_max, is_throttled: false, is_missing: false, silent_nodes: Vec::new() }
+        Self {
+            bytes,
+            bytes_max,
+            is_throttled: false,
+            is_missing: false,
+            silent_nodes: Vec::new(),
+            advice: "",
+        }
+    }
+
+    /// Sets the [`advice`](Self::advice).
+    #[must_use]
+    pub fn with_advice(self, advice: &'static str) -> Self {
+        Self { advice, ..self }
     }
 }

@@ -24,7 +24,7 @@ pub(super) enum Shape {
     Watch,
     /// The result of a deletion. Only `etcd-client` decodes its list.
     Deletion,
-    /// The status of a member. Only `etcd-client` decodes its list.
+    /// The status of a member.
     Status,
     /// The time that a lease has left. Only `etcd-client` decodes its list.
     Countdown,

@@ -14,8 +14,8 @@ use super::etcd_client::CrateTransport;
 use super::grpc::OwnTransport;
 use super::login::{LoginAt, SessionLogin};
 use super::transport::{
-    Countdown, Found, KeyRange, Read, Renewed, Token, Transport, TxnAnswer, TxnRequest, WatchOrder,
-    WatchReader,
+    Countdown, Found, KeyRange, MemberStatus, Read, Renewed, Token, Transport, TxnAnswer, TxnRequest,
+    WatchOrder, WatchReader,
 };
 use crate::config::{EtcdTls, EtcdTransport};
 use crate::error::{Failure, FailureKind};
@@ -132,10 +132,8 @@ impl Connection {
         self.with_token(lease, |lease, token| self.transport.time_to_live(lease, token)).await
     }
 
-    /// The version of the member's software.
-    pub(crate) async fn version(&self) -> Result<String, Failure> {
-        let (_, version) = self.with_token((), |(), token| self.transport.status(token)).await?;
-        Ok(version)
+    pub(crate) async fn status(&self) -> Result<MemberStatus, Failure> {
+        self.with_token((), |(), token| self.transport.status(token)).await
     }
 
     /// The id of the member's cluster.
@@ -143,14 +141,14 @@ impl Connection {
     /// The request carries no token. A token names an index in the log of its cluster, and a member
     /// of another cluster can wait for that index for ever.
     pub(crate) async fn cluster(&self) -> Result<u64, Failure> {
-        let (header, _) = match (self.transport.status(None).await.map_err(Failure::from), &self.login) {
-            (Ok(status), _) => status,
+        let header = match (self.transport.status(None).await.map_err(Failure::from), &self.login) {
+            (Ok(status), _) => status.header,
             // With authentication on, some releases tell their status only to root. The answer to a
             // login names the cluster too.
             (Err(failure), Some(login))
                 if failure.is_not_applied() && failure.kind != FailureKind::NotSent =>
             {
-                login.ask().await?
+                login.ask().await?.0
             }
             (Err(failure), _) => return Err(failure),
         };

@@ -33,9 +33,9 @@ use tower::{BoxError, Service, ServiceExt as _, service_fn};
 
 use super::budget::{self, ANSWER_BYTES_MAX};
 use super::transport::{
-    Compare, Countdown, Event, Found, Is, KeyRange, Kv, Lease, Read, Renewed, Sort, Step, Token, Transport,
-    TxnAnswer, TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed, unsigned,
-    without_token,
+    Compare, Countdown, Event, Found, Is, KeyRange, Kv, Lease, MemberStatus, Read, Renewed, Sort, Step,
+    Token, Transport, TxnAnswer, TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed,
+    unsigned, without_token,
 };
 use crate::rollback::Header;
 
@@ -121,10 +121,11 @@ impl Transport for CrateTransport {
         Ok(Countdown { header: header(answer.header), granted: answer.granted_ttl, remaining: answer.ttl })
     }
 
-    async fn status(&self, token: Token) -> Result<(Header, String), Status> {
+    async fn status(&self, token: Token) -> Result<MemberStatus, Status> {
         let (call, mut client) = self.begin(token).await?;
         let answer = client.status().await.map_err(|error| call.status(error))?.0;
-        Ok((header(answer.header), answer.version))
+        let (version, bytes, errors) = (answer.version, unsigned(answer.db_size_in_use), answer.errors);
+        Ok(MemberStatus { header: header(answer.header), version, bytes, errors })
     }
 
     async fn authenticate(&self, user: &str, password: &str) -> Result<(Header, String), Status> {

@@ -18,9 +18,9 @@ use tonic::{Request, Status, Streaming};
 use super::budget::{self, ANSWER_BYTES_MAX};
 use super::messages as wire;
 use super::transport::{
-    Compare, Countdown, Event, Found, Is, KeyRange, Kv, Lease, Read, Renewed, Sort, Step, Token, Transport,
-    TxnAnswer, TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed, unsigned,
-    without_token,
+    Compare, Countdown, Event, Found, Is, KeyRange, Kv, Lease, MemberStatus, Read, Renewed, Sort, Step,
+    Token, Transport, TxnAnswer, TxnRequest, WatchAnswer, WatchAnswers, WatchContent, WatchOrder, signed,
+    unsigned, without_token,
 };
 use crate::rollback::Header;
 
@@ -162,9 +162,10 @@ impl Transport for OwnTransport {
         Ok(Countdown { header: header(answer.header), granted: answer.granted_ttl, remaining: answer.ttl })
     }
 
-    async fn status(&self, token: Token) -> Result<(Header, String), Status> {
+    async fn status(&self, token: Token) -> Result<MemberStatus, Status> {
         let answer = call(&self.0, wire::StatusRequest {}, token).await?;
-        Ok((header(answer.header), answer.version))
+        let (version, bytes, errors) = (answer.version, unsigned(answer.size_in_use), answer.errors);
+        Ok(MemberStatus { header: header(answer.header), version, bytes, errors })
     }
 
     async fn authenticate(&self, user: &str, password: &str) -> Result<(Header, String), Status> {

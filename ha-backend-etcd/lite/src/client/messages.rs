@@ -374,6 +374,10 @@ pub struct StatusResponse {
     pub header: Option<Header>,
     #[prost(string, tag = "2")]
     pub version: String,
+    #[prost(string, repeated, tag = "8")]
+    pub errors: Vec<String>,
+    #[prost(int64, tag = "9")]
+    pub size_in_use: i64,
 }
 
 /// Says which method takes a message, and what it answers.

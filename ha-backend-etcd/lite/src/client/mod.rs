@@ -14,6 +14,7 @@ mod fuzz_test;
 pub mod grpc;
 mod login;
 pub mod messages;
+pub(crate) mod quota;
 mod transport;
 
 use std::sync::Arc;

@@ -39,8 +39,7 @@ pub(super) trait Transport: Send + Sync {
 
     async fn time_to_live(&self, lease: i64, token: Token) -> Result<Countdown, Status>;
 
-    /// Returns the version of the member.
-    async fn status(&self, token: Token) -> Result<(Header, String), Status>;
+    async fn status(&self, token: Token) -> Result<MemberStatus, Status>;
 
     /// Returns a token.
     async fn authenticate(&self, user: &str, password: &str) -> Result<(Header, String), Status>;
@@ -63,6 +62,17 @@ pub(crate) struct Renewed {
     pub(crate) header: Header,
     /// Whether the member knows the lease. A member of another cluster answers too.
     pub(crate) is_known: bool,
+}
+
+/// What a member says about itself.
+#[derive(Debug)]
+pub(crate) struct MemberStatus {
+    pub(crate) header: Header,
+    pub(crate) version: String,
+    /// The size of its database, without the free pages.
+    pub(crate) bytes: u64,
+    /// The alarms of the cluster, and its own errors.
+    pub(crate) errors: Vec<String>,
 }
 
 /// The time that the leader gives a lease, in seconds.

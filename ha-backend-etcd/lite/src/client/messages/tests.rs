@@ -140,6 +140,7 @@ fn logins_and_versions() {
         AuthenticateResponse { header: Some(HEADER), token: "t.1".into() },
     );
     says(StatusRequest {}, b"");
-    let status = StatusResponse { header: Some(HEADER), version: "3.5.16".into() };
+    let status =
+        StatusResponse { header: Some(HEADER), version: "3.5.16".into(), ..StatusResponse::default() };
     hears(b"\n\t\x08\xac\x02\x10\t\x18\x07 \x02\x12\x063.5.16\x18\t", status);
 }
