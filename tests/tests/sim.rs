@@ -30,6 +30,7 @@ the_first_seeds_pass! {
     work_sets_keep_their_invariants: Work,
     commands_of_operators_keep_their_invariants: Steering,
     stored_entries_keep_their_invariants: Store,
+    fleets_recover: Fleet,
 }
 
 #[test]

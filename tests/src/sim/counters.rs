@@ -198,6 +198,8 @@ counters! {
     CrashReported = "crashes reported by a neighbour",
     /// The request to end a crashed process's session arrived after the node had restarted.
     CrashReportedLate = "crashes reported after the restart",
+    /// A node reported a stall while a recipe did no work.
+    StallReported = "stalls reported",
 }
 
 impl Counter {

@@ -94,7 +94,7 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            return ![Subject::Keys, Subject::Crashes, Subject::Cas].contains(&subject);
+            return ![Subject::Keys, Subject::Crashes, Subject::Cas, Subject::Fleet].contains(&subject);
         };
         if let Some(workload) = workload_with_items(bug).or_else(|| is_of_cas(bug).then_some(Subject::Cas)) {
             return subject == workload;
@@ -210,7 +210,7 @@ impl Defect {
     }
 }
 
-/// The workload that reveals `bug`, if it is a defect of work-sets, slots or rate limits.
+/// The workload that reveals `bug`, if it is a stall or a defect of work-sets, slots or rate limits.
 fn workload_with_items(bug: Bug) -> Option<Subject> {
     match bug {
         Bug::CompletedUntokened
@@ -249,6 +249,12 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::CancellationPassesTurn
         | Bug::QueueEndedUnguarded
         | Bug::TurnsOfTheDeadKept => Some(Subject::Keys),
+        Bug::DeadMembersUncounted
+        | Bug::AbsentNodeFilled
+        | Bug::SlowPartitionHoldsAll
+        | Bug::ViewEmptiesAfterOutage
+        | Bug::StallUnreported
+        | Bug::FullStoreKeepsExpired => Some(Subject::Fleet),
         _ => None,
     }
 }

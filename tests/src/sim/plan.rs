@@ -52,6 +52,10 @@ pub(super) struct Plan {
     pub(super) only_crashes: bool,
     /// Whether the run has no faults at all. Only a workload that needs such runs uses this.
     pub(super) fault_free: bool,
+    /// Whether a transaction may name only a dozen entries.
+    pub(super) has_tiny_transactions: bool,
+    /// Whether values and pages are tiny too.
+    pub(super) has_tiny_entries: bool,
     /// The race that the run aims at.
     pub(super) focus: Option<Focus>,
 }
@@ -155,6 +159,8 @@ impl Plan {
             deletes_partitions: false,
             detects_crashes: false,
             only_crashes: false,
+            has_tiny_transactions: false,
+            has_tiny_entries: false,
             focus: None,
         };
         plan.faults.extend(choose(random, FaultKind::LATER));

@@ -12,8 +12,8 @@ use super::focus::Focus;
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    cas, crashes, election, group, keys, mutex, partitions, service, shared, slots, steering, store, work,
-    workers,
+    cas, crashes, election, fleet, group, keys, mutex, partitions, service, shared, slots, steering, store,
+    work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -49,6 +49,8 @@ pub enum Subject {
     Crashes,
     /// The nodes run on the compare-and-swap backend, whose store loses data, fills up and is slow.
     Cas,
+    /// The nodes use all core recipes, and have to recover from faults that hit all of them.
+    Fleet,
 }
 
 impl Subject {
@@ -67,6 +69,7 @@ impl Subject {
         Self::Keys,
         Self::Crashes,
         Self::Cas,
+        Self::Fleet,
     ];
 
     /// The events that must occur in a large batch of this workload.
@@ -87,9 +90,10 @@ impl Subject {
             Self::Keys => &[Counter::OF_KEYS],
             Self::Crashes => &[Counter::OF_RECIPES, &[Counter::CrashReported, Counter::CrashReportedLate]],
             Self::Cas => &[Counter::OF_CAS],
+            Self::Fleet => &[&[Counter::Crashed, Counter::Restarted, Counter::StallReported]],
         };
-        let common = (self != Self::Cas).then_some(&Counter::COMMON);
-        let drops = (![Self::Service, Self::Cas].contains(&self)).then_some(&Counter::OF_DROPS);
+        let common = (![Self::Cas, Self::Fleet].contains(&self)).then_some(&Counter::COMMON);
+        let drops = (![Self::Service, Self::Cas, Self::Fleet].contains(&self)).then_some(&Counter::OF_DROPS);
         common.into_iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
     }
 
@@ -121,7 +125,7 @@ impl Subject {
         }
     }
 
-    fn program(self, scene: &Arc<cas::Scene>) -> Program {
+    fn program(self, scene: &Arc<cas::Scene>, fleet: &Arc<fleet::Fleet>) -> Program {
         match self {
             Self::Mutex => mutex::program(),
             Self::Election => election::program(),
@@ -136,6 +140,7 @@ impl Subject {
             Self::Keys => keys::program(),
             Self::Crashes => crashes::program(),
             Self::Cas => scene.program(),
+            Self::Fleet => fleet.program(),
         }
     }
 
@@ -158,7 +163,7 @@ impl Subject {
             Self::Work => {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
-            Self::Workers | Self::Service | Self::Keys | Self::Cas => &[],
+            Self::Workers | Self::Service | Self::Keys | Self::Cas | Self::Fleet => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
             Self::Crashes => {
@@ -185,6 +190,7 @@ impl Subject {
             Self::Keys => "keys",
             Self::Crashes => "crashes",
             Self::Cas => "cas",
+            Self::Fleet => "fleet",
         }
     }
 }
@@ -252,8 +258,12 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Crashes => plan = plan.with_crash_detection(seed.is_multiple_of(5)),
         Subject::Election => plan.cuts_leader_data = !plan.uses_old_primary && seed.is_multiple_of(2),
         Subject::Cas => cas::Trouble::of(seed).shape(&mut plan),
+        Subject::Fleet => fleet::Trouble::shape(seed, &mut plan),
         _ => {}
     }
+    // These seeds include none that the tests keep for a defect.
+    plan.has_tiny_transactions |=
+        seed % 8 == 2 && ![Subject::Store, Subject::Cas, Subject::Fleet].contains(&subject);
     if let Some(focus) = Focus::of(subject, seed) {
         focus.shape(&mut plan);
     }
@@ -264,9 +274,11 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
 #[must_use]
 pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     let (plan, scene) = (plan(subject, seed, settings), cas::Scene::new(cas::Trouble::of(seed)));
+    let fleet = fleet::Fleet::new(seed);
     let _planted = Planted::new(settings.defect);
     ha_core::defects::begin_run();
-    let cluster = Cluster::new(seed, plan, settings.defect, subject.program(&scene), subject.collections());
+    let cluster =
+        Cluster::new(seed, plan, settings.defect, subject.program(&scene, &fleet), subject.collections());
     if subject == Subject::Store {
         cluster.write_log();
     }
@@ -279,6 +291,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     match subject {
         Subject::Service => service::with_bad_observers(|| cluster.run()),
         Subject::Cas => scene.run(&cluster),
+        Subject::Fleet => fleet.run(&cluster),
         _ => cluster.run(),
     }
     if subject == Subject::Work {
@@ -290,6 +303,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     }
     let (history, mut violations) = cluster.recorder.finish();
     violations.extend(super::judge::judge(&history, &cluster.plan));
+    violations.extend(cluster.server.oversized.get().map(|error| format!("Z4: a recipe {error}")));
     if let Some(statement) = ha_core::defects::end_run() {
         violations.push(format!("{ASSERTION}: a state machine has broken its invariant: {statement}"));
     }

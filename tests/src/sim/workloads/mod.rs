@@ -13,6 +13,7 @@ mod cancel;
 pub(super) mod cas;
 pub(super) mod crashes;
 pub(super) mod election;
+pub(super) mod fleet;
 pub(super) mod group;
 pub(super) mod keys;
 pub(super) mod mutex;

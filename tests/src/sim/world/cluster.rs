@@ -13,6 +13,7 @@ use super::network::{Link, Network};
 use super::node::{Clock, SimRuntime};
 use super::processes::{Ended, ProcessTable};
 use super::store::client::SimBackend;
+use super::store::limits::Limits;
 use super::store::server::Server;
 use crate::sim::counters::{Counter, Counters};
 use crate::sim::defects::Defect;
@@ -89,7 +90,8 @@ impl Cluster {
         collections: Vec<Collection>,
     ) -> Arc<Self> {
         let world = World::new(seed);
-        let server = Server::new(&world, defect.and_then(Defect::of_store));
+        let server =
+            Server::new(&world, defect.and_then(Defect::of_store), Limits::new(plan.has_tiny_entries));
         let counters = Arc::new(Counters::default());
         let network = Network::new(&world, plan.conditions, &counters);
         let nemesis = world.add_node(Clock::default());

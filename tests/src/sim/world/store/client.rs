@@ -18,6 +18,7 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
+use super::limits::TINY_OPERATIONS;
 use super::server::{Reply, Server, ServerSession};
 use super::{clock, watch};
 use crate::sim::counters::Counter;
@@ -77,6 +78,9 @@ impl SimBackend {
         capabilities.settles_with_takes = plan.callers > 1;
         capabilities.watches_tell_values = plan.watches_tell_values();
         capabilities.watches_tell_touches = plan.watches_tell_touches();
+        if plan.has_tiny_transactions {
+            capabilities.operations_max = TINY_OPERATIONS;
+        }
         let wire = Wire { server: Arc::clone(server), network: Arc::clone(network), link: Arc::clone(link) };
         Self { wire, capabilities: Arc::new(capabilities), opened, ending: None }
     }
@@ -162,6 +166,7 @@ impl Backend for SimBackend {
             wire: self.wire.clone(),
             runtime,
             at_server,
+            capabilities: Arc::clone(&self.capabilities),
             ending: self.ending.clone(),
             epoch: AtomicU64::new(0),
             next_op: AtomicU64::new(1),
@@ -175,6 +180,7 @@ impl Backend for SimBackend {
 struct SimSession(Arc<Client>);
 
 pub(crate) struct Client {
+    capabilities: Arc<Capabilities>,
     ending: Option<OnSession>,
     pub(crate) wire: Wire,
     pub(crate) runtime: Arc<dyn Runtime>,
@@ -371,6 +377,12 @@ impl Session for SimSession {
     }
 
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
+        if let Err(error) = txn.check(&self.0.capabilities)
+            && error.kind() == ErrorKind::TooLarge
+        {
+            self.0.wire.server.oversized.get_or_init(|| error.to_string());
+            return Err(error);
+        }
         let (answer, result) = oneshot::channel();
         let client = Arc::clone(&self.0);
         let task = async move {

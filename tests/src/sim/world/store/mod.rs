@@ -7,5 +7,6 @@
 
 pub(crate) mod client;
 mod clock;
+pub(crate) mod limits;
 pub(crate) mod server;
 mod watch;

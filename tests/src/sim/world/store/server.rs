@@ -14,6 +14,7 @@ use ha_core::spi::{
 };
 
 use super::client::Wire;
+use super::limits::Limits;
 use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::recorder::Recorder;
@@ -32,6 +33,9 @@ pub(crate) struct Server {
     pub(crate) node: NodeId,
     pub(crate) memory: MemoryBackend,
     pub(crate) bug: Option<StoreBug>,
+    pub(crate) limits: Limits,
+    /// The error of the first transaction that exceeded the capabilities.
+    pub(crate) oversized: OnceLock<String>,
     runtime: Arc<SimRuntime>,
     /// The recorder that logs every commit, if the workload needs that.
     pub(crate) log: OnceLock<Arc<Recorder>>,
@@ -51,12 +55,22 @@ pub(crate) trait CommitObserver: fmt::Debug + Send + Sync {
 impl Server {
     /// A store on a node of its own.
     #[must_use]
-    pub(crate) fn new(world: &Arc<World>, bug: Option<StoreBug>) -> Arc<Self> {
+    pub(crate) fn new(world: &Arc<World>, bug: Option<StoreBug>, limits: Limits) -> Arc<Self> {
         let node = world.add_node(Clock::default());
         let memory = MemoryBackend::new();
         let runtime = world.runtime(node);
         let (world, log, observer) = (Arc::clone(world), OnceLock::new(), OnceLock::new());
-        Arc::new(Self { world, node, memory, bug, runtime, log, observer })
+        Arc::new(Self {
+            world,
+            node,
+            memory,
+            bug,
+            limits,
+            oversized: OnceLock::new(),
+            runtime,
+            log,
+            observer,
+        })
     }
 
     /// Shows each commit to `observer` from now on. Only the first observer is kept.
@@ -162,6 +176,10 @@ impl ServerSession {
         if !self.connection().arrived.insert((epoch, op)) {
             return Reply::Fenced;
         }
+        if let Err(error) = server.limits.admit(&txn) {
+            return Reply::Refused(error);
+        }
+        let pages: Vec<Page> = txn.reads().iter().map(|read| read.page.clone()).collect();
         let before = match server.bug {
             Some(StoreBug::ReadBackBefore) => Some(self.read(&txn).await),
             Some(StoreBug::CreateReplaces) => self.make_room(&txn).await,
@@ -169,7 +187,8 @@ impl ServerSession {
         };
         let shown = server.observer.get().map(|observer| (observer, txn.operations().to_vec()));
         match self.inner.commit(txn).await.map(|outcome| with_reads(outcome, before)) {
-            Ok(outcome) => {
+            Ok(mut outcome) => {
+                server.limits.shorten_reads(&pages, &mut outcome);
                 if let Outcome::Committed(committed) = &outcome {
                     if let Some((observer, mut operations)) = shown {
                         operations.extend_from_slice(&committed.taken);
@@ -193,7 +212,8 @@ impl ServerSession {
         page: Page,
         seen: Revision,
     ) -> Result<Listing, Error> {
-        let listing = self.inner.list(collection, page.clone()).await?;
+        let mut listing = self.inner.list(collection, page.clone()).await?;
+        wire.server.limits.shorten(&page, &mut listing);
         if !page.is_relaxed() {
             return Ok(listing);
         }
