@@ -119,6 +119,8 @@ const RECIPES: &[&[Case]] = &[
     job::outcomes::CASES,
     job::commands::CASES,
     group::barrier::CASES,
+    partition::recovery::CASES,
+    session::stalls::CASES,
 ];
 
 /// All cases, always in the same order.

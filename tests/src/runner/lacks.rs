@@ -28,8 +28,10 @@ const BYTES: &[(&str, usize)] = &[
 ];
 
 /// The cases with more than 50 nodes.
-const NODES: &[(&str, usize)] =
-    &[("partitions_in_trouble::more_members_than_fit_into_one_step_are_served", 110)];
+const NODES: &[(&str, usize)] = &[
+    ("partitions_in_trouble::more_members_than_fit_into_one_step_are_served", 110),
+    ("partitions_recovering::sixty_members_restart_together", 60),
+];
 
 #[derive(Debug, Default)]
 pub(super) struct Lacks {

@@ -171,7 +171,8 @@ async fn lost_requests_and_replies_lose_no_update(cx: Context) {
 
 async fn a_gap_of_a_watch_is_told_as_the_whole_view(cx: Context) {
     let nodes = [cx.node("a").await, cx.node("b").await];
-    let watching = cx.node("watching").await;
+    // A slow reconnect counts as an outage, after which the view keeps a member for this ttl.
+    let watching = cx.builder("watching").ttl(cx.ttl() * 5).connect().await.unwrap();
     let first = join(&nodes[0]).await;
     until_members(&cx, &group(&watching), &["a"]).await;
     let mut changes = group(&watching).changes();

@@ -23,6 +23,7 @@ crate::case::cases! {
     "problems";
     of_an_election { guarantee: "G339", needs: [COLLECTIONS] }
     of_a_work_set { guarantee: "G339", needs: [COLLECTIONS] }
+    a_busy_or_drained_worker_is_not_idle { guarantee: "G339", needs: [COLLECTIONS] }
     of_a_job { guarantee: "G339", needs: [COLLECTIONS] }
     of_a_lock_a_group_and_partitions { guarantee: "G339", needs: [COLLECTIONS] }
     a_corrupt_record_hides_no_other_problem { guarantee: "G339", needs: [COLLECTIONS] }
@@ -78,7 +79,7 @@ async fn of_a_work_set(cx: Context) {
     shows(&cx, &node, &[]).await;
     for _ in 0..2 {
         clock.advance(HOUR * 2);
-        shows(&cx, &node, &[(Cause::Behind, "1 ready item")]).await;
+        shows(&cx, &node, &[(Cause::Behind, "1 ready item"), (Cause::Unclaimed, "1 idle worker")]).await;
         assert!(fail("no route to host").await);
     }
     shows(&cx, &node, &[(Cause::Retrying, "failed 3 times, item: no route to host")]).await;
@@ -95,6 +96,20 @@ async fn of_a_work_set(cx: Context) {
     keyed.enable_keys(OnDeadLetter::Block).await.unwrap();
     keyed.add_all(["1", "2", "3"].map(|id| Item::new(id, 0).key("shop"))).await.unwrap();
     shows(&cx, &node, &[(Cause::NoWorker, "3 open items"), paused]).await;
+}
+
+async fn a_busy_or_drained_worker_is_not_idle(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let node = clock.node(&cx, "a").await;
+    let work = node.work_set::<u8>("w").unwrap();
+    work.add_all(["1", "2"].map(|id| Item::new(id, 0))).await.unwrap();
+    let claim = work.next(1).await.unwrap().remove(0);
+    clock.advance(Duration::from_secs(40));
+    shows(&cx, &node, &[]).await;
+    drop(claim);
+    shows(&cx, &node, &[(Cause::Unclaimed, "see the log of a")]).await;
+    assert_eq!(node.steer().drain("a").await.unwrap(), Answer::Done);
+    shows(&cx, &node, &[]).await;
 }
 
 async fn of_a_job(cx: Context) {

@@ -10,6 +10,7 @@
 //! | [`planners`] | `partitions_planners::` | planners that block or panic |
 //! | [`moves`] | `partitions_moving::` | revoking, draining, restarts and successors |
 //! | [`faults`] | `partitions_in_trouble::` | deaths, deleted entries, rollbacks, limits, layouts |
+//! | [`recovery`] | `partitions_recovering::` | restarts of all members, standbys, outages |
 //! | [`counts`] | `partitions_counts::` | members that disagree about the count |
 //! | [`endings`] | `partitions_ending::` | work that returns or panics; deleting partitions |
 
@@ -19,6 +20,7 @@ pub(super) mod endings;
 pub(super) mod faults;
 pub(super) mod moves;
 pub(super) mod planners;
+pub(super) mod recovery;
 
 use std::sync::Arc;
 

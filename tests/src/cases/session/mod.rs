@@ -13,6 +13,7 @@
 //! | [`shutdown`] | `shutdown::` | what running work can still do in a shutdown and in a drain |
 //! | [`takeover`] | `takeover::` | the name of a node after a restart, and duplicates |
 //! | [`crash_detection`] | `crash_detection::` | a neighbour ends the session of a process that has exited |
+//! | [`stalls`] | `stalls::` | work that stops is reported |
 //! | [`streams`] | `streams::` | observers as streams |
 
 pub(super) mod connecting;
@@ -20,6 +21,7 @@ pub(super) mod coordinator;
 pub(super) mod crash_detection;
 pub(super) mod grants;
 pub(super) mod shutdown;
+pub(super) mod stalls;
 pub(super) mod streams;
 pub(super) mod stuck;
 pub(super) mod takeover;

@@ -193,7 +193,9 @@ impl Client {
     fn last(&self) -> String {
         match self.deliveries.last().unwrap() {
             Delivery::Changed(steps) => steps.iter().map(text).collect::<Vec<_>>().join(" "),
-            Delivery::Resynced(members) => format!("resynced {:?}", members.keys().collect::<Vec<_>>()),
+            Delivery::Resynced(members) | Delivery::Provisional(members) => {
+                format!("resynced {:?}", members.keys().collect::<Vec<_>>())
+            }
             Delivery::Current(current) => format!("current {current}"),
         }
     }

@@ -89,5 +89,5 @@ fn is_long(operation: &Operation) -> bool {
 fn deletes_item(operation: &Operation) -> bool {
     let collection = operation.key().collection().segments();
     matches!(operation, Operation::Delete { .. })
-        && collection.last().is_some_and(|last| last.as_str() == "items")
+        && collection.last().is_some_and(|last| last.as_str() == "item")
 }
