@@ -73,7 +73,7 @@ async fn join_and_restart(store: &Store, size: usize, fleet: &Handle) -> Result<
     let joined = cost(store, size, store.requests()?, Box::pin(joining)).await?;
 
     let returning = async {
-        store.restart();
+        store.restart(Duration::ZERO).await;
         let returns: JoinSet<_> = members.drain(..).map(come_back).collect();
         members = returns.join_all().await.into_iter().collect::<Result<_, _>>()?;
         Ok(())

@@ -1,7 +1,7 @@
 //! What a large fleet costs: `cargo xtask bench fleet [BACKEND ..] [PART ..]`.
 //!
-//! The parts `joins` and `items` have a file each. The part `idle` measures what idle nodes cost one
-//! worker, the store and themselves.
+//! The parts `joins` and `items` have a file each, and `recovery.rs` has `partitions` and
+//! `recipes`. The part `idle` measures what idle nodes cost one worker, the store and themselves.
 //!
 //! A third of the idle nodes observe an election, a third are members of a group, and a third wait
 //! for a lock. The worker takes another lock, in turn on their store and on an empty one. So a ratio
@@ -11,6 +11,7 @@
 mod idle;
 mod items;
 mod joins;
+mod recovery;
 mod stores;
 mod usage;
 
@@ -24,8 +25,8 @@ use rustix::process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimi
 use idle::Fleet;
 use stores::Store;
 
-const BACKENDS: [&str; 5] = ["local", "etcd", "etcd-3.5", "zk", "redis"];
-const PARTS: [&str; 3] = ["idle", "joins", "items"];
+const BACKENDS: [&str; 6] = ["local", "etcd", "etcd-3.5", "zk", "redis", "postgres"];
+const PARTS: [&str; 5] = ["idle", "joins", "items", "partitions", "recipes"];
 const SIZES: [usize; 4] = [1, 50, 200, 1_000];
 /// On a file each node is a process.
 const SIZES_ON_A_FILE: [usize; 3] = [1, 50, 100];
@@ -67,7 +68,9 @@ fn main() -> Result<(), Failure> {
                 continue;
             }
         };
-        let (parts, has_server) = (chosen(&PARTS, &named), shared.address().is_some());
+        let (mut parts, has_server) = (chosen(&PARTS, &named), shared.address().is_some());
+        // The other parts need more connections than PostgreSQL has.
+        parts.retain(|part| backend != "postgres" || ["partitions", "recipes"].contains(part));
         if parts.contains(&"idle") {
             runtime.block_on(measure(backend, &Store::start(backend, false)?, &shared))?;
         }
@@ -77,6 +80,12 @@ fn main() -> Result<(), Failure> {
         }
         if has_server && parts.contains(&"items") {
             runtime.block_on(items::measure(backend))?;
+        }
+        if has_server && parts.contains(&"partitions") {
+            runtime.block_on(recovery::partitions(backend, fleet.handle()))?;
+        }
+        if has_server && parts.contains(&"recipes") {
+            runtime.block_on(recovery::recipes(backend, fleet.handle()))?;
         }
     }
     Ok(())

@@ -1,11 +1,13 @@
 //! A store of its own for each measurement.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use ha_conformance::Missing;
 use ha_conformance::figures::{Failure, failed};
 use ha_conformance::servers::Folder;
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
 
@@ -15,6 +17,7 @@ pub(crate) enum Store {
     Etcd(Etcd),
     ZooKeeper(ZooKeeper),
     Redis(Redis),
+    Postgres(Postgres),
 }
 
 impl Store {
@@ -29,6 +32,7 @@ impl Store {
             "zk" => Self::ZooKeeper(ZooKeeper::builder().start()?),
             "redis" if persists => Self::Redis(Redis::builder().start()?),
             "redis" => Self::Redis(Redis::builder().without_persistence().start()?),
+            "postgres" => Self::Postgres(Postgres::start(15, &["max_connections = 1000"])?),
             _ => Self::Local(Folder::new("fleet")),
         })
     }
@@ -39,6 +43,7 @@ impl Store {
             Self::Etcd(etcd) => Some(etcd.member(0).client_address()),
             Self::ZooKeeper(zookeeper) => Some(zookeeper.member(0).client_address()),
             Self::Redis(redis) => Some(redis.server(0).address()),
+            Self::Postgres(postgres) => Some(postgres.address()),
         }
     }
 
@@ -49,34 +54,41 @@ impl Store {
             Self::Etcd(_) => format!("etcd://{address}"),
             Self::ZooKeeper(_) => format!("zk://{address}"),
             Self::Redis(_) => format!("redis://{address}?first_use=grant"),
+            Self::Postgres(postgres) => postgres.url(),
         }
     }
 
     pub(crate) fn process_id(&self) -> Option<u32> {
         match self {
-            Self::Local(_) => None,
+            Self::Local(_) | Self::Postgres(_) => None,
             Self::Etcd(etcd) => etcd.member(0).process_id(),
             Self::ZooKeeper(zookeeper) => zookeeper.member(0).process_id(),
             Self::Redis(redis) => redis.server(0).process_id(),
         }
     }
 
-    /// Kills the server, and starts it again without waiting for it.
-    pub(crate) fn restart(&self) {
+    /// Kills the server, and starts it again after `outage`. It may not be ready at once.
+    pub(crate) async fn restart(&self, outage: Duration) {
         let host = match self {
             Self::Local(_) => return,
+            Self::Postgres(postgres) => {
+                postgres.crash();
+                tokio::time::sleep(outage).await;
+                return postgres.launch();
+            }
             Self::Etcd(etcd) => &**etcd.member(0),
             Self::ZooKeeper(zookeeper) => &**zookeeper.member(0),
             Self::Redis(redis) => &**redis.server(0),
         };
         host.kill();
+        tokio::time::sleep(outage).await;
         host.launch();
     }
 
     /// How many requests the server has received since its start, by its own count.
     pub(crate) fn requests(&self) -> Result<f64, Failure> {
         let count = match self {
-            Self::Local(_) => None,
+            Self::Local(_) | Self::Postgres(_) => None,
             Self::Etcd(etcd) => {
                 etcd.member(0).metrics().map(|text| sum(&text, &["grpc_server_msg_received_total{"], "} "))
             }
