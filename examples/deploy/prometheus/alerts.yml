@@ -136,6 +136,13 @@ groups:
         annotations:
           summary: "{{ $labels.node }} has no session: check the store and the network."
 
+      - alert: HaStalled
+        expr: ha_stalls > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.recipe }} has stalled on {{ $labels.node }} ({{ $labels.cause }}): read its log."
+
       - alert: HaSessionLost
         expr: increase(ha_sessions_lost_total{reason=~"expired|session_lost|unhealthy"}[15m]) > 0
         labels: { severity: warning }

@@ -314,3 +314,18 @@ tests:
           - exp_labels: { namespace: shop, severity: critical }
             exp_annotations:
               summary: "No process can read the problems of shop."
+
+  - name: a stall that lasts
+    interval: 1m
+    input_series:
+      - series: ha_stalls{namespace="shop",node="a",recipe="work-set",cause="full"}
+        values: 1 1 1 0
+    alert_rule_test:
+      - alertname: HaStalled
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { namespace: shop, node: a, recipe: work-set, cause: full, severity: critical }
+            exp_annotations:
+              summary: "work-set has stalled on a (full): read its log."
+      - alertname: HaStalled
+        eval_time: 3m
