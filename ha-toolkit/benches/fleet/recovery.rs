@@ -182,7 +182,7 @@ async fn serve(node: Coordinator, number: u32, work: Work, ledger: Ledger) {
             repeat(|| election.campaign(), |it| hold(Place::Lead, it.grant())),
             repeat(|| semaphore.acquire(), |it| hold(Place::Permit, it.grant())),
             repeat(|| slots.acquire(), |it| hold(Place::Slot(it.ordinal()), it.grant())),
-            repeat(|| items.next(1), |it| hold(Place::Item(*it[0].payload()), it[0].grant())),
+            repeat(|| items.next(1), |it| hold(Place::Item(it[0].id().parse().unwrap_or(0)), it[0].grant())),
         );
         ended.map(drop)
     };

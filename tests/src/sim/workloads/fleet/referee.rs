@@ -39,6 +39,7 @@ impl Referee {
     }
 
     pub(super) fn worked(&mut self, recipe: &'static str, cluster: &Cluster) {
+        cluster.world.note(cluster.world.now());
         self.worked_at.insert(recipe, cluster.world.now());
     }
 

@@ -377,8 +377,9 @@ impl Session for SimSession {
     }
 
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        if let Err(error) = txn.check(&self.0.capabilities)
-            && error.kind() == ErrorKind::TooLarge
+        // The server has the limit on values, but a higher one on entries.
+        if txn.guards().len() + txn.operations().len() > self.0.capabilities.operations_max
+            && let Err(error) = txn.check(&self.0.capabilities)
         {
             self.0.wire.server.oversized.get_or_init(|| error.to_string());
             return Err(error);
