@@ -100,7 +100,7 @@
 
 /** @typedef {{members: Member[], drained: string[]} & Judged} Group */
 /** @typedef {{holders: Record<string, Holder>} & Judged} Slots */
-/** @typedef {{node: string, assigned: number[], revoking: number[], standby: number[]}} Owner */
+/** @typedef {{node: string, assigned: number[], revoking: number[], standby: number[], live: boolean}} Owner */
 
 /**
  * @typedef {object} Partitions

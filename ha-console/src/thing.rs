@@ -131,6 +131,7 @@ fn partitions(info: &PartitionsInfo) -> Description {
         grants.extend(assigned.iter().chain(&owner.revoking).map(grant));
         owners.push(json!({
             "node": owner.node, "assigned": assigned, "revoking": owner.revoking, "standby": owner.standby,
+            "live": owner.live,
         }));
     }
     let json = json!({

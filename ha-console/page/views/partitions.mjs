@@ -167,9 +167,8 @@ function mapCard(partitions, moves) {
   const fill = (numbers, cell) => {
     for (const partition of numbers) if (partition - first in cells) cells[partition - first] = cell;
   };
-  const members = new Set(partitions.members.map(({ node }) => node));
-  for (const { node, assigned, revoking } of ownersOf(partitions)) {
-    fill(assigned, { node, state: members.has(node) ? "on" : "kept for" });
+  for (const { node, assigned, revoking, live } of ownersOf(partitions)) {
+    fill(assigned, { node, state: live ? "on" : "kept for" });
     fill(revoking, { node, state: "being given up by" });
   }
   /** @type {(partition: number, name: (node: string) => Child) => Child[]} */
