@@ -55,7 +55,7 @@ use crate::log;
 use crate::names::{Collection, Name};
 use crate::runtime::{Instant, begin};
 use crate::session::commands::Successor;
-use crate::session::stalls::{Progress, Stall};
+use crate::session::stalls::{Access, Progress, Stall};
 use crate::session::{Control, Grant, Lifetime, Listener, Shared, Signal};
 use crate::spi::{Lineage, Listing, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use crate::sync::lock;
@@ -131,6 +131,11 @@ impl<D: Driver> Engine<D> {
             return;
         }
         self.feed(Item::Request(request));
+    }
+
+    /// Notes a failure that no answer of the store shows, so that it is reported as a stall.
+    pub(crate) fn note_failure(&self, error: &Error) {
+        lock(&self.progress).note(error, Access::Change, self.shared.runtime().now());
     }
 
     fn feed(self: &Arc<Self>, item: Item<D::Request>) {

@@ -38,6 +38,9 @@ const MEMBERS: u8 = 0;
 const STATUS: u8 = 1;
 /// For how many views the machine remembers the incarnation of a node that has left.
 const REMEMBERED_VIEWS: u64 = 1_000;
+/// A view keeps a missing member through this many outages in a row. Without a limit, an unsteady
+/// connection would keep a dead member for ever.
+const OUTAGES_MAX: u32 = 3;
 /// How many changes the log keeps. A reader that is further behind gets the whole view.
 const LOG_LENGTH: usize = 256;
 
@@ -130,6 +133,8 @@ pub(super) struct ViewState {
     grace: Grace,
     /// The incarnations from before an outage, during the grace period.
     awaited: BTreeMap<String, Token>,
+    /// How many grace periods have begun since the view was last current.
+    outages: u32,
     /// The newest incarnation of each node since the last rollback, also of nodes that have left.
     newest: BTreeMap<String, Sighting>,
     /// How many views the machine has built.
@@ -215,6 +220,7 @@ impl ViewState {
             delivered: Members::new(),
             grace,
             awaited: BTreeMap::new(),
+            outages: 0,
             newest: BTreeMap::new(),
             views: 0,
         }
@@ -224,7 +230,9 @@ impl ViewState {
         let (has_members, has_status) = (self.members.catch_up(), self.status.catch_up());
         if self.grace.advance(has_members && has_status, context) {
             self.awaited = self.delivered.values().map(|it| (it.node.clone(), it.incarnation)).collect();
-        } else if self.grace.until().is_none() {
+            self.outages += 1;
+        }
+        if self.grace.until().is_none() || self.outages > OUTAGES_MAX {
             self.awaited.clear();
         }
         if !(has_members && has_status) {
@@ -233,6 +241,9 @@ impl ViewState {
         let mut members = self.shown_members();
         let kept = self.awaited_besides(&members);
         let is_current = kept.is_empty();
+        if is_current {
+            self.outages = 0;
+        }
         members.extend(kept.clone());
         if std::mem::take(&mut self.has_gap) {
             self.is_current = is_current;

@@ -523,8 +523,7 @@ impl Step<'_> {
         let goal = self.goal(partition);
         let Some(placement) = self.table.placement(partition) else {
             let Goal::Member(member) = goal else { return None };
-            let has_enough_members = self.target.candidates.len() >= self.policy.min_members;
-            return has_enough_members.then_some(Action::Grant(member));
+            return Some(Action::Grant(member));
         };
         let (holder, state) = (&self.table.holders[placement.holder], &self.holders[placement.holder]);
         let stays = matches!(&goal, Goal::Member(member) if *member == holder.member);
@@ -1063,7 +1062,8 @@ impl Watches {
     }
 
     fn is_drained(&self, node: &str) -> bool {
-        self.status.get(&self.keys.status.key(Name::internal(node))).is_some_and(is_drained)
+        Name::parse(node)
+            .is_ok_and(|node| self.status.get(&self.keys.status.key(node)).is_some_and(is_drained))
     }
 
     fn presence(&self, member: &Name) -> Presence {

@@ -18,6 +18,7 @@ use crate::engine::{Callers, Driver, Engine, Latest};
 use crate::error::ErrorKind;
 use crate::log;
 use crate::names::Name;
+use crate::session::stalls::Retries;
 use crate::session::{Event, Grant, Lifetime, LossReason, Shared};
 use crate::spi::{Capabilities, Guard, Stamp, Txn};
 use crate::sync::lock;
@@ -192,9 +193,7 @@ impl Driver for Assignor {
                 evicted,
                 "taking partitions from a member that has not stopped them in time"
             ),
-            assignor::Delivery::Corrupt(error) => {
-                log::error!(partitions = name, %error, "the assignor cannot use the records");
-            }
+            assignor::Delivery::Corrupt(error) => engine.note_failure(&error),
         }
     }
 }
@@ -236,14 +235,14 @@ async fn campaign_and_assign(
     mut planner: PlannerThread,
 ) {
     let (shared, name) = (assignor.shared(), assignor.name().as_str());
-    let runtime = shared.runtime();
+    let (runtime, retries) = (shared.runtime(), Retries::new(shared, "partitions", name));
     loop {
         planner.until_idle().await;
         let leadership = match election.campaign().await {
             Ok(leadership) => leadership,
             Err(error) if error.kind() == ErrorKind::Closed => return,
             Err(error) => {
-                log::warn!(%error, "cannot campaign for assignor; retrying");
+                retries.failed(&error);
                 runtime.sleep_until(runtime.now() + CAMPAIGN_BACK_OFF).await;
                 continue;
             }

@@ -233,8 +233,8 @@ impl Partitions {
         self
     }
 
-    /// Assigns no unowned partition until this many members are present. So the first member of a
-    /// cold start does not get them all. Default: 1.
+    /// Assigns no partition in a cold start until this many members are present. So the first
+    /// member does not get them all. Default: 1.
     ///
     /// A start is cold if no process of the running group is left. While one is, partitions also
     /// fail over below the minimum, and run again after an outage of the store.
@@ -363,10 +363,13 @@ impl Partitions {
     /// # Cancel safety
     /// Reads only.
     pub async fn layout(&self) -> Result<Layout, Error> {
-        self.shared.refuse_fork("read layout of partitions", self.name())?;
+        let closed = || closed("read layout of partitions", self.name());
+        if self.shared.is_closing() {
+            return Err(closed());
+        }
         let observer = self.observer.get_or_init(|| LayoutObserver::engine(&self.shared, &self.name));
         let mut layouts = Layouts::new(Arc::clone(observer));
-        layouts.next().await.ok_or_else(|| closed("read layout of partitions", self.name()))
+        layouts.next().await.ok_or_else(closed)
     }
 
     /// Follows the owners of all partitions as they change.

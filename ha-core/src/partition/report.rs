@@ -52,7 +52,8 @@ pub struct Assignment {
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<PartitionsInfo>, Error> {
     let keys = Keys::new(name);
-    let plan = reading.one(&keys.plan).await?.as_ref().map(decode_plan).transpose()?;
+    let read_plan = || async { reading.one(&keys.plan).await?.as_ref().map(decode_plan).transpose() };
+    let plan = read_plan().await?;
     let members = group::report::read(reading, Keys::KIND, name).await?.map(|group| group.members);
     if plan.is_none() && members.is_none() {
         return Ok(None);
@@ -95,6 +96,10 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
             live,
             stopped,
         });
+    }
+    // A step since the first read may already have moved the stopped partitions.
+    if owners.iter().any(|owner| owner.stopped > 0) && read_plan().await? != plan {
+        owners.iter_mut().for_each(|owner| owner.stopped = 0);
     }
     owners.sort_by(|one, other| one.node.cmp(&other.node));
     let count = plan.map_or(0, |plan| plan.count);

@@ -337,6 +337,10 @@ impl Table {
             _ => stamps.next().flatten(),
         };
         for (holder, stamp) in holders.iter().zip(stamps) {
+            if stamp.is_none() {
+                // The next process of that node would count as the standby.
+                self.holders[*holder].standby.clear();
+            }
             self.holders[*holder].stamp = stamp;
         }
     }

@@ -203,6 +203,7 @@ impl<'a> Filling<'a> {
         let heir = |partition: &u32| {
             let standbys = self.problem.standbys_of(*partition as usize).iter();
             let eligible = standbys.filter(|seat| seats.binary_search(&(**seat as usize)).is_ok());
+            let eligible = eligible.filter(|seat| !self.problem.seats()[**seat as usize].is_away);
             let heir = *eligible.min_by_key(|seat| present[**seat as usize])?;
             present[heir as usize] += 1;
             Some((*partition, heir))

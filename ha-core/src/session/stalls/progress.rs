@@ -99,7 +99,14 @@ impl Progress {
     }
 
     pub(crate) fn on_failure(&mut self, subject: Subject, error: &Error, now: Instant) {
-        let (Some(access), Some(cause)) = (self.forget(subject), cause_of(error)) else { return };
+        if let Some(access) = self.forget(subject) {
+            self.note(error, access, now);
+        }
+    }
+
+    /// Notes a failure that only a success with this `access` disproves.
+    pub(crate) fn note(&mut self, error: &Error, access: Access, now: Instant) {
+        let Some(cause) = cause_of(error) else { return };
         let before = self.failing.take();
         let since = before.as_ref().map_or(now, |it| it.trouble.since);
         let trouble = Trouble { cause, message: format!("{error:#}"), since };

@@ -25,6 +25,11 @@ impl Retries {
         retries
     }
 
+    /// Notes the failure of an attempt that may rightly take long.
+    pub(crate) fn failed(&self, error: &Error) {
+        lock(&self.progress).note(error, Access::Change, self.shared.runtime().now());
+    }
+
     /// Runs one attempt, and notes how it ends.
     pub(crate) async fn attempt<T>(
         &self,
