@@ -20,6 +20,7 @@ use crate::site::{self, LONG, Test};
 
 pub(crate) const TESTS: &[Test] = &[
     ("mailboxes::a_commit_reaches_only_the_watchers_of_what_it_changed", only_watchers),
+    ("mailboxes::a_large_commit_spares_the_many_watchers_of_other_entries", many_watchers),
     ("mailboxes::requests_that_are_lost_or_late_hide_nothing", lost_and_late),
     ("mailboxes::one_that_is_not_read_stays_small_and_hides_nothing", overflow),
     ("mailboxes::one_that_is_due_leaves_nothing_and_its_owner_catches_up", given_up),
@@ -113,6 +114,23 @@ fn only_watchers() {
         one.renew().await.unwrap();
         writer.apply(Txn::new().delete(stamp)).await;
         assert_eq!(received(server, &*one), 1, "a closed watch is still served");
+    });
+}
+
+fn many_watchers() {
+    on_one_server(async |servers, server, writer| {
+        let (concerned, other) = (observer(&servers.url()).await, observer(&servers.url()).await);
+        let mut view = Mirror::open(&*concerned, WatchTarget::Entry(key("19"))).await;
+        let mut others = Vec::new();
+        for number in 20..60 {
+            others.push(Mirror::open(&*other, WatchTarget::Entry(key(&number.to_string()))).await);
+        }
+        let create = |txn: Txn, number: u8| {
+            txn.create_persistent(key(&number.to_string()), "", ha_core::spi::Naming::Unique)
+        };
+        writer.apply((0..20).fold(Txn::new(), create)).await;
+        shows(&mut view, "19").await;
+        assert_eq!(received(server, &*other), 0);
     });
 }
 

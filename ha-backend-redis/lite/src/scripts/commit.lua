@@ -54,6 +54,9 @@ end
 local fields, added, changes = {'revision', revision}, {'ZADD', INDEX}, {}
 local gone, removed, reading
 local is_changed, told
+-- The crowded places with many watches. Their changes are sent one by one after all. Otherwise each
+-- step of an assignor would make a thousand members read their unchanged records.
+local popular
 -- The parts of the answer. The first is reserved for its head.
 local results = {''}
 
@@ -89,6 +92,11 @@ for number = 1, tonumber(take()) do
             local index, place = high * 256 + low, long * 256 + short
             local key, entry = ARGV[index], state[index]
             local is_told, is_silent = operation < CROWDED, operation >= SILENT
+            if not is_told and not is_silent and starting('W' .. sub(key, 1, place), '32')[32] then
+                popular = popular or {}
+                popular[sub(key, 1, place)] = true
+            end
+            if popular and popular[sub(key, 1, place)] then is_told, is_silent = true, false end
             operation = operation % CROWDED
             if operation == DELETE then
                 gone, removed = gone or {'HDEL', STATE}, removed or {'ZREM', INDEX}
