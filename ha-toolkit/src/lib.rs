@@ -107,8 +107,8 @@ pub use builder::{Builder, builder};
 pub use config::Config;
 
 pub use ha_core::{
-    Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat, Stall,
-    LossReason, Token, with_causes,
+    Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
+    LossReason, Stall, Token, with_causes,
 };
 pub use ha_core::{
     election, group, inspect, job, lock, memory, partition, probe, rate, slots, steer, store, work_set,

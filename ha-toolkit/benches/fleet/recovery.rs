@@ -35,9 +35,13 @@ impl Work {
         if let Self::Partitions(count) = self { count } else { 1 + 3 * PLACES }
     }
 
-    /// Two cores serve a thousand nodes and their store only with a longer ttl.
-    fn ttl(self) -> Duration {
-        Duration::from_secs(if matches!(self, Self::Partitions(_)) { 20 } else { 10 })
+    /// The ttl with which two cores can serve both the nodes and their store.
+    fn ttl(self, store: &Store) -> Duration {
+        Duration::from_secs(match (self, store) {
+            (Self::Partitions(_), _) => 20,
+            (Self::Recipes, Store::Postgres(_)) => 30,
+            (Self::Recipes, _) => 10,
+        })
     }
 }
 
@@ -102,8 +106,10 @@ impl<'a> Fleet<'a> {
         let (began, mut starts) = (now(), JoinSet::new());
         for number in 0..self.size {
             let (url, work, ledger) = (self.store.url(), self.work, self.ledger.clone());
-            let builder =
-                ha::builder().node(format!("node-{number}")).ttl(work.ttl()).connect_timeout(PATIENCE);
+            let builder = ha::builder()
+                .node(format!("node-{number}"))
+                .ttl(work.ttl(&self.store))
+                .connect_timeout(PATIENCE);
             let start = async move {
                 let node = builder.connect(&url).await?;
                 tokio::spawn(serve(node.clone(), number, work, ledger));
@@ -118,7 +124,7 @@ impl<'a> Fleet<'a> {
     async fn suffer(&mut self) -> Result<(), Failure> {
         self.kill(self.nodes.len()).await;
         self.start("restart of all").await?;
-        self.store.restart(self.work.ttl() * 3).await;
+        self.store.restart(self.work.ttl(&self.store) * 3).await;
         self.until_all_runs("after an outage", now()).await?;
         self.kill(self.nodes.len() / 3).await;
         self.until_all_runs("loss of a third", now()).await
