@@ -20,6 +20,8 @@ const OUTAGE_MIN: Duration = Duration::from_secs(1);
 pub(crate) struct Grace {
     /// How long the members have, once the store accepts them again.
     span: Duration,
+    /// Whether the watches have ever run. Neither a slow start nor an earlier rollback is an outage.
+    has_run: bool,
     /// Since when the watches are down.
     down_since: Option<Instant>,
     /// The session was lost or the store rolled back since the watches last ran.
@@ -51,7 +53,9 @@ impl Grace {
             return false;
         }
         let was_long = self.down_since.take().is_some_and(|since| since + OUTAGE_MIN <= now);
+        let has_run = std::mem::replace(&mut self.has_run, true);
         let begins = (std::mem::take(&mut self.is_outage) || was_long)
+            && has_run
             && !self.span.is_zero()
             && !planted(Bug::ViewEmptiesAfterOutage);
         if begins {

@@ -233,10 +233,7 @@ impl Machine for LayoutObserver {
             | Input::Closing
             | Input::Request(()) => {}
         }
-        // A slow start is no outage.
-        if self.published.is_some() {
-            self.grace.advance(self.is_running(), context);
-        }
+        self.grace.advance(self.is_running(), context);
         self.publish(out);
     }
 
