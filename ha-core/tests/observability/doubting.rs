@@ -18,6 +18,8 @@ use ha_core::{Effect, Error, ErrorKind};
 
 /// A write to this collection is applied, but reported with an unknown effect.
 pub(crate) const LOST: &str = "lost";
+/// A write to this collection is refused for lack of space.
+pub(crate) const FULL: &str = "full";
 /// Watches of this collection report revisions that lag by this much.
 pub(crate) const LATE: (&str, u64) = ("late", 3);
 
@@ -57,6 +59,9 @@ impl Session for DoubtingSession {
     }
 
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
+        if txn.operations().iter().any(|operation| operation.key().to_string().contains(FULL)) {
+            return Err(Error::new(ErrorKind::Unavailable, "commit").with_store_full(true));
+        }
         let lost = txn.operations().iter().any(|operation| operation.key().to_string().contains(LOST));
         let outcome = self.session.commit(txn).await;
         if lost {

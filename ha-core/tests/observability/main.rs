@@ -13,7 +13,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use doubting::{Doubting, LATE, LOST};
+use doubting::{Doubting, FULL, LATE, LOST};
 use ha_core::group::Profile;
 use ha_core::memory::MemoryBackend;
 use ha_core::runtime::{Runtime, TokioRuntime};
@@ -78,6 +78,7 @@ async fn one_life_of_a_node_is_counted_traced_and_told() {
     assert_names_forge_no_line(&traced).await;
     Box::pin(alerts::assert_gauges_follow_the_store(&recorded)).await;
     Box::pin(attempts::assert_attempts_are_counted_by_outcome(&recorded)).await;
+    Box::pin(assert_a_stall_is_measured_and_logged_once(&recorded, &traced)).await;
     alerts::assert_rules_name_recorded_metrics(&recorded);
     assert_listed(&recorded);
 }
@@ -100,6 +101,24 @@ async fn assert_names_forge_no_line(traced: &Traced) {
     for line in traced.lines() {
         assert!(!line.contains(char::is_control), "{line:?}");
     }
+}
+
+async fn assert_a_stall_is_measured_and_logged_once(recorded: &Recorded, traced: &Traced) {
+    let builder = Coordinator::builder(Arc::new(Doubting::default())).namespace("platform").node("box-1");
+    let node = builder.ttl(Duration::from_secs(3)).connect().await.unwrap();
+    let (mutex, stalls) = (node.mutex(FULL).unwrap(), || recorded.gauge("ha_stalls{recipe=lock,cause=full}"));
+    let stall = async {
+        alerts::until(&node, "the stall", || stalls() > 0.5).await;
+        // Further checks find the same stall.
+        node.runtime().sleep_until(node.runtime().now() + Duration::from_secs(2)).await;
+    };
+    tokio::select! {
+        acquired = mutex.acquire() => panic!("{acquired:?}"),
+        () = stall => {}
+    }
+    alerts::until(&node, "its end", || stalls() < 0.5).await;
+    assert_eq!(traced.lines().iter().filter(|line| line.contains("work has stalled")).count(), 1);
+    assert!(traced.has(&["the stall is over", "name=full"]), "{:#?}", traced.lines());
 }
 
 /// Uses a backend that loses replies and whose watches lag.
