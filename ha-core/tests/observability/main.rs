@@ -113,6 +113,7 @@ async fn assert_a_stall_is_measured_and_logged_once(recorded: &Recorded, traced:
         node.runtime().sleep_until(node.runtime().now() + Duration::from_secs(2)).await;
     };
     tokio::select! {
+        biased;
         acquired = mutex.acquire() => panic!("{acquired:?}"),
         () = stall => {}
     }
