@@ -63,6 +63,10 @@ impl Driver for State {
 
 /// Gives new claims to their caller, or back to the machine if their session has run out.
 fn hand_out(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life: Option<&Arc<Lifetime>>) {
+    if claims.is_empty() {
+        // This needs no session. Given back, it could be delivered again at once, and so for ever.
+        return engine.callers.claims.answer(want.caller, Ok(Vec::new()));
+    }
     let Some(life) = life.filter(|life| life.is_valid()) else {
         let claims = claims.into_iter().map(|new| (new.claim, new.id)).collect();
         return engine.request(Request::Undelivered { want, claims });

@@ -1,4 +1,4 @@
-//! Claims on a store that loses single items.
+//! Claims on a store that loses single items, and in a session that has run out.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,4 +38,20 @@ fn a_claim_whose_item_is_lost_ends_before_the_item_can_be_claimed_again() {
     let again = runtime.block_on(work.next(ITEMS)).unwrap();
     assert_eq!(again.iter().map(|claim| claim.id()).collect::<Vec<_>>(), [lost[0]]);
     assert!(runtime.block_on(claims[2].complete(&())).unwrap().is_applied());
+}
+
+#[test]
+fn an_empty_answer_reaches_its_caller_before_the_end_of_the_session_is_handled() {
+    let runtime = Manual::default();
+    let builder = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a");
+    let node = runtime.block_on(builder.runtime(Arc::new(runtime.clone())).connect()).unwrap();
+    let work = node.work_set::<u32>("hooks").unwrap();
+    runtime.advance(Duration::from_millis(100));
+    // A drained node answers without a request.
+    let shared = work.engine.shared();
+    let (life, mut commands) = (shared.life().unwrap(), shared.commands());
+    commands.is_drained = true;
+    shared.set_commands(life.epoch(), commands);
+    life.end(LossReason::Expired);
+    assert!(runtime.block_on(work.claim(1)).unwrap().is_empty());
 }
