@@ -137,7 +137,10 @@ impl Fleet {
             Trouble::Absence => {
                 self.pass(cluster, TTL);
                 self.referee().excuse(PARTITIONS_PER_NODE);
-                processes[..2].iter().for_each(|process| cluster.crash(process, None));
+                cluster.crash(&processes[0], None);
+                // Until its session has expired, it counts as present and may get more partitions.
+                self.pass(cluster, TTL * 2);
+                cluster.crash(&processes[1], None);
             }
             Trouble::SlowShutdown => self.referee().excuse(1),
         }
