@@ -312,6 +312,20 @@ defects! {
     StallUnreported,
     /// A work-set deletes expired items only after a successful write.
     FullStoreKeepsExpired,
+    /// A kept item goes into an ordinary claim list, so the death of its worker counts against it.
+    KeptItemCharged,
+    /// A worker keeps items beyond its limit.
+    KeepsTooMany,
+    /// A worker keeps its items during a drain or a pause.
+    KeptWhileStopped,
+    /// A worker never gives kept items to one that has too few.
+    KeptItemsNotShared,
+    /// A worker ignores the request to give a kept item back.
+    RecallIgnored,
+    /// A kept item is polled again although the deadline of its last poll has given it back.
+    OverdueItemKept,
+    /// An edit overwrites a kept item without asking its worker for it.
+    KeptItemOverwritten,
 }
 
 #[cfg(feature = "zoo")]

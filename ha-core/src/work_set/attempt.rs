@@ -18,7 +18,7 @@ use super::record::Record;
 use super::state::{Attempts, Successors};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
-use crate::session::Grant;
+use crate::session::{Grant, LossReason};
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -91,7 +91,8 @@ impl<T> Attempt<T> {
         headers::of(&self.claimed.payload)
     }
 
-    /// How often the item was claimed, this attempt included.
+    /// How often the item was claimed, this attempt included. Each poll of a
+    /// [kept](WorkSet::keep) item counts too, until its worker dies.
     #[must_use]
     pub fn number(&self) -> u32 {
         self.claimed.attempts.claims
@@ -160,6 +161,10 @@ impl<T> Attempt<T> {
         async move {
             if is_for_test {
                 return Ok(if claimed.grant.is_valid() { Settled::Applied } else { Settled::Stale });
+            }
+            if claimed.grant.loss() == Some(LossReason::Released) {
+                // If the item is kept, its claim lives on for other attempts.
+                return Ok(Settled::Stale);
             }
             claimed.extend(span).await
         }

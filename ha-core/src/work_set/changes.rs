@@ -12,7 +12,8 @@ use crate::names::Name;
 
 impl<T: Serialize> WorkSet<T> {
     /// Atomically replaces the item that has the same id with `item`. A running item is not
-    /// changed.
+    /// changed. A [kept](Self::keep) item counts as running only if its worker does not give it back
+    /// within about three seconds.
     ///
     /// The new item has its own payload, headers, priority and time, and has never failed. With
     /// [`after`](Item::after) this debounces: the item runs once the calls have paused for that
@@ -45,7 +46,7 @@ impl<T: Serialize> WorkSet<T> {
 
 impl<T> WorkSet<T> {
     /// Makes a waiting item due `delay` from now, in one step. That can be earlier than before, so
-    /// a delay of zero ends a back-off.
+    /// a delay of zero ends a back-off. It reaches a kept item as [`replace`](Self::replace) does.
     ///
     /// # Errors
     /// As [`redrive`](Self::redrive).

@@ -48,6 +48,10 @@ impl Driver for State {
         match delivery {
             Delivery::Added { caller, result } => callers.adds.answer(caller, result),
             Delivery::Claimed { want, claims } => hand_out(engine, want, claims, life),
+            Delivery::Due { want, claims } => match life {
+                Some(life) => make_tickets(engine, want, claims, life),
+                None => callers.claims.answer(want.caller, Ok(Vec::new())),
+            },
             Delivery::Refused { caller, error } => callers.claims.answer(caller, Err(error)),
             Delivery::Settled { caller, results } => callers.settles.answer(caller, Ok(results)),
             Delivery::Extended { caller, result } => callers.extends.answer(caller, result),
@@ -71,6 +75,11 @@ fn hand_out(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life
         let claims = claims.into_iter().map(|new| (new.claim, new.id)).collect();
         return engine.request(Request::Undelivered { want, claims });
     };
+    make_tickets(engine, want, claims, life);
+}
+
+/// A runner skips a ticket whose grant is not valid, and gives its item back.
+fn make_tickets(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life: &Arc<Lifetime>) {
     let life = if want.policy.has_runner { life.lasting() } else { life };
     let (mut grants, mut tickets) = (Vec::with_capacity(claims.len()), Vec::with_capacity(claims.len()));
     for new in claims {

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::headers::{self, Headers};
 use super::lists::{Bundle, Cancellations, List, Part};
 use super::queues::{InQueue, Parked, Place, Tail, Turn};
-use super::record::{IdleWorker, Record, Stage, Tally, Worker};
+use super::record::{IdleWorker, Keeping, Record, Stage, Tally, Worker};
 use crate::fuzz::{self, Random};
 use crate::names::Name;
 
@@ -106,7 +106,10 @@ fn workers_and_tallies_are_read_back_also_after_a_mutation() {
     fuzz::run(|random| {
         let is_dispatcher = random.flag();
         let dispatches_keys = is_dispatcher && random.flag();
-        let worker = Worker { claims: random.flag(), due: random.number(), is_dispatcher, dispatches_keys };
+        let [most, items] = [random.number(), random.number()].map(|it| u32::try_from(it).unwrap_or(0));
+        let keeping = Keeping { most, items, is_busy: random.flag() };
+        let worker =
+            Worker { claims: random.flag(), due: random.number(), is_dispatcher, dispatches_keys, keeping };
         round_trip(random, worker, |worker| worker.encode(), Worker::decode);
         let idle = IdleWorker { wanted: random.number() as usize };
         round_trip(random, idle, |idle| idle.encode(), IdleWorker::decode);

@@ -66,6 +66,13 @@ impl History {
         if self.0.is_empty() { Vec::new() } else { serde_json::from_str(&self.0).unwrap_or_default() }
     }
 
+    /// Returns the history without its postponed attempts.
+    pub(super) fn without_postponements(&self) -> Self {
+        let mut attempts = self.attempts();
+        attempts.retain(|attempt| attempt.end != AttemptEnd::Postponed);
+        Self(serde_json::to_string(&attempts).ok().filter(|_| !attempts.is_empty()).unwrap_or_default())
+    }
+
     /// Returns the history with a further attempt, and without those that no longer fit. Postponed
     /// attempts go first.
     pub(super) fn with(&self, number: u32, occasion: Occasion<'_>, end: AttemptEnd, reason: &str) -> Self {

@@ -198,6 +198,13 @@ impl<T> Seen<T> {
         self.record.is_queued()
     }
 
+    /// Whether a worker [keeps](super::WorkSet::keep) the item between polls. Its status is then
+    /// `Claimed`, and its attempts, reason and history are those of its last write.
+    #[must_use]
+    pub fn is_kept(&self) -> bool {
+        self.record.is_kept()
+    }
+
     /// The priority of the item.
     #[must_use]
     pub fn priority(&self) -> i8 {

@@ -17,6 +17,8 @@ use crate::names::Name;
 const SUSPECTS: &str = "-s";
 /// The suffix in the name of a list of survivors, which are items that a dead worker had prefetched.
 const SURVIVORS: &str = "-v";
+/// The suffix in the name of a claim list of kept items, and of the list that those items name.
+const KEPT: &str = "-k";
 
 /// The value of a list in `ready`, `later` or `done`. `bytes` is the size of its items' payloads,
 /// so that a reader can size its request.
@@ -120,7 +122,7 @@ impl Bundle {
     }
 }
 
-/// The items that the latest commit has cancelled while they ran.
+/// The items that the latest commit has cancelled while they ran, or has recalled.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Cancellations {
     /// How many commits have written the entry.
@@ -235,6 +237,16 @@ pub(super) fn survivors_name(list: &Name) -> Name {
 /// Whether a list names survivors.
 pub(super) fn has_survivors(list: &Name) -> bool {
     list.as_str().ends_with(SURVIVORS)
+}
+
+/// The name of a list, marked as one of kept items.
+pub(super) fn kept_name(list: &Name) -> Name {
+    Name::internal(format!("{list}{KEPT}"))
+}
+
+/// Whether a list names kept items.
+pub(super) fn has_kept(list: &Name) -> bool {
+    list.as_str().ends_with(KEPT)
 }
 
 /// The name of a list of turns. [`worker_of`] reads it.

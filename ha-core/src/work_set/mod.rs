@@ -11,6 +11,7 @@
 // `options.rs`            `Retry` with the back-off of a failed item, and `Retention`
 // `settings.rs`           what is stored with the work-set: its limits, and whether it has keys
 // `claim.rs`, `stream.rs` a claimed item; a stream of them. `unstarted.rs` has those that wait
+// `polls.rs`              how a runner or a stream gets the polls of kept items
 // `item.rs`               an item that is added or read
 // `changes.rs`            replacing, postponing, cancelling, redriving and removing items
 // `dead_letters.rs`       finding, redriving and deleting dead letters by a filter
@@ -34,6 +35,7 @@ mod idle;
 mod item;
 mod lists;
 mod options;
+mod polls;
 mod queues;
 mod record;
 pub(crate) mod report;
@@ -220,6 +222,29 @@ impl<T> WorkSet<T> {
         self
     }
 
+    /// Lets [`run_with`](Self::run_with) and a [stream](Self::stream) keep up to `items` postponed items
+    /// in this process, so that polling them sends no request to the store. Default: 0.
+    ///
+    /// The handler still returns [`Failure::retry_after`]. A kept item stays claimed, but takes no
+    /// handler until it is due. Further items, and those with a delay above ten minutes, go back to
+    /// the store. See Tracking results (`docs/guides/tracking.md`).
+    ///
+    /// # Guarantees
+    /// * The death of a worker counts against none of the items that it keeps. It does count
+    ///   against an item whose first poll on that worker is not yet stored.
+    /// * A shutdown, a drain, a pause and a [limit](Self::set_max_running) give the kept items back,
+    ///   with their due times. They can be cancelled, removed, replaced and postponed.
+    /// * Workers share the kept items in proportion to `items`, to within a tenth.
+    ///
+    /// # Not promised
+    /// The polls of a kept item can have the same token. The store knows neither their number nor
+    /// the due time, so after a crash the item is due at once, and its attempt number falls back.
+    #[must_use]
+    pub fn keep(mut self, items: usize) -> Self {
+        self.policy.keep = u32::try_from(items).unwrap_or(u32::MAX);
+        self
+    }
+
     /// The name of the work-set.
     #[must_use]
     pub fn name(&self) -> &str {
@@ -356,7 +381,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
         }
         loop {
             let tickets =
-                claim_tickets(&self.engine, Policy { prefetch: 0, ..self.policy }, limit, waits).await?;
+                claim_tickets(&self.engine, Policy { prefetch: 0, keep: 0, ..self.policy }, limit, waits)
+                    .await?;
             let is_nothing = tickets.is_empty();
             let mut claims = Vec::with_capacity(tickets.len());
             claims.extend(tickets.into_iter().filter_map(Claim::decode));

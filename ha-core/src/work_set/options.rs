@@ -24,6 +24,12 @@ pub struct Retry {
     pub backoff: Duration,
     /// The longest back-off, give or take a quarter.
     pub backoff_max: Duration,
+    /// Whether only consecutive failures count. An attempt that postpones its item then resets the
+    /// failures, and with them the back-off. It does not reset the abandoned claims.
+    ///
+    /// Use it for an item that is polled for long, whose scattered errors would add up. Its history
+    /// has only the latest postponement, which makes each write smaller.
+    pub consecutive_failures: bool,
 }
 
 impl Default for Retry {
@@ -35,6 +41,7 @@ impl Default for Retry {
             max_abandons: 5,
             backoff: Duration::from_secs(1),
             backoff_max: Duration::from_secs(600),
+            consecutive_failures: false,
         }
     }
 }
@@ -65,6 +72,13 @@ impl Retry {
     #[must_use]
     pub fn backoff_max(mut self, longest: Duration) -> Self {
         self.backoff_max = longest;
+        self
+    }
+
+    /// Sets [`consecutive_failures`](Self::consecutive_failures).
+    #[must_use]
+    pub fn consecutive_failures(mut self, only: bool) -> Self {
+        self.consecutive_failures = only;
         self
     }
 
@@ -136,6 +150,8 @@ pub(super) struct Policy {
     pub(super) has_runner: bool,
     /// How many items a runner or a stream claims beyond its free handlers.
     pub(super) prefetch: usize,
+    /// How many postponed items a runner or a stream keeps.
+    pub(super) keep: u32,
 }
 
 impl Policy {
@@ -163,7 +179,16 @@ mod tests {
     fn each_option_is_set_by_its_own_name_and_leaves_the_others() {
         let (short, long) = (Duration::from_millis(1), Duration::from_millis(2));
         let retry = Retry::default().max_failures(3).max_abandons(4).backoff(short).backoff_max(long);
-        assert_eq!(retry, Retry { max_failures: 3, max_abandons: 4, backoff: short, backoff_max: long });
+        assert_eq!(
+            retry,
+            Retry {
+                max_failures: 3,
+                max_abandons: 4,
+                backoff: short,
+                backoff_max: long,
+                consecutive_failures: false
+            }
+        );
         assert_eq!(Retention::default().time(long).count(7), Retention { time: long, count: 7 });
     }
 

@@ -9,7 +9,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::history::{AttemptEnd, History, Occasion};
-use super::lists::{has_survivors, has_suspects, ready_since, time_of};
+use super::lists::{has_kept, has_survivors, has_suspects, ready_since, time_of};
+use super::options::Retry;
 use super::queues::{InQueue, Place, Queues, Turn};
 use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
@@ -274,9 +275,18 @@ impl<'a> Record<&'a [u8]> {
 
     /// Makes the payload a slice of `value`, which the record was parsed from.
     fn own(self, value: &Bytes) -> Record {
-        let Self { stage, list, queue, priority, claims, failures, abandons, reason, history, payload } =
-            self;
-        let payload = value.slice_ref(payload);
+        let payload = value.slice_ref(self.payload);
+        self.with_payload(payload)
+    }
+
+    /// Copies the payload. A slice would keep the whole answer of the store in memory.
+    pub(super) fn detach(self) -> Record {
+        let payload = Bytes::copy_from_slice(self.payload);
+        self.with_payload(payload)
+    }
+
+    fn with_payload(self, payload: Bytes) -> Record {
+        let Self { stage, list, queue, priority, claims, failures, abandons, reason, history, .. } = self;
         Record { stage, list, queue, priority, claims, failures, abandons, reason, history, payload }
     }
 }
@@ -334,6 +344,16 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         Self { history: self.history.with(self.claims, occasion, end, reason), ..self }
     }
 
+    /// The reason of a postponement does not replace that of a failure that still counts.
+    pub(super) fn note_postponement(&mut self, reason: String, retry: Retry) {
+        if retry.consecutive_failures {
+            self.failures = 0;
+        }
+        if self.failures == 0 {
+            self.reason = reason;
+        }
+    }
+
     /// Counts an abandoned claim. The item is ready again, or a dead letter after `most` of them.
     pub(super) fn abandoned(self, most: u32, now: u64, reason: &str) -> Self {
         let abandons = self.abandons.saturating_add(1);
@@ -360,10 +380,15 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         self.list.as_ref().is_some_and(has_survivors)
     }
 
+    /// Whether a worker keeps the item between its polls. Its list does not exist.
+    pub(super) fn is_kept(&self) -> bool {
+        self.list.as_ref().is_some_and(has_kept)
+    }
+
     /// Since when the item could be claimed from its list.
     pub(super) fn since(&self) -> Option<u64> {
         let since = if self.stage == (Stage::Open { due: 0 }) { ready_since } else { time_of };
-        self.list.as_ref().and_then(since)
+        self.list.as_ref().filter(|list| !has_kept(list)).and_then(since)
     }
 
     /// Whether the item is open and names `list`.
@@ -435,17 +460,33 @@ pub(super) struct Worker {
     /// Whether the worker wakes idle workers. Releases without dispatchers do not read that far.
     pub(super) is_dispatcher: bool,
     /// Whether it does that for the lists of a work-set with keys, which a dispatcher of an earlier
-    /// release cannot see. Each of these two fields is written only if it is true.
+    /// release cannot see.
     pub(super) dispatches_keys: bool,
+    pub(super) keeping: Keeping,
+}
+
+/// What a worker announces about the items that it keeps between polls.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Keeping {
+    /// How many it may keep now.
+    pub(super) most: u32,
+    /// How many it keeps.
+    pub(super) items: u32,
+    /// Whether its handlers could not poll more.
+    pub(super) is_busy: bool,
 }
 
 impl Worker {
+    /// The fields behind `due` are left out from the end, as long as they are zero.
     pub(super) fn encode(self) -> Bytes {
+        let Keeping { most, items, is_busy } = self.keeping;
+        let dispatches_keys = self.is_dispatcher && self.dispatches_keys;
+        let optional = [self.is_dispatcher.into(), dispatches_keys.into(), most, items, is_busy.into()];
+        let written = optional.iter().rposition(|number| *number != 0).map_or(0, |last| last + 1);
         let mut writer = Writer::default();
         [u64::from(FORMAT), u64::from(self.claims), self.due]
             .into_iter()
-            .chain(self.is_dispatcher.then_some(1))
-            .chain((self.is_dispatcher && self.dispatches_keys).then_some(1))
+            .chain(optional.into_iter().take(written).map(u64::from))
             .for_each(|number| writer.number(number));
         writer.finish().into()
     }
@@ -454,9 +495,11 @@ impl Worker {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
         let (claims, due) = (reader.number()? == 1, reader.number()?);
-        let is_dispatcher = reader.number() == Some(1);
-        let dispatches_keys = is_dispatcher && reader.number() == Some(1);
-        is_known.then_some(Self { claims, due, is_dispatcher, dispatches_keys })
+        let mut optional = || reader.small().unwrap_or(0);
+        let is_dispatcher = optional() == 1;
+        let dispatches_keys = optional() == 1 && is_dispatcher;
+        let keeping = Keeping { most: optional(), items: optional(), is_busy: optional() == 1 };
+        is_known.then_some(Self { claims, due, is_dispatcher, dispatches_keys, keeping })
     }
 }
 

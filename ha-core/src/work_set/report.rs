@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::lists::{Bundle, worker_of};
 use super::queues::Parked;
-use super::record::{Keys, Record, Stage};
+use super::record::{self, Keeping, Keys, Record, Stage};
 use super::{OnDeadLetter, PastAttempt, Settings, Stats, settings};
 use crate::error::Error;
 use crate::names::Name;
@@ -54,6 +54,13 @@ pub struct Worker {
     pub node: Option<String>,
     /// The session of the process.
     pub session: String,
+    /// How many items the process [keeps](super::WorkSet::keep), as of up to ten seconds ago. `None`
+    /// if it keeps none and may keep none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept: Option<u32>,
+    /// How many it may keep. `None` without the option, and during a drain, a pause or a limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep_limit: Option<u32>,
 }
 
 /// The state of an item.
@@ -91,6 +98,10 @@ pub struct ItemInfo {
     /// The worker that holds the item. `None` for a claimed item means that its worker has died,
     /// and that another one is about to take the item back.
     pub worker: Option<Worker>,
+    /// Whether the item is claimed because its worker [keeps](super::WorkSet::keep) it between polls.
+    /// Its attempts, reason and history are then those of its last write.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub kept: bool,
     /// The token of the claim that holds the item, or that completed it.
     pub token: Option<Token>,
     /// How often the item was claimed, the present claim included.
@@ -147,7 +158,9 @@ async fn workers(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Worker
     for entry in reading.all(&keys.workers).await? {
         let Some(session) = entry.owner().map(ToString::to_string) else { continue };
         let node = reading.process_of(&session).await?.map(|process| process.node.clone());
-        workers.insert(entry.key().name().clone(), Worker { node, session });
+        let Keeping { most, items, .. } = record::Worker::decode(entry.value()).unwrap_or_default().keeping;
+        let (kept, keep_limit) = ((most > 0 || items > 0).then_some(items), (most > 0).then_some(most));
+        workers.insert(entry.key().name().clone(), Worker { node, session, kept, keep_limit });
     }
     Ok(workers)
 }
@@ -249,6 +262,7 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
         state: ItemState::Ready,
         key: record.key().map(ToString::to_string),
         worker: claim.and_then(|claim| claim.worker.clone()),
+        kept: claim.is_some() && record.is_kept(),
         token: claim.map(|claim| claim.token),
         attempts: record.claims.saturating_add(claim.is_some().into()),
         priority: record.priority,

@@ -22,6 +22,7 @@ use serde::de::DeserializeOwned;
 use tracing::{Instrument, Span};
 
 use super::claim::Ticket;
+use super::polls::Polls;
 use super::state::{Request, Successors, Verdict};
 use super::unstarted::Unstarted;
 use super::{Ask, Attempt, Failure, WorkSet, encode};
@@ -61,10 +62,12 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///   caused by it, so it counts as no failure, and the item is ready again at once.
     /// * The runner holds at most `concurrency` items, its [prefetch](Self::prefetch), and
     ///   [`UNSTORED_RESULTS`](Self::UNSTORED_RESULTS) more. If the store is slow, it claims less.
+    ///   With [`keep`](Self::keep) it also holds that many.
     ///
     /// # Errors
-    /// `InvalidInput` for a concurrency of zero, `Unsupported` on an observer, and `Closed` if the
-    /// coordinator is dropped. The runner waits through outages.
+    /// `InvalidInput` for a concurrency of zero, or for `keep` with a `max_abandons` of 1.
+    /// `Unsupported` on an observer, and `Closed` if the coordinator is dropped. The runner waits
+    /// through outages.
     ///
     /// # Cancel safety
     /// Dropping the future drops the handlers, and then gives their items back.
@@ -103,13 +106,14 @@ impl<T: DeserializeOwned> WorkSet<T> {
         }
         let _counted = self.engine.shared().runners().enter();
         let meters = &self.engine.shared().meters().attempts(self.name());
-        let mut runner = Runner::new(self.clone(), concurrency);
+        let mut runner = Runner::new(self.clone(), concurrency)?;
         let mut running = FuturesUnordered::new();
         let end = poll_fn(|cx| {
             let mut ended = Vec::new();
             loop {
                 // A refill can arrive while every handler is busy, and it wakes this task only once.
                 runner.poll_claims(cx);
+                runner.poll_kept(cx);
                 while running.len() < concurrency
                     && let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx)
                 {
@@ -131,6 +135,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
                 }
             }
             runner.settle_and_ask_for_more(ended, running.len(), &mut handler, cx);
+            runner.ask_for_polls(running.len(), &mut handler, cx);
             runner.end.take_if(|_| running.is_empty()).map_or(Poll::Pending, Poll::Ready)
         })
         .await;
@@ -179,6 +184,7 @@ struct Runner<T> {
     /// The handle's deadline. It begins with the handler, not while a claim is in `waiting`.
     deadline: Option<Duration>,
     claiming: Option<(Ask, Claiming)>,
+    polls: Option<Polls>,
     may_refill: bool,
     /// When the first of the present series of refills arrived.
     refilling_since: Option<Instant>,
@@ -190,10 +196,11 @@ struct Runner<T> {
 }
 
 impl<T: DeserializeOwned> Runner<T> {
-    fn new(mut work: WorkSet<T>, concurrency: usize) -> Self {
+    fn new(mut work: WorkSet<T>, concurrency: usize) -> Result<Self, Error> {
         let deadline = work.policy.deadline.take();
         work.policy.has_runner = true;
-        Self {
+        Ok(Self {
+            polls: Polls::begin(&work)?,
             work,
             concurrency,
             deadline,
@@ -203,7 +210,7 @@ impl<T: DeserializeOwned> Runner<T> {
             waiting: Unstarted::default(),
             closing: None,
             end: None,
-        }
+        })
     }
 
     /// The next claim that can begin now.
@@ -262,7 +269,8 @@ impl<T: DeserializeOwned> Runner<T> {
         let Some((ask, claiming)) = &mut self.claiming else { return };
         let (ask, Poll::Ready(claimed)) = (*ask, claiming.as_mut().poll(cx)) else { return };
         self.claiming = None;
-        self.may_refill = claimed.as_ref().is_ok_and(|tickets| !tickets.is_empty());
+        // Polls are asked for only when no claim waits.
+        self.may_refill = self.polls.is_none() && claimed.as_ref().is_ok_and(|tickets| !tickets.is_empty());
         if let Ask::Refill(_) = ask {
             let now = self.work.engine.shared().runtime().now();
             self.may_refill &= now < *self.refilling_since.get_or_insert(now) + REFILLING;
@@ -273,6 +281,27 @@ impl<T: DeserializeOwned> Runner<T> {
         match claimed {
             Ok(tickets) => self.waiting.extend(tickets),
             Err(error) => self.stop(Err(error)),
+        }
+    }
+
+    fn ask_for_polls(&mut self, running: usize, handler: &mut impl Handler<T>, cx: &mut Context<'_>) {
+        let room = self.concurrency - running;
+        if self.polls.as_ref().is_some_and(|polls| !polls.is_asking())
+            && room > 0
+            && self.is_ready(handler, cx)
+            && let Some(polls) = &mut self.polls
+        {
+            polls.ask(room);
+            // The next round makes the call. Other tasks get their turn first.
+            cx.waker().wake_by_ref();
+        }
+    }
+
+    fn poll_kept(&mut self, cx: &mut Context<'_>) {
+        match self.polls.as_mut().map_or(Poll::Pending, |polls| polls.poll_due(cx)) {
+            Poll::Ready(Ok(tickets)) => self.waiting.extend(tickets),
+            Poll::Ready(Err(error)) => self.stop(Err(error)),
+            Poll::Pending => {}
         }
     }
 
@@ -308,14 +337,14 @@ impl<T: DeserializeOwned> Runner<T> {
         let shared = self.work.engine.shared();
         let is_shutdown = !shared.is_forked() && shared.is_shutting_down();
         let end = if is_shutdown { shared.end_run(closed(RUN, self.work.name())) } else { end };
-        (self.claiming, self.end) = (None, Some(end));
+        (self.claiming, self.polls, self.end) = (None, None, Some(end));
         self.waiting.give_back();
     }
 }
 
 impl<T> Drop for Runner<T> {
     fn drop(&mut self) {
-        self.claiming = None;
+        (self.claiming, self.polls) = (None, None);
         self.work.engine.request(Request::Retire);
     }
 }
@@ -347,12 +376,13 @@ async fn finish<R: Serialize>(
     let successors = lock(&successors).take().unwrap_or_default();
     let (verdict, outcome) = match ended {
         Some(Ok(result)) => (Verdict::Complete(result, successors), "completed"),
+        Some(Err(failure))
+            if matches!(failure.next(), Next::BackOff) && ticket.engine.shared().is_shutting_down() =>
+        {
+            let outcome = report_failure(&Failure::retry_after(Duration::ZERO, failure.reason()));
+            (Verdict::Excuse(failure.into_reason()), outcome)
+        }
         Some(Err(failure)) => {
-            let is_stopping = ticket.engine.shared().is_shutting_down();
-            let failure = match failure.next() {
-                Next::BackOff if is_stopping => Failure::retry_after(Duration::ZERO, failure.reason()),
-                _ => failure,
-            };
             let outcome = report_failure(&failure);
             (ticket.verdict_on(failure), outcome)
         }

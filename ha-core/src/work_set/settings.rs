@@ -156,7 +156,7 @@ impl<T> WorkSet<T> {
     ///   another one began, it ends before the other is claimed.
     /// * A retry, a delay or a dead worker holds up the later items of that key, and no others.
     /// * After a running item is cancelled or removed, the next one waits until its handler or its
-    ///   [`Claim`](super::Claim) is dropped, or until its worker's session ends.
+    ///   [`Claim`](super::Claim) is dropped, its deadline passes, or its worker's session ends.
     ///
     /// `docs/guides/keys.md` says how keys combine with the other features.
     ///

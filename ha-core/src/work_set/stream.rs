@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::oneshot;
 
 use super::claim::Ticket;
+use super::polls::Polls;
 use super::unstarted::Unstarted;
 use super::{Claim, Settled, WorkSet};
 use crate::error::Error;
@@ -41,6 +42,7 @@ struct Futures {
     in_flight: FuturesUnordered<BoxFuture<'static, ()>>,
     /// The call that waits for items.
     claiming: Option<BoxFuture<'static, Result<Vec<Ticket>, Error>>>,
+    polls: Option<Polls>,
     waiting: Unstarted,
 }
 
@@ -57,14 +59,17 @@ impl<T: DeserializeOwned> Claims<T> {
     /// other items.
     ///
     /// # Errors
-    /// As [`WorkSet::next`].
+    /// As [`WorkSet::next`], and `InvalidInput` for [`keep`](WorkSet::keep) with a `max_abandons` of 1.
     ///
     /// # Cancel safety
     /// Dropping the future loses nothing. An item that was claimed for it comes with the next call,
     /// or is given back.
     pub async fn next(&mut self) -> Result<InFlight<T>, Error> {
         let waiting = StopOnDrop(self);
-        poll_fn(|cx| waiting.0.poll_claim(cx)).await
+        let claim = poll_fn(|cx| waiting.0.poll_claim(cx)).await;
+        // After the poll of a kept item, a new call for items would cost a request.
+        std::mem::forget(waiting);
+        claim
     }
 
     /// Converts this into a plain [`Stream`].
@@ -74,8 +79,11 @@ impl<T: DeserializeOwned> Claims<T> {
 
     fn poll_claim(&mut self, cx: &mut Context<'_>) -> Poll<Result<InFlight<T>, Error>> {
         self.work.refuse_observer("claim items")?;
-        let Futures { in_flight, claiming, waiting } =
+        let Futures { in_flight, claiming, polls, waiting } =
             self.futures.get_mut().unwrap_or_else(PoisonError::into_inner);
+        if polls.is_none() {
+            *polls = Polls::begin(&self.work)?;
+        }
         loop {
             while in_flight.poll_next_unpin(cx) == Poll::Ready(Some(())) {}
             waiting.poll_patience(cx);
@@ -93,10 +101,21 @@ impl<T: DeserializeOwned> Claims<T> {
                 self.deadline.inspect(|span| claim.ticket().start_deadline(*span));
                 return Poll::Ready(Ok(InFlight { claim, permit }));
             }
-            let claimed =
-                ready!(claiming.get_or_insert_with(|| self.work.next_tickets(room)).as_mut().poll(cx));
-            *claiming = None;
-            waiting.extend(claimed?);
+            let claimed = claiming.get_or_insert_with(|| self.work.next_tickets(room)).as_mut().poll(cx);
+            let due = polls.as_mut().map_or(Poll::Pending, |polls| {
+                polls.ask(room);
+                polls.poll_due(cx)
+            });
+            if claimed.is_ready() {
+                *claiming = None;
+            } else if due.is_pending() {
+                return Poll::Pending;
+            }
+            for answer in [claimed, due] {
+                if let Poll::Ready(tickets) = answer {
+                    waiting.extend(tickets?);
+                }
+            }
         }
     }
 }
@@ -122,7 +141,10 @@ struct StopOnDrop<'a, T>(&'a mut Claims<T>);
 
 impl<T> Drop for StopOnDrop<'_, T> {
     fn drop(&mut self) {
-        self.0.futures.get_mut().unwrap_or_else(PoisonError::into_inner).claiming = None;
+        let Futures { claiming, polls, .. } =
+            self.0.futures.get_mut().unwrap_or_else(PoisonError::into_inner);
+        *claiming = None;
+        polls.iter_mut().for_each(Polls::stop_asking);
     }
 }
 

@@ -11,7 +11,7 @@ use crate::session::commands::Restraint;
 
 /// Claims that have waited for this long are given back. Other workers can then take them, and the
 /// backlog shows them with their age.
-const PATIENCE: Duration = Duration::from_secs(10);
+pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub(super) struct Unstarted {

@@ -6,11 +6,13 @@
 //!
 //! The entry names only the items of the latest commit, and counts the commits. A worker that has
 //! missed one reads all items that it holds.
+//!
+//! A [kept](super::keep) item that is named but unchanged is *recalled*: an editor waits for it.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use super::txn::{found_items, read_items};
-use super::{Core, Outputs, Purpose, Reply};
+use super::{Core, Outputs, Purpose, Reply, pop_if};
 use crate::defects::{Bug, planted};
 use crate::names::Name;
 use crate::session::LossReason;
@@ -25,7 +27,9 @@ pub(super) struct Canceller {
     /// The items that were named since the last turn.
     named: BTreeSet<Name>,
     has_missed: bool,
-    /// The claims whose items are to be read.
+    /// The claims of named items. They are read first.
+    urgent: BTreeSet<u64>,
+    /// The claims whose items are still to be read after a missed commit.
     unchecked: VecDeque<u64>,
 }
 
@@ -53,13 +57,19 @@ impl Canceller {
     /// No claim is under way during this call. So it also finds one that was cancelled before its
     /// answer arrived.
     pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
-        if self.has_missed || !self.named.is_empty() {
-            let (named, has_missed) = (std::mem::take(&mut self.named), std::mem::take(&mut self.has_missed));
-            self.unchecked.extend(core.held.numbers_where(|held| has_missed || named.contains(&held.id)));
+        if !self.named.is_empty() {
+            let named = std::mem::take(&mut self.named);
+            self.urgent.extend(core.held.numbers_where(|held| named.contains(&held.id)));
         }
-        let held =
-            std::iter::from_fn(|| self.unchecked.pop_front()).filter(|claim| core.held.contains(*claim));
-        let claims: Vec<u64> = held.take(core.limits.items).collect();
+        self.urgent.retain(|claim| core.held.contains(*claim));
+        while pop_if(&mut self.unchecked, |claim| !core.held.contains(*claim)).is_some() {}
+        // One further pass covers all commits that are missed during a pass.
+        if self.unchecked.is_empty() && std::mem::take(&mut self.has_missed) {
+            self.unchecked.extend(core.held.numbers_where(|_| true));
+        }
+        let others = std::iter::from_fn(|| self.unchecked.pop_front())
+            .filter(|claim| core.held.contains(*claim) && !self.urgent.contains(claim));
+        let claims: Vec<u64> = self.urgent.iter().copied().chain(others).take(core.limits.items).collect();
         if claims.is_empty() {
             return false;
         }
@@ -82,13 +92,19 @@ impl Canceller {
             Reply::SessionLost => return,
             Reply::Conflict(_) | Reply::Failed(_) | Reply::Stale => {
                 core.back_off(now);
-                return self.unchecked.extend(claims);
+                return self.unchecked.extend(claims.into_iter().filter(|it| !self.urgent.contains(it)));
             }
         };
         for claim in claims {
+            let was_named = self.urgent.remove(&claim) && !planted(Bug::RecallIgnored);
             let Some(held) = core.held.get(claim) else { continue };
             let reason = match items.get(&held.id) {
-                Some((stamp, _)) if *stamp == held.stamp => continue,
+                Some((stamp, _)) if *stamp == held.stamp => {
+                    if was_named {
+                        core.held.recall(claim);
+                    }
+                    continue;
+                }
                 // Only a cancellation lets another process write a claimed item. It may have been
                 // replaced since.
                 Some((stamp, _)) if stamp.is_same_incarnation(&held.stamp) => LossReason::Cancelled,

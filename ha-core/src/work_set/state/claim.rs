@@ -549,31 +549,10 @@ impl Claimer {
         let policies = policies.chain(std::iter::repeat(core.policy));
         let mut claims = VecDeque::with_capacity(items.len());
         for ((entry, record), policy) in items.into_iter().zip(policies) {
-            let (id, item) = (entry.key().name().clone(), entry.stamp().named_in(&core.keys.items));
-            let attempts =
-                Attempts { claims: record.claims, failures: record.failures, abandons: record.abandons };
-            let (key, payload) = (record.key().cloned(), record.payload.clone());
-            let held = Held {
-                id: id.clone(),
-                stamp: item.clone(),
-                record,
-                list: list_name.clone(),
-                token: list.created().as_u64(),
-                deadline: policy.deadline.map(|span| now + span),
-                policy,
-                is_in_use: key.is_some(),
-            };
-            let (claim, has_keys) = (core.held.add(held, now), core.keys.has_keys());
-            claims.push_back(NewClaim {
-                claim,
-                id,
-                item,
-                list: list.clone(),
-                key,
-                has_keys,
-                payload,
-                attempts,
-            });
+            let held = Held::new(entry.stamp().named_in(&core.keys.items), record, list, policy);
+            let new = held.for_caller(0, list, core.keys.has_keys());
+            let claim = core.held.add(Held { deadline: policy.deadline.map(|span| now + span), ..held }, now);
+            claims.push_back(NewClaim { claim, ..new });
         }
         claims
     }

@@ -1,6 +1,6 @@
 //! The bodies of planted defects. Only the simulator runs them.
 
-use super::held::{Held, Holdings};
+use super::held::{Activity, Held, Holdings};
 use super::settle::Settlement;
 use crate::names::Name;
 use crate::spi::Stamp;
@@ -21,6 +21,8 @@ pub(super) fn complete_without_token(
         deadline: None,
         policy: settlement.policy,
         is_in_use: false,
+        activity: Activity::Running,
+        is_recalled: false,
     };
     holdings.insert(settlement.claim, held);
     settlement

@@ -89,7 +89,7 @@ impl Sleep {
 
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Writes this worker entry, to volunteer, to resign, or to say whether the process claims.
+    /// Writes this worker entry, to volunteer, to resign, or to say what the process claims and keeps.
     Announce(Worker),
     /// Resigns in this entry, which has an earlier name of this process.
     ResignEarlierName(Stamp),
@@ -345,7 +345,8 @@ impl Dispatch {
         let claims = claimer.is_worker(core).filter(|_| is_open).unwrap_or(me.record.claims);
         let is_dispatcher = is_dispatcher && is_open && claims;
         let dispatches_keys = is_dispatcher && core.keys.has_keys();
-        let record = Worker { claims, is_dispatcher, dispatches_keys, ..me.record };
+        let record =
+            Worker { claims, is_dispatcher, dispatches_keys, keeping: core.workers.keeping, ..me.record };
         (record != me.record)
             .then(|| (Step::Announce(record), Txn::new().update(me.stamp.clone(), record.encode())))
     }
@@ -355,10 +356,12 @@ impl Dispatch {
     fn resign_earlier_name(&self, core: &Core) -> Option<(Step, Txn)> {
         let is_earlier = |name: &&Name| core.is_own_name(name) && core.workers.own_name() != Some(*name);
         let claimers = (!core.workers.is_claimer()).then(|| core.workers.claimers()).into_iter().flatten();
-        let names = self.dispatchers.iter().chain(claimers).filter(is_earlier);
+        let keepers = (core.keeps_most > 0).then(|| core.workers.keepers()).into_iter().flatten();
+        let names = self.dispatchers.iter().chain(claimers).chain(keepers.map(|(name, _)| name));
+        let names = names.filter(is_earlier);
         let entry =
             names.filter_map(|name| core.workers.get(name)).find(|it| !self.resigned.contains(it.stamp()))?;
-        let record = Worker { claims: false, is_dispatcher: false, ..Worker::decode(entry.value())? };
+        let record = Worker { due: Worker::decode(entry.value())?.due, ..Worker::default() };
         let txn = Txn::new().update(entry.stamp().clone(), record.encode());
         Some((Step::ResignEarlierName(entry.stamp().clone()), txn))
     }

@@ -7,10 +7,14 @@
 //! A waiting item leaves its list in the commit that changes it, and a claim requires that list to
 //! be unchanged. So a worker gets the item before the edit, or after it.
 //!
+//! A [kept](super::keep) item is claimed, and a poll of it may run. So the editor does not replace
+//! or postpone it. It *recalls* the item from its worker, and tries again after a growing pause.
+//!
 //! An item keeps its place in the queue of its key for as long as it stays open with that key. A dead
 //! letter has a place only while it blocks its key.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -24,6 +28,7 @@ use crate::engine::{Context, Output, invariant};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};
+use crate::time::Instant;
 use crate::work_set::dead_letters::Selection;
 use crate::work_set::item::Status;
 use crate::work_set::lists::{Cancellations, List};
@@ -31,6 +36,11 @@ use crate::work_set::options::Retention;
 use crate::work_set::queues::InQueue;
 use crate::work_set::record::{Counted, Keys, Record, Stage};
 use crate::work_set::settings::has_no_keys;
+
+/// The pause after the first recall of an item. It doubles each time.
+const RECALL_PAUSE: Duration = Duration::from_millis(10);
+/// After this many recalls, which take about 2.5 seconds, the item counts as running.
+const RECALLS: u32 = 8;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::work_set) enum Edit {
@@ -67,6 +77,9 @@ impl Edit {
         let anew = |fresh: Record| Change::Write(Record { claims: record.claims, ..fresh });
         match (self, from) {
             (Self::Replace(fresh), Counted::Claimed) if planted(Bug::RunningItemReplaced) => {
+                anew(fresh.clone())
+            }
+            (Self::Replace(fresh), _) if planted(Bug::KeptItemOverwritten) && record.is_kept() => {
                 anew(fresh.clone())
             }
             (Self::Replace(fresh), Counted::Ready | Counted::Done | Counted::Dead) => anew(fresh.clone()),
@@ -126,9 +139,9 @@ impl Edit {
         )))
     }
 
-    /// Whether the edit ends claims, so that their workers have to be notified.
-    fn ends_claims(&self) -> bool {
-        matches!(self, Self::Cancel(_) | Self::Remove)
+    /// Whether the edit needs some of these items back from the workers that keep them.
+    fn recalls(&self, items: &Items) -> bool {
+        matches!(self, Self::Replace(_) | Self::Postpone { .. }) && items.values().any(|(_, it)| it.is_kept())
     }
 
     /// Whether the edit has to tell waiting items from claimed ones.
@@ -140,18 +153,20 @@ impl Edit {
 #[derive(Debug, Default)]
 pub(super) struct Editor {
     calls: VecDeque<Call>,
+    /// The end of the pause after a recall.
+    paused_until: Option<Instant>,
 }
 
 /// Each step concerns the next batch of the first call.
 #[derive(Debug)]
 pub(super) enum Step {
     /// Reads the items, their dead letters and blocked turns, the settings, and the latest cancellation
-    /// if the edit ends claims.
+    /// if the edit concerns open items.
     ReadItems,
     /// Reads the lists of the open items, and the tails of these keys.
     ReadLists(Batch, Vec<Name>),
     /// Changes the items, which were in the states `found`.
-    Write { found: Vec<Option<Status>>, own: OwnWrites },
+    Write { found: Vec<Option<Status>>, own: OwnWrites, recalls: bool },
 }
 
 /// The entries of a batch, as they were read.
@@ -166,7 +181,15 @@ pub(super) struct Batch {
 
 impl Editor {
     pub(super) fn push(&mut self, caller: u64, ids: Vec<Name>, edit: Edit) {
-        self.calls.push_back(Call { caller, ids, edit, found: Vec::new(), has_written: false });
+        self.calls.push_back(Call { caller, ids, edit, found: Vec::new(), has_written: false, recalls: 0 });
+    }
+
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        self.paused_until
+    }
+
+    pub(super) fn tick(&mut self, now: Instant) {
+        self.paused_until.take_if(|until| *until <= now);
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -182,14 +205,15 @@ impl Editor {
 
     pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
         self.answer_finished(out);
-        let Some(call) = self.calls.front().filter(|_| core.workers.me.is_some()) else { return false };
+        let may_send = core.workers.me.is_some() && self.paused_until.is_none();
+        let Some(call) = self.calls.front().filter(|_| may_send) else { return false };
         let ids = call.next_ids(core);
         let mut txn = read_items(Txn::new(), &core.keys, ids);
         for collection in [&core.keys.dead].into_iter().chain(core.keys.queues().map(|it| &it.blocked)) {
             txn = ids.iter().fold(txn, |txn, id| txn.read_back(collection.clone(), Page::only(id.clone())));
         }
         txn = read_settings(txn, &core.keys);
-        if call.edit.ends_claims() {
+        if call.edit.concerns_open_items() {
             let key = &core.keys.cancellations;
             txn = txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
         }
@@ -217,11 +241,18 @@ impl Editor {
                 let lists = committed.reads.into_iter().flat_map(Listing::into_entries).filter_map(decode);
                 self.send_write(Batch { lists: lists.collect(), ..batch }, tails, core, context, out);
             }
-            (Step::Write { found, own }, Reply::Committed(committed)) => {
+            (Step::Write { found, own, recalls }, Reply::Committed(committed)) => {
                 core.on_written(&own, &committed);
-                if let Some(call) = self.calls.front_mut() {
-                    call.found.extend(found);
-                    call.has_written = true;
+                match self.calls.front_mut() {
+                    Some(call) if recalls && call.recalls < RECALLS => {
+                        self.paused_until = Some(context.now + RECALL_PAUSE * (1 << call.recalls));
+                        call.recalls += 1;
+                    }
+                    Some(call) => {
+                        call.found.extend(found);
+                        call.has_written = true;
+                    }
+                    None => {}
                 }
                 claimer.search_again();
             }
@@ -248,7 +279,7 @@ impl Editor {
         out: &mut Outputs,
     ) {
         let Some(call) = self.calls.front() else { return };
-        let of_cancel = if call.edit.ends_claims() { committed.reads.pop() } else { None };
+        let of_cancel = if call.edit.concerns_open_items() { committed.reads.pop() } else { None };
         let cancellations = of_cancel.and_then(|listing| listing.into_entries().pop());
         if !committed.reads.pop().is_some_and(|settings| core.confirm_keys(&settings)) {
             return;
@@ -297,6 +328,7 @@ impl Editor {
     ) {
         let draft = core.draft(context).map(|draft| draft.knowing(tails));
         let (Some(call), Some(mut draft)) = (self.calls.front_mut(), draft) else { return };
+        let recalls = call.edit.recalls(&batch.items);
         let found =
             batch.write(&call.edit, call.next_ids(core), &core.keys, millis(context.wall), &mut draft);
         if draft.is_empty() {
@@ -304,7 +336,7 @@ impl Editor {
             return;
         }
         let (txn, own) = draft.finish();
-        core.send(Purpose::Edit(Step::Write { found, own }), txn, out);
+        core.send(Purpose::Edit(Step::Write { found, own, recalls }), txn, out);
     }
 
     /// Answers the finished calls at the head of the queue.
@@ -364,6 +396,7 @@ impl Batch {
                 // claim.
                 Change::Keep if is_claimed => {
                     draft.skip_item(id, Some(&stamp));
+                    interrupted.extend(record.is_kept().then(|| id.clone()));
                     continue;
                 }
                 Change::Keep => continue,
@@ -383,9 +416,7 @@ impl Batch {
         if let Edit::Cancel(retention) = edit {
             draft.keep_done_for(*retention);
         }
-        if edit.ends_claims() {
-            self.announce_cancellations(interrupted, keys, draft);
-        }
+        self.announce_cancellations(interrupted, keys, draft);
         found
     }
 
@@ -439,6 +470,8 @@ struct Call {
     /// The results of the ids that are finished.
     found: Vec<Option<Status>>,
     has_written: bool,
+    /// How often its item was recalled.
+    recalls: u32,
 }
 
 impl Call {

@@ -21,10 +21,12 @@
 //!
 //! A claim ends at once when its item is cancelled, but its handler takes a while to stop. If the
 //! item has a key, its id stays in the claim list until then, which keeps the key's next item waiting.
+//! The deadline of the claim ends that wait, as it would have without the cancellation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::claim::{Attempts, NewClaim};
 use super::txn::Items;
 use super::workers::Workers;
 use super::{Delivery, Outputs};
@@ -33,7 +35,7 @@ use crate::names::{Collection, Key, Name};
 use crate::session::LossReason;
 use crate::spi::{Conflict, Stamp};
 use crate::time::Instant;
-use crate::work_set::lists::worker_of;
+use crate::work_set::lists::{has_kept, worker_of};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Record, Stage};
 
@@ -48,14 +50,22 @@ pub(super) struct Holdings {
     /// The claims by their numbers. They are boxed, because a map moves its values as it changes.
     claims: BTreeMap<u64, Box<Held>>,
     last_number: u64,
-    /// The claim lists and ids of the claims that have ended while they are [in use](Held::is_in_use).
-    stopping: BTreeMap<u64, (Name, Name)>,
+    /// How many of them are of [kept](super::keep) items.
+    kept: usize,
+    /// Those that rest, by the time of their next poll.
+    resting: BTreeSet<(Instant, u64)>,
+    /// Those that were recalled since the keeper last asked.
+    recalled: Vec<u64>,
+    /// The claims that have ended while they are [in use](Held::is_in_use).
+    stopping: BTreeMap<u64, Box<Held>>,
     lists: BTreeMap<Name, ClaimList>,
     /// No claim has an earlier deadline. It may be that of a claim that has ended.
     first_deadline: Option<Instant>,
     trial: Option<Trial>,
     /// Whether a list has come into doubt since the rescuer last asked.
     has_new_doubts: bool,
+    /// The kept lists that have. The rescuer reads just these, because a worker has hundreds.
+    doubted: BTreeSet<Name>,
 }
 
 /// A claim of this process.
@@ -74,6 +84,51 @@ pub(super) struct Held {
     pub(super) policy: Policy,
     /// Whether the item has a key, and its holder may still work on it.
     pub(super) is_in_use: bool,
+    pub(super) activity: Activity,
+    /// Whether an editor waits for this process to give the item back.
+    pub(super) is_recalled: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Activity {
+    /// A caller has the claim.
+    Running,
+    /// The item is kept, and its next poll is due at this time. It has no grant.
+    Resting(Instant),
+    /// A verdict is on its way to the store, so the item must not rest.
+    Ending,
+}
+
+impl Held {
+    /// A claim that the commit of `list` has made, without a deadline.
+    pub(super) fn new(stamp: Stamp, record: Record, list: &Stamp, policy: Policy) -> Self {
+        Self {
+            id: stamp.key().name().clone(),
+            stamp,
+            list: list.key().name().clone(),
+            token: list.created().as_u64(),
+            deadline: None,
+            policy,
+            is_in_use: record.key().is_some(),
+            activity: Activity::Running,
+            is_recalled: false,
+            record,
+        }
+    }
+
+    pub(super) fn for_caller(&self, claim: u64, list: &Stamp, has_keys: bool) -> NewClaim {
+        let Record { claims, failures, abandons, .. } = self.record;
+        NewClaim {
+            claim,
+            id: self.id.clone(),
+            item: self.stamp.clone(),
+            list: list.clone(),
+            key: self.record.key().cloned(),
+            has_keys,
+            payload: self.record.payload.clone(),
+            attempts: Attempts { claims, failures, abandons },
+        }
+    }
 }
 
 /// A claim list of this process.
@@ -112,7 +167,7 @@ impl Holdings {
     }
 
     fn stopping_in(&self, list: &Name) -> impl Iterator<Item = &Name> {
-        self.stopping.values().filter(move |(of, _)| of == list).map(|(_, id)| id)
+        self.stopping.values().filter(move |held| held.list == *list).map(|held| &held.id)
     }
 
     pub(super) fn contains(&self, claim: u64) -> bool {
@@ -151,6 +206,9 @@ impl Holdings {
             self.trial.is_none_or(|trial| self.contains(trial.claim)),
             "a suspect keeps other suspects out only while it is held",
         );
+        let rests =
+            |(due, claim)| self.get(claim).is_some_and(|held| held.activity == Activity::Resting(due));
+        invariant(self.resting().take(SAMPLE).all(rests), "only an item that is held and rests is polled");
     }
 
     // How claims begin and end --------------------------------------------------------------------
@@ -171,12 +229,25 @@ impl Holdings {
     }
 
     pub(super) fn insert(&mut self, claim: u64, held: Held) {
+        self.kept += usize::from(held.record.is_kept());
+        if let Activity::Resting(due) = held.activity {
+            self.resting.insert((due, claim));
+        }
         self.claims.insert(claim, Box::new(held));
+    }
+
+    fn remove(&mut self, claim: u64) -> Option<Box<Held>> {
+        let held = self.claims.remove(&claim)?;
+        self.kept -= usize::from(held.record.is_kept());
+        if let Activity::Resting(due) = held.activity {
+            self.resting.remove(&(due, claim));
+        }
+        Some(held)
     }
 
     /// Removes a claim that this process has settled.
     pub(super) fn on_settled(&mut self, claim: u64) {
-        let Some(held) = self.claims.remove(&claim) else { return };
+        let Some(held) = self.remove(claim) else { return };
         let Some(list) = self.lists.get_mut(&held.list) else { return };
         list.open = list.open.map(|open| open.saturating_sub(1));
         if list.open == Some(0) {
@@ -187,10 +258,10 @@ impl Holdings {
     /// Removes a claim whose item another process has changed. A rollback can undo that change and
     /// restore the claim, so its list is in doubt.
     pub(super) fn on_item_changed(&mut self, claim: u64) {
-        let Some(held) = self.claims.remove(&claim) else { return };
+        let Some(held) = self.remove(claim) else { return };
         self.doubt_list(&held.list);
         if held.is_in_use {
-            self.stopping.insert(claim, (held.list, held.id));
+            self.stopping.insert(claim, held);
         }
     }
 
@@ -198,14 +269,17 @@ impl Holdings {
     pub(super) fn on_unused(&mut self, claim: u64) {
         if let Some(held) = self.claims.get_mut(&claim) {
             held.is_in_use = false;
-        } else if let Some((list, _)) = self.stopping.remove(&claim) {
-            self.doubt_list(&list);
+        } else if let Some(held) = self.stopping.remove(&claim) {
+            self.doubt_list(&held.list);
         }
     }
 
     fn doubt_list(&mut self, name: &Name) {
-        if let Some(list) = self.lists.get_mut(name) {
-            list.open = None;
+        let Some(list) = self.lists.get_mut(name) else { return };
+        list.open = None;
+        if has_kept(name) {
+            self.doubted.insert(name.clone());
+        } else {
             self.has_new_doubts = true;
         }
     }
@@ -245,7 +319,7 @@ impl Holdings {
     pub(super) fn lose_list(&mut self, list: &Name, reason: LossReason, out: &mut Outputs) {
         self.lists.remove(list);
         for claim in self.numbers_where(|held| held.list == *list) {
-            self.claims.remove(&claim);
+            self.remove(claim);
             out.push(lost(claim, reason));
         }
     }
@@ -255,10 +329,13 @@ impl Holdings {
         let revision = workers.view().revision().as_u64();
         let mut exists: BTreeMap<Name, bool> = BTreeMap::new();
         let mut is_missing = |worker| !*exists.entry(worker).or_insert_with_key(|it| workers.contains(it));
+        if !self.lists.keys().filter_map(worker_of).any(&mut is_missing) {
+            return;
+        }
         let is_lost =
             |held: &Held| revision >= held.token && worker_of(&held.list).is_some_and(&mut is_missing);
         for claim in self.numbers_where(is_lost) {
-            if let Some(held) = self.claims.remove(&claim) {
+            if let Some(held) = self.remove(claim) {
                 // There may be no other worker to rescue the item.
                 self.lists.remove(&held.list);
                 self.has_new_doubts = true;
@@ -277,6 +354,74 @@ impl Holdings {
         self.claims.clear();
         self.stopping.clear();
         self.lists.clear();
+        (self.kept, self.resting, self.recalled, self.doubted) = Default::default();
+    }
+
+    // Kept items ----------------------------------------------------------------------------------
+
+    pub(super) fn kept(&self) -> usize {
+        self.kept
+    }
+
+    pub(super) fn get_kept_mut(&mut self, claim: u64) -> Option<&mut Held> {
+        if self.kept == 0 {
+            return None;
+        }
+        self.claims.get_mut(&claim).map(Box::as_mut).filter(|held| held.record.is_kept())
+    }
+
+    /// The claims that rest, each with the time of its next poll, the earliest first.
+    pub(super) fn resting(&self) -> impl Iterator<Item = (Instant, u64)> {
+        self.resting.iter().copied()
+    }
+
+    pub(super) fn due_by(&self, time: Instant) -> impl Iterator<Item = u64> {
+        self.resting().take_while(move |(due, _)| *due <= time).map(|(_, claim)| claim)
+    }
+
+    /// The kept lists that have at most this many claims left.
+    pub(super) fn kept_lists_up_to(&self, claims: usize) -> impl Iterator<Item = &Name> {
+        let small = self.lists.iter().filter(move |(_, list)| list.open.is_some_and(|open| open <= claims));
+        small.map(|(name, _)| name).filter(|name| has_kept(name))
+    }
+
+    /// Ends the rest of a claim for its next attempt, which has the options of its runner.
+    pub(super) fn begin_poll(&mut self, claim: u64, policy: Policy, has_keys: bool) -> Option<NewClaim> {
+        self.end_rest(claim)?;
+        let held = self.claims.get_mut(&claim)?;
+        (held.activity, held.policy, held.is_in_use) =
+            (Activity::Running, policy, held.record.key().is_some());
+        held.record.claims = held.record.claims.saturating_add(1);
+        Some(held.for_caller(claim, &self.lists.get(&held.list)?.stamp, has_keys))
+    }
+
+    /// Lets a claim rest until `due`. The next write of its item stores what has changed.
+    pub(super) fn on_polled(&mut self, claim: u64, reason: String, due: Instant) {
+        let Some(held) = self.claims.get_mut(&claim) else { return };
+        held.record.note_postponement(reason, held.policy.retry);
+        (held.activity, held.deadline) = (Activity::Resting(due), None);
+        self.resting.insert((due, claim));
+    }
+
+    /// Returns the id and the due time, or `None` if the claim does not rest. The caller settles it.
+    pub(super) fn end_rest(&mut self, claim: u64) -> Option<(Name, Instant)> {
+        let held = self.claims.get_mut(&claim)?;
+        let Activity::Resting(due) = held.activity else { return None };
+        held.activity = Activity::Ending;
+        self.resting.remove(&(due, claim));
+        Some((held.id.clone(), due))
+    }
+
+    /// Has a kept item given back: at once, or at the end of the poll that runs.
+    pub(super) fn recall(&mut self, claim: u64) {
+        if let Some(held) = self.get_kept_mut(claim) {
+            held.is_recalled = true;
+            self.recalled.push(claim);
+        }
+    }
+
+    pub(super) fn take_recalled(&mut self) -> Vec<u64> {
+        std::mem::take(&mut self.recalled)
     }
 
     // Claim lists ---------------------------------------------------------------------------------
@@ -307,6 +452,15 @@ impl Holdings {
         std::mem::take(&mut self.has_new_doubts)
     }
 
+    /// The kept lists in doubt that the rescuer has yet to read.
+    pub(super) fn doubted(&self) -> &BTreeSet<Name> {
+        &self.doubted
+    }
+
+    pub(super) fn pop_doubted(&mut self) -> Option<Name> {
+        self.doubted.pop_first()
+    }
+
     /// Handles the claim lists that `conflict` names. They are entries of `claims`.
     pub(super) fn on_lists_conflict(&mut self, conflict: &Conflict, claims: &Collection, out: &mut Outputs) {
         for name in conflict.keys.iter().filter(|key| key.collection() == claims).map(Key::name) {
@@ -322,9 +476,10 @@ impl Holdings {
 
     // Deadlines -----------------------------------------------------------------------------------
 
-    /// Sets the deadline of a claim, if it is still held.
+    /// Sets the deadline of a claim, if it is still held and does not rest.
     pub(super) fn start_deadline(&mut self, claim: u64, deadline: Instant, out: &mut Outputs) {
-        if let Some(held) = self.claims.get_mut(&claim) {
+        let held = self.claims.get_mut(&claim).or_else(|| self.stopping.get_mut(&claim));
+        if let Some(held) = held.filter(|held| !matches!(held.activity, Activity::Resting(_))) {
             held.deadline = Some(deadline);
             self.wake_by(deadline);
             out.push(Output::Deliver(Delivery::Deadline { claim, at: deadline }));
@@ -344,10 +499,16 @@ impl Holdings {
         }
         for (claim, held) in &mut self.claims {
             if held.deadline.take_if(|deadline| *deadline <= now).is_some() {
+                held.activity = Activity::Ending;
                 overdue.push(*claim);
             }
         }
-        self.first_deadline = self.claims.values().filter_map(|held| held.deadline).min();
+        let hung = self.stopping.iter().filter(|(_, held)| held.deadline.is_some_and(|at| at <= now));
+        for claim in Vec::from_iter(hung.map(|(claim, _)| *claim)) {
+            self.on_unused(claim);
+        }
+        self.first_deadline =
+            self.claims.values().chain(self.stopping.values()).filter_map(|held| held.deadline).min();
         overdue
     }
 

@@ -36,6 +36,7 @@
 //! |---|---|
 //! | [`successors`] | adds the items that follow a completion, on behalf of `settle` |
 //! | [`queues`] | runs the items of each key in order |
+//! | [`keep`], [`balance`] | keep postponed items in this process; spread them over the workers |
 //! | [`extend`] | moves the deadlines of claims |
 //! | [`edit`] | replaces, postpones, cancels, redrives and removes items |
 //! | [`cancel`] | ends the claims of items that were cancelled or removed |
@@ -52,6 +53,7 @@
 
 mod add;
 mod affinity;
+mod balance;
 mod cancel;
 mod candidate;
 mod claim;
@@ -63,6 +65,7 @@ mod dispatch;
 mod edit;
 mod extend;
 mod held;
+mod keep;
 mod queues;
 mod reconcile;
 mod rescue;
@@ -93,6 +96,7 @@ pub(super) use edit::Edit;
 use edit::Editor;
 use extend::Extender;
 use held::Holdings;
+use keep::Keeper;
 use queues::strays::{self, Adopter};
 use queues::sweep::{self, Sweeper};
 use queues::{Sequencer, TurnList};
@@ -149,7 +153,13 @@ pub(super) enum Request {
     Add { caller: u64, items: Vec<(Name, Record)>, policy: Policy },
     /// Claim items.
     Claim(Want),
-    /// The caller of `Claim` has stopped waiting.
+    /// Wait until kept items are due.
+    Poll(Want),
+    /// A runner or a stream has begun that may keep this many items.
+    KeepMore(u32),
+    /// It takes no more polls.
+    KeepFewer(u32),
+    /// The caller of `Claim` or `Poll` has stopped waiting.
     Cancel { caller: u64 },
     /// The session ran out before these claims reached their caller.
     Undelivered { want: Want, claims: Vec<(u64, Name)> },
@@ -182,6 +192,8 @@ pub(super) enum Delivery {
     Added { caller: u64, result: Result<Vec<Option<Existing>>, Error> },
     /// The list is empty if the caller does not wait and nothing is ready.
     Claimed { want: Want, claims: Vec<NewClaim> },
+    /// The next polls of kept items.
+    Due { want: Want, claims: Vec<NewClaim> },
     /// The caller of `Claim` gets nothing.
     Refused { caller: u64, error: Error },
     /// Each claim has its own result, because they may need several requests.
@@ -208,6 +220,7 @@ pub(super) struct State {
     adder: Adder,
     claimer: Claimer,
     settler: Settler,
+    keeper: Keeper,
     rescuer: Rescuer,
     cleaner: Cleaner,
     extender: Extender,
@@ -243,6 +256,8 @@ struct Core {
     workers: Workers,
     control: Control,
     held: Holdings,
+    /// How many items the runners of this process may keep together.
+    keeps_most: u64,
     /// The lists of turns that this process has written or taken over.
     turns: VecDeque<TurnList>,
     /// Whether there may be turns that are free, and in none of those lists.
@@ -354,7 +369,7 @@ impl Machine for State {
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         self.core.session.apply(&input);
         match input {
-            Input::Request(request) => self.on_request(request, context.now, out),
+            Input::Request(request) => self.on_request(request, context, out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context, out),
             Input::Stale { tag } => {
                 if let Some(purpose) = self.core.pending.take(tag) {
@@ -368,7 +383,6 @@ impl Machine for State {
             Input::SessionDown => self.on_session_down(context, out),
             Input::Closing | Input::Tick | Input::Listed { .. } => {}
         }
-        self.rescuer.notice_doubts(&mut self.core.held);
         self.advance(context, out);
         // Beside other callers, the turns might never run out.
         if !self.has_turns() || !self.claimer.is_empty() {
@@ -397,6 +411,8 @@ impl Machine for State {
             self.claimer.next_wake(),
             self.dispatch.next_wake(),
             self.dead_retention.next_wake(),
+            self.keeper.next_wake(&self.core),
+            self.editor.next_wake(),
             held.next_wake(),
         ];
         of_parts.into_iter().chain([session.retry_at(), session.hold_until()]).flatten().min()
@@ -424,6 +440,7 @@ impl State {
             turn: 0,
             adder: Adder::default(),
             settler: Settler::default(),
+            keeper: Keeper::default(),
             rescuer: Rescuer::default(),
             cleaner: Cleaner::default(),
             extender: Extender::default(),
@@ -442,8 +459,8 @@ impl State {
 
     // Inputs --------------------------------------------------------------------------------------
 
-    fn on_request(&mut self, request: Request, now: Instant, out: &mut Outputs) {
-        let core = &mut self.core;
+    fn on_request(&mut self, request: Request, context: &Context<'_>, out: &mut Outputs) {
+        let (core, now) = (&mut self.core, context.now);
         match request {
             Request::Add { caller, items, policy } => {
                 if policy.retention != Retention::default() {
@@ -455,15 +472,32 @@ impl State {
                 core.policy = want.policy;
                 self.claimer.push(want, core, now);
             }
-            Request::Cancel { caller } => self.claimer.cancel(caller),
+            Request::Poll(want) => self.keeper.push(want),
+            Request::KeepMore(items) => core.keeps_most += u64::from(items),
+            Request::KeepFewer(items) => core.keeps_most = core.keeps_most.saturating_sub(items.into()),
+            Request::Cancel { caller } => {
+                self.claimer.cancel(caller);
+                self.keeper.cancel(caller);
+            }
             Request::Undelivered { want, claims } => {
                 self.settler.release(claims, core, out);
                 self.claimer.push_front(want);
             }
-            Request::Settle { caller, policy, endings } => {
-                self.settler.push(caller, policy, endings, core, out);
+            Request::Settle { caller, policy, mut endings } => {
+                let count = endings.len();
+                endings.retain_mut(|ending| !keep::rest(ending, core, context));
+                // A caller postpones one claim at a time.
+                if let Some(caller) = caller.filter(|_| endings.len() < count) {
+                    out.push(Output::Deliver(Delivery::Settled {
+                        caller,
+                        results: vec![Ok(Settled::Applied)],
+                    }));
+                } else {
+                    self.settler.push(caller, policy, endings, core, out);
+                }
             }
-            Request::SettleAndClaim { endings, want } => {
+            Request::SettleAndClaim { mut endings, want } => {
+                endings.retain_mut(|ending| !keep::rest(ending, core, context));
                 core.policy = want.policy;
                 self.settler.push(None, want.policy, endings, core, out);
                 self.claimer.push(want, core, now);
@@ -733,6 +767,10 @@ impl State {
         self.claimer.tick(&mut self.core, now);
         self.dead_retention.tick(&self.core, now);
         self.settler.expire_overdue(&mut self.core, now, out);
+        // A deadline may have ended the wait for a handler that is stopping.
+        self.rescuer.notice_doubts(&mut self.core.held);
+        self.keeper.tick(&mut self.core, &self.claimer, &mut self.settler, context, out);
+        self.editor.tick(now);
         self.claimer.answer_if_barred(&self.core, out);
         if self.core.session.is_down() {
             return;
@@ -765,12 +803,12 @@ impl State {
         let Self { core, claimer, settler, dispatch, .. } = self;
         match turn {
             Turn::Settle | Turn::Claim => {
-                let is_awake = !dispatch.is_asleep(core, claimer);
+                let may_claim = !dispatch.is_asleep(core, claimer) && self.keeper.balance.may_claim();
                 self.orphan_letters.send(core, out)
-                    || (is_awake && claimer.send_with_settlements(settler, core, context, out))
+                    || (may_claim && claimer.send_with_settlements(settler, core, context, out))
                     || match turn {
                         Turn::Settle => settler.send(core, context, out),
-                        _ => is_awake && settler.keeps_up() && claimer.send(core, context, out),
+                        _ => may_claim && settler.keeps_up() && claimer.send(core, context, out),
                     }
             }
             Turn::Queues if !core.keys.has_keys() => false,
@@ -807,6 +845,7 @@ impl State {
         self.settler.ends_held_claims(&self.core.held)
             || !(self.adder.is_empty() && self.claimer.is_empty() && self.editor.is_empty())
             || self.has_turns()
+            || !self.core.held.doubted().is_empty()
     }
 
     /// Whether the items of some keys may wait for this process.
@@ -868,6 +907,7 @@ impl Core {
             pending: Pending::default(),
             policy: Policy::default(),
             held: Holdings::default(),
+            keeps_most: 0,
             turns: VecDeque::new(),
             must_sweep: false,
         }

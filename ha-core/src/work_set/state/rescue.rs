@@ -48,6 +48,8 @@ pub(super) struct Rescuer {
     is_incomplete: bool,
     /// Whether the round includes the own claim lists.
     includes_own: bool,
+    /// The kept list in doubt, if the round reads only that one.
+    only: Option<Name>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -120,12 +122,29 @@ impl Rescuer {
         }
     }
 
+    /// A round that reads only this own list.
+    fn round_for(&self, list: Name) -> Self {
+        Self {
+            round: self.round + 1,
+            phase: Phase::All,
+            includes_own: true,
+            only: Some(list),
+            ..Self::default()
+        }
+    }
+
     /// Whether the round may still make items ready.
     pub(super) fn may_find_claims(&self) -> bool {
         matches!(self.phase, Phase::Preferred | Phase::All)
     }
 
     fn next_phase(&mut self, claimer: &mut Claimer) {
+        if let Some(list) = self.only.take() {
+            let again = self.is_incomplete.then(|| self.round_for(list));
+            *self = again.unwrap_or(Self { round: self.round, ..Self::default() });
+            // Non-blocking callers have waited for this.
+            return claimer.search_again();
+        }
         let phase = match self.phase {
             Phase::Preferred | Phase::All if self.is_incomplete => Phase::All,
             Phase::Preferred | Phase::All => {
@@ -144,7 +163,13 @@ impl Rescuer {
     /// A worker that `is_asleep` leaves dead workers to the dispatchers, until it is woken.
     pub(super) fn send(&mut self, core: &mut Core, is_asleep: bool, out: &mut Outputs) -> bool {
         let has_joined = core.workers.me.is_some() && core.workers.is_known();
-        if self.phase == Phase::Rest || !has_joined || (is_asleep && !self.includes_own) {
+        if self.phase == Phase::Rest
+            && let Some(list) = core.held.pop_doubted()
+        {
+            *self = self.round_for(list);
+        }
+        let has_own = self.includes_own || !core.held.doubted().is_empty();
+        if self.phase == Phase::Rest || !has_joined || (is_asleep && !has_own) {
             return false;
         }
         let keys = &core.keys;
@@ -159,7 +184,8 @@ impl Rescuer {
             };
             (Action::ReadItems(found), txn)
         } else {
-            (Action::ReadLists, Txn::new().read_back(keys.claims.clone(), page(LISTS)))
+            let page = self.only.clone().map_or_else(|| page(LISTS), Page::only);
+            (Action::ReadLists, Txn::new().read_back(keys.claims.clone(), page))
         };
         self.commit(action, txn, core, out);
         true
@@ -258,6 +284,9 @@ impl Rescuer {
 
     /// Notes the lists of a page that are to be taken back.
     fn on_lists_read(&mut self, lists: &Listing, core: &Core, claimer: &mut Claimer) {
+        if self.only.is_some() && self.cursor.is_some() {
+            return self.next_phase(claimer);
+        }
         for entry in lists.entries() {
             let name = entry.key().name();
             self.cursor = Some(name.clone());
@@ -317,9 +346,9 @@ impl Rescuer {
     }
 
     /// Records that an own list names exactly the claims that this process holds. The proof is
-    /// from `round`, and does not count once a new round has begun.
+    /// from `round`, and does not count once a new round has begun or is due.
     fn clear_doubt(&self, round: u64, list: Name, stamp: Stamp, held: &mut Holdings) {
-        if round == self.round {
+        if round == self.round && !held.doubted().contains(&list) {
             let open = Some(held.open_in(&list));
             held.put_list(list, ClaimList { stamp, open });
         }

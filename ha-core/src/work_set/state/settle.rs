@@ -14,14 +14,14 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use super::held::{Held, Holdings};
+use super::held::{Activity, ClaimList, Held, Holdings};
 use super::queues::writes::Tails;
 use super::retention::{Cleaner, longest_retention, read_recent_lists};
 use super::successors::Successors;
 use super::take::Settling;
 use super::txn::{Draft, Items, Position, found_items, millis, read_items};
 use super::workers::OwnWrites;
-use super::{Core, Delivery, Outputs, Purpose, Reply, defects, session_lost};
+use super::{Core, Delivery, Outputs, Purpose, Reply, defects, keep, session_lost};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, SAMPLE, invariant};
 use crate::error::{Effect, Error, ErrorKind};
@@ -58,6 +58,12 @@ pub(in crate::work_set) enum Verdict {
     Bury(String),
     /// The item can be claimed again at `due`. That is no failure.
     Postpone { due: u64, reason: String },
+    /// The attempt has failed during a shutdown. The item is due at once, and its failures stay.
+    Excuse(String),
+    /// A resting item goes back to the store, and is due at this time.
+    GiveBack { due: u64 },
+    /// A resting item moves to a new kept list. If it cannot be kept, it is given back.
+    Merge { due: u64 },
     /// The item can be claimed again at once.
     Release,
     /// No handler has begun. The item keeps its age, and the claim does not count as an attempt.
@@ -86,6 +92,9 @@ impl Verdict {
     fn apply<'a>(&'a self, held: &'a Held, occasion: Occasion<'_>) -> Record<&'a [u8]> {
         let (Policy { retry, retention, .. }, now) = (held.policy, occasion.now);
         let mut before = held.record.borrowed();
+        if retry.consecutive_failures && matches!(self, Self::Postpone { .. }) {
+            before.history = before.history.without_postponements();
+        }
         if let Some((end, reason)) = self.for_history() {
             before = before.noting(occasion, end, reason);
         }
@@ -106,8 +115,15 @@ impl Verdict {
             }
             Self::Bury(reason) => Record { stage: Stage::Dead { at: now }, reason: reason.clone(), ..before },
             Self::Postpone { due, reason } => {
-                let reason = if before.failures > 0 { &before.reason } else { reason }.clone();
-                Record { stage: Stage::Open { due: *due }, reason, ..before }
+                before.note_postponement(reason.clone(), retry);
+                Record { stage: Stage::Open { due: *due }, ..before }
+            }
+            Self::Excuse(reason) => {
+                before.note_postponement(reason.clone(), retry.consecutive_failures(false));
+                Record { stage: Stage::Open { due: now }, ..before }
+            }
+            Self::GiveBack { due } | Self::Merge { due } => {
+                Record { stage: Stage::Open { due: *due }, ..before }
             }
             Self::Release => Record { stage: Stage::Open { due: 0 }, ..before },
             Self::Return => {
@@ -120,9 +136,13 @@ impl Verdict {
     fn for_history(&self) -> Option<(AttemptEnd, &str)> {
         match self {
             Self::Fail(reason) | Self::Bury(reason) => Some((AttemptEnd::Failed, reason)),
-            Self::Postpone { reason, .. } => Some((AttemptEnd::Postponed, reason)),
+            Self::Postpone { reason, .. } | Self::Excuse(reason) => Some((AttemptEnd::Postponed, reason)),
             Self::Overdue => Some((AttemptEnd::Abandoned, "the claim was not settled before its deadline")),
-            Self::Complete(..) | Self::Release | Self::Return => None,
+            Self::Complete(..)
+            | Self::Release
+            | Self::Return
+            | Self::GiveBack { .. }
+            | Self::Merge { .. } => None,
         }
     }
 
@@ -165,11 +185,22 @@ pub(super) struct Settlement {
     may_be_applied: bool,
     /// The caller that waits for the result, and the index of this claim in its call.
     caller: Option<(u64, usize)>,
+    /// `Some` if its last write has claimed the item again.
+    kept: Option<Box<Kept>>,
+}
+
+/// An item that a write [keeps](keep).
+#[derive(Debug)]
+struct Kept {
+    /// The index of its operation.
+    at: usize,
+    record: Record,
+    due: u64,
 }
 
 impl Settlement {
     fn new(Ending { claim, id, verdict }: Ending, policy: Policy, caller: Option<(u64, usize)>) -> Self {
-        Self { claim, id, verdict, policy, token: None, may_be_applied: false, caller }
+        Self { claim, id, verdict, policy, token: None, may_be_applied: false, caller, kept: None }
     }
 
     fn is_completion(&self) -> bool {
@@ -264,6 +295,16 @@ impl Settler {
         self.queue.is_empty() && self.ended.is_empty()
     }
 
+    /// Whether no settlement is queued or under way.
+    pub(super) fn is_at_rest(&self, core: &Core) -> bool {
+        self.is_empty() && !matches!(core.under_way(), Some(Purpose::Settle(_) | Purpose::SettleAndTake(_)))
+    }
+
+    /// Whether the store refuses the queued settlements.
+    pub(super) fn has_failed(&self, core: &Core) -> bool {
+        self.has_failed && !self.is_at_rest(core)
+    }
+
     /// Whether so few settlements wait that the process may claim more items.
     pub(super) fn keeps_up(&self) -> bool {
         self.queue.len() <= UNSTORED_MAX || planted(Bug::ClaimsOutrunResults)
@@ -275,9 +316,7 @@ impl Settler {
 
     /// Answers the callers of [`flush`](Self::flush), once nothing is left to settle.
     pub(super) fn answer_flushed(&mut self, core: &Core, out: &mut Outputs) {
-        if self.is_empty()
-            && !matches!(core.under_way(), Some(Purpose::Settle(_) | Purpose::SettleAndTake(_)))
-        {
+        if self.is_at_rest(core) {
             let answer = |caller| Output::Deliver(Delivery::Settled { caller, results: Vec::new() });
             out.extend(self.flushes.drain(..).map(answer));
         }
@@ -355,14 +394,15 @@ impl Settler {
     ///
     /// Returns `None` while a caller waits for a result. Its call must not fail for a reason that
     /// concerns only the take, such as a hold. A completion with successors goes alone too, so that
-    /// the take finds them.
+    /// the take finds them. So do the writes of a process that keeps items, which are claims themselves.
     pub(super) fn write_beside_take(
         &mut self,
         core: &Core,
         context: &Context<'_>,
     ) -> Option<(Step, Settling)> {
         let has_successors = || self.queue.iter().any(|settlement| settlement.successors().is_some());
-        if self.queue.is_empty() || !self.calls.is_empty() || self.has_failed || has_successors() {
+        let goes_alone = !self.calls.is_empty() || self.has_failed || core.keeps_most > 0;
+        if self.queue.is_empty() || goes_alone || has_successors() {
             return None;
         }
         let (settlements, mut draft) = self.draft(core, context)?;
@@ -384,7 +424,7 @@ impl Settler {
         let draft = core.draft(context).map(|draft| draft.knowing(std::mem::take(&mut self.tails)));
         let session = core.session.id()?.as_str();
         let occasion = Occasion { node: Some(core.node.as_str()), session, now: millis(context.wall) };
-        let mut batch = draft.map(|draft| Batch::new(draft, self.queue.len().min(core.limits.batch)));
+        let mut batch = draft.map(|draft| Batch::new(draft, self.queue.len().min(core.limits.batch), core));
         let mut deferred = Vec::new();
         while let Some(mut settlement) = self.queue.pop_front() {
             let Some(held) = core.held.get(settlement.claim) else {
@@ -453,8 +493,9 @@ impl Settler {
         let now = context.now;
         self.has_failed = matches!(reply, Reply::Failed(_));
         match (step, reply) {
-            (Step::Write { settlements, own }, Reply::Committed(committed)) => {
+            (Step::Write { mut settlements, own }, Reply::Committed(committed)) => {
                 core.on_written(&own, &committed);
+                hold_kept(&mut settlements, &own, &committed, core, context, out);
                 let kept = settlements.iter().map(|settlement| settlement.policy.retention.count).min();
                 cleaner.on_settled(settlements.len(), kept.unwrap_or(u64::MAX), now);
                 for settlement in settlements {
@@ -469,7 +510,7 @@ impl Settler {
                 Step::Write { settlements, .. } | Step::ReadSuccessors(settlements, _),
                 Reply::Failed(error),
             ) => {
-                self.on_write_failed(settlements, &error, out);
+                self.on_write_failed(settlements, &error, core, out);
             }
             (Step::Write { mut settlements, .. }, Reply::Stale) => {
                 for settlement in &mut settlements {
@@ -548,7 +589,17 @@ impl Settler {
     /// Fails the completions, because their callers still hold the claims and can try again. All
     /// other verdicts are retried. So is a completion that has no caller, or that an earlier
     /// request may have applied.
-    fn on_write_failed(&mut self, settlements: Vec<Settlement>, error: &Error, out: &mut Outputs) {
+    fn on_write_failed(
+        &mut self,
+        settlements: Vec<Settlement>,
+        error: &Error,
+        core: &mut Core,
+        out: &mut Outputs,
+    ) {
+        if error.effect() == Effect::Unknown && settlements.iter().any(|it| it.kept.is_some()) {
+            // The write may have created a claim list.
+            core.held.doubt_lists();
+        }
         let mut retried = Vec::new();
         for mut settlement in settlements {
             let is_held = settlement.is_completion() && settlement.caller.is_some();
@@ -613,13 +664,17 @@ struct Batch<'a> {
     successors: BTreeSet<Name>,
     /// How many claims of each claim list they end.
     ending: BTreeMap<&'a Name, usize>,
+    /// How many further items the process may keep; `None` if it may keep none of these.
+    room: Option<usize>,
 }
 
 impl<'a> Batch<'a> {
-    fn new(mut draft: Draft<'a>, count: usize) -> Self {
+    fn new(mut draft: Draft<'a>, count: usize, core: &Core) -> Self {
         draft.reserve(count);
         let (claims, successors, ending) = Default::default();
-        Self { draft, settlements: Vec::with_capacity(count), claims, successors, ending }
+        // During a hold, the store would refuse the whole request for its claim.
+        let room = keep::allowance(core).checked_sub(core.held.kept()).filter(|_| !core.session.is_on_hold());
+        Self { draft, settlements: Vec::with_capacity(count), claims, successors, ending, room }
     }
 
     /// Whether the batch already names the item. A transaction can write it only once, and a second
@@ -647,7 +702,10 @@ impl<'a> Batch<'a> {
         if !fits {
             return Some(settlement);
         }
-        write_item(&mut self.draft, held, &record, position);
+        settlement.kept = self.keep(held, verdict, &record, occasion.now);
+        if settlement.kept.is_none() {
+            write_item(&mut self.draft, held, &record, position);
+        }
         if let Some(successors) = settlement.successors() {
             let is_in_batch = |id: &Name| {
                 self.settlements.iter().any(|other| other.id == *id) || !self.successors.insert(id.clone())
@@ -661,6 +719,21 @@ impl<'a> Batch<'a> {
         None
     }
 
+    /// Writes the item as a kept one, if its verdict and the room allow that.
+    fn keep(
+        &mut self,
+        held: &Held,
+        verdict: &Verdict,
+        record: &Record<&[u8]>,
+        now: u64,
+    ) -> Option<Box<Kept>> {
+        let due = keep::next_poll(held, verdict, now)?;
+        self.room = Some(self.room?.checked_sub(usize::from(!held.record.is_kept()))?);
+        let mut record = record.clone().detach();
+        let at = self.draft.keep_item(held.stamp.clone(), &mut record, held.policy.retry.max_abandons);
+        Some(Box::new(Kept { at, record, due }))
+    }
+
     /// Deletes the claim lists that end, and requires the others to exist.
     fn finish(mut self, held: &Holdings) -> (Vec<Settlement>, Draft<'a>) {
         for (name, ending) in self.ending {
@@ -672,6 +745,34 @@ impl<'a> Batch<'a> {
             }
         }
         (self.settlements, self.draft)
+    }
+}
+
+/// Records the claims that a write of `settlements` has made.
+fn hold_kept(
+    settlements: &mut [Settlement],
+    own: &OwnWrites,
+    committed: &Committed,
+    core: &mut Core,
+    context: &Context<'_>,
+    out: &mut Outputs,
+) {
+    let stamp = |at: usize| committed.stamps.get(at)?.as_ref();
+    let Some(list) = own.kept.and_then(stamp) else { return };
+    let mut open = Some(0);
+    for settlement in settlements {
+        let Some(kept) = settlement.kept.take() else { continue };
+        open = open.zip(stamp(kept.at)).map(|(open, item)| {
+            let held = Held::new(item.clone(), kept.record, list, settlement.policy);
+            let activity = Activity::Resting(keep::instant_of(kept.due, context));
+            core.held.add(Held { activity, is_in_use: false, ..held }, context.now);
+            open + 1
+        });
+    }
+    core.held.put_list(list.key().name().clone(), ClaimList { stamp: list.clone(), open });
+    if core.workers.me.is_none() {
+        // The worker entry was deleted before this reply arrived.
+        core.notice_deleted_entries(out);
     }
 }
 

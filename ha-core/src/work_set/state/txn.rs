@@ -18,8 +18,8 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Capabilities, Committed, Key, Listing, Naming, Operation, Page, Stamp, Txn};
 use crate::work_set::lists::{
-    Bundle, List, Terms, claims_name, done_name, due_name, ready_name, survivors_name, suspects_name,
-    turns_name,
+    Bundle, List, Part, Terms, claims_name, done_name, due_name, kept_name, ready_name, survivors_name,
+    suspects_name, turns_name,
 };
 use crate::work_set::options::Retention;
 use crate::work_set::queues::{InQueue, Place, Turn};
@@ -139,6 +139,8 @@ pub(super) struct Draft<'a> {
     done: List,
     /// The longest retention among those items.
     retention: Option<Retention>,
+    /// The items that this process claims again, with the largest `max_abandons` among them.
+    kept: Option<(Part, u32)>,
     queues: QueueWrites,
     creates_items: bool,
 }
@@ -158,6 +160,7 @@ impl<'a> Draft<'a> {
             lists: BTreeMap::new(),
             done: List::default(),
             retention: None,
+            kept: None,
             queues: QueueWrites::default(),
             creates_items: false,
         }
@@ -195,6 +198,7 @@ impl<'a> Draft<'a> {
             Stage::Dead { .. } => 1,
         };
         let has_room = self.done.ids.len() < self.limits.batch
+            && self.kept.as_ref().is_none_or(|(part, _)| part.ids.len() < self.limits.items)
             && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.items);
         // An item with a key may write a tail and a page, or move its turn.
         let steps = 1 + list + 2 * usize::from(record.queue.is_some()) + more;
@@ -229,6 +233,23 @@ impl<'a> Draft<'a> {
     ) {
         let value = self.encode(stamp.key().name(), record, position, Some(from));
         self.txn.push(Operation::Update { stamp, value });
+    }
+
+    /// Ends the claim of an item, and claims it again as a [kept](super::keep) one. Sets the list in
+    /// `record`, and returns the index of the operation.
+    pub(super) fn keep_item(&mut self, stamp: Stamp, record: &mut Record, max_abandons: u32) -> usize {
+        let (mut part, before) = self.kept.take().unwrap_or_else(|| {
+            self.steps += 1;
+            let list = kept_name(&ready_name(0, self.moment.now, &self.me.name, self.number()));
+            (Part { list, ids: Vec::new() }, 0)
+        });
+        part.ids.push(stamp.key().name().clone());
+        (record.stage, record.list) = (Stage::Open { due: 0 }, Some(part.list.clone()));
+        self.kept = Some((part, max_abandons.max(before)));
+        self.steps += 1;
+        self.bytes += record.size();
+        self.txn.push(Operation::Update { stamp, value: record.encode(record.list.as_ref()) });
+        self.txn.operations().len() - 1
     }
 
     /// Deletes an item that counts as `from`.
@@ -297,14 +318,18 @@ impl<'a> Draft<'a> {
     /// Creates a claim list. Returns its name and the index of the operation.
     pub(super) fn claim(&mut self, bundle: &Bundle, terms: Terms) -> (Name, usize) {
         let name = claims_name(&self.me.name, self.number(), terms);
-        let key = self.keys.claims.key(name.clone());
+        self.steps += 1;
+        self.change.step(bundle.len(), Some(Counted::Ready), Some(Counted::Claimed));
+        (name.clone(), self.create_claim_list(name, bundle))
+    }
+
+    fn create_claim_list(&mut self, name: Name, bundle: &Bundle) -> usize {
+        let key = self.keys.claims.key(name);
         self.edit(|txn| {
             txn.held(self.me.stamp.clone()).granting().create_persistent(key, bundle.encode(), Naming::Unique)
         });
-        self.steps += 1;
-        self.change.step(bundle.len(), Some(Counted::Ready), Some(Counted::Claimed));
         self.worker.claims = true;
-        (name, self.txn.operations().len() - 1)
+        self.txn.operations().len() - 1
     }
 
     /// Requires an entry to exist. It may have changed.
@@ -359,7 +384,7 @@ impl<'a> Draft<'a> {
             let (key, value) = (self.keys.done.key(name), self.done.encode());
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
-        let mut writes = OwnWrites::default();
+        let mut writes = OwnWrites { kept: self.finish_kept(), ..OwnWrites::default() };
         self.finish_queues(&mut writes);
         if self.creates_items && self.me.tally_stamp.is_none() {
             // Keys may have been enabled since this process joined. Once it has a tally, the write of
@@ -385,6 +410,13 @@ impl<'a> Draft<'a> {
             self.edit(|txn| txn.update(stamp, value));
         }
         (self.txn, writes)
+    }
+
+    fn finish_kept(&mut self) -> Option<usize> {
+        let (part, max_abandons) = self.kept.take()?;
+        let terms = Terms { max_abandons, is_prefetched: !planted(Bug::KeptItemCharged) };
+        let name = kept_name(&claims_name(&self.me.name, self.number(), terms));
+        Some(self.create_claim_list(name, &Bundle { parts: vec![part] }))
     }
 
     fn finish_queues(&mut self, writes: &mut OwnWrites) {

@@ -14,12 +14,14 @@ use crate::spi::{
 };
 use crate::view::View;
 use crate::work_set::queues::Turn;
-use crate::work_set::record::{Tally, Worker};
+use crate::work_set::record::{Keeping, Tally, Worker};
 
 #[derive(Debug)]
 pub(super) struct Workers {
     /// `None` until this process has joined in its present session.
     pub(super) me: Option<Me>,
+    /// What the own entry should say about kept items.
+    pub(super) keeping: Keeping,
     collection: Collection,
     view: View,
     is_watched: bool,
@@ -51,13 +53,15 @@ pub(super) struct OwnWrites {
     pub(super) tally: Option<(usize, Tally)>,
     pub(super) worker: Option<(usize, Worker)>,
     pub(super) turns: Option<(usize, Vec<Turn>)>,
+    /// The index of the operation that creates a list of kept items.
+    pub(super) kept: Option<usize>,
     /// Whether the transaction blocks or interrupts a turn.
     pub(super) has_parked: bool,
 }
 
 impl Workers {
     pub(super) fn new(collection: Collection) -> Self {
-        Self { me: None, collection, view: View::default(), is_watched: false }
+        Self { me: None, keeping: Keeping::default(), collection, view: View::default(), is_watched: false }
     }
 
     pub(super) fn on_session_down(&mut self) {
@@ -70,7 +74,7 @@ impl Workers {
     /// Builds the request that creates the worker entry. `claims` says whether it claims items.
     pub(super) fn join(&self, session: &SessionId, claims: bool, context: &Context<'_>) -> (Joining, Txn) {
         let name = unique_name(session, context);
-        let record = Worker { claims, ..Worker::default() };
+        let record = Worker { claims, keeping: self.keeping, ..Worker::default() };
         let txn = Txn::new().create_owned(self.collection.key(name.clone()), record.encode(), Naming::Unique);
         (Joining { name, record }, txn)
     }
@@ -167,6 +171,13 @@ impl Workers {
             let claims = Worker::decode(entry.value()).is_some_and(|worker| worker.claims);
             (claims || Some(entry.key().name()) == me).then_some(entry.key().name())
         })
+    }
+
+    /// The workers that may keep items.
+    pub(super) fn keepers(&self) -> impl Iterator<Item = (&Name, Keeping)> {
+        let workers =
+            self.view.entries().filter_map(|it| Some((it.key().name(), Worker::decode(it.value())?)));
+        workers.map(|(name, worker)| (name, worker.keeping)).filter(|(_, keeping)| keeping.most > 0)
     }
 
     /// The first time after `now` that a worker has announced, in milliseconds.

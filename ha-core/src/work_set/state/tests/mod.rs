@@ -119,6 +119,7 @@ impl Play for State {
             }
             Delivery::Deadline { .. } => News::Nothing,
             Delivery::Lost { claim, .. } => News::Ended { grant: claim },
+            Delivery::Due { .. } => panic!("these tests keep no items"),
             Delivery::ReadClock => panic!("these tests set no rate limit"),
         }
     }

@@ -1,0 +1,143 @@
+//! Spreads the [kept](super::keep) items over the workers that keep items.
+//!
+//! Each of them announces in its worker entry how many it keeps, and how many it may. Its *share* of
+//! all kept items is in proportion to the second number. If some worker lacks more than a tenth of
+//! its share, those above theirs give the surplus back, each item shortly before its next poll. They
+//! also give that worker a head start on each claim.
+//!
+//! Nothing here decides which worker gets an item. If the other worker does not claim, the former
+//! one takes its items again.
+
+use std::time::Duration;
+
+use super::Core;
+use super::claim::Claimer;
+use crate::defects::{Bug, planted};
+use crate::time::Instant;
+use crate::work_set::record::Keeping;
+
+/// How often a worker compares itself with the others. That sends no request.
+pub(super) const REVIEW: Duration = Duration::from_secs(1);
+/// An imbalance has to last this long. Items on their way to another worker are in no count.
+const SETTLE: Duration = Duration::from_secs(3);
+/// A small change of the count is announced after this time, and a large one at the next review.
+const ANNOUNCE: Duration = Duration::from_secs(10);
+/// A worker that was busy is offered no items for this long.
+const BUSY_FOR: Duration = Duration::from_secs(5);
+/// How long a worker that has its share leaves new items to one that does not.
+const HEAD_START: Duration = Duration::from_millis(500);
+
+#[derive(Debug, Default)]
+pub(super) struct Balance {
+    mode: Mode,
+    gate: Gate,
+    announced_at: Option<Instant>,
+    busy_until: Option<Instant>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Mode {
+    /// No other worker lacks items, or this one does too.
+    #[default]
+    Even,
+    /// Another worker has lacked items since this time.
+    Uneven(Instant),
+    /// This worker goes from `from` items to `to`. It picks them evenly among its polls, so that
+    /// the other worker gets no burst. `credit` carries the fraction of an item.
+    Shedding { from: u64, to: u64, credit: u64 },
+}
+
+/// Whether the claimer may send its next request.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Gate {
+    #[default]
+    Open,
+    /// The claimer has found nothing. The next item begins a head start.
+    Armed,
+    ClosedUntil(Instant),
+}
+
+impl Balance {
+    pub(super) fn may_claim(&self) -> bool {
+        self.next_wake().is_none()
+    }
+
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        let Gate::ClosedUntil(until) = self.gate else { return None };
+        Some(until)
+    }
+
+    /// After a head start, the worker claims until nothing is left. So a backlog is not slowed down.
+    pub(super) fn tick(&mut self, claimer: &Claimer, now: Instant) {
+        self.gate = match self.gate {
+            _ if self.mode == Mode::Even || claimer.has_non_blocking() => Gate::Open,
+            _ if claimer.is_waiting() => Gate::Armed,
+            Gate::Armed => Gate::ClosedUntil(now + HEAD_START),
+            Gate::ClosedUntil(until) if until <= now => Gate::Open,
+            gate => gate,
+        };
+    }
+
+    /// Announces `own` if that is due. Returns the resting claims that this worker gives back now.
+    pub(super) fn review(&mut self, own: Keeping, core: &mut Core, now: Instant) -> Vec<u64> {
+        self.announce(own, &mut core.workers.keeping, now);
+        let others = core.workers.keepers().filter(|(name, it)| !core.is_own_name(name) && !it.is_busy);
+        let share = share_if_uneven(own, &Vec::from_iter(others.map(|(_, keeping)| keeping)));
+        let items = u64::from(own.items);
+        self.mode = match (self.mode, share) {
+            (_, None) => Mode::Even,
+            (Mode::Even, _) => Mode::Uneven(now),
+            (Mode::Uneven(since), Some(to)) if since + SETTLE <= now && items > to => {
+                Mode::Shedding { from: items, to, credit: items - 1 }
+            }
+            (Mode::Shedding { to, .. }, _) if items <= to => Mode::Uneven(now),
+            (mode, _) => mode,
+        };
+        let Mode::Shedding { from, to, credit } = &mut self.mode else { return Vec::new() };
+        let surplus = if planted(Bug::KeptItemsNotShared) { 0 } else { items - *to };
+        let is_picked = |_: &u64| {
+            let sum = *credit + *from - *to;
+            *credit = sum % *from;
+            sum >= *from
+        };
+        core.held.due_by(now + REVIEW).filter(is_picked).take(usize::try_from(surplus).unwrap_or(0)).collect()
+    }
+
+    /// Each announcement is an event for all workers, so small changes wait.
+    fn announce(&mut self, mut own: Keeping, announced: &mut Keeping, now: Instant) {
+        if own.is_busy {
+            self.busy_until = Some(now + BUSY_FOR);
+        }
+        own.is_busy = self.busy_until.is_some_and(|until| now < until);
+        let is_large = (own.most, own.is_busy) != (announced.most, announced.is_busy)
+            || own.items.abs_diff(announced.items) > announced.items / 32;
+        if is_large || self.announced_at.is_none_or(|at| at + ANNOUNCE <= now) {
+            (*announced, self.announced_at) = (own, Some(now));
+        }
+    }
+}
+
+/// The share of `own`, rounded up, if one of the `others` lacks items and `own` does not.
+fn share_if_uneven(own: Keeping, others: &[Keeping]) -> Option<u64> {
+    let sum =
+        |of: fn(&Keeping) -> u32| others.iter().chain([&own]).map(|it| u128::from(of(it))).sum::<u128>();
+    let (items, most) = (sum(|it| it.items), sum(|it| it.most).max(1));
+    let lacks = |it: &Keeping| u128::from(it.items) < items * u128::from(it.most) * 9 / (most * 10);
+    let share = u64::try_from((items * u128::from(own.most)).div_ceil(most)).ok()?;
+    (others.iter().any(lacks) && !lacks(&own)).then_some(share)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_share_follows_the_limits_and_small_differences_move_nothing() {
+        let of = |items, most| Keeping { most, items, is_busy: false };
+        assert_eq!(share_if_uneven(of(900, 1_000), &[of(0, 1_000)]), Some(450));
+        assert_eq!(share_if_uneven(of(900, 1_000), &[of(0, 2_000)]), Some(300));
+        assert_eq!(share_if_uneven(of(490, 1_000), &[of(410, 1_000)]), None);
+        assert_eq!(share_if_uneven(of(0, 1_000), &[of(0, 1_000), of(900, 1_000)]), None);
+        assert_eq!(share_if_uneven(of(1, u32::MAX), &[of(0, u32::MAX)]), None);
+    }
+}
