@@ -50,7 +50,7 @@ mod stream;
 mod tests;
 mod unstarted;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -78,10 +78,10 @@ pub use stream::{Claims, InFlight};
 use crate::engine::Engine;
 use crate::error::{Effect, Error, ErrorKind};
 use crate::json;
-use crate::names::{Collection, Name};
+use crate::names::{Collection, Key, Name};
 use crate::runtime::{Backoff, BoxFuture};
 use crate::session::{Client, Shared, closed};
-use crate::spi::{Entry, Listing, Order, Page, WatchEvent, WatchTarget};
+use crate::spi::{Entry, Listing, Order, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::view::View;
 use claim::Ticket;
@@ -89,7 +89,7 @@ use driver::WorkSetCallers;
 use lists::List;
 use options::Policy;
 use record::{Keys, Record, Stage};
-use state::{Ending, Request, State, Successors, Verdict, Want};
+use state::{Ending, Limits, Request, State, Successors, Verdict, Want};
 
 /// A work queue with retries and dead letters. Each item is completed once, by the worker that
 /// claims it first.
@@ -654,19 +654,41 @@ impl<T> WorkSet<T> {
 
     /// Finds the status of items that were read. An open item is claimed if its list lacks its id.
     async fn statuses(&self, keys: &Keys, items: &[(&Name, &Record)]) -> Result<Vec<Status>, Error> {
-        let mut lists = BTreeMap::new();
-        for (_, record) in items {
-            let (Stage::Open { due }, Some(name)) = (&record.stage, &record.list) else { continue };
-            if !lists.contains_key(name) {
-                let entry = self.read(keys.lists(*due), name).await?;
-                lists.insert(name, entry.and_then(|entry| List::decode(entry.value())).unwrap_or_default());
-            }
-        }
+        let list_of = |record: &Record| match record.stage {
+            Stage::Open { due } if !record.is_kept() => Some(keys.lists(due).key(record.list.clone()?)),
+            _ => None,
+        };
+        let wanted = BTreeSet::from_iter(items.iter().filter_map(|(_, record)| list_of(record)));
+        let decode = |entry: Entry| Some((entry.key().name().clone(), List::decode(entry.value())?));
+        let lists: BTreeMap<_, _> =
+            self.read_all(Vec::from_iter(wanted)).await?.into_iter().filter_map(decode).collect();
         let status = |(id, record): &(&Name, &Record)| {
-            let list = record.list.as_ref().and_then(|name| lists.get(name));
-            Status::of(record, list.is_some_and(|list| !list.ids.contains(id)))
+            let lacks_it = |name| lists.get(name).is_none_or(|list| !list.ids.contains(id));
+            Status::of(record, record.list.as_ref().is_some_and(lacks_it))
         };
         Ok(items.iter().map(status).collect())
+    }
+
+    /// Reads those of these entries that exist, in batches. An observer can read only one.
+    async fn read_all(&self, keys: Vec<Key>) -> Result<Vec<Entry>, Error> {
+        if let [key] = keys.as_slice() {
+            return Ok(Vec::from_iter(self.read(key.collection(), key.name()).await?));
+        }
+        let (shared, mut entries) = (self.engine.shared(), Vec::new());
+        for batch in keys.chunks(Limits::of(shared.capabilities()).items) {
+            let read =
+                |txn: Txn, key: &Key| txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
+            let outcome = Client::of(shared).commit(batch.iter().fold(Txn::new(), read)).await?;
+            let Outcome::Committed(committed) = outcome else {
+                return Err(self.error(
+                    ErrorKind::Recovering,
+                    "read the lists of",
+                    "the store refused; try again",
+                ));
+            };
+            entries.extend(committed.reads.into_iter().flat_map(Listing::into_entries));
+        }
+        Ok(entries)
     }
 
     async fn with_retries<V, F>(&self, read: impl Fn() -> F) -> Result<V, Error>

@@ -10,15 +10,15 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::queues::writes::Tails;
-use super::retention::{Cleaner, has_expired, longest_retention, read_recent_lists};
-use super::txn::{Position, found_items, millis, read_items, read_settings};
+use super::retention::{Cleaner, Known, has_expired};
+use super::txn::{Position, millis, read_settings};
 use super::workers::OwnWrites;
 use super::{Core, Delivery, Outputs, Purpose, Reply, pop_if, session_lost};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output};
 use crate::error::{Effect, Error};
 use crate::names::{Key, Name};
-use crate::spi::{Committed, Conflict, Stamp, Txn};
+use crate::spi::{Conflict, Stamp, Txn};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::settings::has_no_keys;
@@ -85,7 +85,7 @@ impl Adder {
         } else if first.mode == Mode::Read {
             let count = first.open.len().min(core.limits.items);
             let ids = first.open.iter().take(count).map(|at| &first.items[*at].0);
-            let txn = read_recent_lists(read_items(Txn::new(), &core.keys, ids), &core.keys, context);
+            let txn = Known::request(ids, core, context);
             (Step::Read { caller: first.caller, count }, txn)
         } else {
             let keys = self.next_keys(core);
@@ -175,8 +175,10 @@ impl Adder {
                 }
             }
             (Step::Read { caller, count }, Reply::Committed(committed)) => {
-                if let Some(call) = self.calls.front_mut().filter(|call| call.caller == caller) {
-                    call.on_read(count, committed, core, millis(context.wall));
+                if let Some(call) = self.calls.front_mut().filter(|call| call.caller == caller)
+                    && let Some(known) = Known::of(committed, core)
+                {
+                    call.on_read(count, &known, core, millis(context.wall));
                 }
                 self.answer_finished(out);
             }
@@ -353,10 +355,8 @@ impl Call {
     }
 
     /// Takes the answer to a read of the first `count` open ids.
-    fn on_read(&mut self, count: usize, mut committed: Committed, core: &Core, now: u64) {
-        let of_workers = committed.reads.pop().as_ref().and_then(longest_retention);
-        let retention = of_workers.map_or(self.retention, |it| it.or_longer(self.retention));
-        let (found, mut missing) = (found_items(committed), Vec::new());
+    fn on_read(&mut self, count: usize, known: &Known, core: &Core, now: u64) {
+        let (found, retention, mut missing) = (&known.items, known.retention(self.retention), Vec::new());
         for at in self.open.drain(..count.min(self.open.len())) {
             self.progress[at] = match found.get(&self.items[at].0) {
                 None => Progress::Unknown,

@@ -106,7 +106,8 @@ use retention::Cleaner;
 use settle::Settler;
 pub(super) use settle::{Ending, UNSTORED_MAX, Verdict};
 pub(super) use successors::Successors;
-use txn::{Draft, Limits, read_settings};
+pub(super) use txn::Limits;
+use txn::{Draft, read_settings};
 use workers::{Joining, OwnWrites, Workers};
 
 use super::claim::Settled;
@@ -262,6 +263,8 @@ struct Core {
     turns: VecDeque<TurnList>,
     /// Whether there may be turns that are free, and in none of those lists.
     must_sweep: bool,
+    /// Whether an addition has met a done item that stores no retention.
+    has_undated: bool,
 }
 
 /// The part that has sent the request under way, and what it needs to handle the reply.
@@ -910,6 +913,7 @@ impl Core {
             keeps_most: 0,
             turns: VecDeque::new(),
             must_sweep: false,
+            has_undated: false,
         }
     }
 

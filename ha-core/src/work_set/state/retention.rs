@@ -36,8 +36,8 @@ const REST_MAX: Duration = Duration::from_secs(60);
 /// It also starts after settling a sixteenth of the retention's count, within these bounds.
 const SETTLED_MIN: u64 = 16;
 const SETTLED_MAX: u64 = 10_000;
-/// The number of lists in a page behind the skipped ones.
-const SKIP_PAGE: usize = 128;
+/// The number of lists in a page behind the skipped ones, or after a page that had all expired.
+const LONG_PAGE: usize = 128;
 /// Skipped lists are read again after this time, because some may have expired by then.
 const SKIP_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -47,6 +47,8 @@ pub(super) struct Cleaner {
     /// The store is full, so the next page of lists goes before all other requests. Each of those
     /// may take seconds to fail.
     is_urgent: bool,
+    /// Whether a whole page of this run had expired. Some stores walk over all lists for each page.
+    is_behind: bool,
     /// The end of the rest. The first write after it starts the cleaner.
     rests_until: Option<Instant>,
     /// The number of claims that were settled since the last run.
@@ -120,11 +122,11 @@ impl Cleaner {
             return true;
         }
         let txn = Txn::new()
-            .read_back(keys.done.clone(), Page::by_name(LISTS))
+            .read_back(keys.done.clone(), Page::by_name(if self.is_behind { LONG_PAGE } else { LISTS }))
             .read_back(keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
         let mut txn = read_recent_lists(txn, keys, context);
         if let Some(skipped) = &self.skipped {
-            txn = txn.read_back(keys.done.clone(), Page::after(skipped.last.clone(), SKIP_PAGE));
+            txn = txn.read_back(keys.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
         }
         core.send(Purpose::Retention(Step::ReadLists), txn, out);
         true
@@ -158,6 +160,7 @@ impl Cleaner {
         let done = u64::try_from(done).unwrap_or(0);
         let skipped_first = self.find_expired(first, done, &rule, context.now);
         if !self.expired.is_empty() {
+            self.is_behind = self.expired.len() >= LISTS;
             return;
         }
         let goes_on = match (skipped_first, behind.first(), self.skipped.take()) {
@@ -271,14 +274,47 @@ fn send_delete(
     core.send(Purpose::Retention(Step::Delete(own)), txn, out);
 }
 
+/// The items whose ids an addition wants, and the retention of today's workers if that matters.
+pub(super) struct Known {
+    pub(super) items: Items,
+    of_workers: Option<Retention>,
+}
+
+impl Known {
+    /// A page of `done` costs etcd and ZooKeeper more for each list that it has. So the recent lists
+    /// are read only for items of an earlier release.
+    pub(super) fn request<'a>(
+        ids: impl IntoIterator<Item = &'a Name>,
+        core: &Core,
+        context: &Context<'_>,
+    ) -> Txn {
+        let txn = read_items(Txn::new(), &core.keys, ids);
+        if core.has_undated { read_recent_lists(txn, &core.keys, context) } else { txn }
+    }
+
+    /// Returns `None` if the request has to be repeated.
+    pub(super) fn of(mut committed: Committed, core: &mut Core) -> Option<Self> {
+        let recent = committed.reads.pop_if(|_| core.has_undated);
+        let items = found_items(committed);
+        core.has_undated |= items.values().any(|(_, it)| matches!(it.stage, Stage::Done { until: None, .. }));
+        let of_workers = recent.as_ref().and_then(longest_retention);
+        (recent.is_some() == core.has_undated).then_some(Self { items, of_workers })
+    }
+
+    /// The retention of an item that stores none, for a handle with the retention `own`.
+    pub(super) fn retention(&self, own: Retention) -> Retention {
+        self.of_workers.map_or(own, |it| it.or_longer(own))
+    }
+}
+
 /// Adds a read of some done lists of the last day. They show the retention of today's workers.
-pub(super) fn read_recent_lists(txn: Txn, keys: &Keys, context: &Context<'_>) -> Txn {
+fn read_recent_lists(txn: Txn, keys: &Keys, context: &Context<'_>) -> Txn {
     let day_ago = millis(context.wall).saturating_sub(Retention::default().end(0));
     txn.read_back(keys.done.clone(), Page::after(behind_time(day_ago), LISTS))
 }
 
 /// The longest retention in the names of these lists.
-pub(super) fn longest_retention(lists: &Listing) -> Option<Retention> {
+fn longest_retention(lists: &Listing) -> Option<Retention> {
     lists.entries().iter().filter_map(|entry| retention_of(entry.key().name())).reduce(Retention::or_longer)
 }
 

@@ -16,7 +16,7 @@ use bytes::Bytes;
 
 use super::held::{Activity, ClaimList, Held, Holdings};
 use super::queues::writes::Tails;
-use super::retention::{Cleaner, longest_retention, read_recent_lists};
+use super::retention::{Cleaner, Known};
 use super::successors::Successors;
 use super::take::Settling;
 use super::txn::{Draft, Items, Position, found_items, millis, read_items};
@@ -464,7 +464,7 @@ impl Settler {
         if settlements.is_empty() {
             return None;
         }
-        let txn = read_recent_lists(read_items(Txn::new(), &core.keys, &ids), &core.keys, context);
+        let txn = Known::request(&ids, core, context);
         let txn = Tails::read(txn, &core.keys, &keys);
         Some((Step::ReadSuccessors(settlements, keys.into_iter().collect()), txn))
     }
@@ -529,7 +529,7 @@ impl Settler {
             }
             (Step::ReadSuccessors(settlements, keys), Reply::Committed(mut committed)) => {
                 self.tails.learn(keys, &mut committed.reads);
-                self.on_successors_read(settlements, committed, millis(context.wall));
+                self.on_successors_read(settlements, Known::of(committed, core), millis(context.wall));
             }
             (Step::Read(settlements) | Step::ReadSuccessors(settlements, _), Reply::Conflict(_)) => {
                 core.back_off(now);
@@ -574,13 +574,12 @@ impl Settler {
         self.queue.extend(hindered);
     }
 
-    fn on_successors_read(&mut self, mut settlements: Vec<Settlement>, mut committed: Committed, now: u64) {
-        let of_workers = committed.reads.pop().as_ref().and_then(longest_retention);
-        let found = found_items(committed);
+    fn on_successors_read(&mut self, mut settlements: Vec<Settlement>, known: Option<Known>, now: u64) {
+        let Some(known) = known else { return self.requeue(settlements) };
         for settlement in &mut settlements {
             let own = settlement.policy.retention;
             if let Some(successors) = settlement.successors_mut() {
-                successors.on_read(&found, of_workers.map_or(own, |it| it.or_longer(own)), now);
+                successors.on_read(&known.items, known.retention(own), now);
             }
         }
         self.requeue(settlements);

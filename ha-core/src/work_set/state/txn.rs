@@ -27,11 +27,11 @@ use crate::work_set::record::{Counted, Keys, Letter, Record, Stage, Tally, Worke
 
 /// How much fits into one request.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Limits {
+pub(in crate::work_set) struct Limits {
     /// The operations and guards on items and lists.
     pub(super) steps: usize,
     /// The items that a request reads or writes, and that a list names.
-    pub(super) items: usize,
+    pub(in crate::work_set) items: usize,
     /// The items that a prefetching claim takes, and that a request settles.
     pub(super) batch: usize,
     /// The bytes of all payloads.
@@ -46,7 +46,7 @@ impl Limits {
     /// A claim list with this many of the longest ids still fits into a value.
     const LARGE_BATCH: usize = 200;
 
-    pub(super) fn of(capabilities: &Capabilities) -> Self {
+    pub(in crate::work_set) fn of(capabilities: &Capabilities) -> Self {
         let steps = capabilities.operations_max.saturating_sub(Self::RESERVE).max(1);
         // The items of one addition fit into one claim and into one completion, with no remainder.
         let items = steps.saturating_sub(Self::LISTS).clamp(1, 100);
