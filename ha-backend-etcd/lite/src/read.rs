@@ -200,7 +200,12 @@ impl PageRead {
             Order::Only { name } => {
                 return Some(Read::key(layout.entry(&self.collection.key(name.clone()))));
             }
-            Order::Name { after } => layout.entries(&self.collection, after.as_ref()),
+            Order::Name { after } => {
+                let mut range = layout.entries(&self.collection, after.as_ref());
+                let end = self.page.end().map(|end| layout.entry(&self.collection.key(end.clone())));
+                range.end = end.filter(|end| range.key < *end).unwrap_or(range.end);
+                range
+            }
             _ => layout.entries(&self.collection, None),
         };
         let (sort, created_to) = match self.page.order() {

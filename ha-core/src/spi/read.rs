@@ -41,6 +41,7 @@ pub struct Page {
     order: Order,
     limit: usize,
     relaxed: bool,
+    end: Option<Name>,
 }
 
 impl Page {
@@ -51,7 +52,7 @@ impl Page {
     /// [`Page::MAX_LIMIT`].
     #[must_use]
     pub fn new(order: Order, limit: usize) -> Self {
-        Self { order, limit: limit.clamp(1, Self::MAX_LIMIT), relaxed: false }
+        Self { order, limit: limit.clamp(1, Self::MAX_LIMIT), relaxed: false, end: None }
     }
 
     /// The first page by name.
@@ -105,6 +106,20 @@ impl Page {
     #[must_use]
     pub fn is_relaxed(&self) -> bool {
         self.relaxed
+    }
+
+    /// Allows a page by name to end before the name `end`, as if the collection ended there.
+    ///
+    /// A backend may ignore this. It helps a store whose read walks over the whole range.
+    #[must_use]
+    pub fn needed_before(self, end: Name) -> Self {
+        Self { end: Some(end), ..self }
+    }
+
+    /// The first name that the caller [does not need](Self::needed_before).
+    #[must_use]
+    pub fn end(&self) -> Option<&Name> {
+        self.end.as_ref()
     }
 
     /// The order.

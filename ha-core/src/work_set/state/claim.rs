@@ -23,6 +23,7 @@ use super::sort::{self, Sorter, is_backlog};
 use super::take::Settling;
 use super::throttle::{Throttle, Toll};
 use super::txn::{millis, read_items, read_settings};
+use super::window::Window;
 use super::{Core, Delivery, Outputs, Purpose, READY_WATCH, Reply, pop_if, take};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, SAMPLE, invariant};
@@ -100,6 +101,8 @@ pub(super) struct Claimer {
     store_chooses: bool,
     /// Whether it also has `settles_with_takes`.
     store_combines: bool,
+    /// Whether the store has the capability `remembers_names`.
+    store_remembers: bool,
     search: Search,
     sorter: Sorter,
     pub(super) throttle: Throttle,
@@ -149,6 +152,7 @@ impl Claimer {
             wants: VecDeque::new(),
             store_chooses: capabilities.takes,
             store_combines: capabilities.takes && capabilities.settles_with_takes,
+            store_remembers: capabilities.remembers_names,
             search: Search::default(),
             sorter: Sorter::default(),
             throttle: Throttle::new(keys.ledger.clone()),
@@ -365,18 +369,20 @@ impl Claimer {
                 read_items(read_settings(txn, &core.keys), &core.keys, plan.bundle.items().map(|(_, id)| id));
             return Some((Step::Claim { plan, chosen, toll }, txn));
         }
-        if let Some((step, txn)) = self.sorter.next_request(core, context) {
+        if let Some((step, txn)) = self.sorter.next_request(core, &self.search.window, context) {
             return Some((Step::Sort(step), txn));
         }
         self.begin_search();
+        let (may_narrow, now) = (self.store_remembers && !self.has_non_blocking(), millis(context.wall));
+        self.search.window.begin_search(may_narrow, context.now);
         if core.control.settings().has_limit() {
-            return Some((Step::Search, self.throttle.read(self.search.request(demand, core), core)));
+            return Some((Step::Search, self.throttle.read(self.search.request(demand, core, now), core)));
         }
         if self.store_chooses {
             let txn = take::request(core, demand, self.sorter.has_backlog(), Settling::default(), context)?;
             return Some((Step::Take, txn));
         }
-        Some((Step::Search, self.search.request(demand, core)))
+        Some((Step::Search, self.search.request(demand, core, now)))
     }
 
     // Replies -------------------------------------------------------------------------------------
@@ -466,6 +472,9 @@ impl Claimer {
             && core.control.stamp() == self.planned_with.as_ref()
         {
             self.throttle.on_read(ledger, tallies, core, context.now);
+        }
+        if let Some(at) = self.search.window.on_read(later, millis(context.wall)) {
+            not_after(&mut self.search.next_due, at);
         }
         if self.sorter.must_sort_first(later, millis(context.wall)) {
             return;
@@ -675,6 +684,7 @@ struct Search {
     /// The youngest caller at the time when the search was sent.
     last_caller: u64,
     sightings: Sightings,
+    window: Window,
     /// How many lists the next search reads in addition, to get past lists of suspects.
     skipped: usize,
     /// The mean number of items in a list. At least 1.
@@ -704,6 +714,7 @@ impl Default for Search {
             answered_at: None,
             last_caller: 0,
             sightings: Sightings::default(),
+            window: Window::default(),
             skipped: 0,
             density: 1,
             next_due: None,
@@ -738,16 +749,16 @@ impl Search {
     }
 
     /// Reads enough lists for each worker to find some that it prefers.
-    fn request(&self, demand: Demand, core: &Core) -> Txn {
+    fn request(&self, demand: Demand, core: &Core, now: u64) -> Txn {
         let factor = match core.workers.claimers().count() {
             0 | 1 => 2,
             several => 3 * several,
         };
         let enough = 2 + demand.items.div_ceil(self.density).saturating_mul(factor);
-        let window = enough.min(WINDOW_ITEMS / self.density).max(2);
+        let lists = enough.min(WINDOW_ITEMS / self.density).max(2);
         Txn::new()
-            .read_back(core.keys.ready.clone(), Page::by_name(window + self.skipped))
-            .read_back(core.keys.later.clone(), Page::by_name(window.max(Wanted::LATER_LISTS)))
+            .read_back(core.keys.ready.clone(), Page::by_name(lists + self.skipped))
+            .read_back(core.keys.later.clone(), self.window.page(None, lists.max(Wanted::LATER_LISTS), now))
     }
 
     fn on_answered(

@@ -12,11 +12,12 @@ use std::collections::VecDeque;
 
 use super::candidate::Candidate;
 use super::txn::{Draft, Items, Limits, Position, found_items, millis, read_items};
+use super::window::Window;
 use super::workers::OwnWrites;
 use super::{Core, Outputs, Purpose, Reply, claim, pop_if};
 use crate::engine::Context;
 use crate::names::Name;
-use crate::spi::{Committed, Listing, Order, Page, Txn, Wanted};
+use crate::spi::{Committed, Listing, Page, Txn, Wanted};
 use crate::work_set::lists::{List, behind_time, time_of};
 use crate::work_set::record::{Counted, Record, Stage};
 
@@ -81,16 +82,21 @@ impl Sorter {
     }
 
     /// Builds the next request. Returns `None` if it is the turn of a claim.
-    pub(super) fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+    pub(super) fn next_request(
+        &mut self,
+        core: &Core,
+        window: &Window,
+        context: &Context<'_>,
+    ) -> Option<(Step, Txn)> {
         let backlog = self.backlog.as_mut().filter(|backlog| !backlog.is_sorted() && !backlog.yields)?;
         let lists = backlog.take_misplaced(core.limits);
         backlog.rewind_if_due(millis(context.wall));
         backlog.requests = backlog.requests.saturating_add(1);
         backlog.yields = backlog.requests >= PATIENCE;
-        let later = &core.keys.later;
-        let txn = Txn::new().read_back(later.clone(), Page::by_name(Wanted::LATER_LISTS));
+        let (later, now) = (&core.keys.later, millis(context.wall));
+        let txn = Txn::new().read_back(later.clone(), window.page(None, Wanted::LATER_LISTS, now));
         if lists.is_empty() {
-            let page = Page::new(Order::Name { after: backlog.cursor.clone() }, backlog.page);
+            let page = window.page(backlog.cursor.clone(), backlog.page, now);
             return Some((Step::ReadLists, txn.read_back(later.clone(), page)));
         }
         let ids = lists.iter().flat_map(|(_, list)| &list.ids).take(core.limits.items);
