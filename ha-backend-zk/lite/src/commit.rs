@@ -69,6 +69,8 @@ struct Replies {
 
 /// What was read right behind a transaction, in the same round trip.
 struct Reads {
+    /// The positions of the pages whose collections were not listed, because they have an index.
+    unlisted: Vec<usize>,
     /// The children of a collection, for each page that needs them.
     collections: VecDeque<Result<Option<Children>, Failure>>,
     /// The entries that are read by their names.
@@ -242,11 +244,16 @@ impl SessionInner {
         if !lock(&self.created_op_slots).contains(&op_slot.number()) {
             needed.push((op_slot_path, CreateMode::Ephemeral));
         }
-        let (mut entries, mut collections) = (Vec::new(), Vec::new());
-        for read in plan.txn().reads() {
+        let (mut entries, mut collections, mut unlisted) = (Vec::new(), Vec::new(), Vec::new());
+        for (at, read) in plan.txn().reads().iter().enumerate() {
             match read.page.order() {
                 Order::Only { name } => entries.push(self.layout.entry(&read.collection.key(name.clone()))),
                 _ if counted.is_some() => {}
+                Order::Name { .. }
+                    if self.indexes.get(&self.layout.collection(&read.collection)).is_some() =>
+                {
+                    unlisted.push(at)
+                }
                 _ => collections.push(self.layout.collection(&read.collection)),
             }
         }
@@ -254,7 +261,7 @@ impl SessionInner {
         // A batch goes later, so nothing can be pipelined around it.
         let is_bare = needed.is_empty() && entries.is_empty() && collections.is_empty();
         if is_bare && let Some(queue) = plan.batchable_in() {
-            let reads = Reads { collections: VecDeque::new(), entries: Ok(VecDeque::new()) };
+            let reads = Reads { unlisted, collections: VecDeque::new(), entries: Ok(VecDeque::new()) };
             return Replies {
                 results: self.send_batched(connection, request, queue, sent_mark).await,
                 reads,
@@ -273,7 +280,7 @@ impl SessionInner {
             lock(&self.created_op_slots).insert(op_slot.number());
             self.collections.add(missing);
         }
-        Replies { results, reads: Reads { collections: collections.into(), entries } }
+        Replies { results, reads: Reads { unlisted, collections: collections.into(), entries } }
     }
 
     /// Handles a transaction of which the server refused a step.
@@ -322,10 +329,14 @@ impl SessionInner {
         connection: &Verified,
         plan: &Plan,
         revision: u64,
-        Reads { mut collections, entries }: Reads,
+        Reads { unlisted, mut collections, entries }: Reads,
     ) -> Result<Vec<Listing>, Failure> {
         let (mut entries, mut listings) = (entries?, Vec::new());
-        for page in pages(plan, revision) {
+        for (at, page) in pages(plan, revision).into_iter().enumerate() {
+            if unlisted.contains(&at) {
+                listings.push(Box::pin(self.unlisted_page(connection, &page)).await?);
+                continue;
+            }
             if page.only().is_some() {
                 let node = entries.pop_front().flatten();
                 node.iter().for_each(|node| self.saw(node.stat.modified));

@@ -331,15 +331,18 @@ async fn forward_once(watcher: zk::OneshotWatcher, mut listener: oneshot::Sender
     }
 }
 
-async fn forward_all(mut watcher: zk::PersistentWatcher, listener: mpsc::UnboundedSender<String>) {
+async fn forward_all(
+    mut watcher: zk::PersistentWatcher,
+    listener: mpsc::UnboundedSender<(EventKind, String)>,
+) {
     loop {
         let event = tokio::select! {
             biased;
             event = watcher.changed() => event,
             () = listener.closed() => return,
         };
-        if event_kind(&event).is_some() {
-            listener.send(event.path).ok();
+        if let Some(kind) = event_kind(&event) {
+            listener.send((kind, event.path)).ok();
         }
     }
 }

@@ -39,11 +39,10 @@ pub(crate) use login::Login;
 pub(crate) use own::{RemoteClose, close_remote_session};
 pub(crate) use servers::{Access, Settings, TransportKind};
 pub(crate) use session::{State, StateChanges, Status};
-pub(crate) use watches::{NodeEvent, NodeWatcher, TreeWatcher};
+pub(crate) use watches::{EventKind, NodeEvent, NodeWatcher, TreeWatcher};
 
 use crate::error::{Failure, FailureKind, MultiFailure};
 use session::{Call, Command};
-use watches::EventKind;
 
 /// The handle of a ZooKeeper session. When it is dropped, the session is closed in the background.
 ///
@@ -295,7 +294,7 @@ enum Request {
     WatchData(String, oneshot::Sender<EventKind>),
     /// Reads the status of a node, and watches it even if it does not exist.
     WatchExistence(String, oneshot::Sender<EventKind>),
-    WatchTree(String, mpsc::UnboundedSender<String>),
+    WatchTree(String, mpsc::UnboundedSender<(EventKind, String)>),
     Ephemerals,
     Sync(String),
     Permit {

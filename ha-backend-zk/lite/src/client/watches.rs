@@ -12,7 +12,7 @@ use super::session::Command;
 
 /// What happened to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum EventKind {
+pub(crate) enum EventKind {
     Created,
     Deleted,
     Written,
@@ -40,13 +40,13 @@ pub(super) enum Scope {
 /// A watch of a node and the nodes below it. It lasts as long as the connection.
 #[derive(Debug)]
 pub(crate) struct TreeWatcher {
-    paths: mpsc::UnboundedReceiver<String>,
+    paths: mpsc::UnboundedReceiver<(EventKind, String)>,
     _guard: UnwatchGuard,
 }
 
 impl TreeWatcher {
     pub(super) fn new(
-        paths: mpsc::UnboundedReceiver<String>,
+        paths: mpsc::UnboundedReceiver<(EventKind, String)>,
         commands: mpsc::WeakUnboundedSender<Command>,
         path: &str,
     ) -> Self {
@@ -59,7 +59,17 @@ impl TreeWatcher {
     /// # Cancel safety
     /// Nothing is lost.
     pub(crate) async fn next(&mut self) -> Option<String> {
-        self.paths.recv().await
+        self.paths.recv().await.map(|(_, path)| path)
+    }
+
+    /// The next event among those that have arrived.
+    pub(crate) fn arrived(&mut self) -> Option<(EventKind, String)> {
+        self.paths.try_recv().ok()
+    }
+
+    /// Whether the connection has broken, so that events are missing.
+    pub(crate) fn is_broken(&self) -> bool {
+        self.paths.is_closed()
     }
 }
 
@@ -118,7 +128,7 @@ impl Drop for UnwatchGuard {
 #[derive(Debug)]
 pub(super) enum Listener {
     Node(oneshot::Sender<EventKind>),
-    Tree(mpsc::UnboundedSender<String>),
+    Tree(mpsc::UnboundedSender<(EventKind, String)>),
 }
 
 impl Listener {
@@ -177,7 +187,7 @@ impl Watches {
         for listener in ends.filter_map(|end| trees.get(&path[..end])).flat_map(|watched| &watched.listeners)
         {
             if let Listener::Tree(listener) = listener {
-                listener.send(path.to_owned()).ok();
+                listener.send((kind, path.to_owned())).ok();
             }
         }
     }
@@ -195,7 +205,7 @@ mod tests {
     use super::{EventKind, Listener, Scope, Watches};
     use tokio::sync::{mpsc, oneshot};
 
-    fn watch_tree(watches: &mut Watches, path: &str) -> mpsc::UnboundedReceiver<String> {
+    fn watch_tree(watches: &mut Watches, path: &str) -> mpsc::UnboundedReceiver<(EventKind, String)> {
         let (listener, changes) = mpsc::unbounded_channel();
         watches.ask(Scope::Tree, path);
         watches.answered(Scope::Tree, path, Some(Listener::Tree(listener)));
@@ -219,7 +229,7 @@ mod tests {
         watches.dispatch(EventKind::Written, "/a/b");
         watches.dispatch(EventKind::Deleted, "/a/b");
         assert_eq!(node.try_recv(), Ok(EventKind::Written), "the first change");
-        let told: Vec<String> = std::iter::from_fn(|| above.try_recv().ok()).collect();
+        let told: Vec<String> = std::iter::from_fn(|| above.try_recv().ok()).map(|(_, path)| path).collect();
         assert_eq!(told, ["/a/b/c", "/a/b", "/a/b"]);
         assert!(beside.try_recv().is_err());
     }

@@ -1,12 +1,13 @@
 //! Reading pages, nodes and the names of collections.
 
+pub(crate) mod index;
 pub(crate) mod page;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use ha_core::Error;
-use ha_core::backend::Retry;
+use ha_core::backend::{Retry, lock};
 use ha_core::spi::{CollectionNames, CollectionPage, Listing, Name, Revision};
 
 use crate::client::{Children, Connection, Node, Reading, pipeline};
@@ -71,6 +72,9 @@ impl SessionInner {
             page.single_listing(node.as_ref(), baseline, self.current_lineage())
         } else if let Some(listing) = self.cached_page(&connection, page, &path).await? {
             listing
+        } else if !page.is_by_age() && self.indexes.get(&path).is_some() {
+            self.fresh(&connection, page.is_relaxed(), Box::pin(self.unlisted_page(&connection, page)))
+                .await?
         } else {
             let children = self.fresh(&connection, page.is_relaxed(), connection.children(&path)).await?;
             self.page(&connection, page, children).await?
@@ -114,6 +118,55 @@ impl SessionInner {
         Ok(page.listing(&before, &Wanted::all(names), &reading, baseline, self.current_lineage()))
     }
 
+    /// Reads a page by name of a collection that had an index a moment ago.
+    pub(crate) async fn unlisted_page(
+        &self,
+        connection: &Connection,
+        page: &PageRead,
+    ) -> Result<Listing, Failure> {
+        let path = self.layout.collection(page.collection());
+        match self.indexed_page(connection, page, &path).await? {
+            Some(listing) => Ok(listing),
+            None => self.page(connection, page, connection.children(&path).await?).await,
+        }
+    }
+
+    /// Reads a page by name without listing its collection. Returns `None` without a current index.
+    async fn indexed_page(
+        &self,
+        connection: &Connection,
+        page: &PageRead,
+        path: &str,
+    ) -> Result<Option<Listing>, Failure> {
+        let Some(index) = self.indexes.get(path) else { return Ok(None) };
+        for _ in 0..ROUNDS_MAX {
+            let (mut wanted, creations) = {
+                let mut index = lock(&index);
+                if !index.catch_up() {
+                    break;
+                }
+                (page.wanted_in(&mut index), index.creations())
+            };
+            while !fits(path, &wanted.names) {
+                wanted.shorten();
+            }
+            // The collection's own node has the transaction of the last deletion.
+            let (baseline, mut paths) = (self.seen(), paths(path, &wanted.names));
+            paths.push(path.to_owned());
+            let mut reading = connection.read(paths, None).await?;
+            let changed = reading.nodes.pop().flatten().map_or(0, |node| node.stat.children_changed);
+            reading.nodes.iter().flatten().for_each(|node| self.saw(node.stat.modified));
+            let Some(created) = lock(&index).created_since(creations) else { break };
+            reading.children = created;
+            let before = Children { names: Vec::new(), changed };
+            if let Some(listing) = page.listing(&before, &wanted, &reading, baseline, self.current_lineage())
+            {
+                return Ok(Some(listing));
+            }
+        }
+        Ok(None)
+    }
+
     /// Reads a page of the collection that had these `children`.
     pub(crate) async fn page(
         &self,
@@ -123,6 +176,14 @@ impl SessionInner {
     ) -> Result<Listing, Failure> {
         let path = self.layout.collection(page.collection());
         let mut children = children.unwrap_or_default();
+        if !page.is_by_age() && children.names.len() >= index::LARGE {
+            if self.indexes.get(&path).is_none() {
+                Box::pin(self.begin_index(connection, &path)).await?;
+            }
+            if let Some(listing) = Box::pin(self.indexed_page(connection, page, &path)).await? {
+                return Ok(listing);
+            }
+        }
         for _ in 0..ROUNDS_MAX {
             let baseline = self.seen();
             let wanted = choose(connection, page, &path, &children).await?;

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use ha_core::spi::{Collection, Entry, Lineage, Listing, Name, Order, Page, Revision};
 
+use super::index::Index;
 use crate::client::{Children, Node, Reading};
 use crate::keys::{self, entry};
 
@@ -118,6 +119,16 @@ impl PageRead {
             return Wanted { names, more };
         }
         Wanted { names, more: false }
+    }
+
+    /// The nodes to read for a page by name, from the index of its collection.
+    pub(crate) fn wanted_in(&self, index: &mut Index) -> Wanted {
+        let after = if let Order::Name { after } = self.page.order() { after.as_ref() } else { None };
+        let mut names = index.names(after);
+        Wanted {
+            names: names.by_ref().take(self.page.limit()).cloned().collect(),
+            more: names.next().is_some(),
+        }
     }
 
     /// The nodes on a page by age, once the age of each name is known.

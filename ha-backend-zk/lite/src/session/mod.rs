@@ -32,6 +32,7 @@ use crate::client::{
 };
 use crate::error::{Failure, FailureKind, MultiFailure};
 use crate::keys::{Layout, session_of};
+use crate::read::index::Indexes;
 use crate::rollback::RollbackDetector;
 use cache::{ChildrenCache, KnownPaths};
 use owned::OwnedBytes;
@@ -70,6 +71,7 @@ pub(crate) struct SessionInner {
     pub(crate) owned: Arc<OwnedBytes>,
     pub(crate) collections: KnownPaths,
     pub(crate) children_cache: ChildrenCache,
+    pub(crate) indexes: Indexes,
     pub(crate) rollback: Arc<RollbackDetector>,
     pub(crate) readiness: watch::Sender<Readiness>,
     settings: Arc<Settings>,
@@ -160,6 +162,7 @@ impl SessionInner {
             owned: Arc::default(),
             collections: KnownPaths::default(),
             children_cache: ChildrenCache::default(),
+            indexes: Indexes::default(),
             seen: AtomicU64::new(0),
             readiness: watch::Sender::new(Readiness { is_verified: true, epoch: 1 }),
         });
