@@ -29,6 +29,8 @@ pub(super) struct Queues {
     pub(super) blocked: Collection,
     /// The turns that wait for the handler of a cancelled item to end, by key.
     pub(super) interrupted: Collection,
+    /// A session-owned entry with the key that a starved producer has reserved.
+    pub(super) reservation: Key,
 }
 
 impl Queues {

@@ -98,6 +98,7 @@ impl Keys {
             turns: of("turn"),
             blocked: of("blocked"),
             interrupted: of("interrupted"),
+            reservation: of("reserved").key(Name::internal("key")),
         };
         Self {
             items: of("item"),
@@ -121,8 +122,11 @@ impl Keys {
 
     /// Whether `conflict` names the tail of `key`.
     pub(super) fn is_tail_in(&self, conflict: &Conflict, key: &Name) -> bool {
-        let is_tail = |it: &Key| self.queues().is_some_and(|queues| *it.collection() == queues.tails);
-        conflict.keys.iter().any(|it| it.name() == key && is_tail(it))
+        conflict.keys.iter().any(|it| it.name() == key && self.is_tail(it))
+    }
+
+    pub(super) fn is_tail(&self, key: &Key) -> bool {
+        self.queues().is_some_and(|queues| *key.collection() == queues.tails)
     }
 
     /// The collection that lists an open item with this due time.

@@ -8,6 +8,7 @@
 //! Items with keys need one more request, which reads the tails of their queues.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
 
 use super::queues::writes::Tails;
 use super::retention::{Cleaner, Known, has_expired};
@@ -18,10 +19,14 @@ use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output};
 use crate::error::{Effect, Error};
 use crate::names::{Key, Name};
-use crate::spi::{Conflict, Stamp, Txn};
+use crate::spi::{Committed, Conflict, Page, Stamp, Txn};
+use crate::time::Instant;
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::settings::has_no_keys;
+
+/// The pause between two reads of a key that another process has reserved.
+const RESERVED_PAUSE: Duration = Duration::from_millis(10);
 
 /// An item that was not added, because its id is taken.
 #[derive(Debug)]
@@ -40,6 +45,7 @@ pub(super) struct Adder {
     one_by_one: usize,
     /// How many of the first calls are sent without the later ones, whose keys were busy.
     unhindered: usize,
+    paused_until: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -48,7 +54,7 @@ pub(super) enum Step {
     Write(Write),
     /// Reads which of the next ids of this caller exist.
     Read { caller: u64, count: usize },
-    /// Reads the tails of these keys.
+    /// Reads the [reservation](super::queues::reserve), and the tails of these keys.
     ReadTails(Vec<Name>),
     /// Reads whether the work-set has got keys, which these callers need.
     ReadSettings(BTreeSet<u64>),
@@ -76,9 +82,18 @@ impl Adder {
         self.calls.is_empty()
     }
 
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        self.paused_until
+    }
+
+    pub(super) fn tick(&mut self, now: Instant) {
+        self.paused_until.take_if(|until| *until <= now);
+    }
+
     pub(super) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
         self.answer_finished(out);
-        let Some(first) = self.calls.front().filter(|_| core.workers.me.is_some()) else { return false };
+        let may_send = core.workers.me.is_some() && self.paused_until.is_none();
+        let Some(first) = self.calls.front().filter(|_| may_send) else { return false };
         let (step, txn) = if first.has_keys && !core.keys.has_keys() {
             let callers = self.calls.iter().filter(|call| call.has_keys).map(|call| call.caller);
             (Step::ReadSettings(callers.collect()), read_settings(Txn::new(), &core.keys))
@@ -89,10 +104,13 @@ impl Adder {
             (Step::Read { caller: first.caller, count }, txn)
         } else {
             let keys = self.next_keys(core);
-            if keys.is_empty() {
+            let Some(reserved) = core.keys.queues().map(|it| &it.reservation).filter(|_| !keys.is_empty())
+            else {
                 return self.send_write(Tails::default(), core, context, out);
-            }
-            let txn = Tails::read(Txn::new(), &core.keys, &keys);
+            };
+            let txn =
+                Txn::new().read_back(reserved.collection().clone(), Page::only(reserved.name().clone()));
+            let txn = Tails::read(txn, &core.keys, &keys);
             (Step::ReadTails(keys), txn)
         };
         core.send(Purpose::Add(step), txn, out);
@@ -182,10 +200,8 @@ impl Adder {
                 }
                 self.answer_finished(out);
             }
-            (Step::ReadTails(keys), Reply::Committed(mut committed)) => {
-                let mut tails = Tails::default();
-                tails.learn(keys, &mut committed.reads);
-                self.send_write(tails, core, context, out);
+            (Step::ReadTails(keys), Reply::Committed(committed)) => {
+                self.on_tails_read(keys, committed, core, context, out);
             }
             (Step::ReadSettings(callers), Reply::Committed(committed)) => {
                 if committed.reads.first().is_some_and(|settings| core.confirm_keys(settings)) {
@@ -196,6 +212,36 @@ impl Adder {
             (_, Reply::Failed(error)) => self.fail_all(&error, out),
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+    }
+
+    fn on_tails_read(
+        &mut self,
+        keys: Vec<Name>,
+        mut committed: Committed,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let reservation = committed.reads.first().and_then(|listing| listing.entries().first());
+        if let Some(reserved) = core.reserver.on_read(reservation, context.now).filter(|it| keys.contains(it))
+        {
+            self.put_last(|key| *key == reserved, core);
+            self.paused_until = (self.unhindered == 0).then(|| context.now + RESERVED_PAUSE);
+            return;
+        }
+        let mut tails = Tails::default();
+        tails.learn(keys, &mut committed.reads);
+        self.send_write(tails, core, context, out);
+    }
+
+    /// Moves the calls with a busy key behind the others, which they must not hold up.
+    fn put_last(&mut self, is_busy: impl Fn(&Name) -> bool, core: &Core) {
+        let is_hindered = |call: &Call| {
+            call.writable().take(core.limits.items).filter_map(|at| call.items[at].1.key()).any(&is_busy)
+        };
+        let (hindered, others): (VecDeque<_>, _) = self.calls.drain(..).partition(is_hindered);
+        (self.unhindered, self.calls) = (others.len(), others);
+        self.calls.extend(hindered);
     }
 
     fn on_written(&mut self, write: &Write, core: &Core, out: &mut Outputs) {
@@ -211,16 +257,7 @@ impl Adder {
     fn on_conflict(&mut self, conflict: &Conflict, core: &Core) {
         let is_queue = |key: &Key| core.keys.queues().is_some_and(|it| it.all().contains(&key.collection()));
         if conflict.keys.iter().all(is_queue) {
-            // A busy key can defeat a call many times, which must not hold up the others.
-            let is_hindered = |call: &Call| {
-                let mut keys =
-                    call.writable().take(core.limits.items).filter_map(|at| call.items[at].1.key());
-                keys.any(|key| core.keys.is_tail_in(conflict, key))
-            };
-            let (hindered, others): (VecDeque<_>, _) = self.calls.drain(..).partition(is_hindered);
-            (self.unhindered, self.calls) = (others.len(), others);
-            self.calls.extend(hindered);
-            return;
+            return self.put_last(|key| core.keys.is_tail_in(conflict, key), core);
         }
         self.one_by_one = self.calls.len();
         if let Some(call) = self.calls.front_mut() {

@@ -98,6 +98,7 @@ use edit::Editor;
 use extend::Extender;
 use held::Holdings;
 use keep::Keeper;
+use queues::reserve::{self, Reserver};
 use queues::strays::{self, Adopter};
 use queues::sweep::{self, Sweeper};
 use queues::{Sequencer, TurnList};
@@ -264,6 +265,7 @@ struct Core {
     turns: VecDeque<TurnList>,
     /// Whether there may be turns that are free, and in none of those lists.
     must_sweep: bool,
+    reserver: Reserver,
     /// Whether an addition has met a done item that stores no retention.
     has_undated: bool,
 }
@@ -289,6 +291,7 @@ enum Purpose {
     Sequence(queues::Step),
     Sweep(sweep::Step),
     Adopt(strays::Step),
+    Reserve(reserve::Step),
 }
 
 /// How a request has ended.
@@ -416,6 +419,7 @@ impl Machine for State {
             self.dispatch.next_wake(),
             self.dead_retention.next_wake(),
             self.keeper.next_wake(&self.core),
+            self.adder.next_wake(),
             self.editor.next_wake(),
             held.next_wake(),
         ];
@@ -551,7 +555,7 @@ impl State {
     }
 
     fn on_conflict(&mut self, purpose: &Purpose, conflict: &Conflict) {
-        let Core { keys, workers, held, .. } = &mut self.core;
+        let Core { keys, workers, held, reserver, .. } = &mut self.core;
         // A claim that misses the worker's entry also ends all claims. The claimer does that.
         let is_claim = match purpose {
             Purpose::Claim(step) => step.is_claim(),
@@ -564,11 +568,10 @@ impl State {
             held.doubt_lists();
             self.rescuer.notice_doubts(held);
         }
-        if matches!(purpose, Purpose::Add(_) | Purpose::Edit(_) | Purpose::Adopt(_) | Purpose::Settle(_))
-            && conflict.keys.contains(&keys.settings)
-        {
+        if matches!(purpose, Purpose::Add(_) | Purpose::Edit(_) | Purpose::Adopt(_) | Purpose::Settle(_)) {
+            reserver.on_conflict(conflict, keys);
             // Only a join reads again whether the work-set has keys.
-            workers.me = None;
+            workers.me.take_if(|_| conflict.keys.contains(&keys.settings));
         }
         self.orphan_letters.notice(conflict, keys);
     }
@@ -614,6 +617,7 @@ impl State {
                 self.sweeper.on_reply(step, reply, &mut self.core);
                 self.search_for_turns(false);
             }
+            Purpose::Reserve(step) => core.reserver.on_reply(step, reply, context.now),
             Purpose::Adopt(step) => self.adopter.on_reply(step, reply, core, context, out),
         }
     }
@@ -749,7 +753,7 @@ impl State {
         while let Some(purpose) = self.core.pending.pop() {
             self.on_reply(purpose, Reply::SessionLost, context, out);
         }
-        (self.sequencer, self.sweeper, self.adopter) = Default::default();
+        (self.sequencer, self.sweeper, self.adopter, self.core.reserver) = Default::default();
         (self.core.must_sweep, self.must_join) = (false, false);
         self.core.turns.clear();
         self.core.held.clear();
@@ -774,6 +778,7 @@ impl State {
         // A deadline may have ended the wait for a handler that is stopping.
         self.rescuer.notice_doubts(&mut self.core.held);
         self.keeper.tick(&mut self.core, &self.claimer, &mut self.settler, context, out);
+        self.adder.tick(now);
         self.editor.tick(now);
         self.claimer.answer_if_barred(&self.core, out);
         if self.core.session.is_down() {
@@ -818,7 +823,9 @@ impl State {
             Turn::Queues if !core.keys.has_keys() => false,
             Turn::Queues => {
                 let is_asleep = dispatch.is_asleep(core, claimer);
-                self.sweeper.send(core, is_asleep, context, out) || self.sequencer.send(core, context, out)
+                Reserver::send(core, context.now, out)
+                    || self.sweeper.send(core, is_asleep, context, out)
+                    || self.sequencer.send(core, context, out)
             }
             Turn::Dispatch => dispatch.send(core, claimer, context, out),
             Turn::Extend => self.extender.send(core, out),
@@ -914,6 +921,7 @@ impl Core {
             keeps_most: 0,
             turns: VecDeque::new(),
             must_sweep: false,
+            reserver: Reserver::default(),
             has_undated: false,
         }
     }
@@ -921,6 +929,7 @@ impl Core {
     /// Takes note of the entries that a commit has written for this process.
     fn on_written(&mut self, writes: &OwnWrites, committed: &Committed) {
         self.workers.on_written(writes, committed);
+        self.reserver.on_written(committed, &self.keys);
         self.must_sweep |= writes.has_parked;
         if let Some((at, turns)) = &writes.turns
             && let Some(Some(stamp)) = committed.stamps.get(*at)

@@ -42,8 +42,10 @@
 //! | [`writes`] | what a change of an item means for its queue; a part of each [`Draft`] |
 //! | this file | gives the turns that this process has passed on to the next items |
 //! | [`sweep`] | finds the turns of dead workers, and those that need not wait any longer |
+//! | [`reserve`] | keeps a busy producer from starving a slower one |
 //! | [`strays`] | takes over the items of processes that do not know that the work-set has keys |
 
+pub(super) mod reserve;
 pub(super) mod strays;
 pub(super) mod sweep;
 pub(super) mod writes;
