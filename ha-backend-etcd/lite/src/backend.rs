@@ -121,6 +121,7 @@ fn capabilities() -> &'static Capabilities {
         // thousands before the next compaction. Gain of reusing names: twice the rate of an
         // uncontended lock after 10,000 turns without a compaction (test profile).
         capabilities.remembers_names = true;
+        capabilities.entries_advised = Some(100_000);
         capabilities.lists_collections = true;
         capabilities.has_clock = true;
         // Gain of release notices: 1.5 times the hand-overs of a mutex among six nodes, and twice

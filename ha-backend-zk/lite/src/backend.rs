@@ -59,6 +59,7 @@ static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
     capabilities.expiry_slack = Duration::from_millis(4_500);
     // The backend does not trust a session that a restored backup still knows.
     capabilities.sessions_outlive_discontinuity = false;
+    capabilities.entries_advised = Some(100_000);
     capabilities.lists_collections = true;
     capabilities.has_clock = true;
     // A watch reports a write without the new value, which a mutex takes as its release notice. Six

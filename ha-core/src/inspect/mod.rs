@@ -32,7 +32,7 @@ pub use crate::spi::StoreCondition;
 pub use crate::time::Timestamp;
 pub use crate::work_set::backlog::Backlog;
 pub use crate::work_set::dead_letters::DeadLetters;
-pub use crate::work_set::report::{BlockedKey, ItemInfo, ItemState, WorkSetInfo, Worker};
+pub use crate::work_set::report::{BlockedKey, InterruptedKey, ItemInfo, ItemState, WorkSetInfo, Worker};
 pub use gauges::Gauges;
 pub use node::{Holding, NodeInfo, Role};
 pub use problems::Problems;

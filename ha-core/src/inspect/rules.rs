@@ -13,8 +13,8 @@ use crate::group::Status;
 use crate::report::{Cause, Problem, ProcessInfo, TaskState};
 use crate::session::Kind;
 use crate::time::Timestamp;
-use crate::work_set::report::{BLOCKED_KEYS, BlockedKey};
-use crate::work_set::samples::{Sample, Samples};
+use crate::work_set::report::{BLOCKED_KEYS, BlockedKey, InterruptedKey};
+use crate::work_set::samples::{Crowd, Sample, Samples};
 
 const MINUTE: Duration = Duration::from_secs(60);
 /// A longer wait is a problem: for a lock, or of an item for a worker.
@@ -184,7 +184,7 @@ impl Judged for (Backlog, Samples) {
         if paused {
             found.add(Cause::Paused, None, format!("is paused, with {}", counted(ready, "ready item")));
         } else if workers == 0 && ready + claimed > 0 {
-            let items = counted(ready + queued + claimed, "open item");
+            let items = counted(ready + queued + self.0.delayed + self.0.uncounted + claimed, "open item");
             found.add(Cause::NoWorker, since, format!("has {items} and no worker"));
         } else if found.has_lasted(since, LONG_WAIT) {
             let (items, workers) = (counted(ready, "ready item"), counted(workers, "worker"));
@@ -213,12 +213,31 @@ impl Judged for (Backlog, Samples) {
                 format!("has {at_least}{keys}, such as {key}; redrive or remove its dead letter {id}");
             found.add(Cause::BlockedKeys, None, message);
         }
+        judge_hindrances(samples, found);
         if dead > 0 {
             let example =
                 samples.dead.as_ref().map(|it| format!(", such as {}: {}", it.id.as_str(), it.reason));
             let message = format!("has {}{}", counted(dead, "dead letter"), example.unwrap_or_default());
             found.add(Cause::DeadLetters, None, message);
         }
+    }
+}
+
+/// Finds what slows a work-set down, although none of its items has failed.
+fn judge_hindrances(samples: &Samples, found: &mut Findings<'_>) {
+    let hung = samples.interrupted_keys.iter().find(|it| found.has_lasted(it.since, LONG_WAIT));
+    if let Some(InterruptedKey { key, id, worker, since }) = hung {
+        let node = worker.node.as_ref().unwrap_or(&worker.session);
+        let message = format!(
+            "keeps the key {key} waiting for the cancelled handler of {id}; restart {node}, and set a deadline"
+        );
+        found.add(Cause::LongWait, *since, message);
+    }
+    for Crowd { state, lists, advice } in &samples.crowds {
+        let message = format!(
+            "has its {state} items in about {lists} batches, which this store reads slowly; {advice}"
+        );
+        found.add(Cause::Crowded, None, message);
     }
 }
 

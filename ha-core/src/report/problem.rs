@@ -115,7 +115,7 @@ causes! {
     Unstable = "unstable", Warning;
     /// The leader has resigned cleanly, and there is no candidate.
     Vacant = "vacant", Notice;
-    /// The first waiter of a lock has waited for five minutes.
+    /// The first waiter of a lock has waited for five minutes, or a key has for a cancelled handler.
     LongWait = "long-wait", Warning;
     /// Partitions have no member.
     NoMember = "no-member", Critical;
@@ -173,6 +173,8 @@ causes! {
     Silent = "silent", Critical;
     /// An item has been due for half a minute, and an idle worker does not claim it.
     Unclaimed = "unclaimed", Warning;
+    /// A work-set has more batches of items than its store reads quickly.
+    Crowded = "crowded", Warning;
 }
 
 impl Serialize for Cause {

@@ -96,6 +96,9 @@ pub struct Capabilities {
     /// the deletion is committed. Set this only if the backend distinguishes incarnations by their
     /// revisions. It has no effect if sessions outlive a rollback.
     pub remembers_names: bool,
+    /// The number of entries beyond which a collection is slow to read; `None` if the cost of a page
+    /// does not depend on it. A work-set that exceeds it is reported as crowded.
+    pub entries_advised: Option<u64>,
     /// Whether [`Session::end`](super::Session::end) works.
     pub ends_sessions: bool,
     /// Whether [`Session::collections`](super::Session::collections) works. If not, no process can
@@ -167,6 +170,7 @@ impl Capabilities {
             exclusive_in_failover: true,
             sessions_outlive_discontinuity: true,
             remembers_names: false,
+            entries_advised: None,
             ends_sessions: true,
             lists_collections: false,
             has_clock: false,

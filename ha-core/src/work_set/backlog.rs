@@ -55,6 +55,8 @@ pub struct Backlog {
     pub paused: bool,
     #[serde(skip)]
     pub(crate) has_keys: bool,
+    #[serde(skip)]
+    pub(crate) done: u64,
 }
 
 /// Reads the backlog of `name`. Returns `None` if there is no such work-set.
@@ -68,7 +70,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlo
     }
     let records = processes.iter().filter_map(|entry| Worker::decode(entry.value()));
     let workers = records.filter(|worker| worker.claims).count() as u64;
-    let Stats { ready: waiting, claimed, dead, .. } = Stats::of(&tallies);
+    let Stats { ready: waiting, claimed, done, dead } = Stats::of(&tallies);
     let Split { ready, delayed, queued } =
         if waiting == 0 { Split::default() } else { split(reading, &keys, waiting).await? };
     // The age does not rely on the tallies, so it stays right if one of them was deleted by hand.
@@ -85,6 +87,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlo
         workers,
         paused,
         has_keys: keys.has_keys(),
+        done,
     }))
 }
 

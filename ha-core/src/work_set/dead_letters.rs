@@ -156,7 +156,8 @@ impl<T> WorkSet<T> {
     ///
     /// # Guarantees
     /// An item is changed only if it is a selected dead letter at that instant. The call visits
-    /// each id once, so it ends even if redriven items die again.
+    /// each id once, so it ends even if redriven items die again. Items with a key are redriven in the
+    /// order in which they died.
     ///
     /// # Errors
     /// As [`redrive`](Self::redrive). After an error, call it again for the rest.
@@ -198,6 +199,14 @@ impl<T> WorkSet<T> {
                 if ids.is_empty() { Vec::new() } else { self.edit(operation, ids, edit.clone()).await? };
             Ok::<_, Error>(found.iter().flatten().count() as u64)
         };
+        if keys.has_keys() && matches!(edit, Edit::RedriveSelected(_)) {
+            filter.ids.iter().flatten().try_for_each(|id| Name::parse(id).map(drop))?;
+            let mut by_age = BTreeSet::new();
+            while !scan.is_done() {
+                by_age.extend(scan.next().await?);
+            }
+            return apply(by_age.into_iter().map(|it| it.id).collect()).await;
+        }
         if let Some(ids) = &filter.ids {
             return apply(ids.iter().map(|id| Name::parse(id)).collect::<Result<_, _>>()?).await;
         }

@@ -86,8 +86,8 @@ fn queues_are_read_back_also_after_a_mutation() {
         let turn = |random: &mut Random| Turn { key: key(random), position: random.number() };
         let turns = random.list(3, turn);
         round_trip(random, turns, |turns| Turn::encode_all(turns), Turn::decode_all);
-        let parked =
-            Parked { turn: turn(random), id: name(random), list: random.flag().then(|| name(random)) };
+        let (list, at) = random.flag().then(|| (name(random), random.number())).unzip();
+        let parked = Parked { turn: turn(random), id: name(random), list, at };
         round_trip(random, parked, Parked::encode, Parked::decode);
     });
 }

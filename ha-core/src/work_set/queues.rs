@@ -166,6 +166,8 @@ pub(super) struct Parked {
     pub(super) id: Name,
     /// The list from which an interrupted item was claimed. `None` for a dead letter.
     pub(super) list: Option<Name>,
+    /// When the item was interrupted. Earlier releases store no time.
+    pub(super) at: Option<u64>,
 }
 
 impl Parked {
@@ -174,6 +176,7 @@ impl Parked {
         writer.number(u64::from(FORMAT));
         self.turn.write(&mut writer);
         [&self.id].into_iter().chain(&self.list).for_each(|name| writer.bytes(name.as_str().as_bytes()));
+        self.at.into_iter().for_each(|at| writer.number(at));
         writer.finish().into()
     }
 
@@ -181,6 +184,7 @@ impl Parked {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
         let (turn, id) = (Turn::read(&mut reader)?, read_name(&mut reader)?);
-        is_known.then_some(Self { turn, id, list: read_name(&mut reader) })
+        let list = read_name(&mut reader);
+        is_known.then_some(Self { turn, id, at: reader.number().filter(|_| list.is_some()), list })
     }
 }

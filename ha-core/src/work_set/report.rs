@@ -31,6 +31,23 @@ pub struct WorkSetInfo {
     /// The keys whose items wait for a dead letter: the first hundred, by the ids of those.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub blocked_keys: Vec<BlockedKey>,
+    /// The keys whose items wait for the handler of a cancelled or removed item: the first hundred.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub interrupted_keys: Vec<InterruptedKey>,
+}
+
+/// A key whose items do not run until the handler of a cancelled or removed item has ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct InterruptedKey {
+    /// The key.
+    pub key: String,
+    /// The id of that item.
+    pub id: String,
+    /// The process that runs the handler.
+    pub worker: Worker,
+    /// When the item was cancelled or removed. `None` if an earlier release did that.
+    pub since: Option<Timestamp>,
 }
 
 /// A key whose items do not run until its dead letter is redriven, replaced or removed.
@@ -137,7 +154,21 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSe
     let is_there = paused || stored.is_some() || !tallies.is_empty() || !workers.is_empty();
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
     let blocked_keys = blocked_keys(reading, &keys, settings).await?;
-    Ok(is_there.then(|| WorkSetInfo { counts: Stats::of(&tallies), paused, settings, workers, blocked_keys }))
+    let (counts, interrupted_keys) = (Stats::of(&tallies), interrupted_keys(reading, &keys).await?);
+    Ok(is_there.then_some(WorkSetInfo { counts, paused, settings, workers, blocked_keys, interrupted_keys }))
+}
+
+/// A key whose handler has ended or died is left out, because the next worker frees it.
+pub(super) async fn interrupted_keys(reading: &Reading, keys: &Keys) -> Result<Vec<InterruptedKey>, Error> {
+    let Some(queues) = keys.queues() else { return Ok(Vec::new()) };
+    let entries = reading.page(&queues.interrupted, Page::by_name(BLOCKED_KEYS)).await?.items;
+    let claims = if entries.is_empty() { Claims::new() } else { Box::pin(claims(reading, keys)).await? };
+    let describe = |Parked { turn, id, list, at }| {
+        let claim = claims.get(&id)?.iter().find(|claim| Some(&claim.list) == list.as_ref())?;
+        let (worker, since) = (claim.worker.clone()?, at.map(Timestamp::from_millis));
+        Some(InterruptedKey { key: turn.key.to_string(), id: id.to_string(), worker, since })
+    };
+    Ok(entries.iter().filter_map(|entry| Parked::decode(entry.value())).filter_map(describe).collect())
 }
 
 /// If the settings skip dead letters, a key is blocked only until a worker notices.

@@ -2,8 +2,8 @@
 
 use super::backlog::Backlog;
 use super::lists::List;
-use super::record::{Letter, Record, Stage};
-use super::report::{BlockedKey, blocked_keys, by_id};
+use super::record::{Keys, Letter, Record, Stage};
+use super::report::{BlockedKey, InterruptedKey, blocked_keys, by_id, interrupted_keys};
 use super::{Settings, idle, settings};
 use crate::error::Error;
 use crate::names::Name;
@@ -12,6 +12,8 @@ use crate::spi::Page;
 
 /// How many of the delayed items that come next are read.
 const DELAYED: usize = 4;
+/// How many lists are read to estimate their number.
+const LISTS: usize = 32;
 
 #[derive(Debug, Default)]
 pub(crate) struct Samples {
@@ -20,6 +22,8 @@ pub(crate) struct Samples {
     /// The item with the most failures among those that were read.
     pub(crate) delayed: Option<(Sample, u32)>,
     pub(crate) blocked_keys: Vec<BlockedKey>,
+    pub(crate) interrupted_keys: Vec<InterruptedKey>,
+    pub(crate) crowds: Vec<Crowd>,
     pub(crate) has_unreadable_settings: bool,
     /// The nodes of the workers that should claim an item, and do not.
     pub(crate) idle_workers: Vec<String>,
@@ -31,6 +35,14 @@ pub(crate) struct Sample {
     pub(crate) reason: String,
 }
 
+/// Items in so many lists that the store reads them slowly.
+#[derive(Debug)]
+pub(crate) struct Crowd {
+    pub(crate) state: &'static str,
+    pub(crate) lists: u64,
+    pub(crate) advice: &'static str,
+}
+
 /// It takes one request, up to two more for dead letters, and up to five more for delayed items.
 /// Items that have waited long cause a [search for idle workers](idle).
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
@@ -40,6 +52,10 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
     if settings.is_some_and(|settings| idle::should_claim(backlog, settings, reading.began())) {
         samples.idle_workers = Box::pin(idle::workers(reading, &keys)).await?;
     }
+    if backlog.queued + backlog.uncounted > 0 {
+        samples.interrupted_keys = interrupted_keys(reading, &keys).await?;
+    }
+    samples.crowds = Box::pin(crowds(reading, &keys, backlog)).await?;
     if backlog.dead > 0 {
         samples.blocked_keys = blocked_keys(reading, &keys, settings).await?;
         samples.dead = reading.page(&keys.dead, Page::by_name(1)).await?.items.pop().map(|letter| Sample {
@@ -58,4 +74,31 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
             .map(|(id, record)| (Sample { id: id.clone(), reason: record.reason }, record.failures));
     }
     Ok(samples)
+}
+
+/// Estimates the number of lists from the first ones. It reads none while the items are few.
+async fn crowds(reading: &Reading, keys: &Keys, backlog: &Backlog) -> Result<Vec<Crowd>, Error> {
+    let Some(most) = reading.shared().capabilities().entries_advised else { return Ok(Vec::new()) };
+    let Backlog { ready, delayed, uncounted, done, .. } = *backlog;
+    let mut crowds = Vec::new();
+    for (state, collection, items, advice) in [
+        (
+            "delayed",
+            &keys.later,
+            delayed + uncounted,
+            "round their due times, or let the workers `keep` them",
+        ),
+        ("ready", &keys.ready, ready + uncounted, "add workers, or add the items in batches"),
+        ("done", &keys.done, done, "lower the time or the count of the retention"),
+    ] {
+        if items <= most {
+            continue;
+        }
+        let page = reading.page(collection, Page::by_name(LISTS)).await?;
+        let ids: usize =
+            page.items.iter().filter_map(|list| List::measure(list.value())).map(|it| it.1).sum();
+        let lists = items.saturating_mul(page.items.len() as u64) / ids.max(1) as u64;
+        crowds.extend((page.next.is_some() && lists > most).then_some(Crowd { state, lists, advice }));
+    }
+    Ok(crowds)
 }

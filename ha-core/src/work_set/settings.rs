@@ -125,7 +125,7 @@ impl Settings {
 
 impl<T> WorkSet<T> {
     /// Lets the items of this work-set have [keys](super::Item::key), and sets what a dead letter
-    /// does to its key. Call it at each start, before the first item is added.
+    /// does to its key. Call it, or [`ensure_keys`](Self::ensure_keys), before the first item is added.
     ///
     /// ```
     /// # use ha_core as ha;
@@ -178,6 +178,19 @@ impl<T> WorkSet<T> {
             self.confirm_no_plain_items().await?;
         }
         self.set(ENABLE, Fields::KEYS, serde_json::to_value(on_dead_letter).ok()).await
+    }
+
+    /// Like [`enable_keys`](Self::enable_keys), but changes nothing if the work-set has keys. So the
+    /// start of a service does not undo what an operator has chosen.
+    ///
+    /// # Errors
+    /// As [`enable_keys`](Self::enable_keys).
+    ///
+    /// # Cancel safety
+    /// The setting may or may not be changed.
+    pub async fn ensure_keys(&self, on_dead_letter: OnDeadLetter) -> Result<(), Error> {
+        self.refuse_observer(ENABLE)?;
+        if self.read_keys().await?.has_keys() { Ok(()) } else { self.enable_keys(on_dead_letter).await }
     }
 
     /// Returns whether the work-set has keys. If not, it must have no items.

@@ -275,7 +275,7 @@ impl<'a> Draft<'a> {
     /// if it is claimed.
     pub(super) fn leave_queue(&mut self, id: &Name, queue: &InQueue, claimed_from: Option<&Name>) {
         match (queue.next_turn(), claimed_from) {
-            (Some(turn), Some(list)) => self.queues.interrupt(turn, id, list),
+            (Some(turn), Some(list)) => self.queues.interrupt(turn, id, list, self.moment.now),
             (Some(turn), None) => self.queues.pass(turn),
             (None, _) => {}
         }

@@ -103,15 +103,15 @@ impl QueueWrites {
         if planted(Bug::DeadLetterPassesTurn) {
             return self.pass(turn);
         }
-        self.parked.push(Parked { turn, id: id.clone(), list: None });
+        self.parked.push(Parked { turn, id: id.clone(), list: None, at: None });
     }
 
     /// Keeps the turn until the claim that has taken `id` from `list` is given up.
-    pub(in crate::work_set::state) fn interrupt(&mut self, turn: Turn, id: &Name, list: &Name) {
+    pub(in crate::work_set::state) fn interrupt(&mut self, turn: Turn, id: &Name, list: &Name, now: u64) {
         if planted(Bug::CancellationPassesTurn) {
             return self.pass(turn);
         }
-        self.parked.push(Parked { turn, id: id.clone(), list: Some(list.clone()) });
+        self.parked.push(Parked { turn, id: id.clone(), list: Some(list.clone()), at: Some(now) });
     }
 
     /// Adds the operations to `txn`, except for the list of the turns, which it returns.
