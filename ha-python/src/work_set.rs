@@ -35,6 +35,8 @@ struct Options {
     retention_count: Option<u64>,
     deadline: Option<Duration>,
     prefetch: usize,
+    keep: usize,
+    consecutive_failures: bool,
 }
 
 #[derive(FromPyObject)]
@@ -99,9 +101,11 @@ impl WorkSet {
         let retry = options.max_abandons.into_iter().fold(retry, Retry::max_abandons);
         let retry = options.backoff.into_iter().fold(retry, Retry::backoff);
         let retry = options.backoff_max.into_iter().fold(retry, Retry::backoff_max);
+        let retry = retry.consecutive_failures(options.consecutive_failures);
         let retention = options.retention.into_iter().fold(Retention::default(), Retention::time);
         let retention = options.retention_count.into_iter().fold(retention, Retention::count);
-        let set = node.get()?.work_set(name)?.retry(retry).retention(retention).prefetch(options.prefetch);
+        let set = node.get()?.work_set(name)?.retry(retry).retention(retention);
+        let set = set.prefetch(options.prefetch).keep(options.keep);
         Ok(Self(Home::new(options.deadline.into_iter().fold(set, ha::work_set::WorkSet::deadline))))
     }
 
@@ -184,6 +188,11 @@ impl WorkSet {
         let set = self.0.get()?.clone();
         let on_dead_letter = if skips_dead_letters { OnDeadLetter::Skip } else { OnDeadLetter::Block };
         Ok(Operation::of(async move { set.enable_keys(on_dead_letter).await }))
+    }
+
+    fn ensure_keys(&self) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.ensure_keys(OnDeadLetter::Block).await }))
     }
 
     fn set_max_running(&self, most: Option<u32>) -> Result<Operation> {

@@ -354,6 +354,8 @@ class Node(Handle[M]):
         retention_count: int | None = None,
         deadline: Duration | None = None,
         prefetch: int | None = None,
+        keep: int | None = None,
+        consecutive_failures: bool = False,
     ) -> WorkSet[M]:
         """The work-set of this name. An item follows the options of the handle that claims it.
 
@@ -368,6 +370,9 @@ class Node(Handle[M]):
                 ``run`` that misses it has failed. A manual claim counts as abandoned.
             prefetch: How many items ``run`` claims beyond its free handlers. Use it for handlers
                 that take less time than a request to the store. Default: 0.
+            keep: How many items ``run`` keeps in this process after `RetryLater`, so that polling
+                them sends no request to the store. Default: 0.
+            consecutive_failures: Lets `RetryLater` reset the failures of its item.
         """
         counts = {
             "max_failures": max_failures,
@@ -381,6 +386,8 @@ class Node(Handle[M]):
             "retention": span(retention),
             "deadline": span(deadline),
             "prefetch": whole("prefetch", prefetch or 0),
+            "keep": whole("keep", 0 if keep is None else keep),
+            "consecutive_failures": bool(consecutive_failures),
         }
         return WorkSet(self, name, options)
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import Any, Callable, Literal, Optional, Union
+from typing import Any, Callable, Literal, Optional, Union, cast
 
 from . import _handlers, _native, _workers
 from ._errors import InvalidInput
@@ -27,6 +27,15 @@ from ._values import Duration, moment, span, to_json, whole
 from ._waiting import Blocking
 
 _Hook = Union[AbstractContextManager[Any], AbstractAsyncContextManager[Any]]
+
+
+class _Default(str):
+    """A default argument that a method can tell from the same text of its caller."""
+
+    __slots__ = ()
+
+
+_BLOCK = cast('Literal["block"]', _Default("block"))
 
 
 @dataclass(frozen=True)
@@ -293,7 +302,7 @@ class WorkSet(Handle[M]):
         )
 
     @waits
-    async def enable_keys(self, on_dead_letter: Literal["block", "skip"] = "block") -> None:
+    async def enable_keys(self, on_dead_letter: Literal["block", "skip"] = _BLOCK) -> None:
         """Lets items have a ``key``. Items of one key run one at a time, in the order of addition.
 
         Call it at each start. It raises `Conflict` if the work-set already has items that were
@@ -301,11 +310,15 @@ class WorkSet(Handle[M]):
 
         Args:
             on_dead_letter: With ``"block"``, the later items of a key wait until its dead letter is
-                redriven, replaced or removed. With ``"skip"`` they run.
+                redriven, replaced or removed. With ``"skip"`` they run. Without this argument, a
+                work-set that already has keys keeps its setting.
         """
         if on_dead_letter not in ("block", "skip"):
             raise InvalidInput(f'on_dead_letter is "block" or "skip", not {on_dead_letter!r}')
-        await self._call(self._set.enable_keys(on_dead_letter == "skip"))
+        if on_dead_letter is _BLOCK:
+            await self._call(self._set.ensure_keys())
+        else:
+            await self._call(self._set.enable_keys(on_dead_letter == "skip"))
 
     @waits
     async def set_max_running(self, most: int | None) -> None:
