@@ -143,15 +143,21 @@ pub(crate) fn or_none(value: Option<impl Display>) -> String {
 #[derive(Debug)]
 pub(crate) struct Table {
     rows: Vec<Vec<String>>,
+    notes: Vec<String>,
 }
 
 impl Table {
     pub(crate) fn new(headings: &[&str]) -> Self {
-        Self { rows: vec![headings.iter().map(ToString::to_string).collect()] }
+        Self { rows: vec![headings.iter().map(ToString::to_string).collect()], notes: Vec::new() }
     }
 
     pub(crate) fn row(&mut self, cells: &[&dyn Display]) {
         self.rows.push(cells.iter().map(|cell| Visible(cell).to_string()).collect());
+    }
+
+    /// Adds a line below the table.
+    pub(crate) fn note(&mut self, text: impl Display) {
+        self.notes.push(Visible(text).to_string());
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -170,7 +176,7 @@ impl Display for Table {
                 row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}  ")).collect();
             write!(f, "{}{}", if number == 0 { "" } else { "\n" }, line.trim_end())?;
         }
-        Ok(())
+        self.notes.iter().try_for_each(|note| write!(f, "\n  {note}"))
     }
 }
 

@@ -17,7 +17,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::problems::{self, Threshold};
-use super::{Operator, is_of};
+use super::{Operator, is_of, work_set};
 use crate::capture::without_colours;
 use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, NONE, Table, or_none};
@@ -530,6 +530,19 @@ impl Rows for WorkSet {
             &or_none(backlog.since.map(|since| age(Some(since), now))),
             &backlog.queued,
         ]);
+    }
+
+    fn details(&self, _name: &str, table: &mut Table) {
+        for worker in &self.info.workers {
+            let (Some(kept), node) = (worker.kept, worker.node.as_ref().unwrap_or(&worker.session)) else {
+                continue;
+            };
+            table.note(format_args!(
+                "{node} keeps {kept} of at most {} items",
+                worker.keep_limit.unwrap_or(0)
+            ));
+        }
+        self.info.interrupted_keys.iter().for_each(|key| table.note(work_set::interruption(key)));
     }
 }
 

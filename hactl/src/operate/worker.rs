@@ -25,6 +25,9 @@ use crate::run::{Stopping, Supervision, Timing};
 use crate::settings::{Settings, duration, name};
 use crate::setup::Setup;
 
+/// How often `--until-drained` looks for a key that is blocked.
+const EXPLAIN_EVERY: Duration = Duration::from_secs(10);
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
     #[arg(value_name = "WORK-SET", value_parser = name)]
@@ -51,6 +54,12 @@ pub(crate) struct Options {
     /// 2030-01-01T08:00Z
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "1m", requires = "postpone_code")]
     postpone_for: Duration,
+    /// How many postponed items to keep in this process, so that polling them costs the store nothing
+    #[arg(long, value_name = "COUNT", default_value_t = 0, requires = "postpone_code")]
+    keep: usize,
+    /// Lets a postponement reset the failures of its item
+    #[arg(long, requires = "postpone_code")]
+    consecutive_failures: bool,
     /// The number of failures after which an item becomes a dead letter
     #[arg(long, value_name = "COUNT", default_value = "18")]
     max_failures: NonZeroU16,
@@ -119,14 +128,20 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
             work_set::warn_if_absent(&daemon.settings, &daemon.node, &options.set).await;
         }
         let retry = Retry::default().max_failures(options.max_failures.get().into()).backoff(options.backoff);
-        let work = daemon.node.work_set(&options.set)?.retry(retry).prefetch(options.prefetch.into());
+        let work = daemon
+            .node
+            .work_set(&options.set)?
+            .retry(retry.consecutive_failures(options.consecutive_failures));
+        let work = work.prefetch(options.prefetch.into()).keep(options.keep);
         let work = work.retention(options.retention.into_iter().fold(Retention::default(), Retention::time));
         let timing = Timing::of(&daemon.node, &options.stopping)?;
         let entry = daemon.board.enter(&options.set, Kind::Worker, None);
         entry.update(|task| task.is_healthy = true);
         let worker = Worker { daemon, options: &options, control, line, timing, work, entry };
         let drained = async {
-            if options.until_drained && worker.work.wait_drained().await.is_ok() {
+            if options.until_drained
+                && beside(worker.work.wait_drained(), worker.explain_wait()).await.is_ok()
+            {
                 control.stop(Signal::TERM);
             }
         };
@@ -150,6 +165,21 @@ impl Worker<'_> {
         };
         claims.for_each_concurrent(None, &handle).await;
         failure.take().map_or(Ok(()), Err)
+    }
+
+    /// Warns of a key that keeps the work-set from draining, once for each.
+    async fn explain_wait(&self) {
+        let (inspect, mut last) = (self.daemon.node.inspect(), None);
+        loop {
+            if let Ok(report) = inspect.work_set(&self.options.set).await {
+                let hindrance = report.found.as_ref().and_then(work_set::hindrance);
+                if let Some(hindrance) = hindrance.as_ref().filter(|_| hindrance != last) {
+                    tracing::warn!("the work-set cannot drain: {hindrance}");
+                }
+                last = hindrance;
+            }
+            tokio::time::sleep(EXPLAIN_EVERY).await;
+        }
     }
 
     async fn handle(&self, claim: InFlight<JsonText>) -> Result<()> {

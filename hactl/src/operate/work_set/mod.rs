@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;
 
-use ha::inspect::{ItemInfo, ItemState, WorkSetInfo};
+use ha::inspect::{InterruptedKey, ItemInfo, ItemState, WorkSetInfo};
 use ha::work_set::{Status, WorkSet};
 use ha::{Coordinator, Timestamp};
 use serde_json::json;
@@ -215,7 +215,8 @@ impl Set {
                 }
                 let (worker, due) =
                     (item.worker.and_then(|it| it.node), item.due.map(|it| output::time(it.as_millis())));
-                let state = format!("{:?}", item.state).to_lowercase();
+                let state =
+                    if item.kept { "kept".into() } else { format!("{:?}", item.state).to_lowercase() };
                 let reason = item.reason.as_deref().map(without_colours);
                 let [key, worker, due, reason] = [item.key, worker, due, reason].map(or_none);
                 let mut cells: Vec<&dyn Display> =
@@ -250,6 +251,7 @@ impl Set {
         });
         let mut fields = fields_of(if as_json { output::versioned(object) } else { object });
         fields.extend(seen.key().map(|key| ("key".into(), json_text::of(&key.into()))));
+        fields.extend(seen.is_kept().then(|| ("kept".into(), json_text::of(&true.into()))));
         fields.insert("payload".into(), payload.as_deref().map_or_else(json_text::null, json_text::one_line));
         fields.insert("result".into(), result_of(&status)?.unwrap_or_else(json_text::null));
         let history = seen.history();
@@ -276,8 +278,7 @@ impl Set {
         let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
         let Ok(counts) = tokio::time::timeout(timeout, work.wait_drained()).await else {
             let left = operator.settings.read(work.stats()).await?;
-            let blocked = self.find(operator).await?.blocked_keys.into_iter().next();
-            let why = blocked.map(|it| format!("; the dead letter {:?} blocks the key {:?}", it.id, it.key));
+            let why = hindrance(&self.find(operator).await?).map(|it| format!("; {it}"));
             let (left, why) = (left.ready + left.claimed, why.unwrap_or_default());
             return Err(Failure::new(Cause::No, format_args!("items left after {timeout:?}: {left}{why}")));
         };
@@ -315,6 +316,20 @@ impl Set {
         };
         Err(Failure::new(Cause::No, format_args!("{id:?} {complaint}")))
     }
+}
+
+/// Names a key whose items cannot run.
+pub(super) fn hindrance(info: &WorkSetInfo) -> Option<String> {
+    let blocked = info
+        .blocked_keys
+        .first()
+        .map(|it| format!("the dead letter {:?} blocks the key {:?}", it.id, it.key));
+    blocked.or_else(|| info.interrupted_keys.first().map(interruption))
+}
+
+pub(super) fn interruption(InterruptedKey { key, id, worker, .. }: &InterruptedKey) -> String {
+    let node = worker.node.as_ref().unwrap_or(&worker.session);
+    format!("the key {key:?} waits for the cancelled handler of {id:?} on {node:?}")
 }
 
 fn state_of(status: &Status) -> &'static str {
