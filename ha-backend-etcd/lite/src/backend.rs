@@ -69,6 +69,16 @@ impl EtcdBackend {
         verdict
     }
 
+    /// Describes the settings of compaction and quota that let the store fill up, as far as one member
+    /// shows them.
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    pub async fn storage_warnings(&self, runtime: Arc<dyn Runtime>) -> Vec<String> {
+        let Ok(client) = self.client(runtime, None, 0) else { return Vec::new() };
+        crate::condition::storage_warnings(&client).await
+    }
+
     fn client(&self, runtime: Arc<dyn Runtime>, ttl: Option<Duration>, turn: u64) -> Result<Client, Error> {
         let Self { config, rollback, login, .. } = self;
         let tls = config.tls.clone().map(Arc::new);

@@ -1,12 +1,20 @@
-//! How full the cluster is.
+//! How full the cluster is, and whether its settings keep it from filling.
+
+use std::time::Duration;
 
 use ha_core::log;
 use ha_core::runtime::within;
 use ha_core::spi::StoreCondition;
 
-use crate::client::{Lane, quota, retry_read};
+use crate::client::{Client, Endpoint, Lane, pages, retry_read};
 use crate::error::Failure;
 use crate::inner::SessionInner;
+
+/// etcd holds up to two such periods of history.
+const RETENTION_MAX: Duration = Duration::from_secs(15 * 60);
+/// The default quota.
+const QUOTA_MIN: u64 = 2 << 30;
+const COMPACT: &str = "set --auto-compaction-mode=periodic --auto-compaction-retention=5m";
 
 const IF_FILLING: &str = "old revisions count too, so compact more often, or raise `--quota-backend-bytes`";
 const IF_FULL: &str = "etcd has raised its NOSPACE alarm, so first compact, defragment and disarm the alarm";
@@ -27,15 +35,78 @@ impl SessionInner {
             Err(failure) if !failure.is_transient() => return Ok(None),
             asked => asked?,
         };
-        let reading = Box::pin(quota::read(member.endpoint(), client.timeout()));
-        let quota = within(&*client.runtime, client.timeout() * 2, reading).await.and_then(|quota| {
-            quota.inspect_err(|error| log::debug!(%error, "cannot read the quota of etcd")).ok()
-        });
+        let quota = quota(&read_page(client, member.endpoint(), "/metrics").await);
         if status.errors.iter().any(|error| error.contains("NOSPACE")) {
             // The alarm refuses all writes, even after a compaction has made room.
             let limit = quota.unwrap_or(status.bytes).min(status.bytes);
             return Ok(Some(StoreCondition::new(status.bytes, limit).with_advice(IF_FULL)));
         }
         Ok(quota.map(|quota| StoreCondition::new(status.bytes, quota).with_advice(IF_FILLING)))
+    }
+}
+
+/// Asks one member for the settings that let the store fill up.
+pub(crate) async fn storage_warnings(client: &Client) -> Vec<String> {
+    for member in client.endpoints.members() {
+        let metrics = read_page(client, member.endpoint(), "/metrics").await;
+        if !metrics.is_empty() {
+            return judge(&metrics, &read_page(client, member.endpoint(), "/debug/vars").await);
+        }
+    }
+    Vec::new()
+}
+
+/// Returns an empty page if the member does not answer in time.
+async fn read_page(client: &Client, endpoint: &Endpoint, path: &str) -> String {
+    let reading = Box::pin(pages::read(endpoint, path, client.timeout()));
+    let page = within(&*client.runtime, client.timeout() * 2, reading).await.unwrap_or(Ok(String::new()));
+    page.inspect_err(|error| log::debug!(%error, path, "cannot read a page of etcd")).unwrap_or_default()
+}
+
+fn quota(metrics: &str) -> Option<u64> {
+    pages::metric(metrics, "etcd_server_quota_backend_bytes")
+        .filter(|bytes| *bytes >= 1.0)
+        .map(|it| it as u64)
+}
+
+/// A setting from the environment or from a file shows only by its effect.
+fn judge(metrics: &str, variables: &str) -> Vec<String> {
+    let retention = pages::flag(variables, "auto-compaction-retention").filter(|it| *it != "0");
+    let is_periodic = pages::flag(variables, "auto-compaction-mode") != Some("revision");
+    // A bare number means hours.
+    let is_long = |text: &str| ha_core::parse_duration(text).map_or(true, |it| it > RETENTION_MAX);
+    let compacted = pages::metric(metrics, "etcd_debugging_mvcc_compact_revision");
+    let history = match retention {
+        Some(text) if is_periodic && is_long(text) => {
+            Some(format!("etcd has a retention of {text:?}, so a busy work-set can fill it; {COMPACT}"))
+        }
+        None if compacted.is_some_and(|revision| revision < 1.0) => Some(format!(
+            "etcd has never compacted its history, which will fill it; if it is not set to, {COMPACT}"
+        )),
+        _ => None,
+    };
+    let small = quota(metrics).filter(|quota| *quota < QUOTA_MIN);
+    let room =
+        small.map(|it| format!("etcd has a quota of only {} MiB; raise --quota-backend-bytes", it >> 20));
+    history.into_iter().chain(room).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::judge;
+
+    #[test]
+    fn a_long_retention_a_missing_one_and_a_small_quota_get_warnings() {
+        let of = |metrics: &str, flags: &str| {
+            judge(metrics, &format!("\"cmdline\": [\"etcd\",\"{flags}\"],")).join("\n")
+        };
+        let new = "etcd_debugging_mvcc_compact_revision -1\netcd_server_quota_backend_bytes 2.147483648e+09";
+        assert_eq!(of(new, "--auto-compaction-retention=5m"), "");
+        assert_eq!(of(new, r#"--auto-compaction-mode","revision","-auto-compaction-retention","1000"#), "");
+        assert_eq!(of("etcd_debugging_mvcc_compact_revision 7", "--name=a"), "");
+        assert!(of(new, "--name=a").contains("never compacted"));
+        assert!(of(new, "--auto-compaction-retention=1h").contains("retention of \"1h\""));
+        assert!(of(new, r#"--auto-compaction-retention","8"#).contains("retention of \"8\""));
+        assert!(of("etcd_server_quota_backend_bytes 1.6777216e+07", "").contains("16 MiB"));
     }
 }

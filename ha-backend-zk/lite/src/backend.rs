@@ -109,6 +109,22 @@ impl ZkBackend {
         verdict
     }
 
+    /// Names the servers whose files suggest that they never purge their logs. A server does not show
+    /// that setting. It shows the size of its files if it allows `conf`, and is not asked over TLS.
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    pub async fn storage_warnings(&self) -> Vec<String> {
+        let settings = self.config.settings().ok().filter(|settings| settings.tls.is_none());
+        let mut warnings = Vec::new();
+        for server in settings.map(|settings| settings.servers).unwrap_or_default() {
+            if let Ok(Ok(settings)) = timeout(OPEN_PATIENCE, ask(&server, "conf")).await {
+                warnings.extend(unpurged(&server, &settings));
+            }
+        }
+        warnings
+    }
+
     /// One attempt to open a session. A failed or dropped attempt leaves at most a marker, and its
     /// session is closed. So no later attempt can mistake that session's nodes for its own.
     async fn try_open(
@@ -394,11 +410,19 @@ fn release(description: &str) -> Option<[u32; 3]> {
 
 /// The tick of a member of an ensemble. A single server hears every heartbeat at once.
 fn tick(settings: &str) -> Option<Duration> {
-    let value = |name: &str| {
-        settings.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix('='))?.parse().ok()
-    };
-    value("syncLimit")?;
-    value("tickTime").map(Duration::from_millis)
+    number(settings, "syncLimit")?;
+    number(settings, "tickTime").map(Duration::from_millis)
+}
+
+/// Warns of more than a busy work-set writes between two hourly purges.
+fn unpurged(server: &str, settings: &str) -> Option<String> {
+    let gigabytes = number(settings, "dataLogSize").max(number(settings, "dataDirSize"))? >> 30;
+    (gigabytes >= 5)
+        .then(|| format!("{server} has {gigabytes} GiB of logs or snapshots; set autopurge.purgeInterval=1"))
+}
+
+fn number(settings: &str, name: &str) -> Option<u64> {
+    settings.lines().find_map(|line| line.trim().strip_prefix(name)?.strip_prefix('='))?.parse().ok()
 }
 
 #[cfg(test)]
@@ -421,6 +445,12 @@ mod tests {
         let settings = Settings::new(servers.into(), OPEN_PATIENCE);
         let tick = timeout(Duration::from_secs(60), inspect_servers(&settings)).await;
         assert_eq!(tick, Ok(Some(Duration::from_secs(2))));
+    }
+
+    #[test]
+    fn large_logs_get_a_warning() {
+        assert_eq!(unpurged("a", "dataDirSize=457\ndataLogSize=67108880\n"), None);
+        assert!(unpurged("a", "dataDirSize=457\ndataLogSize=42949672960\n").unwrap().contains("40 GiB"));
     }
 
     #[test]

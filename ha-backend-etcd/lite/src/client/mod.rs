@@ -14,7 +14,7 @@ mod fuzz_test;
 pub mod grpc;
 mod login;
 pub mod messages;
-pub(crate) mod quota;
+pub(crate) mod pages;
 mod transport;
 
 use std::sync::Arc;
