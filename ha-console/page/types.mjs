@@ -246,8 +246,11 @@
 
 /**
  * @typedef {object} WorkSetDetails
- * @property {{node: string | null}[]} workers
+ * @property {WorkSetWorker[]} workers
  * @property {{max_running: number | null, rate_limit: string | null, dead_retention_ms: number | null,
  *   keys?: string} | null} settings
  * @property {{key: string, id: string}[]} [blocked_keys]
+ * @property {{key: string, id: string, worker: WorkSetWorker}[]} [interrupted_keys]
  */
+
+/** @typedef {{node: string | null, session: string, kept?: number, keep_limit?: number}} WorkSetWorker */

@@ -105,6 +105,8 @@ export function detail(name) {
         ["Workers", number(workSet.workers)],
       ]),
       blockedKeysCard(name),
+      interruptedKeysCard(name),
+      keptItemsCard(name),
       itemsCard(name, workSet),
       card("Settings and nodes", settings(name)),
     ];
@@ -156,6 +158,32 @@ function blockedKeysCard(name) {
   return (
     blocked.length > 0 && card("Blocked keys", table(blocked, columns, { none: "", key: ({ id }) => id }), hint)
   );
+}
+
+/** @param {string} name */
+function interruptedKeysCard(name) {
+  const keys = details(name).value?.interrupted_keys ?? [];
+  /** @type {Column<(typeof keys)[number]>[]} */
+  const columns = [
+    ["Key", ({ key }) => key],
+    ["Cancelled item", ({ id }) => id],
+    ["Worker", ({ worker }) => worker.node ?? worker.session],
+  ];
+  const rows = table(keys, columns, { none: "", key: ({ key }) => key });
+  return keys.length > 0 && card("Interrupted keys", rows, faint("their items wait until that handler ends"));
+}
+
+/** @param {string} name */
+function keptItemsCard(name) {
+  const workers = details(name).value?.workers.filter(({ kept }) => kept !== undefined) ?? [];
+  /** @type {Column<(typeof workers)[number]>[]} */
+  const columns = [
+    ["Worker", ({ node, session }) => node ?? session],
+    ["Keeps", ({ kept }) => number(kept ?? 0), "number"],
+    ["At most", (worker) => number(worker.keep_limit ?? 0), "number"],
+  ];
+  const rows = table(workers, columns, { none: "", key: ({ session }) => session });
+  return workers.length > 0 && card("Kept items", rows, faint("they stay claimed between their polls"));
 }
 
 /** @param {string} name */
