@@ -19,7 +19,8 @@ async fn main() -> Result<(), Error> {
 
 async fn track(name: &str) -> Result<(), Error> {
     let node = ha::builder().node(name).connect("memory:").await?;
-    let executions = node.work_set::<u32>("executions")?;
+    // A node keeps its executions between their polls, so a poll costs the store nothing.
+    let executions = node.work_set::<u32>("executions")?.keep(10_000);
     for (id, polls) in EXECUTIONS {
         // Adding a known id changes nothing, so each node can load all of them at its start.
         if executions.add(id, &polls).await?.is_new() {

@@ -57,7 +57,8 @@ pub async fn run(service: Service) -> Result<()> {
         );
     }
     let client = Client::new(Duration::from_secs(10));
-    let queue = Queue { kind: "notifications", parallel: 64, longest_pause: Duration::from_secs(30) };
+    let queue =
+        Queue { kind: "notifications", parallel: 64, keep: 0, longest_pause: Duration::from_secs(30) };
     let posting = queue.serve(&service, |task| notify(task, client.clone(), Arc::clone(&options)));
     let job = service.node.job(SCHEDULER, Schedule::every(options.reschedule.0)?)?;
     let scheduling =

@@ -32,6 +32,8 @@ pub(super) struct Queue {
     pub(super) kind: &'static str,
     /// How many tasks one process holds at once.
     pub(super) parallel: usize,
+    /// How many postponed tasks one process keeps, instead of writing each pause to the store.
+    pub(super) keep: usize,
     /// The longest back-off before a postponed task is retried.
     pub(super) longest_pause: Duration,
 }
@@ -50,7 +52,7 @@ pub(super) struct Task {
 #[derive(Debug)]
 pub(super) enum Outcome {
     Done,
-    /// The task is retried after a back-off, on any host.
+    /// The task is retried after a back-off.
     Later(String),
 }
 
@@ -77,7 +79,8 @@ impl Queue {
         let retry = Retry::default().max_failures(u32::MAX).max_abandons(u32::MAX);
         let retry = retry.backoff(RETRY_DELAY.min(self.longest_pause)).backoff_max(self.longest_pause);
         let retention = Retention::default().time(Duration::from_secs(60)).count(10_000);
-        let set = service.node.work_set::<String>(self.kind)?.retry(retry).retention(retention);
+        let set =
+            service.node.work_set::<String>(self.kind)?.retry(retry).retention(retention).keep(self.keep);
         let election = service.election(self.kind)?;
         let leading = election.run_with(&set, |set, _grant| async move {
             retry_forever(|| self.feed(service, set)).await;

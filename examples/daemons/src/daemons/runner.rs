@@ -89,7 +89,7 @@ pub async fn run(service: Service) -> Result<()> {
         drop(service.node.semaphore("concurrency", permits.get())?);
     }
     let parallel = options.parallel.unwrap_or(64);
-    let queue = Queue { kind: "executions", parallel, longest_pause: Duration::from_secs(2) };
+    let queue = Queue { kind: "executions", parallel, keep: 0, longest_pause: Duration::from_secs(2) };
     queue.serve(&service, |task| execute(task, Arc::clone(&actions))).await
 }
 

@@ -5,6 +5,7 @@
 //! allow = ["http://workflows:8989/"]   # the URL of a job has to begin with one of these
 //! every = "5s"                         # the longest pause between two polls of a job
 //! give_up = "24h"                      # counted from the request
+//! keep = 50000                         # how many jobs one tracker polls without using the store
 //! ```
 //!
 //! The URL answers with JSON whose `state` is `succeeded` or `failed` once the job has ended. That
@@ -30,11 +31,12 @@ struct Options {
     allow: Vec<String>,
     every: Span,
     give_up: Span,
+    keep: usize,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { allow: Vec::new(), every: Span::seconds(5), give_up: Span::seconds(24 * 3_600) }
+        Self { allow: Vec::new(), every: Span::seconds(5), give_up: Span::seconds(24 * 3_600), keep: 50_000 }
     }
 }
 
@@ -50,7 +52,7 @@ pub async fn run(service: Service) -> Result<()> {
         ensure!(has_host, "in the table [tracker]: write {prefix:?} like \"http://host:port/\"");
     }
     let client = Client::new(Duration::from_secs(10));
-    let queue = Queue { kind: "jobs", parallel: 64, longest_pause: options.every.0 };
+    let queue = Queue { kind: "jobs", parallel: 64, keep: options.keep, longest_pause: options.every.0 };
     queue.serve(&service, |task| track(task, client.clone(), Arc::clone(&options))).await
 }
 

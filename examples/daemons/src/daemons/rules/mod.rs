@@ -71,7 +71,7 @@ pub async fn run(service: Service) -> Result<()> {
     let options: Options = service.settings.table("rules")?;
     let copy = LocalCopy::new(&service);
     let routes = if options.http { only_for_users(&service, routes(&copy))? } else { Router::new() };
-    let queue = Queue { kind: "triggers", parallel: 64, longest_pause: Duration::from_secs(2) };
+    let queue = Queue { kind: "triggers", parallel: 64, keep: 0, longest_pause: Duration::from_secs(2) };
     let claimed = queue.serve_with(&service, routes, |task| evaluate(task, copy.clone()));
     let following = service.until_stopped(retry_forever(|| follow(&service, &copy)).map(Ok));
     let overdue = service.until_stopped(async {
