@@ -1,4 +1,4 @@
-"""Items with keys, and prefetching."""
+"""Items with keys, prefetching, and kept items."""
 
 import asyncio
 import collections
@@ -54,7 +54,28 @@ def test_a_dead_letter_blocks_its_key_unless_it_is_skipped(local):
         assert [item["id"] for item in node.inspect.items("orders", "queued")] == ["second"]
         work.enable_keys("skip")
         assert work.wait_for("second", PATIENCE).state == "done"
+        work.enable_keys()
         assert work.limits().keys == "skip"
+        work.enable_keys("block")
+        assert work.limits().keys == "block"
+
+
+def test_a_kept_item_is_polled_under_one_claim_and_good_polls_reset_its_failures(local):
+    node, tokens = local.open(), []
+
+    def poll(attempt):
+        tokens.append(attempt.token)
+        if attempt.number in (1, 3):
+            raise ConnectionError
+        if attempt.number < 20:
+            raise hatk.RetryLater(0.005)
+
+    work = node.work_set("jobs", keep=9, consecutive_failures=True, max_failures=2, backoff=0.01)
+    work.enable_keys()
+    work.add("job", key="k")
+    with running(node, work, poll, 2):
+        assert work.wait_for("job", PATIENCE).state == "done"
+    assert tokens[4:] == [tokens[4]] * 16
 
 
 def test_the_next_item_waits_for_the_thread_of_a_cancelled_one(local):

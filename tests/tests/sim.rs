@@ -31,6 +31,7 @@ the_first_seeds_pass! {
     commands_of_operators_keep_their_invariants: Steering,
     stored_entries_keep_their_invariants: Store,
     fleets_recover: Fleet,
+    kept_items_keep_their_invariants: Trackers,
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn judge(metrics: &str, variables: &str) -> Vec<String> {
     let retention = pages::flag(variables, "auto-compaction-retention").filter(|it| *it != "0");
     let is_periodic = pages::flag(variables, "auto-compaction-mode") != Some("revision");
     // A bare number means hours.
-    let is_long = |text: &str| ha_core::parse_duration(text).map_or(true, |it| it > RETENTION_MAX);
+    let is_long = |text: &str| ha_core::setting::duration(text).map_or(true, |it| it > RETENTION_MAX);
     let compacted = pages::metric(metrics, "etcd_debugging_mvcc_compact_revision");
     let history = match retention {
         Some(text) if is_periodic && is_long(text) => {

@@ -1,4 +1,4 @@
-//! Items with keys, and workers that prefetch.
+//! Items with keys, and workers that prefetch or keep items.
 
 use std::thread::sleep;
 use std::time::Duration;
@@ -14,6 +14,39 @@ crate::scenarios! {
     the_next_command_of_a_key_waits_for_a_cancelled_one on FILE,
     a_worker_prefetches_and_a_stop_counts_no_attempt on FILE,
     lines_of_an_open_pipe_are_added_as_they_come on FILE,
+    a_worker_keeps_a_postponed_item_and_operators_see_it on FILE,
+    a_worker_says_why_its_work_set_does_not_drain on FILE,
+}
+
+fn a_worker_keeps_a_postponed_item_and_operators_see_it(site: &Site) {
+    site.fails("hactl work-set run w --keep 5 -- true", 2, "--postpone-code");
+    site.ok("hactl work-set add w job 1");
+    // Two attempts fail, but not in a row.
+    site.write(
+        "poll",
+        "grep 2 && exit; case $HA_ATTEMPT in 1|3) exit 1;; 9) echo 9m; echo rests >journal;; esac; exit 75",
+    );
+    let failures = "--max-failures 2 --backoff 10ms --consecutive-failures";
+    let run =
+        format!("hactl work-set run w --keep 5 --postpone-code 75 --postpone-for 10ms {failures} -- sh poll");
+    let _worker = site.start("a", &run);
+    site.wait_for_text("journal", "rests");
+    site.wait("the count shows", || site.ok("hactl status work-sets w").contains("keeps 1 of at most 5"));
+    assert!(site.ok("hactl work-set list w").contains("kept"));
+    assert_eq!(site.json("work-set show w job")["kept"], true);
+    site.ok("hactl work-set add w job 2 --replace");
+    assert_eq!(site.ok("hactl work-set wait w job").trim(), "2");
+}
+
+fn a_worker_says_why_its_work_set_does_not_drain(site: &Site) {
+    site.ok("hactl work-set configure w --keys block");
+    site.ok("hactl work-set add w first --key k");
+    site.ok("hactl work-set run w --until-drained --max-failures 1 -- false");
+    site.ok("hactl work-set add w second --key k");
+    let mut worker = site.start("a", "sh -c 'exec hactl work-set run w --until-drained -- true 2>said'");
+    site.wait_for_text("said", "the dead letter \"first\" blocks the key \"k\"");
+    site.ok("hactl work-set remove w first");
+    assert_eq!(worker.code(site), 0);
 }
 
 fn the_commands_of_a_key_run_in_order_and_a_dead_letter_blocks_it(site: &Site) {

@@ -102,6 +102,8 @@ const RECIPES: &[&[Case]] = &[
     work_set::options::CASES,
     work_set::runner::CASES,
     work_set::batching::CASES,
+    work_set::keeping::CASES,
+    work_set::scale::CASES,
     work_set::changes::CASES,
     work_set::successors::CASES,
     work_set::keys::CASES,

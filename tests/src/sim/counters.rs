@@ -200,6 +200,10 @@ counters! {
     CrashReportedLate = "crashes reported after the restart",
     /// A node reported a stall while a recipe did no work.
     StallReported = "stalls reported",
+    /// A kept item moved after the death of its worker.
+    KeptItemRescued = "kept items rescued",
+    /// A kept item moved to another claim list of its worker.
+    KeptItemMerged = "kept items merged",
 }
 
 impl Counter {

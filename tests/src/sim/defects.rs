@@ -94,7 +94,8 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            return ![Subject::Keys, Subject::Crashes, Subject::Cas, Subject::Fleet].contains(&subject);
+            return ![Subject::Keys, Subject::Crashes, Subject::Cas, Subject::Fleet, Subject::Trackers]
+                .contains(&subject);
         };
         if let Some(workload) = workload_with_items(bug).or_else(|| is_of_cas(bug).then_some(Subject::Cas)) {
             return subject == workload;
@@ -255,6 +256,13 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::ViewEmptiesAfterOutage
         | Bug::StallUnreported
         | Bug::FullStoreKeepsExpired => Some(Subject::Fleet),
+        Bug::KeptItemCharged
+        | Bug::KeepsTooMany
+        | Bug::KeptWhileStopped
+        | Bug::KeptItemsNotShared
+        | Bug::RecallIgnored
+        | Bug::OverdueItemKept
+        | Bug::KeptItemOverwritten => Some(Subject::Trackers),
         _ => None,
     }
 }

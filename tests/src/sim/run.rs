@@ -13,7 +13,7 @@ use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
     cas, crashes, election, fleet, group, keys, mutex, partitions, service, shared, slots, steering, store,
-    work, workers,
+    trackers, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -51,6 +51,8 @@ pub enum Subject {
     Cas,
     /// The nodes use all core recipes, and have to recover from faults that hit all of them.
     Fleet,
+    /// The nodes poll items that they keep, and change them.
+    Trackers,
 }
 
 impl Subject {
@@ -70,6 +72,7 @@ impl Subject {
         Self::Crashes,
         Self::Cas,
         Self::Fleet,
+        Self::Trackers,
     ];
 
     /// The events that must occur in a large batch of this workload.
@@ -90,6 +93,7 @@ impl Subject {
             Self::Keys => &[Counter::OF_KEYS],
             Self::Crashes => &[Counter::OF_RECIPES, &[Counter::CrashReported, Counter::CrashReportedLate]],
             Self::Cas => &[Counter::OF_CAS],
+            Self::Trackers => &[&[Counter::KeptItemRescued, Counter::KeptItemMerged]],
             Self::Fleet => &[&[Counter::Crashed, Counter::Restarted, Counter::StallReported]],
         };
         let common = (![Self::Cas, Self::Fleet].contains(&self)).then_some(&Counter::COMMON);
@@ -113,7 +117,7 @@ impl Subject {
             // If the store loses the entry of a worker, others make its items ready during the
             // hold. No second claim follows, but W3 forbids it.
             Self::Work => fault != FaultKind::Lose,
-            Self::Workers | Self::Steering | Self::Service | Self::Keys => {
+            Self::Workers | Self::Steering | Self::Service | Self::Keys | Self::Trackers => {
                 ![FaultKind::Lose, FaultKind::Delete].contains(&fault)
             }
             // This workload injects its own store faults.
@@ -141,6 +145,7 @@ impl Subject {
             Self::Crashes => crashes::program(),
             Self::Cas => scene.program(),
             Self::Fleet => fleet.program(),
+            Self::Trackers => trackers::program(),
         }
     }
 
@@ -163,7 +168,7 @@ impl Subject {
             Self::Work => {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
-            Self::Workers | Self::Service | Self::Keys | Self::Cas | Self::Fleet => &[],
+            Self::Workers | Self::Service | Self::Keys | Self::Cas | Self::Fleet | Self::Trackers => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
             Self::Crashes => {
@@ -191,6 +196,7 @@ impl Subject {
             Self::Crashes => "crashes",
             Self::Cas => "cas",
             Self::Fleet => "fleet",
+            Self::Trackers => "trackers",
         }
     }
 }
@@ -259,6 +265,7 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Election => plan.cuts_leader_data = !plan.uses_old_primary && seed.is_multiple_of(2),
         Subject::Cas => cas::Trouble::of(seed).shape(&mut plan),
         Subject::Fleet => fleet::Trouble::shape(seed, &mut plan),
+        Subject::Trackers => trackers::shape(seed, &mut plan),
         _ => {}
     }
     // These seeds include none that the tests keep for a defect.

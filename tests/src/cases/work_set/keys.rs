@@ -7,13 +7,15 @@ use std::time::Duration;
 use futures_util::future::{join_all, select_all};
 use ha_core::inspect::Cause;
 use ha_core::spi::{Collection, Txn};
-use ha_core::work_set::{Added, Claim, Failure, Item, OnDeadLetter, Replaced, Retry, WorkSet};
+use ha_core::work_set::{
+    Added, Claim, DeadLetterFilter, Failure, Item, OnDeadLetter, Replaced, Retry, WorkSet,
+};
 use ha_core::{Coordinator, ErrorKind};
 
 use super::handlers::{Handlers, stop};
 use super::{NAME, beside, counts, drained, ids, part, seen, take, work};
 use crate::cases::common::{
-    COMMITS, EXPIRE, YIELDS, counted_node, panic_quietly, script_commits, slow_and_quick,
+    COMMITS, EXPIRE, SLOW, YIELDS, counted_node, panic_quietly, script_commits, slow_and_quick,
 };
 use crate::faults::{CommitFault, Fault};
 use crate::fixtures::{Context, HOUR, abandon_after, name, outlasting_stalls, polls_of};
@@ -36,6 +38,9 @@ crate::case::cases! {
     a_limit_and_a_prefetch_take_one_item_of_each_key { guarantee: "G347" }
     cancelled_items_are_passed_over { guarantee: "G348" }
     the_next_item_waits_for_the_work_of_a_cancelled_one { guarantee: "G348" }
+    a_cancelled_handler_that_hangs_is_reported_and_its_deadline_frees_the_key { guarantee: "G348" }
+    dead_letters_are_redriven_in_their_order_and_a_start_keeps_the_setting { guarantee: "G346" }
+    a_busy_producer_does_not_starve_a_slow_one { guarantee: "G349", needs: [SLOW] }
     a_long_queue_costs_other_keys_nothing_and_leaves_nothing { guarantee: "G349" }
     turns_of_many_long_keys_all_move_on { guarantee: "G349" }
     skipped_dead_letters_share_their_requests { guarantee: "G346" }
@@ -498,4 +503,47 @@ async fn the_items_of_a_release_without_keys_are_taken_over(cx: Context) {
     assert!(first.complete(&()).await.unwrap().is_applied());
     assert_eq!(*next(&cx, &work, "a2").await.item(), 0);
     cx.until("the counts are exact", 20, async || counts(&work).await == [1, 0, 2, 1]).await;
+}
+
+async fn a_cancelled_handler_that_hangs_is_reported_and_its_deadline_frees_the_key(cx: Context) {
+    let (node, operator) = (cx.node("node").await, cx.node("operator").await);
+    let other = keyed(&operator).await;
+    add(&other, ["a1", "a2", "b1", "b2"]).await;
+    let _hung = (next(&cx, &work(&node), "a1").await, next(&cx, &work(&node).deadline(cx.ttl()), "b1").await);
+    for id in ["b1", "a1"] {
+        assert!(other.cancel(id).await.unwrap().is_applied());
+    }
+    let _freed = next(&cx, &other, "b2").await;
+    let keys = operator.inspect().work_set(NAME).await.unwrap().found.unwrap().interrupted_keys;
+    let keys = keys.iter().map(|it| (&*it.key, &*it.id, it.worker.node.as_deref(), it.since.is_some()));
+    assert_eq!(Vec::from_iter(keys), [("a", "a1", Some("node"), true)]);
+}
+
+async fn dead_letters_are_redriven_in_their_order_and_a_start_keeps_the_setting(cx: Context) {
+    let (node, ids) = (cx.node("node").await, ["a9", "a10", "a11"]);
+    let work = work(&node);
+    work.ensure_keys(OnDeadLetter::Skip).await.unwrap();
+    work.ensure_keys(OnDeadLetter::Block).await.unwrap();
+    add(&work, ids).await;
+    for id in ids {
+        assert!(next(&cx, &work, id).await.bury("never").await.unwrap().is_applied());
+    }
+    queues_end(&cx).await;
+    assert_eq!(work.redrive_dead_letters(&DeadLetterFilter::new()).await.unwrap(), 3);
+    complete(&cx, &work, ids).await;
+}
+
+async fn a_busy_producer_does_not_starve_a_slow_one(cx: Context) {
+    let (near, far) = (cx.node("near").await, cx.node("far").await);
+    let (near, far) = (keyed(&near).await, work(&far));
+    cx.inject(Fault::Slow(name("far"), Duration::from_millis(25))).await;
+    let busy = async {
+        for number in 0..u32::MAX {
+            near.add_all([item(&format!("a{number}"))]).await?;
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        Ok(())
+    };
+    beside(busy, cx.within("the slow producer adds its item", 20, add(&far, ["a-far"]))).await;
+    cx.within("the other one continues", 20, add(&near, ["a-last"])).await;
 }

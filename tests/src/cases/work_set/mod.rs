@@ -19,6 +19,8 @@
 //! | [`options`] | `work_set_options::` | handles with different options, and exact payloads |
 //! | [`runner`] | `work_set_runner::` | how handlers begin and end |
 //! | [`batching`] | `work_set_batching::` | the requests of a busy runner, and prefetching |
+//! | [`keeping`] | `work_set_keeping::` | items that a worker keeps between polls |
+//! | [`scale`] | `work_set_scale::` | many items with due times of their own |
 //! | [`changes`] | `work_set_changes::` | replacing, postponing, cancelling and awaiting an item |
 //! | [`successors`] | `work_set_successors::` | completions that add the next items |
 //! | [`keys`] | `work_set_keys::` | items that run in the order of their key |
@@ -36,6 +38,7 @@ pub(super) mod faults;
 mod handlers;
 pub(super) mod headers;
 pub(super) mod input;
+pub(super) mod keeping;
 pub(super) mod keys;
 pub(super) mod limits;
 pub(super) mod model;
@@ -43,6 +46,7 @@ pub(super) mod options;
 pub(super) mod order;
 pub(super) mod rollback;
 pub(super) mod runner;
+pub(super) mod scale;
 pub(super) mod settling;
 pub(super) mod slots;
 pub(super) mod successors;

@@ -23,5 +23,6 @@ pub(super) mod shared;
 pub(super) mod slots;
 pub(super) mod steering;
 pub(super) mod store;
+pub(super) mod trackers;
 pub(super) mod work;
 pub(super) mod workers;

@@ -5,7 +5,7 @@
 //! it.
 
 mod referee;
-mod stored;
+pub(super) mod stored;
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};

@@ -15,25 +15,25 @@ const PARTS: [&str; 11] =
 
 /// A work-set of the workload. No two sets share an id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Set {
-    pub(super) name: &'static str,
-    pub(super) ids: &'static [&'static str],
+pub(crate) struct Set {
+    pub(crate) name: &'static str,
+    pub(crate) ids: &'static [&'static str],
 }
 
 /// An item as it is stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Stored {
-    pub(super) state: State,
+pub(crate) struct Stored {
+    pub(crate) state: State,
     /// The payload, or the result of a done item. No two calls store the same payload.
-    pub(super) payload: u64,
-    pub(super) failures: u64,
-    pub(super) abandons: u64,
+    pub(crate) payload: u64,
+    pub(crate) failures: u64,
+    pub(crate) abandons: u64,
     list: String,
 }
 
 /// Times are those of the writer's wall clock, in nanoseconds since the world began.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum State {
+pub(crate) enum State {
     #[default]
     Gone,
     Waiting {
@@ -52,20 +52,25 @@ pub(super) enum State {
 }
 
 impl Stored {
-    pub(super) fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         matches!(self.state, State::Waiting { .. } | State::Claimed { .. } | State::Unlisted)
     }
 
-    pub(super) fn is_suspect(&self) -> bool {
+    pub(crate) fn is_suspect(&self) -> bool {
         self.list.ends_with("-s")
     }
 
-    pub(super) fn is_survivor(&self) -> bool {
+    /// The worker that keeps the item. The name of its list begins with a priority and a time.
+    pub(crate) fn keeper(&self) -> Option<&str> {
+        self.list.strip_suffix("-k")?.splitn(3, '-').last()?.rsplit_once('.').map(|(worker, _)| worker)
+    }
+
+    pub(crate) fn is_survivor(&self) -> bool {
         self.list.ends_with("-v")
     }
 
     /// Whether the `status` that a caller observed matches this stored state.
-    pub(super) fn is(&self, status: Option<&Status>) -> bool {
+    pub(crate) fn is(&self, status: Option<&Status>) -> bool {
         match (self.state, status) {
             (State::Done, Some(Status::Done(result))) => result.decode::<u64>().ok() == Some(self.payload),
             (State::Gone, None)
@@ -97,7 +102,7 @@ impl Stored {
 
 impl Set {
     /// The items that exist, by id.
-    pub(super) fn items(self, cluster: &Cluster) -> BTreeMap<String, Stored> {
+    pub(crate) fn items(self, cluster: &Cluster) -> BTreeMap<String, Stored> {
         let name = |entry: &Entry| entry.key().name().to_string();
         let lists: BTreeSet<String> =
             self.entries(cluster, "ready").iter().chain(&self.entries(cluster, "later")).map(name).collect();
@@ -119,7 +124,7 @@ impl Set {
     }
 
     /// Whether the claim list with this token belongs to a runner that prefetches.
-    pub(super) fn is_prefetched(self, cluster: &Cluster, token: u64) -> bool {
+    pub(crate) fn is_prefetched(self, cluster: &Cluster, token: u64) -> bool {
         let lists = self.entries(cluster, "claim");
         let list = lists.iter().find(|list| list.created().as_u64() == token);
         // The name ends with the list's number, its `max_abandons` and the prefetch mark.
@@ -127,14 +132,18 @@ impl Set {
         options.is_some_and(|options| options.split('-').count() == 3)
     }
 
-    pub(super) fn settings(self, cluster: &Cluster) -> Settings {
+    pub(crate) fn has_worker(self, cluster: &Cluster, name: &str) -> bool {
+        self.entries(cluster, "worker").iter().any(|entry| entry.key().name().as_str() == name)
+    }
+
+    pub(crate) fn settings(self, cluster: &Cluster) -> Settings {
         let control = self.entries(cluster, "control");
         let entry = control.iter().find(|entry| entry.key().name().as_str() == "settings");
         entry.and_then(|entry| serde_json::from_slice(entry.value()).ok()).unwrap_or_default()
     }
 
     /// The keys of all entries.
-    pub(super) fn keys(self, cluster: &Cluster) -> Vec<String> {
+    pub(crate) fn keys(self, cluster: &Cluster) -> Vec<String> {
         PARTS.iter().flat_map(|part| self.entries(cluster, part)).map(|it| it.key().to_string()).collect()
     }
 
