@@ -120,6 +120,8 @@ cargo xtask <command>
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
   soak matrix [part ..]
                       runs the whole suite on every setup and transport, and on their combinations
+  soak trackers [etcd-3.5 | zk | redis | postgres ..]
+                      polls 30,000 executions every 5 s for 15 minutes on each store, and kills trackers
   soak postgres       runs locks and items beside an open or hung transaction, a full queue of NOTIFY, and 200 nodes
   sim [argument ..]   runs seeds of the simulation, or replays one; `cargo xtask sim --help` says more
   help                this text
@@ -171,6 +173,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
         }
         ["soak", "upgrade", choice @ ..] => soak::upgrade(&Workspace::load()?, soak::Part::All, choice),
         ["soak", "matrix", names @ ..] => soak::matrix(&Workspace::load()?, names),
+        ["soak", "trackers", stores @ ..] => soak::trackers(&Workspace::load()?, stores),
         ["soak", name] => soak::by_name(&Workspace::load()?, name),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),
         ["help" | "--help" | "-h"] => {

@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::released::{RELEASES, Release};
 use crate::stage::{self, Stage, Tier, Verdict};
 use crate::workspace::Workspace;
-use crate::{command, executables, setup, suite};
+use crate::{bench, command, executables, setup, suite};
 
 pub(crate) const FUZZ_SECONDS: u64 = 600;
 
@@ -65,6 +65,13 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
         _ => _ = setup::run(workspace)?,
     }
     suite::soak(workspace, program, variables, arguments)
+}
+
+/// Runs the trackers in an optimised build, and fails if they miss a target.
+pub(crate) fn trackers(workspace: &Workspace, stores: &[&str]) -> Result<(), Failure> {
+    setup::fetch(workspace, &["etcd-3.5", "postgres-15", "redis-server", "zookeeper"])?;
+    let stores = if stores.is_empty() { &["etcd-3.5", "zk", "redis", "postgres"] } else { stores };
+    bench::run(workspace, &[&["fleet", "trackers", "--check"], stores].concat())
 }
 
 /// Runs the named parts whole, or all those that the full check shortens.

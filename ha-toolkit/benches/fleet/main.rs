@@ -2,6 +2,7 @@
 //!
 //! The parts `joins` and `items` have a file each, and `recovery.rs` has `partitions` and
 //! `recipes`. The part `idle` measures what idle nodes cost one worker, the store and themselves.
+//! The long part [`trackers`] runs only if it is named.
 //!
 //! A third of the idle nodes observe an election, a third are members of a group, and a third wait
 //! for a lock. The worker takes another lock, in turn on their store and on an empty one. So a ratio
@@ -13,6 +14,8 @@ mod items;
 mod joins;
 mod recovery;
 mod stores;
+mod tracker;
+mod trackers;
 mod usage;
 
 use std::time::{Duration, Instant};
@@ -26,7 +29,7 @@ use idle::Fleet;
 use stores::Store;
 
 const BACKENDS: [&str; 6] = ["local", "etcd", "etcd-3.5", "zk", "redis", "postgres"];
-const PARTS: [&str; 5] = ["idle", "joins", "items", "partitions", "recipes"];
+const PARTS: [&str; 6] = ["idle", "joins", "items", "partitions", "recipes", "trackers"];
 const SIZES: [usize; 4] = [1, 50, 200, 1_000];
 /// On a file each node is a process.
 const SIZES_ON_A_FILE: [usize; 3] = [1, 50, 100];
@@ -49,6 +52,9 @@ fn main() -> Result<(), Failure> {
         return runtime.block_on(stay);
     }
     let named: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
+    if named.first().is_some_and(|word| word == tracker::ROLE) {
+        return tracker::serve(&named[1..]);
+    }
     let is_known = |name: &&String| BACKENDS.contains(&name.as_str()) || PARTS.contains(&name.as_str());
     if let Some(unknown) = named.iter().find(|name| !is_known(name)) {
         let (backends, parts) = (BACKENDS.join(", "), PARTS.join(", "));
@@ -86,6 +92,9 @@ fn main() -> Result<(), Failure> {
         }
         if has_server && parts.contains(&"recipes") {
             runtime.block_on(recovery::recipes(backend, fleet.handle()))?;
+        }
+        if named.iter().any(|word| word == "trackers") {
+            runtime.block_on(trackers::soak(backend))?;
         }
     }
     Ok(())

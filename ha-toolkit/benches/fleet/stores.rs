@@ -85,6 +85,12 @@ impl Store {
         host.launch();
     }
 
+    /// The bytes in use, on etcd. They only grow, because it does not compact.
+    pub(crate) fn history_bytes(&self) -> Option<f64> {
+        let Self::Etcd(etcd) = self else { return None };
+        Some(sum(&etcd.member(0).metrics()?, &["etcd_mvcc_db_total_size_in_use_in_bytes"], " "))
+    }
+
     /// How many requests the server has received since its start, by its own count.
     pub(crate) fn requests(&self) -> Result<f64, Failure> {
         let count = match self {

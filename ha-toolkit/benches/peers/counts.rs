@@ -11,7 +11,7 @@ use std::process::Command;
 use ha_conformance::figures::peers::Script;
 use ha_conformance::figures::{Failure, failed};
 
-use crate::library::Process;
+use crate::library::{Library, Process};
 use crate::results::{Row, median};
 use crate::speed::Work;
 use crate::store::Server;
@@ -41,6 +41,27 @@ pub(crate) fn of(work: Work, server: &Server, processes: &mut [Process]) -> Resu
         println!("  {name:<8} {calls:>12.2} {wake_ups:>9.2} {packets:>8.2} {client:>10.1} {server:>10.1}");
         row.figures.push((process.library, vec![calls, wake_ups, packets, client, server]));
     }
+    row.save()
+}
+
+/// The part `polls`: the server's time for a poll of a tracker. It includes the start and the end of
+/// the worker, in which ours writes each item twice.
+pub(crate) fn of_polls(server: &Server, processes: &mut [Process]) -> Result<(), Failure> {
+    let mut figures: Vec<_> = processes.iter().map(|process| (process.library, Vec::new())).collect();
+    for round in 0..9 {
+        for (process, (_, figures)) in processes.iter_mut().zip(&mut figures) {
+            process.order(&format!("fill polls-{round} 200"))?;
+            let [.., micros] = costs(process, server.process_id()?, &format!("poll polls-{round} 20000 64"))?;
+            figures.push(micros);
+        }
+    }
+    let row = Row {
+        part: "polls",
+        store: server.endpoint().store,
+        targets: vec![(Library::BullMq, "<= 0.05")],
+        figures,
+    };
+    row.print("µs of the server");
     row.save()
 }
 

@@ -26,8 +26,20 @@ use library::{Library, Process};
 use speed::Work;
 use store::{Server, Store};
 
-const PARTS: [&str; 11] =
-    ["lock", "many", "contended", "items", "keys", "hatk", "wake", "counts", "stop", "kill", "crash"];
+const PARTS: [&str; 12] = [
+    "lock",
+    "many",
+    "contended",
+    "items",
+    "keys",
+    "hatk",
+    "wake",
+    "polls",
+    "counts",
+    "stop",
+    "kill",
+    "crash",
+];
 /// Our default. Every library gets it.
 const TTL: Duration = Duration::from_secs(10);
 
@@ -59,6 +71,10 @@ fn main() -> Result<(), Failure> {
     }
     if stores.contains(&Store::Redis) {
         measure_queues(&parts)?;
+        if parts.contains(&"polls") {
+            let server = Server::start(Store::Redis)?;
+            counts::of_polls(&server, &mut start(&[Library::Ours, Library::BullMq], &server)?)?;
+        }
         queues::on_redis(&parts)?;
     }
     if parts.contains(&"kill") {
@@ -79,7 +95,7 @@ fn chosen<T: Copy>(all: &[T], name: impl Fn(T) -> &'static str, words: &[&str]) 
 
 /// The processes live through all parts, as a service would.
 fn measure_locks(store: Store, parts: &[&str]) -> Result<(), Failure> {
-    if parts.iter().all(|part| ["items", "keys", "hatk", "wake", "kill", "crash"].contains(part)) {
+    if parts.iter().all(|part| ["items", "keys", "hatk", "wake", "polls", "kill", "crash"].contains(part)) {
         return Ok(());
     }
     let server = Server::start(store)?;

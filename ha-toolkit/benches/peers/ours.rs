@@ -68,6 +68,10 @@ impl Service<'_> {
             ["drain", queue, items, concurrency] => {
                 return timed(drain(self.node()?, queue, items.parse()?, concurrency.parse()?)).await;
             }
+            ["poll", queue, polls, concurrency] => {
+                return timed(poll(&self.worker(queue)?.keep(1_000), polls.parse()?, concurrency.parse()?))
+                    .await;
+            }
             ["completed", queue] => {
                 return Ok(self.node()?.work_set::<u32>(queue)?.stats().await?.done.to_string());
             }
@@ -118,6 +122,24 @@ async fn timed(work: impl Future<Output = Result<u32, Failure>>) -> Result<Strin
     let started = Instant::now();
     let count = work.await?;
     Ok(format!("{count} {}", started.elapsed().as_secs_f64()))
+}
+
+async fn poll(work: &WorkSet<u32>, polls: u32, concurrency: usize) -> Result<u32, Failure> {
+    let (count, enough) = (AtomicU32::new(0), Notify::new());
+    let runner = work.run(concurrency, |_| async {
+        if count.fetch_add(1, Ordering::Relaxed) + 1 == polls {
+            enough.notify_one();
+        }
+        Err::<(), _>(ha::Failure::retry_after(Duration::from_millis(50), "still running"))
+    });
+    tokio::select! {
+        end = runner => end?,
+        () = enough.notified() => {}
+    }
+    while work.stats().await?.claimed > 0 {
+        tokio::time::sleep(PAUSE).await;
+    }
+    Ok(count.into_inner())
 }
 
 async fn locks(node: &Coordinator, count: usize, time: Duration) -> Result<u32, Failure> {

@@ -83,6 +83,11 @@ fn folder(workspace: &Workspace) -> PathBuf {
 /// `HA_BENCH_PEERS`.
 pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, Failure> {
     let peers = Peers { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) };
+    if words == ["redis", "polls"] {
+        setup::fetch(workspace, &["redis-server"])?;
+        peers.javascript()?;
+        return Ok(peers.folder);
+    }
     if has_kubernetes(words) {
         setup::fetch(workspace, &["etcd-3.5", "kube-apiserver", "kubectl"])?;
         peers.rust("kubernetes", &["kube-leader-election"])?;

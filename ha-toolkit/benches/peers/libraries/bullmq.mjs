@@ -1,7 +1,7 @@
 // A BullMQ worker with empty handlers. It takes the commands of ../library.rs.
 
 import { createInterface } from "node:readline";
-import { Queue, Worker } from "bullmq";
+import { DelayedError, Queue, Worker } from "bullmq";
 
 const server = new URL(process.argv[2]);
 const connection = { host: server.hostname, port: Number(server.port) };
@@ -49,6 +49,27 @@ async function drain(name, items, concurrency) {
 
 /**
  * @param {string} name
+ * @param {number} polls
+ * @param {number} concurrency
+ */
+async function poll(name, polls, concurrency) {
+  let count = 0;
+  /** @type {import("bullmq").Processor} */
+  const delay = async (job, token) => {
+    await job.moveToDelayed(Date.now() + 50, token);
+    count += 1;
+    if (count === polls) void worker.close();
+    throw new DelayedError();
+  };
+  const worker = new Worker(name, delay, { connection, concurrency, autorun: false });
+  const started = performance.now();
+  await worker.run();
+  await worker.close();
+  return `${count} ${(performance.now() - started) / 1000}`;
+}
+
+/**
+ * @param {string} name
  * @param {(queue: Queue) => Promise<string | number>} use
  */
 async function withQueue(name, use) {
@@ -69,6 +90,8 @@ async function run(line) {
       return withQueue(name, (queue) => fill(queue, Number(items)));
     case "drain":
       return drain(name, Number(items), Number(concurrency));
+    case "poll":
+      return poll(name, Number(items), Number(concurrency));
     case "completed":
       return withQueue(name, (queue) => queue.getCompletedCount());
     default:
