@@ -92,6 +92,7 @@ impl Gauges {
                 workers,
                 paused,
                 has_keys,
+                ..
             } = *backlog;
             let own = ("work_set", work_set.clone());
             let states = ["ready", "delayed", "queued", "uncounted", "running", "dead"];

@@ -41,8 +41,9 @@ impl Polls {
         self.call.is_some()
     }
 
-    /// Asks for up to `limit` polls, unless an earlier call still waits.
-    pub(super) fn ask(&mut self, limit: usize) {
+    /// Asks for polls for `room` free handlers and the prefetch, unless an earlier call still waits.
+    pub(super) fn ask(&mut self, room: usize) {
+        let limit = room.saturating_add(self.policy.prefetch());
         self.call.get_or_insert_with(|| {
             let (engine, policy) = (Arc::clone(&self.engine), self.policy);
             let request = move |caller| Request::Poll(Want { caller, limit, waits: true, policy });

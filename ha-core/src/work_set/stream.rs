@@ -86,6 +86,14 @@ impl<T: DeserializeOwned> Claims<T> {
         }
         loop {
             while in_flight.poll_next_unpin(cx) == Poll::Ready(Some(())) {}
+            // Polls may have taken the room that these items were claimed for.
+            if let Some(Poll::Ready(claimed)) = claiming.as_mut().map(|call| call.as_mut().poll(cx)) {
+                *claiming = None;
+                waiting.extend(claimed?);
+            }
+            if let Some(Poll::Ready(due)) = polls.as_mut().map(|polls| polls.poll_due(cx)) {
+                waiting.extend(due?);
+            }
             waiting.poll_patience(cx);
             if self.work.engine.shared().is_shutting_down() {
                 waiting.give_back();
@@ -99,23 +107,15 @@ impl<T: DeserializeOwned> Claims<T> {
                 let (permit, dropped) = oneshot::channel();
                 in_flight.push(Box::pin(until_free(claim.grant(), dropped)));
                 self.deadline.inspect(|span| claim.ticket().start_deadline(*span));
+                // The stream may not be polled again, and an answer would then be stuck.
+                polls.iter_mut().for_each(Polls::stop_asking);
                 return Poll::Ready(Ok(InFlight { claim, permit }));
             }
-            let claimed = claiming.get_or_insert_with(|| self.work.next_tickets(room)).as_mut().poll(cx);
-            let due = polls.as_mut().map_or(Poll::Pending, |polls| {
-                polls.ask(room);
-                polls.poll_due(cx)
-            });
-            if claimed.is_ready() {
-                *claiming = None;
-            } else if due.is_pending() {
+            if claiming.is_some() && polls.as_ref().is_none_or(Polls::is_asking) {
                 return Poll::Pending;
             }
-            for answer in [claimed, due] {
-                if let Poll::Ready(tickets) = answer {
-                    waiting.extend(tickets?);
-                }
-            }
+            claiming.get_or_insert_with(|| self.work.next_tickets(room));
+            polls.iter_mut().for_each(|polls| polls.ask(room));
         }
     }
 }

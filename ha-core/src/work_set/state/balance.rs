@@ -1,13 +1,14 @@
 //! Spreads the [kept](super::keep) items over the workers that keep items.
 //!
 //! Each of them announces in its worker entry how many it keeps, and how many it may. Its *share* of
-//! all kept items is in proportion to the second number. If some worker lacks more than a tenth of
+//! all kept items is in proportion to the second number. If some worker is more than a tenth off
 //! its share, those above theirs give the surplus back, each item shortly before its next poll. They
-//! also give that worker a head start on each claim.
+//! also give those far below theirs a head start on each claim.
 //!
 //! Nothing here decides which worker gets an item. If the other worker does not claim, the former
 //! one takes its items again.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Core;
@@ -37,7 +38,7 @@ pub(super) struct Balance {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Mode {
-    /// No other worker lacks items, or this one does too.
+    /// The shares are even, or this worker is one of those that lack the most.
     #[default]
     Even,
     /// Another worker has lacked items since this time.
@@ -68,10 +69,10 @@ impl Balance {
     }
 
     /// After a head start, the worker claims until nothing is left. So a backlog is not slowed down.
-    pub(super) fn tick(&mut self, claimer: &Claimer, now: Instant) {
+    pub(super) fn tick(&mut self, claimer: &Claimer, is_asleep: impl Fn() -> bool, now: Instant) {
         self.gate = match self.gate {
             _ if self.mode == Mode::Even || claimer.has_non_blocking() => Gate::Open,
-            _ if claimer.is_waiting() => Gate::Armed,
+            _ if claimer.is_waiting() || is_asleep() => Gate::Armed,
             Gate::Armed => Gate::ClosedUntil(now + HEAD_START),
             Gate::ClosedUntil(until) if until <= now => Gate::Open,
             gate => gate,
@@ -82,7 +83,11 @@ impl Balance {
     pub(super) fn review(&mut self, own: Keeping, core: &mut Core, now: Instant) -> Vec<u64> {
         self.announce(own, &mut core.workers.keeping, now);
         let others = core.workers.keepers().filter(|(name, it)| !core.is_own_name(name) && !it.is_busy);
-        let share = share_if_uneven(own, &Vec::from_iter(others.map(|(_, keeping)| keeping)));
+        let mut all = BTreeMap::from_iter(others);
+        let share = core.workers.own_name().and_then(|me| {
+            all.insert(me, own);
+            share_if_uneven(&Vec::from_iter(all.values().copied()), all.keys().position(|name| *name == me)?)
+        });
         let items = u64::from(own.items);
         self.mode = match (self.mode, share) {
             (_, None) => Mode::Even,
@@ -117,27 +122,46 @@ impl Balance {
     }
 }
 
-/// The share of `own`, rounded up, if one of the `others` lacks items and `own` does not.
-fn share_if_uneven(own: Keeping, others: &[Keeping]) -> Option<u64> {
-    let sum =
-        |of: fn(&Keeping) -> u32| others.iter().chain([&own]).map(|it| u128::from(of(it))).sum::<u128>();
-    let (items, most) = (sum(|it| it.items), sum(|it| it.most).max(1));
-    let lacks = |it: &Keeping| u128::from(it.items) < items * u128::from(it.most) * 9 / (most * 10);
-    let share = u64::try_from((items * u128::from(own.most)).div_ceil(most)).ok()?;
-    (others.iter().any(lacks) && !lacks(&own)).then_some(share)
+/// The share of the worker at index `own`, if the shares are uneven and it is not to get items.
+///
+/// All workers use the order of their names. So they round alike, and the shares add up.
+fn share_if_uneven(all: &[Keeping], own: usize) -> Option<u64> {
+    let sum = |of: fn(&Keeping) -> u32| all.iter().map(|it| i128::from(of(it))).sum::<i128>();
+    let (items, most, mut before) = (sum(|it| it.items), sum(|it| it.most).max(1), 0);
+    let share_and_lack = |worker: &Keeping| {
+        let start = items * before / most;
+        before += i128::from(worker.most);
+        let share = items * before / most - start;
+        (share, share - i128::from(worker.items))
+    };
+    let workers = Vec::from_iter(all.iter().map(share_and_lack));
+    let is_uneven = workers.iter().any(|(share, lack)| lack.abs() > (share / 10).max(1));
+    let (worst, (share, lack)) = (workers.iter().map(|(_, lack)| *lack).max()?, workers[own]);
+    u64::try_from(share).ok().filter(|_| is_uneven && 2 * lack < worst)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn shares<const N: usize>(workers: [(u32, u32); N]) -> [Option<u64>; N] {
+        let all = workers.map(|(items, most)| Keeping { most, items, is_busy: false });
+        std::array::from_fn(|own| share_if_uneven(&all, own))
+    }
+
     #[test]
     fn a_share_follows_the_limits_and_small_differences_move_nothing() {
-        let of = |items, most| Keeping { most, items, is_busy: false };
-        assert_eq!(share_if_uneven(of(900, 1_000), &[of(0, 1_000)]), Some(450));
-        assert_eq!(share_if_uneven(of(900, 1_000), &[of(0, 2_000)]), Some(300));
-        assert_eq!(share_if_uneven(of(490, 1_000), &[of(410, 1_000)]), None);
-        assert_eq!(share_if_uneven(of(0, 1_000), &[of(0, 1_000), of(900, 1_000)]), None);
-        assert_eq!(share_if_uneven(of(1, u32::MAX), &[of(0, u32::MAX)]), None);
+        assert_eq!(shares([(900, 1_000), (0, 2_000)]), [Some(300), None]);
+        assert_eq!(shares([(490, 1_000), (410, 1_000)]), [None; 2]);
+        assert_eq!(shares([(1, u32::MAX), (0, u32::MAX)]), [None; 2]);
+    }
+
+    #[test]
+    fn rounding_leaves_a_share_for_the_newcomer_and_a_lone_surplus_moves_too() {
+        assert_eq!(
+            shares([3, 3, 3, 3, 0].map(|items| (items, 9))),
+            [Some(2), Some(2), Some(3), Some(2), None]
+        );
+        assert_eq!(shares([91, 91, 118].map(|items| (items, 999))), [None, None, Some(100)]);
     }
 }

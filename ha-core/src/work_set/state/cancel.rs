@@ -8,8 +8,11 @@
 //! missed one reads all items that it holds.
 //!
 //! A [kept](super::keep) item that is named but unchanged is *recalled*: an editor waits for it.
+//! Earlier releases remove an item without naming it. The polls of a kept item would never notice
+//! that, so a worker also reads those items now and then.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
 
 use super::txn::{found_items, read_items};
 use super::{Core, Outputs, Purpose, Reply, pop_if};
@@ -20,6 +23,9 @@ use crate::spi::{Stamp, Txn};
 use crate::time::Instant;
 use crate::work_set::lists::Cancellations;
 
+/// How often a worker that keeps items reads all of them.
+const RECHECK: Duration = Duration::from_secs(10 * 60);
+
 #[derive(Debug, Default)]
 pub(super) struct Canceller {
     /// The entry as it was last seen, with its count.
@@ -27,6 +33,8 @@ pub(super) struct Canceller {
     /// The items that were named since the last turn.
     named: BTreeSet<Name>,
     has_missed: bool,
+    /// It needs no timer, because the keeper wakes the machine each second.
+    recheck_at: Option<Instant>,
     /// The claims of named items. They are read first.
     urgent: BTreeSet<u64>,
     /// The claims whose items are still to be read after a missed commit.
@@ -56,10 +64,13 @@ impl Canceller {
 
     /// No claim is under way during this call. So it also finds one that was cancelled before its
     /// answer arrived.
-    pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+    pub(super) fn send(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) -> bool {
+        if core.held.kept() > 0 && *self.recheck_at.get_or_insert(now + RECHECK) <= now {
+            (self.has_missed, self.recheck_at) = (true, None);
+        }
         if !self.named.is_empty() {
             let named = std::mem::take(&mut self.named);
-            self.urgent.extend(core.held.numbers_where(|held| named.contains(&held.id)));
+            self.urgent.extend(core.held.numbers_of(named.iter()));
         }
         self.urgent.retain(|claim| core.held.contains(*claim));
         while pop_if(&mut self.unchecked, |claim| !core.held.contains(*claim)).is_some() {}

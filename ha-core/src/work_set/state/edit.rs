@@ -9,6 +9,7 @@
 //!
 //! A [kept](super::keep) item is claimed, and a poll of it may run. So the editor does not replace
 //! or postpone it. It *recalls* the item from its worker, and tries again after a growing pause.
+//! Calls for other items go first meanwhile.
 //!
 //! An item keeps its place in the queue of its key for as long as it stays open with that key. A dead
 //! letter has a place only while it blocks its key.
@@ -38,9 +39,9 @@ use crate::work_set::record::{Counted, Keys, Record, Stage};
 use crate::work_set::settings::has_no_keys;
 
 /// The pause after the first recall of an item. It doubles each time.
-const RECALL_PAUSE: Duration = Duration::from_millis(10);
+const RECALL_PAUSE: Duration = Duration::from_millis(20);
 /// After this many recalls, which take about 2.5 seconds, the item counts as running.
-const RECALLS: u32 = 8;
+const RECALLS: u32 = 7;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::work_set) enum Edit {
@@ -153,8 +154,8 @@ impl Edit {
 #[derive(Debug, Default)]
 pub(super) struct Editor {
     calls: VecDeque<Call>,
-    /// The end of the pause after a recall.
-    paused_until: Option<Instant>,
+    /// The ids whose calls wait after a recall, each with the end of that pause.
+    paused: BTreeMap<Name, Instant>,
 }
 
 /// Each step concerns the next batch of the first call.
@@ -185,11 +186,11 @@ impl Editor {
     }
 
     pub(super) fn next_wake(&self) -> Option<Instant> {
-        self.paused_until
+        self.paused.values().min().copied()
     }
 
     pub(super) fn tick(&mut self, now: Instant) {
-        self.paused_until.take_if(|until| *until <= now);
+        self.paused.retain(|_, until| now < *until);
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -205,8 +206,15 @@ impl Editor {
 
     pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
         self.answer_finished(out);
-        let may_send = core.workers.me.is_some() && self.paused_until.is_none();
-        let Some(call) = self.calls.front().filter(|_| may_send) else { return false };
+        let is_free = |call: &Call| !call.next_ids(core).iter().any(|id| self.paused.contains_key(id));
+        let Some(at) = self.calls.iter().position(is_free).filter(|_| core.workers.me.is_some()) else {
+            return false;
+        };
+        if at > 0 {
+            self.calls.make_contiguous()[..=at].rotate_right(1);
+            return self.send(core, out);
+        }
+        let call = &self.calls[0];
         let ids = call.next_ids(core);
         let mut txn = read_items(Txn::new(), &core.keys, ids);
         for collection in [&core.keys.dead].into_iter().chain(core.keys.queues().map(|it| &it.blocked)) {
@@ -245,7 +253,8 @@ impl Editor {
                 core.on_written(&own, &committed);
                 match self.calls.front_mut() {
                     Some(call) if recalls && call.recalls < RECALLS => {
-                        self.paused_until = Some(context.now + RECALL_PAUSE * (1 << call.recalls));
+                        let until = context.now + RECALL_PAUSE * (1 << call.recalls);
+                        self.paused.extend(call.ids.iter().map(|id| (id.clone(), until)));
                         call.recalls += 1;
                     }
                     Some(call) => {

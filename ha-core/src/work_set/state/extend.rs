@@ -24,9 +24,11 @@ pub(super) struct Extender {
 /// The claims of one caller. They are checked in one request.
 #[derive(Debug)]
 pub(super) struct Call {
-    pub(super) caller: u64,
-    pub(super) claims: Vec<(u64, Name)>,
-    pub(super) span: Duration,
+    caller: u64,
+    claims: Vec<(u64, Name)>,
+    /// The attempt of each. The next poll of a kept item has the same claim, and a deadline of its own.
+    attempts: Vec<Option<u32>>,
+    span: Duration,
 }
 
 impl Extender {
@@ -81,14 +83,23 @@ impl Extender {
     }
 }
 
+fn attempt_of(claim: u64, core: &Core) -> Option<u32> {
+    core.held.get(claim).map(|held| held.record.claims)
+}
+
 impl Call {
+    pub(super) fn new(caller: u64, claims: Vec<(u64, Name)>, span: Duration, core: &Core) -> Self {
+        let attempts = claims.iter().map(|(claim, _)| attempt_of(*claim, core)).collect();
+        Self { caller, claims, attempts, span }
+    }
+
     /// Moves the deadlines of the claims that are held and not about to be settled.
     fn extend(&self, core: &mut Core, settler: &Settler, now: Instant, out: &mut Outputs) {
         let deadline = now + self.span;
         core.held.wake_by(deadline);
         let mut results = Vec::new();
-        for &(claim, _) in &self.claims {
-            if core.held.contains(claim) && !settler.is_ending(claim) {
+        for (&(claim, _), &attempt) in self.claims.iter().zip(&self.attempts) {
+            if attempt.is_some() && attempt == attempt_of(claim, core) && !settler.is_ending(claim) {
                 core.held.start_deadline(claim, deadline, out);
                 results.push(Settled::Applied);
             } else {

@@ -45,13 +45,16 @@ const TRIAL: Duration = Duration::from_secs(60);
 /// The same limit for a suspect on its last attempt.
 const LAST_TRIAL: Duration = Duration::from_secs(10 * 60);
 
+/// The claims of kept items have numbers from here on, so that a scan of the others skips them.
+const FIRST_KEPT: u64 = 1 << 63;
+
 #[derive(Debug, Default)]
 pub(super) struct Holdings {
     /// The claims by their numbers. They are boxed, because a map moves its values as it changes.
     claims: BTreeMap<u64, Box<Held>>,
     last_number: u64,
-    /// How many of them are of [kept](super::keep) items.
-    kept: usize,
+    /// Those of [kept](super::keep) items, by id.
+    kept: BTreeMap<Name, u64>,
     /// Those that rest, by the time of their next poll.
     resting: BTreeSet<(Instant, u64)>,
     /// Those that were recalled since the keeper last asked.
@@ -185,7 +188,19 @@ impl Holdings {
 
     /// The claims of one claim list.
     pub(super) fn in_list(&self, list: &Name) -> impl Iterator<Item = &Held> {
-        self.claims.values().map(Box::as_ref).filter(move |held| held.list == *list)
+        let end = if has_kept(list) && self.lists.contains_key(list) { u64::MAX } else { FIRST_KEPT };
+        self.claims.range(..end).map(|(_, held)| &**held).filter(move |held| held.list == *list)
+    }
+
+    /// The claims of these items.
+    pub(super) fn numbers_of<'a>(&self, ids: impl Iterator<Item = &'a Name>) -> Vec<u64> {
+        let ids: BTreeSet<&Name> = ids.collect();
+        let others = self.claims.range(..FIRST_KEPT).filter(|(_, held)| ids.contains(&held.id));
+        others
+            .map(|(claim, _)| claim)
+            .chain(ids.iter().filter_map(|id| self.kept.get(*id)))
+            .copied()
+            .collect()
     }
 
     pub(super) fn numbers_where(&self, mut is_meant: impl FnMut(&Held) -> bool) -> Vec<u64> {
@@ -216,7 +231,7 @@ impl Holdings {
     /// Adds a new claim, and returns its number.
     pub(super) fn add(&mut self, held: Held, now: Instant) -> u64 {
         self.last_number += 1;
-        let claim = self.last_number;
+        let claim = self.last_number + if held.record.is_kept() { FIRST_KEPT } else { 0 };
         if held.record.is_suspect() {
             let is_last = held.record.abandons.saturating_add(1) >= held.policy.retry.max_abandons;
             self.trial = Some(Trial { claim, until: now + if is_last { LAST_TRIAL } else { TRIAL } });
@@ -229,7 +244,9 @@ impl Holdings {
     }
 
     pub(super) fn insert(&mut self, claim: u64, held: Held) {
-        self.kept += usize::from(held.record.is_kept());
+        if claim >= FIRST_KEPT {
+            self.kept.insert(held.id.clone(), claim);
+        }
         if let Activity::Resting(due) = held.activity {
             self.resting.insert((due, claim));
         }
@@ -238,7 +255,9 @@ impl Holdings {
 
     fn remove(&mut self, claim: u64) -> Option<Box<Held>> {
         let held = self.claims.remove(&claim)?;
-        self.kept -= usize::from(held.record.is_kept());
+        if self.kept.get(&held.id) == Some(&claim) {
+            self.kept.remove(&held.id);
+        }
         if let Activity::Resting(due) = held.activity {
             self.resting.remove(&(due, claim));
         }
@@ -296,8 +315,7 @@ impl Holdings {
         if self.claims.is_empty() {
             return;
         }
-        let ids: BTreeSet<&Name> = ids.collect();
-        for claim in self.numbers_where(|held| ids.contains(&held.id)) {
+        for claim in self.numbers_of(ids) {
             self.lose(claim, LossReason::Removed, out);
         }
     }
@@ -310,8 +328,10 @@ impl Holdings {
                     && matches!(record.stage, Stage::Done { token: Stage::CANCELLED, .. })
             })
         };
-        for claim in self.numbers_where(is_cancelled) {
-            self.lose(claim, LossReason::Cancelled, out);
+        for claim in self.numbers_of(items.keys()) {
+            if self.get(claim).is_some_and(is_cancelled) {
+                self.lose(claim, LossReason::Cancelled, out);
+            }
         }
     }
 
@@ -360,14 +380,14 @@ impl Holdings {
     // Kept items ----------------------------------------------------------------------------------
 
     pub(super) fn kept(&self) -> usize {
-        self.kept
+        self.kept.len()
     }
 
     pub(super) fn get_kept_mut(&mut self, claim: u64) -> Option<&mut Held> {
-        if self.kept == 0 {
+        if claim < FIRST_KEPT {
             return None;
         }
-        self.claims.get_mut(&claim).map(Box::as_mut).filter(|held| held.record.is_kept())
+        self.claims.get_mut(&claim).map(Box::as_mut)
     }
 
     /// The claims that rest, each with the time of its next poll, the earliest first.

@@ -56,6 +56,8 @@ pub(super) struct Keeper {
     next_review: Option<Instant>,
     /// Whether a caller has wanted new items since the last review.
     had_room: bool,
+    /// The last claim whose write the keeper has queued.
+    last_ended: Option<u64>,
     warned_at: Option<Instant>,
 }
 
@@ -140,18 +142,18 @@ impl Keeper {
         if self.next_review.is_none_or(|at| at <= now) {
             self.next_review = Some(now + REVIEW);
             let surplus = self.review(core, now);
-            // Behind a store that takes no writes, more and more items would stop being polled.
-            if !settler.has_failed(core) {
+            // Behind a store that takes no claims, more and more items would stop being polled.
+            if !settler.has_failed(core) && !core.session.is_on_hold() {
                 endings.extend(give_back(surplus, Duration::ZERO, core, context));
                 endings.extend(merge_small_lists(core, context));
             }
         }
         // One batch at a time, so that no result waits behind thousands of them.
-        if endings.is_empty() && settler.is_at_rest(core) {
+        if endings.is_empty() && self.last_ended.is_none_or(|claim| !core.held.contains(claim)) {
             endings = give_back(unwanted(core, now), Duration::ZERO, core, context);
         }
+        self.last_ended = endings.last().map(|ending| ending.claim).or(self.last_ended);
         settler.push(None, core.policy, endings, core, out);
-        self.balance.tick(claimer, now);
     }
 
     fn hand_out(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {

@@ -513,7 +513,7 @@ impl State {
             Request::Unused { claim } => core.held.on_unused(claim),
             Request::StartDeadline { claim, span } => core.held.start_deadline(claim, now + span, out),
             Request::Extend { caller, claims, span } => {
-                self.extender.push(extend::Call { caller, claims, span }, core, out);
+                self.extender.push(extend::Call::new(caller, claims, span, core), core, out);
             }
             Request::Edit { caller, ids, edit } => self.editor.push(caller, ids, edit),
             Request::Flush { caller } => self.settler.flush(caller),
@@ -778,6 +778,7 @@ impl State {
         // A deadline may have ended the wait for a handler that is stopping.
         self.rescuer.notice_doubts(&mut self.core.held);
         self.keeper.tick(&mut self.core, &self.claimer, &mut self.settler, context, out);
+        self.keeper.balance.tick(&self.claimer, || self.dispatch.is_asleep(&self.core, &self.claimer), now);
         self.adder.tick(now);
         self.editor.tick(now);
         self.claimer.answer_if_barred(&self.core, out);
@@ -823,7 +824,8 @@ impl State {
             Turn::Queues if !core.keys.has_keys() => false,
             Turn::Queues => {
                 let is_asleep = dispatch.is_asleep(core, claimer);
-                Reserver::send(core, context.now, out)
+                let has_calls = !(self.adder.is_empty() && self.editor.is_empty() && settler.is_empty());
+                Reserver::send(core, has_calls, context.now, out)
                     || self.sweeper.send(core, is_asleep, context, out)
                     || self.sequencer.send(core, context, out)
             }
@@ -835,7 +837,7 @@ impl State {
             }
             Turn::Add => self.adder.send(core, context, out),
             Turn::Edit => self.editor.send(core, out),
-            Turn::Cancel => self.canceller.send(core, out),
+            Turn::Cancel => self.canceller.send(core, context.now, out),
             Turn::Retention => self.cleaner.send(core, context, out) || self.dead_retention.send(core, out),
         }
     }

@@ -296,7 +296,7 @@ impl Settler {
     }
 
     /// Whether no settlement is queued or under way.
-    pub(super) fn is_at_rest(&self, core: &Core) -> bool {
+    fn is_at_rest(&self, core: &Core) -> bool {
         self.is_empty() && !matches!(core.under_way(), Some(Purpose::Settle(_) | Purpose::SettleAndTake(_)))
     }
 

@@ -81,9 +81,15 @@ impl Reserver {
         }
     }
 
-    pub(in crate::work_set::state) fn send(core: &mut Core, now: Instant, out: &mut Outputs) -> bool {
+    /// `has_calls` says whether this process may still want to add to a key.
+    pub(in crate::work_set::state) fn send(
+        core: &mut Core,
+        has_calls: bool,
+        now: Instant,
+        out: &mut Outputs,
+    ) -> bool {
         let (reserver, Some(queues)) = (&mut core.reserver, core.keys.queues()) else { return false };
-        reserver.end_if(|known| known.until <= now);
+        reserver.end_if(|known| known.until <= now || (known.own.is_some() && !has_calls));
         let starved = reserver.defeats.iter().find(|(_, defeats)| **defeats >= DEFEATS);
         let (step, txn) = if let Some(stamp) = reserver.ended.take() {
             (Step::Delete, Txn::new().delete(stamp))
