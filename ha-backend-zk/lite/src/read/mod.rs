@@ -177,7 +177,7 @@ impl SessionInner {
         let path = self.layout.collection(page.collection());
         let mut children = children.unwrap_or_default();
         if !page.is_by_age() && children.names.len() >= index::LARGE {
-            if self.indexes.get(&path).is_none() {
+            if self.indexes.note_listing(&path) {
                 Box::pin(self.begin_index(connection, &path)).await?;
             }
             if let Some(listing) = Box::pin(self.indexed_page(connection, page, &path)).await? {
