@@ -32,7 +32,8 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
     command::run(&mut simulation(workspace, Tier::Full, arguments))
 }
 
-/// Runs new seeds derived from the commit, each planted defect, and a determinism check.
+/// Runs new seeds derived from the commit and a determinism check. The full check adds each planted
+/// defect; the quick tests have six of them.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     // The number of new seeds per recipe and per slow recipe, and of seeds that two processes must
     // run identically. In the full check they exceed the first seed that catches each planted defect.
@@ -50,7 +51,9 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         let seeds = ["--recipe", recipe, "--from", &from, "--count", fresh];
         command::run(&mut simulation(workspace, tier, &seeds))?;
     }
-    command::run(&mut simulation(workspace, tier, &["defects"]))?;
+    if tier != Tier::Ci {
+        command::run(&mut simulation(workspace, tier, &["defects"]))?;
+    }
     let digest = || digests(&mut simulation(workspace, tier, &["--count", alike, "--digest"]));
     let (first, second) = (digest()?, digest()?);
     if first.is_empty() || first != second {
