@@ -155,9 +155,10 @@ impl<'a> Fleet<'a> {
             }
             if began.elapsed() > PATIENCE {
                 let stall = self.nodes.iter().find_map(|node| node.health().stalls.pop());
-                let holders = shares.len();
+                let (holders, connected) =
+                    (shares.len(), self.nodes.iter().filter(|it| it.health().session.is_some()).count());
                 return Err(format!(
-                    "{phase}: {holders} nodes hold {held} of {wanted} grants; stall: {stall:?}"
+                    "{phase}: {holders} nodes hold {held} of {wanted} grants, {connected} have a session; stall: {stall:?}"
                 )
                 .into());
             }

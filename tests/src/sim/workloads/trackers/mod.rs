@@ -25,9 +25,9 @@ const SET: Set = Set { name: "executions", ids: &[] };
 const EVERY: Duration = Duration::from_secs(2);
 const DEADLINE: Duration = Duration::from_millis(500);
 
-// The steps after the faults, in seconds.
-const RESTOCK: u64 = 10;
-const JOIN: u64 = 15;
+// The steps after the faults, in seconds. A replaced process can live for 15.
+const RESTOCK: u64 = 16;
+const JOIN: u64 = 18;
 /// The guide promises the share within 20 seconds and three intervals.
 const SHARED: u64 = JOIN + 20 + 3 * EVERY.as_secs();
 const EDIT: u64 = SHARED + 4;
