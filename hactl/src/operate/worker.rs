@@ -145,7 +145,7 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
                 control.stop(Signal::TERM);
             }
         };
-        beside(worker.serve(), drained).await.map(|()| Exit::SUCCESS)
+        beside(worker.serve(), Box::pin(drained)).await.map(|()| Exit::SUCCESS)
     })
     .await
 }
