@@ -12,6 +12,8 @@ use crate::inner::SessionInner;
 
 /// etcd holds up to two such periods of history.
 const RETENTION_MAX: Duration = Duration::from_secs(15 * 60);
+/// A revision can have a hundred items.
+const REVISIONS_MAX: u64 = 10_000;
 /// The default quota.
 const QUOTA_MIN: u64 = 2 << 30;
 const COMPACT: &str = "set --auto-compaction-mode=periodic --auto-compaction-retention=5m";
@@ -73,12 +75,18 @@ fn quota(metrics: &str) -> Option<u64> {
 fn judge(metrics: &str, variables: &str) -> Vec<String> {
     let retention = pages::flag(variables, "auto-compaction-retention").filter(|it| *it != "0");
     let is_periodic = pages::flag(variables, "auto-compaction-mode") != Some("revision");
-    // A bare number means hours.
-    let is_long = |text: &str| ha_core::setting::duration(text).map_or(true, |it| it > RETENTION_MAX);
+    // A bare number means hours, or revisions. In that mode, etcd takes a time for its nanoseconds.
+    let is_short = |text: &str| {
+        if is_periodic {
+            ha_core::setting::duration(text).is_ok_and(|time| time <= RETENTION_MAX)
+        } else {
+            text.parse().is_ok_and(|revisions: u64| revisions <= REVISIONS_MAX)
+        }
+    };
     let compacted = pages::metric(metrics, "etcd_debugging_mvcc_compact_revision");
     let history = match retention {
-        Some(text) if is_periodic && is_long(text) => {
-            Some(format!("etcd has a retention of {text:?}, so a busy work-set can fill it; {COMPACT}"))
+        Some(text) if !is_short(text) => {
+            Some(format!("etcd has a long retention of {text:?}, so a busy work-set can fill it; {COMPACT}"))
         }
         None if compacted.is_some_and(|revision| revision < 1.0) => Some(format!(
             "etcd has never compacted its history, which will fill it; if it is not set to, {COMPACT}"
@@ -104,6 +112,9 @@ mod tests {
         assert_eq!(of(new, "--auto-compaction-retention=5m"), "");
         assert_eq!(of(new, r#"--auto-compaction-mode","revision","-auto-compaction-retention","1000"#), "");
         assert_eq!(of("etcd_debugging_mvcc_compact_revision 7", "--name=a"), "");
+        assert!(
+            of(new, r#"--auto-compaction-mode=revision","--auto-compaction-retention=5m"#).contains("long")
+        );
         assert!(of(new, "--name=a").contains("never compacted"));
         assert!(of(new, "--auto-compaction-retention=1h").contains("retention of \"1h\""));
         assert!(of(new, r#"--auto-compaction-retention","8"#).contains("retention of \"8\""));

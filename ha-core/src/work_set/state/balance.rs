@@ -34,6 +34,9 @@ pub(super) struct Balance {
     gate: Gate,
     announced_at: Option<Instant>,
     busy_until: Option<Instant>,
+    /// The items of all workers at the last review, and those that this one had left after it.
+    total: u64,
+    left: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -89,15 +92,25 @@ impl Balance {
             share_if_uneven(&Vec::from_iter(all.values().copied()), all.keys().position(|name| *name == me)?)
         });
         let items = u64::from(own.items);
+        let total = all.values().map(|worker| u64::from(worker.items)).sum();
+        let is_arriving = total > std::mem::replace(&mut self.total, total) + total / 32 + 1;
         self.mode = match (self.mode, share) {
             (_, None) => Mode::Even,
             (Mode::Even, _) => Mode::Uneven(now),
+            (Mode::Uneven(_), _) if is_arriving => Mode::Uneven(now),
             (Mode::Uneven(since), Some(to)) if since + SETTLE <= now && items > to => {
                 Mode::Shedding { from: items, to, credit: items - 1 }
             }
             (Mode::Shedding { to, .. }, _) if items <= to => Mode::Uneven(now),
             (mode, _) => mode,
         };
+        // More items mean that the store or the other worker has not yet taken the last ones.
+        let surplus = if items > self.left { Vec::new() } else { self.pick_surplus(items, core, now) };
+        self.left = items - surplus.len() as u64;
+        surplus
+    }
+
+    fn pick_surplus(&mut self, items: u64, core: &Core, now: Instant) -> Vec<u64> {
         let Mode::Shedding { from, to, credit } = &mut self.mode else { return Vec::new() };
         let surplus = if planted(Bug::KeptItemsNotShared) { 0 } else { items - *to };
         let is_picked = |_: &u64| {

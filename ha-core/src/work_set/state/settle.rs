@@ -92,7 +92,7 @@ impl Verdict {
     fn apply<'a>(&'a self, held: &'a Held, occasion: Occasion<'_>) -> Record<&'a [u8]> {
         let (Policy { retry, retention, .. }, now) = (held.policy, occasion.now);
         let mut before = held.record.borrowed();
-        if retry.consecutive_failures && matches!(self, Self::Postpone { .. }) {
+        if (retry.consecutive_failures || held.policy.keep > 0) && matches!(self, Self::Postpone { .. }) {
             before.history = before.history.without_postponements();
         }
         if let Some((end, reason)) = self.for_history() {
