@@ -9,7 +9,7 @@ use tokio::sync::watch;
 
 use super::handlers::{Handler, Handlers, Runner, stop};
 use super::{NAME, add, beside, counts, drained, ended, part, seen, take, work};
-use crate::cases::common::{COMMITS, counted_node, script_commits};
+use crate::cases::common::{COLLECTIONS, COMMITS, counted_node, script_commits};
 use crate::faults::CommitFault;
 use crate::fixtures::{Context, HOUR};
 use crate::verbs::refused;
@@ -23,13 +23,13 @@ crate::case::cases! {
     items_that_arrive_one_by_one_end_in_few_claim_lists { guarantee: "G365" }
     kept_items_are_cancelled_removed_replaced_and_postponed { guarantee: "G366" }
     an_item_is_replaced_only_after_the_poll_that_runs { guarantee: "G366" }
-    a_pause_a_drain_a_limit_and_a_shutdown_give_kept_items_back { guarantee: "G366" }
+    a_pause_a_drain_a_limit_and_a_shutdown_give_kept_items_back { guarantee: "G366", needs: [COLLECTIONS] }
     a_deadline_applies_to_each_poll_and_not_between_them { guarantee: "G366" }
     a_kept_item_holds_its_key_until_it_is_cancelled { guarantee: "G366" }
     a_worker_whose_handlers_hang_gives_its_due_items_back { guarantee: "G366" }
     keeping_is_refused_where_each_death_has_to_count { guarantee: "G367" }
-    deaths_count_only_against_the_item_that_causes_them { guarantee: "G367" }
-    a_worker_that_joins_gets_its_share { guarantee: "G368" }
+    deaths_count_only_against_the_item_that_causes_them { guarantee: "G367", needs: [COLLECTIONS] }
+    a_worker_that_joins_gets_its_share { guarantee: "G368", needs: [COLLECTIONS] }
     only_consecutive_failures_count_if_that_is_chosen { guarantee: "G369" }
 }
 
@@ -47,12 +47,13 @@ fn spawn_tracker(work: WorkSet<u32>, delay: Duration) -> Runner {
     tokio::spawn(async move { work.run(10, |_| async { again::<()>(delay) }).await })
 }
 
-/// How many items each node keeps, according to the items themselves.
+/// How many items each node keeps, according to the items themselves. A backend without
+/// [`COLLECTIONS`] knows only the sessions of the workers.
 async fn kept(node: &Coordinator) -> BTreeMap<String, usize> {
     let mut counts = BTreeMap::new();
     let items = node.inspect().items(NAME, None, None, 1_000).await.unwrap().found.items;
-    for node in items.into_iter().filter(|item| item.kept).filter_map(|item| item.worker?.node) {
-        *counts.entry(node).or_default() += 1;
+    for worker in items.into_iter().filter(|item| item.kept).filter_map(|item| item.worker) {
+        *counts.entry(worker.node.unwrap_or(worker.session)).or_default() += 1;
     }
     counts
 }
