@@ -73,7 +73,7 @@ pub fn run(setup: Result<impl CasSetup, Missing>) -> ExitCode {
     let setup = setup.map(|setup| Arc::new(setup) as Arc<dyn CasSetup>);
     let bytes = setup.as_ref().map_or(BYTES_MAX, |setup| setup.settings().bytes_max.min(BYTES_MAX));
     let suite = Suite::new(CasHarness(setup.clone())).without(LACKS).bytes_max(bytes).nodes_max(NODES_MAX);
-    suite.after(|harness| adapter::trials(&setup, harness.ttl() * 20)).run_short()
+    suite.with_racing_commits().after(|harness| adapter::trials(&setup, harness.ttl() * 20)).run_short()
 }
 
 #[derive(Debug)]

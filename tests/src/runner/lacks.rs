@@ -33,17 +33,24 @@ const NODES: &[(&str, usize)] = &[
     ("partitions_recovering::sixty_members_restart_together", 60),
 ];
 
+/// The case in which a slow node commits beside one that never pauses.
+const UNEQUAL_WRITERS: &str = "work_set_keys::a_busy_producer_does_not_starve_a_slow_one";
+
 #[derive(Debug, Default)]
 pub(super) struct Lacks {
     /// It is `None` if the caller has given a count, which declares nothing.
     pub(super) needs: Option<Vec<Need>>,
     pub(super) bytes_max: Option<usize>,
     pub(super) nodes_max: Option<usize>,
+    pub(super) all_commits_race: bool,
 }
 
 impl Lacks {
     /// Names the declared limit that `case` exceeds.
     pub(super) fn exceeded_limit(&self, case: &Case) -> Option<String> {
+        if self.all_commits_race && case.name == UNEQUAL_WRITERS {
+            return Some("all commits of a namespace race, so a slow node loses to a busy one".into());
+        }
         let exceeded = |sizes: &[(&str, usize)], limit: Option<usize>, unit| {
             let limit = limit?;
             let is_exceeded = sizes.iter().any(|(name, size)| *name == case.name && *size > limit);

@@ -81,6 +81,13 @@ impl Suite {
         self
     }
 
+    /// Declares that a commit has to be sent again after any other commit in its namespace.
+    #[cfg(all(feature = "servers", not(test)))]
+    pub(crate) fn with_racing_commits(mut self) -> Self {
+        self.lacks.all_commits_race = true;
+        self
+    }
+
     /// Runs all cases.
     #[must_use]
     #[cfg_attr(not(debug_assertions), inline)]
