@@ -229,7 +229,8 @@ fn judge_hindrances(samples: &Samples, found: &mut Findings<'_>) {
     if let Some(InterruptedKey { key, id, worker, since }) = hung {
         let node = worker.node.as_ref().unwrap_or(&worker.session);
         let message = format!(
-            "keeps the key {key} waiting for the cancelled handler of {id}; restart {node}, and set a deadline"
+            "keeps the key {key} waiting for the cancelled handler of {id}; \
+             restart {node}, and set a deadline"
         );
         found.add(Cause::LongWait, *since, message);
     }

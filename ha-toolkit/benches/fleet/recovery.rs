@@ -158,7 +158,8 @@ impl<'a> Fleet<'a> {
                 let (holders, connected) =
                     (shares.len(), self.nodes.iter().filter(|it| it.health().session.is_some()).count());
                 return Err(format!(
-                    "{phase}: {holders} nodes hold {held} of {wanted} grants, {connected} have a session; stall: {stall:?}"
+                    "{phase}: {holders} nodes hold {held} of {wanted} grants, \
+                     {connected} have a session; stall: {stall:?}"
                 )
                 .into());
             }

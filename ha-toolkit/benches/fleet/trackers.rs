@@ -57,7 +57,8 @@ pub(crate) async fn soak(backend: &str) -> Result<(), Failure> {
         let span @ Span { in_time, bytes, micros } = site.measure(CALM).await?;
         let (kib, kept) = (usage::own_kib(&[site.trackers[0].process_id()])?, site.shares().await?);
         println!(
-            "{backend}: {in_time:.3} in time, {bytes:.1} bytes and {micros:.1} µs for a poll, {kib} KiB, {kept:?} kept"
+            "{backend}: {in_time:.3} in time, {bytes:.1} bytes and {micros:.1} µs for a poll, \
+             {kib} KiB, {kept:?} kept"
         );
         rounds.push(span);
         memory.push(kib);

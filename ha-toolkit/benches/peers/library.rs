@@ -13,7 +13,7 @@
 //! | `stop` | releases what it holds, and closes its clients | `ok` |
 //! | `fill QUEUE ITEMS [KEYS]` | adds items, which share this many keys in turn | `ok` |
 //! | `drain QUEUE ITEMS CONCURRENCY` | runs a worker with empty handlers until all are completed | items, seconds |
-//! | `poll QUEUE POLLS CONCURRENCY` | runs a worker that delays each item by 50 ms, for this many polls | polls, seconds |
+//! | `poll QUEUE POLLS CONCURRENCY` | polls this many times, with a delay of 50 ms | polls, seconds |
 //! | `completed QUEUE` | asks the server | the number of completed items |
 //! | `work QUEUE CONCURRENCY` | runs such a worker until it has been idle for half a second | items, and the seconds since 1970 of the first and the last |
 //! | `left QUEUE` | asks the server | the number of items that are not completed |

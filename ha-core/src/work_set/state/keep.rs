@@ -189,7 +189,8 @@ impl Keeper {
         };
         if self.warned_at.is_none_or(|at| at + WARN_EVERY <= now) {
             self.warned_at = Some(now);
-            log::warn!(work_set = %Visible(&core.name), %reason, "each poll of a further item writes to the store");
+            let work_set = Visible(&core.name);
+            log::warn!(%work_set, %reason, "each poll of a further item writes to the store");
         }
     }
 }

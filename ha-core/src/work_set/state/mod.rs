@@ -45,7 +45,8 @@
 //! | [`dead_letters`] | deletes the dead letters of items that are not dead |
 //! | [`reconcile`] | checks the claims after a rollback |
 //! | [`sort`] | finds urgent items in a backlog of delayed ones, on behalf of `claim` |
-//! | [`dispatch`], [`affinity`], [`take`], [`window`] | speed only: few wake-ups, conflicts and requests; short reads |
+//! | [`dispatch`], [`affinity`] | speed only: few wake-ups and conflicts |
+//! | [`take`], [`window`] | speed only: few requests and short reads |
 //! | [`workers`], [`held`], [`control`] | in the core: the workers, the own claims, the settings |
 //! | [`txn`], [`candidate`] | helpers: build a transaction; choose the lists of a claim |
 //!

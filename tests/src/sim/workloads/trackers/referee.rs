@@ -2,7 +2,7 @@
 //!
 //! | id | what must hold | from |
 //! |---|---|---|
-//! | T1 | a poll has a valid grant only while the store has its claim, and no other poll of the item does | G365 |
+//! | T1 | an item has one valid poll at a time, and only while the store has its claim | G365 |
 //! | T2 | a death counts against no kept item | G367 |
 //! | T3 | after the faults, each item is polled in time, and all end | G365, G367 |
 //! | T4 | a worker stays within its limit; if all items fit, polls write nothing | G365 |
