@@ -326,6 +326,20 @@ defects! {
     OverdueItemKept,
     /// An edit overwrites a kept item without asking its worker for it.
     KeptItemOverwritten,
+
+    // Named partitions.
+    /// A removed name loses its number while its owner still has it.
+    NumberFreedEarly,
+    /// A new assignor does not read the numbers that its predecessor gave.
+    NumbersForgotten,
+    /// The assignor does not notice that a name was removed if it was added again meanwhile.
+    RemovalMissed,
+    /// A removed name keeps its number for ever.
+    NumberKept,
+    /// The writes of a list do not require that its version is still the latest.
+    OldListApplied,
+    /// A member at its limit gets a partition before it has stopped another.
+    LimitExceededInMove,
 }
 
 #[cfg(feature = "zoo")]

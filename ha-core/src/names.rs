@@ -47,6 +47,20 @@ impl Name {
         Ok(Self(text.into()))
     }
 
+    /// Like [`parse_user`](Self::parse_user), for a name that has to fit into a line of a list, and
+    /// into an environment variable.
+    pub(crate) fn parse_line(what: &'static str, text: &str) -> Result<Self, Error> {
+        let name = Self::parse_user(what, text)?;
+        if text.trim() != text || text.contains(|c: char| c.is_control() || c == '\u{feff}') {
+            return Err(Error::new(ErrorKind::InvalidInput, format!("name {what}"))
+                .on(format_args!("{text:?}"))
+                .because(
+                    "it has a control character, a byte order mark, or a space at one end; remove that",
+                ));
+        }
+        Ok(name)
+    }
+
     /// A name that the toolkit itself made and that is known to fit.
     pub(crate) fn internal(text: impl Into<Arc<str>>) -> Self {
         let text = text.into();

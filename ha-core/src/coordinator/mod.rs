@@ -169,7 +169,16 @@ impl Coordinator {
     /// `InvalidInput` for an invalid name, or for a count of zero or above
     /// [`Partitions::MAX_COUNT`]. An observer gets `Unsupported` later, when it tries to join.
     pub fn partitions(&self, name: &str, count: u32) -> Result<Partitions, Error> {
-        Partitions::new(self.shared(), Name::parse_user("partitions", name)?, count)
+        Partitions::numbered(self.shared(), Name::parse_user("partitions", name)?, count)
+    }
+
+    /// Returns a set of partitions that have names, such as those of sensors or tenants. The list
+    /// of [names](crate::partition::Names) is in the store, and can change while the members run.
+    ///
+    /// # Errors
+    /// `InvalidInput` for an invalid name.
+    pub fn named_partitions(&self, name: &str) -> Result<Partitions, Error> {
+        Ok(Partitions::named(self.shared(), Name::parse_user("partitions", name)?))
     }
 
     /// Returns the read-write lock with this name.
@@ -384,15 +393,17 @@ impl Coordinator {
     ///    holders see `lost()` with the reason `Shutdown`, and should drop their guards. Callers
     ///    that wait for one of them, or for an item, get `Closed`. Handlers of [`WorkSet::run_with`] and
     ///    [runs](crate::job::Run) of jobs keep running. Locks, rate limits, the store, and adding
-    ///    or changing items work as before.
+    ///    or changing items work as before. With `drain_at_shutdown`, a
+    ///    [leader](Election::drain_at_shutdown) and [partitions](Partitions::drain_at_shutdown) keep
+    ///    their grants until their work has ended.
     /// 2. **The session closes.** Locks are lost, and all waiting callers get `Closed`. The
     ///    shutdown waits until all guards are dropped. At `deadline` it closes the session in any
     ///    case. That takes up to five more seconds if the store does not answer.
     ///
     /// The second phase begins once no item is claimed, no job runs, each [server](Self::serve) has
-    /// returned, and no `on_revoked` of [`Partitions::each`] is pending. At the latest it starts a
-    /// second before `deadline`, or after half of the time if that is later. Handlers, runs and
-    /// servers are dropped then, and the items are given back without a failure.
+    /// returned, nothing drains, and no `on_revoked` of [`Partitions::each`] is pending. At the
+    /// latest it starts a second before `deadline`, or after half of the time if that is later.
+    /// Handlers, runs and servers are dropped then, and the items are given back without a failure.
     ///
     /// Each `run_with` returns `Ok` once its work has ended. So does the `run` of a job or a
     /// work-set, while any other `run` returns `Closed`. A claim that you took manually is lost in

@@ -114,6 +114,7 @@ fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Ar
     };
     let (callers, shared, name) = (&engine.callers, engine.shared(), engine.name());
     let grant = Grant::new(callers.office, name.clone(), stamp, Arc::clone(life));
+    let grant = if candidacy.drains_at_shutdown { grant.lasting().let_finish() } else { grant };
     let node = Visible(&shared.identity().node);
     log::info!(election = %Visible(name), %node, term = %grant.token(), ?predecessor, "elected");
     shared.granted(callers.office, &grant);

@@ -40,7 +40,7 @@ use crate::failure::Failure;
 use crate::log;
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Heartbeat, Kind, Shared, guarded};
+use crate::session::{Grant, Heartbeat, Shared, guarded};
 use crate::visible::Visible;
 use driver::ElectionCallers;
 use state::{Candidacy, OnDrain, Order, Request, State, TRANSFER};
@@ -107,16 +107,21 @@ impl Election {
     /// The election inside a recipe. Its keys begin with `kind`, and its grants are called
     /// `office`.
     pub(crate) fn of(kind: &'static str, office: &'static str, shared: &Arc<Shared>, name: Name) -> Self {
-        // A drain needs an assignor to move the partitions away, so that office is exempt. It may have
-        // a thousand candidates, all of one priority.
-        let (on_drain, order) = if kind == Kind::Partitions.segment() {
-            (OnDrain::Ignore, Order::Random)
-        } else {
-            (OnDrain::StepDown, Order::Ranked)
-        };
         let engine = Engine::of(shared, office, &name, || {
-            let state = State::new(Keys::new(kind, &name), shared.identity().node.clone(), on_drain);
-            (state.in_order(order), ElectionCallers::new(office))
+            let state = State::new(Keys::new(kind, &name), shared.identity().node.clone(), OnDrain::StepDown);
+            (state, ElectionCallers::new(office))
+        });
+        Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
+    }
+
+    /// The election of an assignor. `engine` distinguishes it from another one of the same name.
+    ///
+    /// A drain needs an assignor to move the partitions away, so this office is exempt. It may have a
+    /// thousand candidates, all of one priority.
+    pub(crate) fn of_assignor(shared: &Arc<Shared>, engine: &'static str, name: &Name, keys: Keys) -> Self {
+        let engine = Engine::of(shared, engine, name, || {
+            let state = State::new(keys, shared.identity().node.clone(), OnDrain::Ignore);
+            (state.in_order(Order::Random), ElectionCallers::new("assignor"))
         });
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }
@@ -136,6 +141,19 @@ impl Election {
     #[must_use]
     pub fn preempt(mut self, preempt: bool) -> Self {
         self.candidacy.preempt = preempt;
+        self
+    }
+
+    /// Lets the leader save a last checkpoint at a [shutdown](crate::Coordinator::shutdown).
+    ///
+    /// The grant and its fence stay valid until the work returns or the [`Leadership`] is dropped.
+    /// The work has to watch [`shutting_down`](crate::Coordinator::shutting_down). Otherwise it
+    /// delays the hand-over until the second phase of the shutdown, which ends the grant.
+    ///
+    /// Default: a shutdown ends the grant at once.
+    #[must_use]
+    pub fn drain_at_shutdown(mut self) -> Self {
+        self.candidacy.drains_at_shutdown = true;
         self
     }
 
@@ -288,8 +306,9 @@ impl Election {
     /// ```
     ///
     /// # Errors
-    /// As [`campaign`](Self::campaign). In a shutdown the work is dropped at once. `Closed` follows
-    /// when the running handlers of this coordinator have ended too.
+    /// As [`campaign`](Self::campaign). In a shutdown the work is dropped at once, unless it may
+    /// [drain](Self::drain_at_shutdown). `Closed` follows when the running handlers of this
+    /// coordinator have ended too.
     ///
     /// # Cancel safety
     /// Dropping the future drops the work, then resigns in the background.

@@ -36,9 +36,15 @@ pub(crate) struct Keys {
 impl Keys {
     /// `kind` is `election`, or the first segment of another recipe that holds an election.
     pub(crate) fn new(kind: &'static str, election: &Name) -> Self {
-        let record = Collection::of(kind, &[election, &Name::internal("record")]);
+        Self::with_prefix(kind, election, "")
+    }
+
+    /// The keys of a further election of one recipe.
+    pub(crate) fn with_prefix(kind: &'static str, election: &Name, prefix: &str) -> Self {
+        let of = |part: &str| Collection::of(kind, &[election, &Name::internal(format!("{prefix}{part}"))]);
+        let record = of("record");
         Self {
-            candidates: Collection::of(kind, &[election, &Name::internal("candidates")]),
+            candidates: of("candidates"),
             leader: record.key(Name::internal("leader")),
             tenure: record.key(Name::internal("tenure")),
             history: (kind == Kind::Election.segment()).then(|| record.key(Name::internal("history"))),

@@ -69,7 +69,10 @@ pub struct Candidate {
 
 /// Reads an election, or the one inside a recipe of another `kind`.
 pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<Option<ElectionInfo>, Error> {
-    let keys = Keys::new(kind.segment(), name);
+    read_keys(reading, &Keys::new(kind.segment(), name)).await
+}
+
+pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<ElectionInfo>, Error> {
     let (record, mut standing) = (reading.all(&keys.record).await?, reading.all(&keys.candidates).await?);
     if record.is_empty() && standing.is_empty() {
         return Ok(None);

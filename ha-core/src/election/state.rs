@@ -70,11 +70,12 @@ pub(super) struct Candidacy {
     pub(super) address: Option<String>,
     pub(super) preempt: bool,
     pub(super) note: Note,
+    pub(super) drains_at_shutdown: bool,
 }
 
 impl Default for Candidacy {
     fn default() -> Self {
-        Self { priority: 0, address: None, preempt: true, note: Note::default() }
+        Self { priority: 0, address: None, preempt: true, note: Note::default(), drains_at_shutdown: false }
     }
 }
 

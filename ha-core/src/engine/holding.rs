@@ -40,7 +40,7 @@ where
             Ok(held) => held,
             Err(error) => return shared.end_run(error),
         };
-        let failure = hold(&held, async { work(&held).await }).await.err();
+        let failure = hold(shared, &held, async { work(&held).await }).await.err();
         if held.held_for() >= LONGEST_PAUSE {
             backoff = first;
         }
@@ -52,14 +52,22 @@ where
     }
 }
 
-/// Runs `work`, and waits until the grant is lost. It returns earlier only if the work fails.
-async fn hold(grant: &Grant, work: impl Future<Output = Result<(), Failure>>) -> Result<(), Failure> {
+/// Runs `work`, and waits for a loss or a shutdown. It returns earlier only if the work fails.
+async fn hold(
+    shared: &Shared,
+    grant: &Grant,
+    work: impl Future<Output = Result<(), Failure>>,
+) -> Result<(), Failure> {
     let ended = guarded(grant, Contained::new(work)).await.unwrap_or(Ok(Ok(())));
     if let Err(failure) = ended.unwrap_or_else(|panic| Err(Failure::panicked(panic))) {
         let (kind, name, reason) = (grant.kind(), Visible(grant.name()), Visible(failure.reason()));
         log::warn!(kind, %name, %reason, "the work has failed; this node releases, pauses and tries again");
         return Err(failure);
     }
-    grant.lost().await;
+    tokio::select! {
+        biased;
+        _ = grant.lost() => {}
+        () = async { shared.until_shutting_down().await } => {}
+    }
     Ok(())
 }

@@ -9,6 +9,8 @@ use crate::names::Name;
 fn a_member_is_read_back_also_after_a_mutation() {
     fuzz::run(|random| {
         let record = MemberRecord {
+            can_run: None,
+            at_most: None,
             address: random.flag().then(|| random.text()),
             zone: random.flag().then(|| random.text()),
             roles: random.list(2, Random::text).into_iter().collect(),

@@ -144,6 +144,11 @@ impl Group {
         }
     }
 
+    /// Sets whether a shutdown keeps the member entry until the work on top has ceased.
+    pub(crate) fn linger(&self, lingers: bool) {
+        self.engine.request(Request::Linger(lingers));
+    }
+
     /// The name of the group.
     #[must_use]
     pub fn name(&self) -> &str {

@@ -14,7 +14,7 @@ use crate::names::Name;
 /// # Limits
 /// | part | limit |
 /// |---|---|
-/// | a role, the name of a label, the zone | 1 to 200 bytes |
+/// | a role, the name of a label or a partition, the zone | 1 to 200 bytes |
 /// | the number of roles, of labels | [`ROLES`](Self::ROLES), [`LABELS`](Self::LABELS) |
 /// | the value of a label, the state | [`TEXT_BYTES`](Self::TEXT_BYTES) |
 /// | the address | [`ADDRESS_BYTES`](Self::ADDRESS_BYTES) |
@@ -29,6 +29,8 @@ pub struct Profile {
     pub(super) weight: u32,
     pub(super) ready: bool,
     pub(super) state: String,
+    pub(super) can_run: Option<BTreeSet<String>>,
+    pub(super) at_most: Option<u32>,
 }
 
 impl Profile {
@@ -53,6 +55,8 @@ impl Profile {
             weight: 1,
             ready: true,
             state: String::new(),
+            can_run: None,
+            at_most: None,
         }
     }
 
@@ -111,6 +115,19 @@ impl Profile {
         self
     }
 
+    /// Sets which [named partitions](crate::partition::Names) the member is able to run. A text
+    /// that ends with `*` stands for all names that begin with the rest. Default: all.
+    pub fn can_run(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.can_run = Some(names.into_iter().map(Into::into).collect());
+        self
+    }
+
+    /// Sets how many partitions the member runs at most. Default: no limit.
+    pub fn at_most(mut self, partitions: u32) -> Self {
+        self.at_most = Some(partitions);
+        self
+    }
+
     /// Fails if the profile exceeds a limit.
     pub(super) fn check(&self, operation: &'static str, node: &Name) -> Result<(), Error> {
         let too_large = |what: &str, size: usize, limit: usize| {
@@ -127,6 +144,9 @@ impl Profile {
         }
         for role in &self.roles {
             Name::parse_user("role", role)?;
+        }
+        for name in self.can_run.iter().flatten() {
+            Name::parse_line("partition", name)?;
         }
         if let Some(zone) = &self.zone {
             Name::parse_user("zone", zone)?;

@@ -68,6 +68,10 @@ pub(crate) struct MemberRecord {
     /// The node is drained as a whole. `ready` is then false too, for releases without this field.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) drained: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) can_run: Option<BTreeSet<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) at_most: Option<u32>,
 }
 
 impl MemberRecord {
@@ -83,6 +87,8 @@ impl MemberRecord {
             ready: profile.ready && healthy,
             state: profile.state.clone(),
             drained: false,
+            can_run: profile.can_run.clone(),
+            at_most: profile.at_most,
         }
     }
 

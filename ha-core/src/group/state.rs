@@ -58,6 +58,8 @@ pub(super) enum Request {
     Leave { membership: u64, caller: Option<u64> },
     /// The recipe on top of the group has stopped all work as the member of this entry.
     Ceased(Stamp),
+    /// Whether a shutdown keeps the member entry until that work has stopped. Its fences need it.
+    Linger(bool),
     /// The health check of the membership has begun or ceased to fail.
     Health { membership: u64, healthy: bool },
 }
@@ -98,6 +100,7 @@ pub(super) struct State {
     leavers: Vec<u64>,
     /// Own member entries as which the recipe on top of the group may still work.
     acting: Vec<Stamp>,
+    lingers: bool,
     watched: Option<Key>,
     view: View,
 }
@@ -280,6 +283,7 @@ impl State {
             updaters: Vec::new(),
             leavers: Vec::new(),
             acting: Vec::new(),
+            lingers: false,
             watched: None,
             view: View::default(),
         }
@@ -311,6 +315,7 @@ impl State {
                 // The deletion of that entry may have waited only for this.
                 self.session.end_back_off();
             }
+            Request::Linger(lingers) => self.lingers = lingers,
             Request::Health { membership, healthy } => {
                 if let Some(intent) = self.intent_of(membership) {
                     intent.healthy = healthy;
@@ -517,6 +522,9 @@ impl State {
 
     fn send_leave(&mut self, out: &mut Outputs) {
         let Own::Leaving { member, id, is_sent: is_sent @ false } = &mut self.own else { return };
+        if self.lingers && self.session.is_closing() && !self.acting.is_empty() {
+            return;
+        }
         *is_sent = true;
         let (member, id) = (member.clone(), id.clone());
         let txn = self.begin_deletion(&member).delete(member).delete(id);

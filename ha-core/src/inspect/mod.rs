@@ -21,7 +21,7 @@ pub use crate::election::report::{Candidate, ElectionInfo};
 pub use crate::group::report::GroupInfo;
 pub use crate::job::report::JobInfo;
 pub use crate::lock::report::{LockInfo, LockKind, QueueEntry, Share};
-pub use crate::partition::report::{Assignment, PartitionsInfo};
+pub use crate::partition::report::{Assignment, NamesInfo, PartitionsInfo};
 pub use crate::report::{
     AsOf, Cause, EntryInfo, Holder, Paged, Problem, ProcessInfo, Report, Severity, TaskInfo, TaskState,
 };

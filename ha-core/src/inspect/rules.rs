@@ -13,6 +13,7 @@ use crate::group::Status;
 use crate::report::{Cause, Problem, ProcessInfo, TaskState};
 use crate::session::Kind;
 use crate::time::Timestamp;
+use crate::visible::first_few;
 use crate::work_set::report::{BLOCKED_KEYS, BlockedKey, InterruptedKey};
 use crate::work_set::samples::{Crowd, Sample, Samples};
 
@@ -142,7 +143,18 @@ impl Judged for PartitionsInfo {
         if self.members.is_empty() {
             return found.add(Cause::NoMember, None, "have no member, so none of them runs".to_owned());
         }
-        if self.count == 0 {
+        if self.mismatched > 0 {
+            let why = match self.named {
+                Some(_) => "with a count, although they have names; convert each such member",
+                None => "with names, waiting until the last member with a count has left",
+            };
+            found.add(
+                Cause::PartlyReady,
+                None,
+                format!("have {} {why}", counted(self.mismatched as u64, "idle member")),
+            );
+        }
+        if self.count == 0 && self.named.is_none() {
             return found.add(Cause::Incomplete, None, "have members, but no assignment yet".to_owned());
         }
         let idle_of =
@@ -156,12 +168,17 @@ impl Judged for PartitionsInfo {
                 format!("{} has restarted, and has not got them back", owner.node)
             }
             Some(owner) => format!("{} is gone", owner.node),
-            None if self.members.iter().any(|member| member.is_available()) => {
-                "no member has taken them".into()
-            }
+            None if self.members.iter().any(|member| member.is_available()) => match &self.named {
+                Some(named) => format!(
+                    "no member has taken {}; check which names the members can run, and how many",
+                    first_few(&named.unassigned)
+                ),
+                None => "no member has taken them".into(),
+            },
             None => "each member is drained or not ready".into(),
         };
-        let idle = orphaned + self.unassigned.len();
+        let idle =
+            orphaned + self.named.as_ref().map_or(self.unassigned.len(), |named| named.unassigned.len());
         if idle > 0 {
             found.add(
                 Cause::Incomplete,

@@ -17,6 +17,8 @@
 //!   it, or a later one. [`DrainPolicy::Force`] is the exception, and relies on tokens.
 //! * A partition leaves a dead member only in a step that guards the absence of both entries of its
 //!   session: the member entry and the acknowledgement.
+//!
+//! In a named set, further steps give each name a [number](super::numbering) first.
 
 mod defects;
 mod room;
@@ -25,8 +27,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::DrainPolicy;
+use super::numbering::{Numbering, Wanted};
 use super::planner::{Plan, Problem, Seat};
-use super::record::{Ack, Budget, Keys, MAX_PARTITIONS, millis};
+use super::record::{Ack, Budget, Keys, MAX_PARTITIONS, Scheme, Stage, has_names, millis};
 use super::table::{Holder, Placement, Table, Write};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
@@ -34,10 +37,10 @@ use crate::error::Error;
 use crate::group::{MemberRecord, is_drained};
 use crate::log;
 use crate::names::Name;
-use crate::spi::{Entry, Guard, Listing, Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::spi::{Entry, Guard, Listing, Outcome, Page, Revision, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::view::View;
-use room::Room;
+use room::{OWN_ENTRIES, Room};
 
 /// The back-off after a failed request, or after a record has turned out to be full.
 const BACK_OFF: Duration = Duration::from_millis(50);
@@ -47,12 +50,16 @@ const CONFLICT_BACK_OFF: Duration = Duration::from_millis(10);
 const CORRUPT_BACK_OFF: Duration = Duration::from_secs(1);
 /// How long the assignor waits beyond the drain time, so that an acknowledgement can arrive.
 const DRAIN_GRACE: Duration = Duration::from_millis(50);
+/// The most steps in a row that only number names. A long list then needs few plans, and a failover
+/// does not wait for all of it.
+const NUMBERING_STEPS: u32 = 100;
 
 /// The ids of the watches.
 const MEMBERS: u8 = 0;
 const STATUS: u8 = 1;
 const ACKS: u8 = 2;
 const RECORDS: u8 = 3;
+const NAMES: u8 = 4;
 
 /// The options by which a process assigns. [`Partitions`](super::Partitions) explains each.
 #[derive(Clone, Debug)]
@@ -111,6 +118,8 @@ pub(super) struct Assignor {
     planning: Planning,
     /// How often the assignor has asked for a plan.
     questions: u64,
+    /// How many of the latest steps have only numbered names.
+    numbering_steps: u32,
     waits: Waits,
     /// The members whose record has no room for more partitions.
     full: Vec<Name>,
@@ -124,8 +133,8 @@ enum Records {
     /// It has to read them before its next step.
     #[default]
     Unread,
-    /// It reads the plan entry, and then the records page by page.
-    Loading { plan: Option<Entry>, entries: Vec<Entry> },
+    /// It reads the plan entry, then the records page by page, and then any numbers of names.
+    Loading { plan: Option<Entry>, entries: Vec<Entry>, numbers: Option<Vec<Entry>> },
     /// It knows them all. The table includes a step that is under way.
     Loaded(Table),
 }
@@ -184,7 +193,9 @@ impl Machine for Assignor {
             "an assignor does not read the records while its step is under way",
         );
         invariant(
-            self.planning.target().is_none_or(|target| target.plan.owners().len() == target.count as usize),
+            self.planning
+                .target()
+                .is_none_or(|target| target.plan.owners().len() == target.inputs.count as usize),
             "a plan covers each partition",
         );
         if let Records::Loaded(table) = &self.records {
@@ -205,17 +216,18 @@ impl Machine for Assignor {
 
 impl Assignor {
     /// Makes an assignor for a store with these limits on a transaction and on a value.
-    pub(super) fn new(keys: Keys, operations_max: usize, value_max: usize) -> Self {
+    pub(super) fn new(keys: Keys, scheme: Scheme, operations_max: usize, value_max: usize) -> Self {
         Self {
             operations_max,
             value_max,
             session: SessionState::default(),
             pending: Pending::default(),
             term: None,
-            watches: Watches::new(keys),
+            watches: Watches::new(keys, scheme),
             records: Records::Unread,
             planning: Planning::Due,
             questions: 0,
+            numbering_steps: 0,
             waits: Waits::default(),
             full: Vec::new(),
             wake_at: None,
@@ -242,14 +254,17 @@ impl Assignor {
         self.notice_deleted_record();
         match &self.records {
             Records::Unread => self.read_plan(out),
-            Records::Loading { entries, .. } => {
-                let page = match entries.last() {
+            Records::Loading { entries, numbers, .. } => {
+                let keys = &self.watches.keys;
+                let (collection, read) =
+                    numbers.as_ref().map_or((&keys.assigned, entries), |it| (&keys.numbers, it));
+                let page = match read.last() {
                     Some(last) => Page::after(last.key().name().clone(), Page::MAX_LIMIT),
                     None => Page::by_name(Page::MAX_LIMIT),
                 };
-                self.pending.list(Purpose::ReadRecords, &self.watches.keys.assigned, page, out);
+                self.pending.list(Purpose::ReadRecords, collection, page, out);
             }
-            Records::Loaded(_) if self.watches.know_members() => self.take_step(now, out),
+            Records::Loaded(_) if self.watches.are_known() => self.take_step(now, out),
             Records::Loaded(_) => {}
         }
     }
@@ -268,7 +283,7 @@ impl Assignor {
     /// Begins to load the table. The plan entry comes first: if another assignor writes a step
     /// during the later reads, the first step of this one has a conflict.
     fn read_plan(&mut self, out: &mut Outputs) {
-        self.records = Records::Loading { plan: None, entries: Vec::new() };
+        self.records = Records::Loading { plan: None, entries: Vec::new(), numbers: None };
         let plan = &self.watches.keys.plan;
         self.pending.list(Purpose::ReadPlan, plan.collection(), Page::only(plan.name().clone()), out);
     }
@@ -276,31 +291,65 @@ impl Assignor {
     /// Applies the next step to the table and sends it, or asks for a plan if that is due.
     fn take_step(&mut self, now: Instant, out: &mut Outputs) {
         let (Some(term), Records::Loaded(table)) = (&self.term, &mut self.records) else { return };
-        let (policy, watches) = (&term.policy, &self.watches);
+        let watches = &self.watches;
         self.waits.update(table, watches, now);
         if matches!(self.planning, Planning::Asked { .. }) {
             return;
         }
-        watches.follow_counts(table);
+        if watches.scheme == Scheme::Numbered {
+            watches.follow_counts(table);
+            return self.follow_plan(None, now, out);
+        }
+        if table.plan.scheme == Scheme::Numbered && watches.has_numbered_member(table) {
+            return;
+        }
+        table.use_names();
+        let found = table.numbering.compare(&watches.names);
+        // A new plan refers to the present numbers, so it gets its step first.
+        let may_renumber =
+            self.numbering_steps < NUMBERING_STEPS && self.planning.target().is_none_or(|it| it.is_used);
+        if may_renumber && table.renumber(&found, self.operations_max.saturating_sub(OWN_ENTRIES).max(1)) {
+            self.numbering_steps += 1;
+            let write = table.write(term.leader.clone(), &watches.keys, |_| false);
+            return self.send_step(write, Effects::default(), now, out);
+        }
+        self.numbering_steps = 0;
+        self.follow_plan(Some(found.wanted), now, out);
+        if !may_renumber {
+            self.wake_at = Some(now);
+        }
+    }
 
-        let (candidates, count) = (Candidate::all(table, watches, &self.waits, now), table.plan.count);
+    /// Takes a step that moves partitions. `names` is `None` in a numbered set.
+    fn follow_plan(&mut self, names: Option<Wanted>, now: Instant, out: &mut Outputs) {
+        let (Some(term), Records::Loaded(table)) = (&self.term, &mut self.records) else { return };
+        let (policy, watches) = (&term.policy, &self.watches);
+        let inputs = Inputs {
+            candidates: Candidate::all(table, watches, &self.waits, now),
+            count: table.plan.count,
+            names,
+        };
         let target = match &mut self.planning {
-            Planning::Done(target) if target.serves(&candidates, count, policy, now) => target,
+            Planning::Done(target) if target.serves(&inputs, policy, now) => target,
             _ => {
                 self.questions += 1;
-                let (number, problem) = (self.questions, problem(table, &candidates));
-                self.planning = Planning::Asked { number, candidates, count };
+                let last =
+                    self.planning.target().filter(|last| last.replan_at(policy).is_none_or(|at| now < at));
+                let (number, problem) = (self.questions, inputs.problem(table, last));
+                self.planning = Planning::Asked { number, inputs };
                 return out.push(Output::Deliver(Delivery::Ask { number, problem }));
             }
         };
         target.is_used = true;
-        let replan_at = if target.candidates == candidates { target.replan_at(policy) } else { Some(now) };
+        let replan_at = if target.inputs == inputs { target.replan_at(policy) } else { Some(now) };
         let wake_at = earliest(self.waits.next_end_of_keeping(table, now), replan_at);
 
-        let members = target.candidates.iter().filter(|candidate| candidate.member.is_some()).count();
+        let members = target.inputs.candidates.iter().filter(|candidate| candidate.member.is_some()).count();
         let mut step = Step {
             awaits_members: members > 0 && members < policy.min_members && !watches.has_started(table),
             holders: watches.holder_states(table),
+            is_wanted: inputs.wanted_numbers(),
+            name_bytes_max: self.value_max / 4,
             table,
             policy,
             target,
@@ -354,14 +403,18 @@ impl Assignor {
                 return;
             }
         };
-        let Records::Loading { plan, entries } = &mut self.records else { return };
+        let Records::Loading { plan, entries, numbers } = &mut self.records else { return };
         if matches!(purpose, Purpose::ReadPlan) {
             *plan = listing.into_entries().into_iter().find(|entry| *entry.key() == self.watches.keys.plan);
             return;
         }
         let (has_more, revision) = (listing.has_more(), listing.revision());
-        entries.extend(listing.into_entries());
+        numbers.as_mut().unwrap_or(entries).extend(listing.into_entries());
         if has_more {
+            return;
+        }
+        if self.watches.scheme == Scheme::Named && numbers.is_none() {
+            *numbers = Some(Vec::new());
             return;
         }
         // A listing may name any older revision. If the partitions were deleted, only the election
@@ -370,7 +423,7 @@ impl Assignor {
             Some(Guard::Held(leader)) => leader.created(),
             _ => revision,
         };
-        match Table::load(plan.as_ref(), entries, revision.max(elected)) {
+        match load(plan.as_ref(), entries, numbers.as_deref(), revision.max(elected)) {
             Ok(table) => self.records = Records::Loaded(table),
             Err(error) => {
                 self.records = Records::Unread;
@@ -448,6 +501,22 @@ impl Assignor {
     }
 }
 
+/// Builds the table. Only the assignor of named members has read `numbers`.
+fn load(
+    plan: Option<&Entry>,
+    records: &[Entry],
+    numbers: Option<&[Entry]>,
+    reached: Revision,
+) -> Result<Table, Error> {
+    let mut table = Table::load(plan, records, reached)?;
+    match (numbers, plan) {
+        (Some(numbers), _) => table.numbering = Numbering::load(numbers)?,
+        (None, Some(plan)) if table.plan.scheme == Scheme::Named => return Err(has_names(plan)),
+        (None, _) => {}
+    }
+    Ok(table)
+}
+
 fn earliest(one: Option<Instant>, other: Option<Instant>) -> Option<Instant> {
     one.into_iter().chain(other).min()
 }
@@ -463,6 +532,10 @@ struct Step<'a> {
     waits: &'a Waits,
     full: &'a [Name],
     room: Room,
+    /// False for each number whose name is removed, or that has none.
+    is_wanted: Vec<bool>,
+    /// A member gets no further names while its record has this many bytes of them.
+    name_bytes_max: usize,
     /// The group starts cold, and has fewer members than its minimum.
     awaits_members: bool,
     now: Instant,
@@ -488,13 +561,36 @@ impl Step<'_> {
     /// Decides for one partition after the other, and applies each action that fits. A full step
     /// still takes the actions that only concern records which it writes anyway.
     fn move_partitions(&mut self) {
+        for (index, state) in self.holders.iter().enumerate() {
+            self.table.forget_names(index, state.ack.as_ref().map_or(0, |ack| ack.seq));
+        }
         for partition in 0..self.table.plan.count {
-            let Some(action) = self.decide(partition) else { continue };
+            let Some(action) = self.decide(partition).and_then(|it| self.pace(partition, it)) else {
+                continue;
+            };
             if self.room.has_space(self.effects.entries() + self.added_by(partition, &action), self.table) {
                 self.apply(partition, action);
-                self.room.count_action(self.table);
+                self.room.count_action(partition, self.table);
             }
         }
+    }
+
+    /// Holds a grant back until its receiver has acknowledged earlier names, and is below its limit.
+    fn pace(&self, partition: u32, action: Action) -> Option<Action> {
+        let Action::Grant(member) = &action else { return Some(action) };
+        let Some(receiver) = self.table.index_of(member).map(|at| &self.table.holders[at]) else {
+            return Some(action);
+        };
+        if receiver.name_bytes >= self.name_bytes_max {
+            return None;
+        }
+        let has_room = self.target.owner_of(partition)?.seat.has_room(receiver.partitions.len());
+        if has_room || receiver.partitions.contains(&partition) || planted(Bug::LimitExceededInMove) {
+            return Some(action);
+        }
+        // Two full members that swap partitions would otherwise wait for each other.
+        let Placement { holder, revoked_in, .. } = self.table.placement(partition)?;
+        self.holders[holder].has_stopped(partition, revoked_in?).then_some(Action::Free)
     }
 
     /// How many further entries the transaction names if it includes `action`.
@@ -572,6 +668,9 @@ impl Step<'_> {
 
     /// Where the plan wants `partition`. A member with a full record gets no further partition.
     fn goal(&self, partition: u32) -> Goal {
+        if !self.is_wanted[partition as usize] {
+            return Goal::Removed;
+        }
         let Some(candidate) = self.target.owner_of(partition) else { return Goal::Unplaced };
         let holder =
             self.table.placement(partition).map(|placement| &self.table.holders[placement.holder].member);
@@ -657,7 +756,7 @@ impl Step<'_> {
     /// Creates the records of members without partitions. They need one to stand by, or to show
     /// that the group [has started](Watches::has_started).
     fn add_idle_members(&mut self, mut standbys: BTreeMap<Name, Vec<u32>>) {
-        for Candidate { member, profile, .. } in &self.target.candidates {
+        for Candidate { member, profile, .. } in &self.target.inputs.candidates {
             let Some(member) = member.as_ref().filter(|it| self.table.index_of(it).is_none()) else {
                 continue;
             };
@@ -706,6 +805,8 @@ enum Goal {
     Wait,
     /// On no member.
     Unplaced,
+    /// Nowhere, not even on a node that is expected back: its name is no longer in the list.
+    Removed,
 }
 
 impl Goal {
@@ -714,7 +815,7 @@ impl Goal {
         match self {
             Self::Member(member) => Some(Action::Grant(member)),
             Self::Wait => None,
-            Self::Unplaced => Some(Action::Free),
+            Self::Unplaced | Self::Removed => Some(Action::Free),
         }
     }
 }
@@ -771,8 +872,7 @@ enum Planning {
     /// The planner works on the question with this number, which was made from these inputs.
     Asked {
         number: u64,
-        candidates: Vec<Candidate>,
-        count: u32,
+        inputs: Inputs,
     },
     Done(Target),
 }
@@ -780,10 +880,14 @@ enum Planning {
 impl Planning {
     /// Adopts `plan`, unless it answers a question that was replaced or forgotten.
     fn on_answer(&mut self, answered: u64, plan: Plan, now: Instant) {
-        let Self::Asked { number, candidates, count } = self else { return };
+        let Self::Asked { number, inputs } = self else { return };
         if *number == answered {
-            let (candidates, count) = (std::mem::take(candidates), *count);
-            *self = Self::Done(Target { plan, candidates, count, made_at: now, is_used: false });
+            let inputs = std::mem::take(inputs);
+            let plan = match &inputs.names {
+                Some(names) => plan.spread(names.iter().map(|(_, number)| *number), inputs.count),
+                None => plan,
+            };
+            *self = Self::Done(Target { plan, inputs, made_at: now, is_used: false });
         }
     }
 
@@ -792,20 +896,52 @@ impl Planning {
     }
 }
 
-fn problem(table: &Table, candidates: &[Candidate]) -> Problem {
-    let seats = candidates.iter().map(|candidate| candidate.seat.clone()).collect();
-    let holder_seats = seats_of_holders(table, candidates);
-    Problem::new(seats, present_owners(table, &holder_seats))
-        .with_standbys(present_standbys(table, &holder_seats))
+/// What a plan is made from.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Inputs {
+    /// The candidate in each seat.
+    candidates: Vec<Candidate>,
+    count: u32,
+    /// `None` in a numbered set.
+    names: Option<Wanted>,
+}
+
+impl Inputs {
+    /// The question to the planner. If names were only added since the `last` plan, the others stay
+    /// where that plan has put them.
+    fn problem(&self, table: &Table, last: Option<&Target>) -> Problem {
+        let seats = self.candidates.iter().map(|candidate| candidate.seat.clone()).collect();
+        let holder_seats = seats_of_holders(table, &self.candidates);
+        let problem = match last.filter(|last| self.only_adds_to(&last.inputs)) {
+            Some(last) => Problem::new(seats, last.plan.owners().to_vec()).without_moves(),
+            None => Problem::new(seats, present_owners(table, &holder_seats)),
+        };
+        let problem = problem.with_standbys(present_standbys(table, &holder_seats));
+        match &self.names {
+            Some(names) => problem.of_names(names),
+            None => problem,
+        }
+    }
+
+    fn only_adds_to(&self, before: &Self) -> bool {
+        let (Some(names), Some(old)) = (&self.names, &before.names) else { return false };
+        let mut names = names.iter();
+        self.candidates == before.candidates && old.iter().all(|old| names.any(|name| name == old))
+    }
+
+    fn wanted_numbers(&self) -> Vec<bool> {
+        let mut is_wanted = vec![self.names.is_none(); self.count as usize];
+        self.names.iter().flatten().for_each(|(_, number)| is_wanted[*number as usize] = true);
+        is_wanted
+    }
 }
 
 /// The latest answer of the planner, and the inputs that it was made from.
 #[derive(Clone, Debug)]
 struct Target {
+    /// It has an owner, or none, for each number.
     plan: Plan,
-    /// The candidate in each seat of the plan.
-    candidates: Vec<Candidate>,
-    count: u32,
+    inputs: Inputs,
     made_at: Instant,
     /// Whether a step has followed it.
     is_used: bool,
@@ -814,16 +950,14 @@ struct Target {
 impl Target {
     /// Whether the next step may follow this plan.
     ///
-    /// A new plan serves for one step even if profiles have changed meanwhile. Otherwise a slow
-    /// planner would never catch up with members that update theirs often.
-    fn serves(&self, candidates: &[Candidate], count: u32, policy: &Policy, now: Instant) -> bool {
-        if self.count != count {
-            return false;
-        }
+    /// A new plan serves for one step even if profiles or names have changed meanwhile. Otherwise a
+    /// slow planner would never catch up with frequent changes.
+    fn serves(&self, inputs: &Inputs, policy: &Policy, now: Instant) -> bool {
         if self.is_used {
-            return self.candidates == candidates && self.replan_at(policy).is_none_or(|at| now < at);
+            return self.inputs == *inputs && self.replan_at(policy).is_none_or(|at| now < at);
         }
-        self.candidates.iter().map(Candidate::identity).eq(candidates.iter().map(Candidate::identity))
+        let [then, now] = [&self.inputs, inputs].map(|it| it.candidates.iter().map(Candidate::identity));
+        self.inputs.count == inputs.count && then.eq(now)
     }
 
     fn replan_at(&self, policy: &Policy) -> Option<Instant> {
@@ -832,12 +966,12 @@ impl Target {
 
     fn owner_of(&self, partition: u32) -> Option<&Candidate> {
         let seat = self.plan.owners().get(partition as usize).copied().flatten()?;
-        self.candidates.get(seat as usize)
+        self.inputs.candidates.get(seat as usize)
     }
 
     /// Each planned standby, with its partition.
     fn standbys(&self) -> impl Iterator<Item = (&Name, u32)> {
-        let member = |seat: &u32| self.candidates.get(*seat as usize)?.member.as_ref();
+        let member = |seat: &u32| self.inputs.candidates.get(*seat as usize)?.member.as_ref();
         let partitions = self.plan.standbys.iter().zip(0..);
         partitions.flat_map(move |(seats, at)| seats.iter().filter_map(member).map(move |it| (it, at)))
     }
@@ -889,10 +1023,11 @@ impl Candidate {
         let member = entry.key().name();
         let ack = Ack::decode(watches.ack(member)?)?;
         let record: MemberRecord = serde_json::from_slice(entry.value()).ok()?;
-        (record.is_ready() && !watches.is_drained(record.node())).then(|| Self {
+        let takes_part = ack.scheme == watches.scheme && ack.stage != Stage::Leaving;
+        (takes_part && record.is_ready() && !watches.is_drained(record.node())).then(|| Self {
             member: Some(member.clone()),
             profile: entry.value().to_vec(),
-            seat: Seat::of(&record).partitions(ack.knows(&table.plan)),
+            seat: Seat::of(&record).partitions(ack.knows(&table.plan)).newcomer(ack.stage == Stage::New),
             replaces: ack.replaces,
         })
     }
@@ -948,15 +1083,18 @@ fn present_standbys(table: &Table, holder_seats: &[Option<u32>]) -> Vec<Vec<u32>
 
 // The members, as the watches show them -----------------------------------------------------------
 
-/// The four collections that the assignor watches while it leads.
+/// The collections that the assignor watches while it leads.
 #[derive(Clone, Debug)]
 struct Watches {
     keys: Keys,
+    /// The scheme of the members that this assignor serves.
+    scheme: Scheme,
     are_running: bool,
     members: View,
     /// The drains that operators have set.
     status: View,
     acks: View,
+    names: View,
     /// The records. Only the assignor should change them, so this view only reveals deletions.
     records: View,
     /// The records have had an event since the assignor last compared them with its table.
@@ -968,7 +1106,7 @@ struct Watches {
 enum Presence {
     /// Both. It can get partitions.
     Here,
-    /// One. It is joining or leaving, and may still run partitions.
+    /// One, or both during a shutdown that drains. It joins or leaves, and may still run partitions.
     Partial,
     /// Neither. Its session has ended, or it has stopped all partitions and left.
     Gone,
@@ -1000,13 +1138,15 @@ impl HolderState {
 }
 
 impl Watches {
-    fn new(keys: Keys) -> Self {
+    fn new(keys: Keys, scheme: Scheme) -> Self {
         Self {
             keys,
+            scheme,
             are_running: false,
             members: View::default(),
             status: View::default(),
             acks: View::default(),
+            names: View::default(),
             records: View::default(),
             records_changed: false,
         }
@@ -1018,9 +1158,10 @@ impl Watches {
             return;
         }
         self.are_running = are_wanted;
-        let Keys { members, status, acks, assigned, .. } = &self.keys;
+        let Keys { members, status, acks, assigned, names, .. } = &self.keys;
+        let names = (self.scheme == Scheme::Named).then_some((NAMES, names));
         for (watch_id, collection) in
-            [(MEMBERS, members), (STATUS, status), (ACKS, acks), (RECORDS, assigned)]
+            [(MEMBERS, members), (STATUS, status), (ACKS, acks), (RECORDS, assigned)].into_iter().chain(names)
         {
             out.push(if are_wanted {
                 Output::Watch { watch_id, target: WatchTarget::Collection(collection.clone()) }
@@ -1032,7 +1173,8 @@ impl Watches {
     }
 
     fn reset(&mut self) {
-        for view in [&mut self.members, &mut self.status, &mut self.acks, &mut self.records] {
+        for view in [&mut self.members, &mut self.status, &mut self.acks, &mut self.names, &mut self.records]
+        {
             view.reset();
         }
     }
@@ -1042,6 +1184,7 @@ impl Watches {
             MEMBERS => self.members.apply(event),
             STATUS => self.status.apply(event),
             ACKS => self.acks.apply(event),
+            NAMES => self.names.apply(event),
             _ => {
                 self.records.apply(event);
                 self.records_changed = true;
@@ -1049,8 +1192,11 @@ impl Watches {
         }
     }
 
-    fn know_members(&self) -> bool {
-        self.members.is_known() && self.status.is_known() && self.acks.is_known()
+    fn are_known(&self) -> bool {
+        self.members.is_known()
+            && self.status.is_known()
+            && self.acks.is_known()
+            && (self.scheme == Scheme::Numbered || self.names.is_known())
     }
 
     fn member(&self, member: &Name) -> Option<&Entry> {
@@ -1083,11 +1229,22 @@ impl Watches {
             || self.acks.entries().any(|entry| budget.ack(entry).is_some_and(|ack| ack.has_rejoined))
     }
 
+    /// Whether a numbered member is present, or may still run a partition.
+    fn has_numbered_member(&self, table: &Table) -> bool {
+        let is_named = |entry: &Entry| Ack::decode(entry).is_some_and(|ack| ack.scheme == Scheme::Named);
+        let is_silent = |it: &Holder| self.member(&it.member).is_some() && self.ack(&it.member).is_none();
+        !self.acks.entries().all(is_named) || table.holders.iter().any(is_silent)
+    }
+
     fn holder_states(&self, table: &Table) -> Vec<HolderState> {
         let mut budget = Budget::default();
-        let state = |holder: &Holder| HolderState {
-            presence: self.presence(&holder.member),
-            ack: self.ack(&holder.member).and_then(|entry| budget.ack(entry)),
+        let state = |holder: &Holder| {
+            let ack = self.ack(&holder.member).and_then(|entry| budget.ack(entry));
+            let is_leaving = ack.as_ref().is_some_and(|ack| ack.stage == Stage::Leaving);
+            HolderState {
+                presence: if is_leaving { Presence::Partial } else { self.presence(&holder.member) },
+                ack,
+            }
         };
         table.holders.iter().map(state).collect()
     }
@@ -1102,7 +1259,8 @@ impl Watches {
     /// Sets the number of partitions to the largest count that a member knows.
     fn follow_counts(&self, table: &mut Table) {
         let mut budget = Budget::default();
-        let acks: Vec<Ack> = self.acks.entries().filter_map(|entry| budget.ack(entry)).collect();
+        let acks = self.acks.entries().filter_map(|entry| budget.ack(entry));
+        let acks: Vec<Ack> = acks.filter(|ack| ack.scheme == Scheme::Numbered).collect();
         let Some(largest) = acks.iter().map(|ack| ack.knows(&table.plan)).max() else { return };
         let grown = acks.iter().map(|ack| ack.grown).fold(table.plan.known_to_all(), u32::max);
         table.set_known_to_all(grown.min(largest).min(MAX_PARTITIONS));

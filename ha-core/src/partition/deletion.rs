@@ -6,20 +6,20 @@
 //! it looks for members, and each transaction requires that both are unchanged and that no assignor
 //! leads. A member that joins later either fails that guard, or has got nothing yet and begins with
 //! an empty store. Earlier releases write the same entries, so this holds for them too.
+//! Named members have an election of their own, which is checked in the same way.
 //!
 //! Tokens keep growing without the plan entry. The number of a step is at most the revision of its
 //! commit, and the next assignor counts from the revision of its own election.
 
 use std::collections::BTreeSet;
 
-use super::record::{Budget, Keys, decode_plan};
+use super::record::{Budget, Keys, Scheme, decode_plan};
 use crate::defects::{Bug, planted};
 use crate::election;
 use crate::error::Error;
 use crate::group::MemberRecord;
 use crate::names::{Key, Name};
 use crate::report::Reading;
-use crate::session::Kind;
 use crate::spi::{Entry, Guard, Txn};
 
 /// What the store has of the partitions of one name.
@@ -39,9 +39,15 @@ pub(crate) enum Survey {
 
 impl Survey {
     pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Self, Error> {
-        let (keys, office) = (Keys::new(name), election::Keys::new(Keys::KIND, name));
-        let lineage = reading.shared().lineage();
-        let (plan, tenure) = (reading.one(&keys.plan).await?, reading.one(&office.tenure).await?);
+        let (keys, lineage) = (Keys::new(name), reading.shared().lineage());
+        let plan = reading.one(&keys.plan).await?;
+        let (mut guards, mut entries) =
+            (vec![as_read(keys.plan, plan.as_ref())], Vec::from_iter(plan.clone()));
+        for office in offices(name) {
+            let tenure = reading.one(&office.tenure).await?;
+            guards.extend([Guard::Absent(office.leader), as_read(office.tenure, tenure.as_ref())]);
+            entries.extend(tenure);
+        }
         let records = reading.all(&keys.assigned).await?;
         if let Some(used) = Self::find_users(reading, name, &records).await? {
             return Ok(used);
@@ -52,20 +58,20 @@ impl Survey {
         // During the hold after a rollback, a member that the store has forgotten may still work.
         let mut preconditions = Txn::new().granting().asked_in(lineage);
         if !planted(Bug::DeletedUnguarded) {
-            preconditions = preconditions.absent(office.leader);
-            preconditions = preconditions
-                .guard(as_read(keys.plan, plan.as_ref()))
-                .guard(as_read(office.tenure, tenure.as_ref()));
+            preconditions = guards.into_iter().fold(preconditions, Txn::guard);
         }
         // The checked entries come first here, so that the last transaction deletes them together.
-        let status = reading.all(&keys.status).await?;
-        let entries: Vec<Entry> = plan.into_iter().chain(tenure).chain(status).chain(records).collect();
+        // The version of the list goes before its names, so that the same list can be set again.
+        entries.extend(records);
+        for collection in [&keys.status, &keys.numbers, &keys.names, keys.version.collection()] {
+            entries.extend(reading.all(collection).await?);
+        }
         let room =
             reading.shared().capabilities().operations_max.saturating_sub(preconditions.guards().len());
         let delete = |batch: &[Entry]| {
             batch.iter().map(|entry| entry.stamp().clone()).fold(preconditions.clone(), Txn::delete)
         };
-        let txns: Vec<Txn> = entries.chunks(room.max(2)).rev().map(delete).collect();
+        let txns: Vec<Txn> = entries.chunks(room.max(3)).rev().map(delete).collect();
         Ok(if txns.is_empty() { Self::Absent } else { Self::Unused(txns) })
     }
 
@@ -87,12 +93,17 @@ impl Survey {
             let record = record.and_then(|record| budget.assigned(record).ok()).unwrap_or_default();
             nodes.insert(node_of(member, &record.profile));
         }
-        if let Some(election) = election::report::read(reading, Kind::Partitions, name).await? {
+        for office in offices(name) {
+            let Some(election) = election::report::read_keys(reading, &office).await? else { continue };
             nodes.extend(election.leader.map(|leader| leader.node));
             nodes.extend(election.candidates.into_iter().map(|candidate| candidate.node));
         }
         Ok((!nodes.is_empty()).then_some(Self::Changing(nodes)))
     }
+}
+
+fn offices(name: &Name) -> [election::Keys; 2] {
+    [Scheme::Numbered, Scheme::Named].map(|scheme| scheme.election(name))
 }
 
 /// The guard that `key` is as it was read.

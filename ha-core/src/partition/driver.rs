@@ -8,11 +8,11 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use super::assignor::{self, Assignor, Policy, Term};
-use super::owner::{Delivery, OwnerState, Request};
+use super::owner::{Delivery, OwnerState, Request, Start};
 use super::ownership::{OwnedPartition, Partition};
 use super::planner::{Planner, Problem};
 use super::planning::PlannerThread;
-use super::record::Keys;
+use super::record::{Keys, Scheme};
 use crate::election::Election;
 use crate::engine::{Callers, Driver, Engine, Latest};
 use crate::error::ErrorKind;
@@ -127,9 +127,9 @@ impl Driver for OwnerState {
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         let (callers, shared) = (&engine.callers, engine.shared());
         match delivery {
-            Delivery::Start { partition, token, member } => match life.filter(|life| life.is_valid()) {
-                Some(life) => offer(engine, life, partition, token, member),
-                None => engine.request(Request::Stopped { partition, token }),
+            Delivery::Start(start) => match life.filter(|life| life.is_valid()) {
+                Some(life) => offer(engine, life, start),
+                None => engine.request(Request::Stopped { partition: start.partition, token: start.token }),
             },
             Delivery::Revoke { partition, token, drain } => {
                 callers.revoke(shared, partition, token, drain);
@@ -154,13 +154,15 @@ impl Driver for OwnerState {
 }
 
 /// Makes the grant of a partition, and offers the partition to the service.
-fn offer(engine: &Arc<Engine<OwnerState>>, life: &Arc<Lifetime>, partition: u32, token: u64, member: Stamp) {
+fn offer(engine: &Arc<Engine<OwnerState>>, life: &Arc<Lifetime>, start: Start) {
+    let Start { partition, name: own_name, token, member, drains_at_shutdown } = start;
     let (callers, name) = (&engine.callers, engine.name());
     let grant =
         Grant::numbered("partition", name.clone(), token, (Guard::Held(member), None), Arc::clone(life));
+    let grant = if drains_at_shutdown { grant.lasting().let_finish() } else { grant };
+    let handle = Partition::new(partition, own_name);
     log::debug!(partitions = %Visible(name), partition, token = %grant.token(), "assigned");
     engine.shared().granted("partition", &grant);
-    let handle = Partition::new(partition);
     lock(&callers.held).insert(partition, Held { token, partition: handle.clone(), grant: grant.clone() });
     let owned = OwnedPartition::new(Arc::clone(engine), handle, grant, token);
     let mut replaced = None;
@@ -202,16 +204,20 @@ impl Driver for Assignor {
 pub(super) fn run_for_assignor(
     shared: &Arc<Shared>,
     name: &Name,
-    policy: Policy,
+    (scheme, policy): (Scheme, Policy),
     planner: &Arc<dyn Planner>,
     stop: CancellationToken,
 ) {
     let limits = shared.capabilities();
-    let assignor = Engine::of(shared, "partition assignor", name, || {
+    let (machine, office) = match scheme {
+        Scheme::Numbered => ("partition assignor", "assignor"),
+        Scheme::Named => ("partition assignor of names", "assignor of names"),
+    };
+    let assignor = Engine::of(shared, machine, name, || {
         let value_max = limits.value_bytes_max.min(Capabilities::VALUE_BYTES);
-        (Assignor::new(Keys::new(name), limits.operations_max, value_max), Latest::default())
+        (Assignor::new(Keys::new(name), scheme, limits.operations_max, value_max), Latest::default())
     });
-    let election = Election::of(Keys::KIND, "assignor", shared, name.clone());
+    let election = Election::of_assignor(shared, office, name, scheme.election(name));
     // A planner that hangs holds up the partitions about as long as an assignor that dies.
     let ttl = shared.life().and_then(|life| life.session().ttl()).unwrap_or(Ttl::DEFAULT.as_duration());
     let planner = PlannerThread::new(shared.runtime(), planner, ttl);
@@ -279,14 +285,21 @@ async fn answer_questions(assignor: &Arc<Engine<Assignor>>, planner: &mut Planne
             assignor.callers.wait_for(assignor.shared(), |latest| latest.update_quietly(Option::take));
         let (number, problem) = question.await?;
         // Without a member, as while the last one shuts down, no plan can place anything.
-        let has_members = !problem.seats().is_empty();
+        let (has_members, names) = (!problem.seats().is_empty(), problem.shared_names());
         let plan = match planner.plan(problem).await {
             Ok(plan) => plan,
             Err(cause) => return Some(cause),
         };
         if let Some(first) = plan.unplaced().first().filter(|_| has_members) {
             let (count, reason) = (plan.unplaced().len(), first.reason);
-            log::warn!(count, partition = first.partition, reason, "the plan leaves partitions unplaced");
+            let name = names.get(first.partition as usize).map(Name::as_str);
+            log::warn!(
+                count,
+                partition = first.partition,
+                name,
+                reason,
+                "the plan leaves partitions unplaced"
+            );
         }
         assignor.request(assignor::Request::Plan { number, plan });
     }

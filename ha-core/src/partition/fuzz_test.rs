@@ -1,6 +1,6 @@
 //! Fuzz targets for sets of partitions, and for the records that hold them.
 
-use super::record::{Ack, Assigned, Granted, PlanRecord, Revoked, decode_plan, encode_plan};
+use super::record::{Ack, Assigned, Granted, PlanRecord, Revoked, Scheme, Stage, decode_plan, encode_plan};
 use super::table::Table;
 use crate::codec::{Reader, Writer};
 use crate::fuzz::{self, Random, entry};
@@ -46,6 +46,10 @@ fn an_assignment_is_read_back_also_after_a_mutation() {
             granted: random.list(3, |random| Granted { token: random.number(), set: set(random) }),
             revoked: random.list(3, |random| Revoked { step: random.number(), set: set(random) }),
             standby: set(random),
+            names: (0..)
+                .step_by(7)
+                .zip(random.list(3, |it| it.text()).iter().flat_map(|it| Name::parse(it)))
+                .collect(),
         };
         let mutated = Assigned::decode(&entry(random.mutate(&record.encode())));
         for record in [record].into_iter().chain(mutated) {
@@ -67,6 +71,8 @@ fn an_acknowledgement_is_read_back_also_after_a_mutation() {
             grown: random.number() as u32,
             shrinks: random.flag(),
             has_rejoined: random.flag(),
+            stage: if random.flag() { Stage::Leaving } else { Stage::Settled },
+            scheme: if random.flag() { Scheme::Named } else { Scheme::Numbered },
         };
         let mutated = Ack::decode(&entry(random.mutate(&ack.encode())));
         for ack in [ack].into_iter().chain(mutated) {
@@ -83,6 +89,7 @@ fn a_plan_is_read_back_and_a_mutated_one_is_refused_or_has_a_larger_next_token()
             count: random.below(10) as u32,
             grown: random.flag().then_some(0),
             moves: random.number(),
+            scheme: if random.flag() { Scheme::Named } else { Scheme::Numbered },
         };
         let bytes = encode_plan(&plan);
         assert_eq!(decode_plan(&entry(bytes.clone())).unwrap(), plan);

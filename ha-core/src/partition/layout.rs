@@ -19,7 +19,7 @@ use std::task::{self, Poll};
 use futures_core::Stream;
 use futures_util::stream::unfold;
 
-use super::record::{Assigned, Budget, Keys, decode_plan};
+use super::record::{Assigned, Budget, Keys, Numbered, Scheme, decode_plan};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
 use crate::group::{Grace, MemberRecord};
 use crate::names::Name;
@@ -34,6 +34,7 @@ use crate::view::View;
 const ASSIGNED: u8 = 0;
 const PLAN: u8 = 1;
 const MEMBERS: u8 = 2;
+const NUMBERS: u8 = 3;
 
 /// The owner of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,6 +81,24 @@ pub struct Layout {
     base: u64,
     is_current: bool,
     holdings: Arc<BTreeMap<Name, Arc<Holding>>>,
+    /// `None` in a numbered set.
+    directory: Option<Arc<Directory>>,
+}
+
+/// The numbers of the names, in both directions.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Directory {
+    /// In the order of the names.
+    numbers: Vec<(Name, u32)>,
+    names: BTreeMap<u32, Name>,
+}
+
+impl Directory {
+    fn of(view: &View) -> Self {
+        let decode = |entry: &Entry| Some((entry.key().name().clone(), Numbered::decode(entry).ok()?.number));
+        let numbers = Vec::from_iter(view.entries().filter_map(decode));
+        Self { names: numbers.iter().map(|(name, number)| (*number, name.clone())).collect(), numbers }
+    }
 }
 
 impl Layout {
@@ -100,7 +119,26 @@ impl Layout {
     /// How many partitions there are; 0 before the first assignment.
     #[must_use]
     pub fn partitions(&self) -> u32 {
-        self.count
+        self.directory.as_ref().and_then(|it| it.names.len().try_into().ok()).unwrap_or(self.count)
+    }
+
+    /// The names that the assignor knows, in ascending order. That includes a removed name until
+    /// its work has ended.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        self.directory.iter().flat_map(|it| &it.numbers).map(|(name, _)| name.as_str())
+    }
+
+    /// The name of the partition with this number, if it has one.
+    #[must_use]
+    pub fn name_of(&self, partition: u32) -> Option<&str> {
+        self.directory.as_ref()?.names.get(&partition).map(Name::as_str)
+    }
+
+    /// The node that owns the partition with this name, or that still drains it.
+    #[must_use]
+    pub fn owner_of_name(&self, name: &str) -> Option<Owner> {
+        let numbers = &self.directory.as_ref()?.numbers;
+        self.owner_of(numbers[numbers.binary_search_by(|(other, _)| other.as_str().cmp(name)).ok()?].1)
     }
 
     /// How many times a partition has moved to another node since the first plan. A partition that
@@ -144,7 +182,8 @@ impl Layout {
                 *owned = true;
             }
         }
-        (0..).zip(owned).filter(|(_, owned)| !owned).map(|(partition, _)| partition).collect()
+        let exists = |partition: &u32| self.directory.is_none() || self.name_of(*partition).is_some();
+        (0..).zip(owned).filter(|(_, owned)| !owned).map(|(partition, _)| partition).filter(exists).collect()
     }
 }
 
@@ -195,6 +234,9 @@ pub(super) struct LayoutObserver {
     assigned: View,
     plan: View,
     members: View,
+    numbers: View,
+    /// The decoded numbers; `None` in a numbered set.
+    directory: Option<Arc<Directory>>,
     /// The ids of the watches that are interrupted.
     interrupted: BTreeSet<u8>,
     grace: Grace,
@@ -219,6 +261,10 @@ impl Machine for LayoutObserver {
                 });
                 let members = WatchTarget::Collection(self.keys.members.clone());
                 out.push(Output::Watch { watch_id: MEMBERS, target: members });
+                if self.directory.is_some() {
+                    let numbers = WatchTarget::Collection(self.keys.numbers.clone());
+                    out.push(Output::Watch { watch_id: NUMBERS, target: numbers });
+                }
             }
             Input::Watched { watch_id, event } => self.on_event(watch_id, event),
             Input::SessionDown => self.reset_views(),
@@ -256,17 +302,20 @@ impl Machine for LayoutObserver {
 
 impl LayoutObserver {
     /// The observer that all handles of these partitions share.
-    pub(super) fn engine(shared: &Arc<Shared>, name: &Name) -> Arc<Engine<Self>> {
-        let make = || (Self::new(Keys::new(name), Grace::new(shared)), Latest::default());
-        Engine::of(shared, "partition layout", name, make)
+    pub(super) fn engine(shared: &Arc<Shared>, name: &Name, scheme: Scheme) -> Arc<Engine<Self>> {
+        let make = || (Self::new(Keys::new(name), scheme, Grace::new(shared)), Latest::default());
+        let kind = if scheme == Scheme::Named { "partition layout of names" } else { "partition layout" };
+        Engine::of(shared, kind, name, make)
     }
 
-    fn new(keys: Keys, grace: Grace) -> Self {
+    fn new(keys: Keys, scheme: Scheme, grace: Grace) -> Self {
         Self {
             keys,
             assigned: View::default(),
             plan: View::default(),
             members: View::default(),
+            numbers: View::default(),
+            directory: (scheme == Scheme::Named).then(Arc::default),
             interrupted: BTreeSet::new(),
             grace,
             published: None,
@@ -278,6 +327,7 @@ impl LayoutObserver {
         self.assigned.is_known()
             && self.plan.is_known()
             && self.members.is_known()
+            && (self.directory.is_none() || self.numbers.is_known())
             && self.interrupted.is_empty()
     }
 
@@ -289,6 +339,10 @@ impl LayoutObserver {
         self.interrupted.remove(&watch_id);
         match watch_id {
             PLAN => self.plan.apply(event),
+            NUMBERS => {
+                self.numbers.apply(event);
+                self.directory = Some(Arc::new(Directory::of(&self.numbers)));
+            }
             MEMBERS => {
                 for member in written(&event) {
                     if let Some(holding) = self.holdings.get_mut(member.key().name()) {
@@ -313,6 +367,7 @@ impl LayoutObserver {
         self.assigned.reset();
         self.plan.reset();
         self.members.reset();
+        self.numbers.reset();
     }
 
     fn publish(&mut self, out: &mut Vec<Output<Layout>>) {
@@ -350,6 +405,7 @@ impl LayoutObserver {
             base: 0,
             is_current: !is_waiting || holdings.keys().all(|name| self.member(name).is_some()),
             holdings: Arc::new(holdings),
+            directory: self.directory.clone(),
         })
     }
 

@@ -1,4 +1,4 @@
-//! Partitions: a fixed number of pieces of work, shared among the members of a group.
+//! Partitions: numbered or named pieces of work, shared among the members of a group.
 //!
 //! Each partition has at most one owner. One elected member, the *assignor*, moves partitions to
 //! the members that a [planner] chooses. A live owner stops a partition before the next one starts
@@ -12,6 +12,7 @@
 // | `assignor.rs` | decides that a partition moves, and when: see `Step::decide` |
 // | `planner/` | computes where each partition should be |
 // | `table.rs` | the assignor's copy of all records, and the transaction of a step |
+// | `names.rs`, `numbering.rs` | edit the list of names; give each name a number for the records |
 // | `owner.rs` | starts and stops the partitions of this process, and acknowledges that |
 // | `driver.rs` | hands partitions to the service, and runs the assignor election |
 // | `ownership.rs`, `run.rs` | what the service holds: a stream, or a future for each partition |
@@ -27,6 +28,8 @@ mod exhaustive_test;
 #[cfg(test)]
 mod fuzz_test;
 mod layout;
+mod names;
+mod numbering;
 mod owner;
 mod ownership;
 pub mod planner;
@@ -43,6 +46,7 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 pub use layout::{Layout, Layouts, Owner};
+pub use names::{Names, SetOutcome};
 pub use ownership::{OwnedPartition, Ownership, Partition};
 
 use crate::engine::Engine;
@@ -56,16 +60,17 @@ use crate::visible::Visible;
 use assignor::Policy;
 use driver::OwnerCallers;
 use layout::LayoutObserver;
-use owner::{OwnerState, Request};
+use owner::{Options, OwnerState, Request};
 use planner::{Planner, Sticky};
-use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
+use record::{Budget, Keys, MAX_PARTITIONS, Scheme, decode_plan, has_names};
 
-/// Distributes a fixed number of partitions (sensors, shards, tenants) among the members of a
-/// group. Each partition runs on one member at a time.
+/// Distributes partitions (sensors, shards, tenants) among the members of a group. Each partition
+/// runs on one member at a time.
 ///
-/// Get one from [`Coordinator::partitions`](crate::Coordinator::partitions). It is cheap to clone,
-/// and each handle has its own options. Use the same options on all members, because those of the
-/// assignor apply.
+/// Get a fixed number from [`Coordinator::partitions`](crate::Coordinator::partitions), or a list
+/// of [`Names`] from [`named_partitions`](crate::Coordinator::named_partitions). It is cheap to
+/// clone, and each handle has its own options. Use the same options on all members, because those
+/// of the assignor apply.
 ///
 /// ```
 /// # use ha_core as ha;
@@ -115,11 +120,9 @@ use record::{Budget, Keys, MAX_PARTITIONS, decode_plan};
 pub struct Partitions {
     shared: Arc<Shared>,
     name: Name,
-    count: u32,
+    options: Options,
     profile: Profile,
-    replaces: String,
     fenced: bool,
-    shrinks: bool,
     /// The first pause before work that has ended is restarted.
     restart_after: Option<Duration>,
     policy: Policy,
@@ -136,8 +139,16 @@ impl Partitions {
     /// The default time that a revoked partition has to stop: see [`drain`](Self::drain).
     pub const DRAIN: Duration = Duration::from_secs(10);
 
-    pub(crate) fn new(shared: &Arc<Shared>, name: Name, count: u32) -> Result<Self, Error> {
+    pub(crate) fn numbered(shared: &Arc<Shared>, name: Name, count: u32) -> Result<Self, Error> {
         check_count("use partitions", &name, count)?;
+        Ok(Self::new(shared, name, Options { count, ..Options::default() }))
+    }
+
+    pub(crate) fn named(shared: &Arc<Shared>, name: Name) -> Self {
+        Self::new(shared, name, Options { scheme: Scheme::Named, ..Options::default() })
+    }
+
+    fn new(shared: &Arc<Shared>, name: Name, options: Options) -> Self {
         let keys = Keys::new(&name);
         let acks = Some(keys.acks.clone());
         let engine =
@@ -150,22 +161,19 @@ impl Partitions {
             min_members: 1,
             replan_every: None,
         };
-        let (profile, replaces) = (Profile::new(), String::new());
-        Ok(Self {
+        Self {
             shared: Arc::clone(shared),
             name,
-            count,
-            profile,
-            replaces,
+            options,
+            profile: Profile::new(),
             fenced: false,
-            shrinks: false,
             restart_after: None,
             policy,
             planner: Arc::new(Sticky::new()),
             group,
             engine,
             observer: Arc::default(),
-        })
+        }
     }
 
     /// Sets the planner, which chooses the owner of each partition. Default: [`Sticky`].
@@ -175,7 +183,8 @@ impl Partitions {
     }
 
     /// Sets the profile of this member. Planners use its weight, zone, roles and labels. A member
-    /// that is not ready owns no partition.
+    /// that is not ready owns no partition. The profile also says which names the member
+    /// [can run](Profile::can_run), and how many partitions [at most](Profile::at_most).
     pub fn profile(mut self, profile: Profile) -> Self {
         self.profile = profile;
         self
@@ -185,6 +194,18 @@ impl Partitions {
     /// Default: [`DRAIN`](Self::DRAIN), then [`Wait`](DrainPolicy::Wait).
     pub fn drain(mut self, within: Duration, overdue: DrainPolicy) -> Self {
         (self.policy.drain, self.policy.overdue) = (within, overdue);
+        self
+    }
+
+    /// Lets the work save a last checkpoint at a [shutdown](crate::Coordinator::shutdown).
+    ///
+    /// The shutdown revokes each partition. Its grant and its fence stay valid until the work ends,
+    /// and it then moves without waiting for the others. The work has the [drain](Self::drain) time,
+    /// but no more than the first phase of the shutdown.
+    ///
+    /// Default: a shutdown ends the grants at once.
+    pub fn drain_at_shutdown(mut self) -> Self {
+        self.options.drains_at_shutdown = true;
         self
     }
 
@@ -217,7 +238,7 @@ impl Partitions {
     /// count (`docs/guides/partitions.md`). The other partitions end when the last
     /// member that knows them has left.
     pub fn shrinking(mut self) -> Self {
-        self.shrinks = true;
+        self.options.shrinks = true;
         self
     }
 
@@ -262,8 +283,21 @@ impl Partitions {
                 .on(format_args!("\"{node}\""))
                 .because("a node cannot replace itself; name another node"));
         }
-        self.replaces = node.as_str().into();
+        self.options.replaces = node.as_str().into();
         Ok(self)
+    }
+
+    /// Lets this member take only partitions without an owner for `span` after it has joined.
+    ///
+    /// A roll-out that starts new nodes before it stops old ones then moves each partition about
+    /// once. Unlike with [`replaces`](Self::replaces), no node has to know its predecessor. Choose
+    /// more than the time from the start of a new node to the end of an old one.
+    ///
+    /// The trade-off: a member that replaces no other waits this long for its share. That includes
+    /// a cold start without [`min_members`](Self::min_members). Default: zero.
+    pub fn rebalance_after(mut self, span: Duration) -> Self {
+        self.options.rebalance_after = span;
+        self
     }
 
     /// Joins the group, and returns the stream of the partitions that this process owns. The
@@ -275,8 +309,8 @@ impl Partitions {
     /// # Errors
     /// * `Unsupported` on an observer.
     /// * `InvalidInput` for options that contradict each other, for fewer partitions than all
-    ///   members know (see [`shrinking`](Self::shrinking)), or if this coordinator has already
-    ///   joined.
+    ///   members know (see [`shrinking`](Self::shrinking)), for a count in a set that has names,
+    ///   or if this coordinator has already joined.
     /// * `DuplicateNode` if another process is a member under the name of this node.
     /// * `TooLarge` for the profile.
     /// * `Closed` after a shutdown.
@@ -287,14 +321,22 @@ impl Partitions {
     pub async fn join(&self) -> Result<Ownership, Error> {
         self.check_options()?;
         self.shared.refuse_fork("join partitions", self.name())?;
-        self.refuse_to_shrink().await?;
+        if self.options.scheme == Scheme::Numbered {
+            self.refuse_wrong_count().await?;
+        }
         self.follow_membership();
         let membership = self.group.join(self.profile.clone()).await?;
-        let (count, replaces) = (self.count, self.replaces.clone());
-        self.engine.request(Request::Begin { count, shrinks: self.shrinks, replaces });
-        let stop = CancellationToken::new();
-        driver::run_for_assignor(&self.shared, &self.name, self.policy.clone(), &self.planner, stop.clone());
-        Ok(Ownership::new(Arc::clone(&self.engine), membership, stop))
+        self.group.linger(self.options.drains_at_shutdown);
+        self.engine.request(Request::Begin(self.options.clone()));
+        let (scheme, stop) = (self.options.scheme, CancellationToken::new());
+        driver::run_for_assignor(
+            &self.shared,
+            &self.name,
+            (scheme, self.policy.clone()),
+            &self.planner,
+            stop.clone(),
+        );
+        Ok(Ownership::new(Arc::clone(&self.engine), scheme, membership, stop))
     }
 
     /// Announces that this process is about to restart. Once it is gone, its partitions wait for
@@ -324,10 +366,16 @@ impl Partitions {
         self.name.as_str()
     }
 
-    /// How many partitions this handle was made for.
+    /// How many partitions this handle was made for; 0 for named ones.
     #[must_use]
     pub fn count(&self) -> u32 {
-        self.count
+        self.options.count
+    }
+
+    /// The list of names. Members that have joined with a count ignore it.
+    #[must_use]
+    pub fn names(&self) -> Names {
+        Names::new(&self.shared, &self.name)
     }
 
     /// The group of the members, with its view, its changes and the statuses that operators set.
@@ -352,6 +400,18 @@ impl Partitions {
         Ok(self.layout().await?.owner_of(partition))
     }
 
+    /// Like [`owner_of`](Self::owner_of), for a named partition. A name that is not in the list has
+    /// no owner.
+    ///
+    /// # Errors
+    /// `Closed` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// Reads only.
+    pub async fn owner_of_name(&self, name: &str) -> Result<Option<Owner>, Error> {
+        Ok(self.layout().await?.owner_of_name(name))
+    }
+
     /// The owners of all partitions, as far as this process knows.
     ///
     /// The first call opens watches and waits for them. While this handle or a clone is kept, later
@@ -367,7 +427,9 @@ impl Partitions {
         if self.shared.is_closing() {
             return Err(closed());
         }
-        let observer = self.observer.get_or_init(|| LayoutObserver::engine(&self.shared, &self.name));
+        let observer = self
+            .observer
+            .get_or_init(|| LayoutObserver::engine(&self.shared, &self.name, self.options.scheme));
         let mut layouts = Layouts::new(Arc::clone(observer));
         layouts.next().await.ok_or_else(closed)
     }
@@ -375,7 +437,7 @@ impl Partitions {
     /// Follows the owners of all partitions as they change.
     #[must_use]
     pub fn layouts(&self) -> Layouts {
-        Layouts::new(LayoutObserver::engine(&self.shared, &self.name))
+        Layouts::new(LayoutObserver::engine(&self.shared, &self.name, self.options.scheme))
     }
 
     /// The available member that ranks highest for `key` by [rendezvous
@@ -414,19 +476,23 @@ impl Partitions {
         Ok(())
     }
 
-    /// Refuses a count below that of all members, which is probably a mistake. If the store cannot
-    /// be read now, the member may join.
-    async fn refuse_to_shrink(&self) -> Result<(), Error> {
+    /// Refuses a count in a named set, and one below that of all members, which is probably a
+    /// mistake. If the store cannot be read now, the member may join.
+    async fn refuse_wrong_count(&self) -> Result<(), Error> {
         let (keys, reading) = (Keys::new(&self.name), Reading::begin(&self.shared));
         let Ok(Some(entry)) = reading.one(&keys.plan).await else { return Ok(()) };
         let plan = decode_plan(&entry)?;
-        if self.shrinks || plan.count <= self.count {
+        if plan.scheme == Scheme::Named {
+            return Err(has_names(&entry));
+        }
+        if self.options.shrinks || plan.count <= self.options.count {
             return Ok(());
         }
         let (acks, mut budget) = (reading.all(&keys.acks).await.unwrap_or_default(), Budget::default());
-        let fewest = acks.iter().filter_map(|entry| budget.ack(entry)).map(|ack| ack.count).min();
-        if self.count >= plan.known_to_all().max(fewest.unwrap_or(0)) {
-            let (partitions, there, asked) = (Visible(&self.name), plan.count, self.count);
+        let acks = acks.iter().filter_map(|entry| budget.ack(entry));
+        let fewest = acks.filter(|ack| ack.scheme == Scheme::Numbered).map(|ack| ack.count).min();
+        if self.options.count >= plan.known_to_all().max(fewest.unwrap_or(0)) {
+            let (partitions, there, asked) = (Visible(&self.name), plan.count, self.options.count);
             log::warn!(%partitions, there, asked, "this member runs fewer partitions than there are");
             return Ok(());
         }
@@ -435,7 +501,7 @@ impl Partitions {
             .because(format_args!(
                 "there are {} partitions, but this member has a count of {}; to lower the count, \
                  join with `shrinking()`",
-                plan.count, self.count
+                plan.count, self.options.count
             )))
     }
 
@@ -447,7 +513,12 @@ impl Partitions {
         let (weak, ceased) = (Arc::downgrade(&self.engine), self.group.tell_ceased());
         self.group.follow(move |presence| match (weak.upgrade(), presence) {
             (Some(engine), Presence::Entered(stamp)) => engine.request(Request::Entered(stamp)),
-            (Some(engine), Presence::Gone(stamp)) => engine.request(Request::Gone(stamp)),
+            (Some(engine), Presence::Gone(stamp)) => {
+                if engine.shared().is_shutting_down() {
+                    engine.request(Request::Shutdown);
+                }
+                engine.request(Request::Gone(stamp));
+            }
             // The join was cancelled and the owner is dropped, so no partition runs as that member.
             (None, Presence::Gone(stamp)) => ceased(stamp),
             (None, Presence::Entered(_)) => {}
@@ -485,7 +556,7 @@ impl fmt::Debug for Partitions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Partitions")
             .field("name", &self.name)
-            .field("count", &self.count)
+            .field("count", &self.options.count)
             .finish_non_exhaustive()
     }
 }

@@ -23,7 +23,7 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::record::{Ack, Assigned, Keys, millis};
+use super::record::{Ack, Assigned, Keys, Scheme, Stage, millis};
 use crate::defects::{Bug, planted};
 use crate::engine::{
     Context, Input, Machine, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
@@ -46,10 +46,23 @@ const ACK: u8 = 1;
 /// full page causes another scan.
 const SCAN_LIMIT: usize = 16;
 
+/// The options of one member. [`Partitions`](super::Partitions) explains each.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Options {
+    pub(super) scheme: Scheme,
+    pub(super) count: u32,
+    pub(super) shrinks: bool,
+    pub(super) replaces: String,
+    pub(super) rebalance_after: Duration,
+    pub(super) drains_at_shutdown: bool,
+}
+
 #[derive(Clone, Debug)]
 pub(super) enum Request {
     /// The service has joined with these options, and takes partitions from now on.
-    Begin { count: u32, shrinks: bool, replaces: String },
+    Begin(Options),
+    /// A shutdown has begun. The group may notice that before this machine does.
+    Shutdown,
     /// The process has become a member by this entry.
     Entered(Stamp),
     /// This member entry is gone, or about to be deleted.
@@ -68,22 +81,44 @@ pub(super) enum Request {
 
 #[derive(Debug)]
 pub(super) enum Delivery {
-    /// The partition may run under `token`. The fence of the grant checks the entry `member`.
-    Start { partition: u32, token: u64, member: Stamp },
+    Start(Start),
     /// The service has to stop the partition within `drain`. The grant stays valid.
-    Revoke { partition: u32, token: u64, drain: Duration },
+    Revoke {
+        partition: u32,
+        token: u64,
+        drain: Duration,
+    },
     /// The grant ends now.
-    End { partition: u32, token: u64, reason: LossReason },
+    End {
+        partition: u32,
+        token: u64,
+        reason: LossReason,
+    },
     /// The process is the standby for these partitions.
     Standby(Vec<u32>),
     /// The assignor has stored the restart that `caller` announced.
-    Announced { caller: u64 },
+    Announced {
+        caller: u64,
+    },
     /// All partitions have stopped, and the acknowledgement is gone.
-    Left { caller: u64 },
+    Left {
+        caller: u64,
+    },
     /// No partition runs as this member any more, so the group may delete its entry.
     Ceased(Stamp),
     /// The record cannot be decoded.
     Corrupt(Error),
+}
+
+/// A partition that may run under `token`.
+#[derive(Debug)]
+pub(super) struct Start {
+    pub(super) partition: u32,
+    pub(super) name: Option<Name>,
+    pub(super) token: u64,
+    /// The entry that the fence of the grant checks.
+    pub(super) member: Stamp,
+    pub(super) drains_at_shutdown: bool,
 }
 
 type Outputs = Vec<Output<Delivery>>;
@@ -97,6 +132,9 @@ pub(super) struct OwnerState {
     intent: Intent,
     /// The fields of the acknowledgement that answer no record. The others have their defaults.
     settings: Ack,
+    drains_at_shutdown: bool,
+    /// When this member stops being [new](Stage::New).
+    settles_at: Option<Instant>,
     /// The callers of `Leave`.
     leavers: Vec<u64>,
     announcement: Option<Announcement>,
@@ -179,7 +217,7 @@ impl Machine for OwnerState {
         let (now, must_compare) = (context.now, self.needs_comparison(&input));
         self.session.apply(&input);
         match input {
-            Input::Request(request) => self.on_request(request, out),
+            Input::Request(request) => self.on_request(request, now, out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, now, out),
             Input::Stale { tag } => self.on_stale(tag),
@@ -193,8 +231,8 @@ impl Machine for OwnerState {
             }
             Input::Rollback { .. } => self.on_rollback(out),
             Input::SessionDown => self.on_session_down(out),
-            Input::Closing if self.intent == Intent::Own => self.intent = Intent::None,
-            Input::Closing | Input::SessionUp { .. } | Input::Tick => {}
+            Input::Closing => self.on_shutdown(),
+            Input::SessionUp { .. } | Input::Tick => {}
         }
         self.advance(now, must_compare, out);
     }
@@ -240,7 +278,10 @@ impl Machine for OwnerState {
     }
 
     fn next_wake(&self) -> Option<Instant> {
-        self.session.retry_at().or(self.session.hold_until().filter(|_| self.member.is_some()))
+        self.session
+            .retry_at()
+            .or(self.session.hold_until().filter(|_| self.member.is_some()))
+            .or(self.settles_at)
     }
 
     fn is_idle(&self) -> bool {
@@ -261,6 +302,8 @@ impl OwnerState {
             reconciler: Reconciler::default(),
             intent: Intent::None,
             settings: Ack::default(),
+            drains_at_shutdown: false,
+            settles_at: None,
             leavers: Vec::new(),
             announcement: None,
             entered: None,
@@ -292,13 +335,10 @@ impl OwnerState {
 
     // Requests of the service and of the group ----------------------------------------------------
 
-    fn on_request(&mut self, request: Request, out: &mut Outputs) {
+    fn on_request(&mut self, request: Request, now: Instant, out: &mut Outputs) {
         match request {
-            Request::Begin { count, shrinks, replaces } => {
-                // A join can finish after the shutdown has begun, and must not delay the shutdown.
-                self.intent = if self.session.is_closing() { Intent::None } else { Intent::Own };
-                self.settings = Ack { count, shrinks, replaces, ..Ack::default() };
-            }
+            Request::Begin(options) => self.on_begin(options, now),
+            Request::Shutdown => self.on_shutdown(),
             Request::Entered(stamp) => self.entered = Some(stamp),
             Request::Gone(stamp) => {
                 self.entered.take_if(|entered| entered.is_same_incarnation(&stamp));
@@ -335,12 +375,35 @@ impl OwnerState {
         }
     }
 
+    fn on_begin(&mut self, options: Options, now: Instant) {
+        let Options { scheme, count, shrinks, replaces, rebalance_after, drains_at_shutdown } = options;
+        // A join can finish after the shutdown has begun, and must not delay the shutdown.
+        self.intent = if self.session.is_closing() { Intent::None } else { Intent::Own };
+        self.settles_at = (!rebalance_after.is_zero()).then(|| now + rebalance_after);
+        let stage = if self.settles_at.is_some() { Stage::New } else { Stage::Settled };
+        self.settings = Ack { scheme, count, shrinks, replaces, stage, ..Ack::default() };
+        self.drains_at_shutdown = drains_at_shutdown;
+    }
+
+    /// A shutdown that drains is a leave, which the acknowledgement announces.
+    fn on_shutdown(&mut self) {
+        self.settles_at = None;
+        if self.drains_at_shutdown && self.runs.holds_a_grant() {
+            (self.intent, self.settings.stage) = (Intent::Leave, Stage::Leaving);
+        } else if self.intent == Intent::Own {
+            self.intent = Intent::None;
+        }
+    }
+
     // Decisions, after each input -----------------------------------------------------------------
 
     fn advance(&mut self, now: Instant, must_compare: bool, out: &mut Outputs) {
         let was_on_hold = self.session.is_on_hold();
         self.session.expire_timers(now);
         let hold_has_ended = was_on_hold && !self.session.is_on_hold();
+        if self.settles_at.take_if(|at| *at <= now).is_some() {
+            self.settings.stage = Stage::Settled;
+        }
         self.retire_member(out);
         self.adopt_member();
         if must_compare || hold_has_ended {
@@ -360,12 +423,13 @@ impl OwnerState {
         self.send_ack_deletion(out);
     }
 
-    /// Whether all grants of the member end at once. That follows a shutdown, an eviction, or a
-    /// loss of the member entry that the service did not ask for.
+    /// Whether all grants of the member end at once. That follows a shutdown without a drain, an
+    /// eviction, or a loss of the member entry that the service did not ask for.
     fn must_stop(&self) -> bool {
         let is_gone = |member: &Stamp| self.entered.as_ref().is_none_or(|it| !it.is_same_incarnation(member));
         let is_removed = self.member.as_ref().is_some_and(is_gone) && self.intent != Intent::Leave;
-        self.session.is_closing() || self.record.is_evicted() || is_removed
+        let is_closing = self.session.is_closing() && self.settings.stage != Stage::Leaving;
+        is_closing || self.record.is_evicted() || is_removed
     }
 
     /// Ends the grants of a member that has to stop. Once its partitions have stopped and its
@@ -409,8 +473,23 @@ impl OwnerState {
         if self.intent != Intent::Own || self.must_stop() || is_in_doubt {
             return;
         }
-        if let Some(member) = &self.member {
-            self.runs.start_granted(&self.record, member, out);
+        let Some(member) = &self.member else { return };
+        for (partition, token) in self.runs.startable(&self.record) {
+            let name = self.record.names.get(&(partition, token)).cloned();
+            if name.is_some() != (self.settings.scheme == Scheme::Named) {
+                // Only a new grant brings the name again.
+                self.record.void.insert(partition, token);
+                continue;
+            }
+            self.runs.0.insert(partition, Run { token, phase: Phase::Granted });
+            let (member, drains_at_shutdown) = (member.clone(), self.drains_at_shutdown);
+            out.push(Output::Deliver(Delivery::Start(Start {
+                partition,
+                name,
+                token,
+                member,
+                drains_at_shutdown,
+            })));
         }
     }
 
@@ -502,7 +581,7 @@ impl OwnerState {
     }
 
     /// The acknowledgement that should follow `stored`. It answers the newest record only if the
-    /// assignor waits for that, so a start costs no write.
+    /// assignor waits for that, so the start of a numbered partition costs no write.
     fn next_ack(&self, stored: &Ack) -> Ack {
         let Ack { seq, except, void, .. } = self.answer_to_record(stored).unwrap_or_else(|| stored.clone());
         Ack { seq, except, void, ..self.settings.clone() }
@@ -512,7 +591,8 @@ impl OwnerState {
     /// assignor would learn nothing that `stored` lacks.
     fn answer_to_record(&self, stored: &Ack) -> Option<Ack> {
         let (record, void) = (self.record.latest.as_ref()?, &self.record.void);
-        if record.revoked.is_empty() && void.is_empty() {
+        let has_new_names = !record.names.is_empty() && record.granted.iter().any(|it| it.token > stored.seq);
+        if record.revoked.is_empty() && void.is_empty() && !has_new_names {
             return None;
         }
         let except = self.runs.ungranted(&self.record);
@@ -520,7 +600,7 @@ impl OwnerState {
         let has_news = record.revoked.iter().any(|it| it.step > stored.seq || it.set.iter().any(has_stopped));
         // `stored` may name the same partition as void, but for an older grant.
         let has_new_void = void.iter().any(|(partition, token)| !stored.refuses(*partition, *token));
-        (has_news || has_new_void).then(|| Ack {
+        (has_news || has_new_void || has_new_names).then(|| Ack {
             seq: record.seq,
             except,
             void: void.keys().copied().collect(),
@@ -742,6 +822,9 @@ struct OwnRecord {
     /// The tokens of grants that the service has dropped early, by partition. These partitions do
     /// not run until they are granted again.
     released: BTreeMap<u32, u64>,
+    /// The name of each grant, by partition and token. Under another token, the same number may
+    /// stand for another name.
+    names: BTreeMap<(u32, u64), Name>,
 }
 
 impl OwnRecord {
@@ -804,6 +887,8 @@ impl OwnRecord {
             |partition: &u32, token: &mut u64| !record.evicted && record.token_of(*partition) == Some(*token);
         self.void.retain(is_granted);
         self.released.retain(is_granted);
+        let name_of = |grant: (u32, u64)| record.names.get(&grant.0).or_else(|| self.names.get(&grant));
+        self.names = record.grants().filter_map(|grant| Some((grant, name_of(grant)?.clone()))).collect();
         self.latest = Some(record);
     }
 
@@ -892,17 +977,19 @@ impl Runs {
         if self.has(partition, token) { self.0.remove(&partition) } else { None }
     }
 
-    /// Starts each granted partition, unless its grant is void or released, or it still runs.
-    fn start_granted(&mut self, record: &OwnRecord, member: &Stamp, out: &mut Outputs) {
-        let Some(latest) = &record.latest else { return };
-        for (partition, token) in latest.grants() {
-            let is_barred = record.void.contains_key(&partition) || record.released.contains_key(&partition);
-            if is_barred || self.0.contains_key(&partition) {
-                continue;
-            }
-            self.0.insert(partition, Run { token, phase: Phase::Granted });
-            out.push(Output::Deliver(Delivery::Start { partition, token, member: member.clone() }));
-        }
+    /// The grants of `record`, except those that are void or released, or whose partition still runs.
+    fn startable(&self, record: &OwnRecord) -> Vec<(u32, u64)> {
+        let is_barred = |partition: &u32| {
+            record.void.contains_key(partition)
+                || record.released.contains_key(partition)
+                || self.0.contains_key(partition)
+        };
+        record
+            .latest
+            .iter()
+            .flat_map(Assigned::grants)
+            .filter(|(partition, _)| !is_barred(partition))
+            .collect()
     }
 
     /// Stops each partition that `record` does not grant with its token, and all if the service has

@@ -13,9 +13,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::check_count;
 use super::owner::{OwnerState, Request};
+use super::record::Scheme;
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::group::Membership;
+use crate::names::Name;
 use crate::runtime::BoxFuture;
 use crate::session::{Grant, LossReason, closed};
 use crate::time::Instant;
@@ -30,6 +32,7 @@ const NO_CALLER: u64 = 0;
 #[must_use = "dropping an ownership leaves the group"]
 pub struct Ownership {
     engine: Arc<Engine<OwnerState>>,
+    scheme: Scheme,
     /// `None` once the process has left.
     membership: Option<Membership>,
     /// Takes this process out of the assignor election.
@@ -42,10 +45,11 @@ pub struct Ownership {
 impl Ownership {
     pub(super) fn new(
         engine: Arc<Engine<OwnerState>>,
+        scheme: Scheme,
         membership: Membership,
         stop: CancellationToken,
     ) -> Self {
-        Self { engine, membership: Some(membership), stop, waiting: Mutex::default() }
+        Self { engine, scheme, membership: Some(membership), stop, waiting: Mutex::default() }
     }
 
     /// Waits for the next partition that this process owns. Returns `None` once the coordinator is
@@ -58,7 +62,7 @@ impl Ownership {
     }
 
     /// The partitions for which this process is a standby. It could get them at any time, so it may
-    /// warm up for them.
+    /// warm up for them. [`Layout::name_of`](super::Layout::name_of) gives their names.
     #[must_use]
     pub fn standbys(&self) -> Vec<u32> {
         // A fork must take no lock that a thread of its parent may have held.
@@ -89,9 +93,14 @@ impl Ownership {
     /// exist once the assignor has seen the request.
     ///
     /// # Errors
-    /// `InvalidInput` for a count of 0, or above
+    /// `InvalidInput` for named partitions, and for a count of 0 or above
     /// [`Partitions::MAX_COUNT`](super::Partitions::MAX_COUNT).
     pub fn grow(&self, count: u32) -> Result<(), Error> {
+        if self.scheme == Scheme::Named {
+            return Err(Error::new(ErrorKind::InvalidInput, "grow partitions")
+                .on(format_args!("{:?}", self.engine.name()))
+                .because("they have no count; add names instead"));
+        }
         check_count("grow partitions", self.engine.name(), count)?;
         self.engine.request(Request::Grow { count });
         Ok(())
@@ -279,23 +288,32 @@ impl fmt::Debug for OwnedPartition {
     }
 }
 
-/// The number of a partition, and the signal that it is revoked.
+/// The number and the name of a partition, and the signal that it is revoked.
 #[derive(Clone)]
 pub struct Partition {
     id: u32,
+    name: Name,
     revoked: CancellationToken,
     drain_until: Arc<OnceLock<Instant>>,
 }
 
 impl Partition {
-    pub(super) fn new(id: u32) -> Self {
-        Self { id, revoked: CancellationToken::new(), drain_until: Arc::default() }
+    pub(super) fn new(id: u32, name: Option<Name>) -> Self {
+        let name = name.unwrap_or_else(|| Name::internal(id.to_string()));
+        Self { id, name, revoked: CancellationToken::new(), drain_until: Arc::default() }
     }
 
-    /// The number of the partition, counted from 0.
+    /// The number of the partition, counted from 0. The number of a removed name is used again, so
+    /// store the [`name`](Self::name) instead.
     #[must_use]
     pub fn id(&self) -> u32 {
         self.id
+    }
+
+    /// The name of the partition. In a set without [names](super::Names), it is the number as text.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        self.name.as_str()
     }
 
     /// Waits until the partition is revoked. The grant is still valid then: finish the work under
@@ -327,7 +345,8 @@ impl Partition {
 
 impl fmt::Display for Partition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&self.id, f)
+        // A number keeps its formats, such as `{:03}`.
+        if self.name() == self.id.to_string() { fmt::Display::fmt(&self.id, f) } else { f.pad(self.name()) }
     }
 }
 
@@ -335,6 +354,7 @@ impl fmt::Debug for Partition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Partition")
             .field("id", &self.id)
+            .field("name", &self.name)
             .field("revoked", &self.is_revoked())
             .finish_non_exhaustive()
     }

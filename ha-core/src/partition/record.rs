@@ -5,24 +5,48 @@
 //! | `plan/plan`, the *plan entry* | [`PlanRecord`] | the assignor, in each step | until a deletion |
 //! | `assigned/<member>`, a *record* | [`Assigned`] | the assignor | outlives the member |
 //! | `acks/<member>`, an *acknowledgement* | [`Ack`] | the member | ends with its session |
+//! | `names/<name>` | empty | any process | while the name is in the list |
+//! | `numbers/<name>` | [`Numbered`] | the assignor | until the name is removed and has stopped |
+//! | `list/version` | [`ListVersion`] | any process | until a deletion |
 //!
 //! The members form a [group](crate::group) under the same prefix, and the candidates for assignor
 //! an [election](crate::election).
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::codec::{Reader, Writer};
+use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
 
 /// The first byte of a record and of an acknowledgement. A later format can have another one.
 const FORMAT: u64 = 1;
+/// The first byte of a named member's acknowledgement. Earlier releases give such a member nothing.
+const NAMED_FORMAT: u64 = 2;
 /// The most partitions of one group.
 pub(super) const MAX_PARTITIONS: u32 = 1 << 20;
+
+/// How the members of a set tell its partitions apart.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Scheme {
+    #[default]
+    Numbered,
+    Named,
+}
+
+impl Scheme {
+    /// Each scheme elects its own assignor, so a member of the other one cannot block that office.
+    /// The plan entry says which of the two may write steps.
+    pub(super) fn election(self, name: &Name) -> election::Keys {
+        election::Keys::with_prefix(Keys::KIND, name, if self == Self::Named { "named-" } else { "" })
+    }
+}
 
 /// The collections and keys of one partitioned group.
 #[derive(Clone, Debug)]
@@ -32,6 +56,9 @@ pub(super) struct Keys {
     pub(super) assigned: Collection,
     pub(super) acks: Collection,
     pub(super) plan: Key,
+    pub(super) names: Collection,
+    pub(super) numbers: Collection,
+    pub(super) version: Key,
 }
 
 impl Keys {
@@ -46,6 +73,9 @@ impl Keys {
             assigned: of("assigned"),
             acks: of("acks"),
             plan: of("plan").key(Name::internal("plan")),
+            names: of("names"),
+            numbers: of("numbers"),
+            version: of("list").key(Name::internal("version")),
         }
     }
 }
@@ -65,6 +95,14 @@ pub(super) struct PlanRecord {
     /// How many grants have moved a partition to another node.
     #[serde(default)]
     pub(super) moves: u64,
+    #[serde(skip)]
+    pub(super) scheme: Scheme,
+}
+
+/// The plan entry of a named set. Earlier releases cannot read it, so they neither join nor assign.
+#[derive(Serialize, Deserialize)]
+struct NamedPlan {
+    named: PlanRecord,
 }
 
 impl PlanRecord {
@@ -72,6 +110,29 @@ impl PlanRecord {
     pub(super) fn known_to_all(&self) -> u32 {
         self.grown.unwrap_or(self.count)
     }
+}
+
+/// The number under which the records know a name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Numbered {
+    pub(super) number: u32,
+    /// The revision that created the entry of the name. A name that is added again has another.
+    pub(super) added: u64,
+}
+
+impl Numbered {
+    pub(super) fn decode(entry: &Entry) -> Result<Self, Error> {
+        decode_json::<Self>(entry).ok().filter(|it| it.number < MAX_PARTITIONS).ok_or_else(|| corrupt(entry))
+    }
+}
+
+/// The latest list that a process has begun to set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ListVersion {
+    pub(super) version: u64,
+    /// A hash of its names.
+    pub(super) digest: u64,
+    pub(super) is_complete: bool,
 }
 
 /// Partitions that were granted in one step.
@@ -107,6 +168,9 @@ pub(super) struct Assigned {
     pub(super) revoked: Vec<Revoked>,
     /// The partitions for which the member is a standby.
     pub(super) standby: Vec<u32>,
+    /// The names of the grants that the member has yet to acknowledge. It remembers the others, so
+    /// a record stays short.
+    pub(super) names: BTreeMap<u32, Name>,
 }
 
 impl Assigned {
@@ -127,6 +191,10 @@ impl Assigned {
             out.set(&revoked.set);
         }
         out.set(&self.standby);
+        if !self.names.is_empty() {
+            out.set(&Vec::from_iter(self.names.keys().copied()));
+            self.names.values().for_each(|name| out.bytes(name.as_str().as_bytes()));
+        }
         out.finish().into()
     }
 
@@ -177,6 +245,11 @@ impl Assigned {
             record.revoked.push(Revoked { step: from.number()?, set: from.set(MAX_PARTITIONS, &mut left)? });
         }
         record.standby = from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize))?;
+        if !from.is_empty() {
+            for partition in from.set(MAX_PARTITIONS, &mut bytes.len())? {
+                record.names.insert(partition, Name::parse(str::from_utf8(from.bytes()?).ok()?).ok()?);
+            }
+        }
         Some(record)
     }
 }
@@ -203,15 +276,30 @@ pub(super) struct Ack {
     pub(super) grown: u32,
     /// The member knows only `count` partitions, even if other members have grown them.
     pub(super) shrinks: bool,
-    /// The process had a record before it lost its session or its member entry. This is written
-    /// only if it is true.
+    /// The process had a record before it lost its session or its member entry. This field and
+    /// the next one are written only if they are needed.
     pub(super) has_rejoined: bool,
+    pub(super) stage: Stage,
+    pub(super) scheme: Scheme,
+}
+
+/// Which partitions a member takes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Its full share.
+    #[default]
+    Settled = 0,
+    /// Only those without an owner.
+    New = 1,
+    /// None. It shuts down, and keeps its member entry only for the fences of its work.
+    Leaving = 2,
 }
 
 impl Ack {
     pub(super) fn encode(&self) -> Bytes {
         let mut out = Writer::default();
-        for number in [FORMAT, self.seq, self.restart_ms, u64::from(self.count)] {
+        let format = if self.scheme == Scheme::Named { NAMED_FORMAT } else { FORMAT };
+        for number in [format, self.seq, self.restart_ms, u64::from(self.count)] {
             out.number(number);
         }
         out.set(&self.except);
@@ -219,30 +307,53 @@ impl Ack {
         out.bytes(self.replaces.as_bytes());
         out.number(u64::from(self.grown));
         out.number(u64::from(self.shrinks));
-        if self.has_rejoined {
-            out.number(1);
+        if self.has_rejoined || self.stage != Stage::Settled {
+            out.number(u64::from(self.has_rejoined));
+            out.number(self.stage as u64);
         }
         out.finish().into()
     }
 
     pub(super) fn decode(entry: &Entry) -> Option<Self> {
         let mut from = Reader::new(entry.value());
-        let (FORMAT, seq, restart_ms, count) =
-            (from.number()?, from.number()?, from.number()?, from.small()?)
-        else {
-            return None;
+        let scheme = match from.number()? {
+            FORMAT => Scheme::Numbered,
+            NAMED_FORMAT => Scheme::Named,
+            _ => return None,
         };
+        let (seq, restart_ms, count) = (from.number()?, from.number()?, from.small()?);
         let mut set = || from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize));
         let (except, void) = (set()?, set()?);
         let replaces = String::from_utf8(from.bytes()?.to_vec()).ok()?;
         let (grown, shrinks) = (from.small().unwrap_or(count), from.number() == Some(1));
         let has_rejoined = from.number() == Some(1);
-        Some(Self { seq, except, void, restart_ms, count, replaces, grown, shrinks, has_rejoined })
+        let stage = match from.number() {
+            Some(1) => Stage::New,
+            Some(2) => Stage::Leaving,
+            _ => Stage::Settled,
+        };
+        Some(Self {
+            seq,
+            except,
+            void,
+            restart_ms,
+            count,
+            replaces,
+            grown,
+            shrinks,
+            has_rejoined,
+            stage,
+            scheme,
+        })
     }
 
     /// How many partitions the member can run, counted from partition 0.
     pub(super) fn knows(&self, plan: &PlanRecord) -> u32 {
-        if self.shrinks { self.count } else { self.count.max(plan.known_to_all()) }
+        match self.scheme {
+            Scheme::Named => u32::MAX,
+            Scheme::Numbered if self.shrinks => self.count,
+            Scheme::Numbered => self.count.max(plan.known_to_all()),
+        }
     }
 
     /// Whether the member has seen this grant and asks for a new one in its place.
@@ -289,8 +400,10 @@ impl Budget {
 }
 
 pub(super) fn decode_plan(entry: &Entry) -> Result<PlanRecord, Error> {
-    let plan: PlanRecord =
-        serde_json::from_slice(entry.value()).map_err(|error| corrupt(entry).with_source(error))?;
+    let plan = match serde_json::from_slice(entry.value()) {
+        Ok(NamedPlan { named }) => PlanRecord { scheme: Scheme::Named, ..named },
+        Err(_) => decode_json(entry)?,
+    };
     // No store counts beyond 63 bits. A number that wraps would give a token that goes back.
     if plan.seq > u64::MAX >> 1 || plan.count > MAX_PARTITIONS {
         return Err(corrupt(entry));
@@ -299,7 +412,27 @@ pub(super) fn decode_plan(entry: &Entry) -> Result<PlanRecord, Error> {
 }
 
 pub(super) fn encode_plan(record: &PlanRecord) -> Bytes {
-    serde_json::to_vec(record).unwrap_or_default().into()
+    match record.scheme {
+        Scheme::Numbered => encode_json(record),
+        Scheme::Named => encode_json(&NamedPlan { named: record.clone() }),
+    }
+}
+
+pub(super) fn decode_json<T: DeserializeOwned>(entry: &Entry) -> Result<T, Error> {
+    serde_json::from_slice(entry.value()).map_err(|error| corrupt(entry).with_source(error))
+}
+
+pub(super) fn encode_json(value: &impl Serialize) -> Bytes {
+    serde_json::to_vec(value).unwrap_or_default().into()
+}
+
+/// The error of a member with a count in a named set.
+pub(super) fn has_names(plan: &Entry) -> Error {
+    let name = plan.key().collection().segments().get(1).map_or("", Name::as_str);
+    Error::new(ErrorKind::InvalidInput, "join partitions").on(format_args!("{name:?}")).because(
+        "they have names, but this member has a count; use names here too, or stop all members and \
+         delete these partitions (`hactl partitions delete`)",
+    )
 }
 
 /// A duration as records store it.
@@ -307,7 +440,7 @@ pub(super) fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-fn corrupt(entry: &Entry) -> Error {
+pub(super) fn corrupt(entry: &Entry) -> Error {
     Error::new(ErrorKind::Corrupt, "read an entry of partitions").on(entry.key()).because(
         "its value is not a valid record; stop all members, delete these partitions \
          (`hactl partitions delete`), and start the members again",
@@ -337,6 +470,7 @@ mod tests {
             granted: vec![Granted { token: 7, set: vec![0, 2] }, Granted { token: 900, set: vec![9] }],
             revoked: vec![Revoked { step: 899, set: vec![3] }],
             standby: vec![4, 5],
+            ..Assigned::default()
         }
     }
 
@@ -356,7 +490,7 @@ mod tests {
             replaces: "ä".into(),
             grown: 2,
             shrinks: true,
-            has_rejoined: false,
+            ..Ack::default()
         };
         let bytes = ack.encode();
         assert_eq!(Ack::decode(&entry(bytes.clone())), Some(ack.clone()));

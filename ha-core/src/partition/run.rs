@@ -263,7 +263,7 @@ impl Supervisor<'_> {
             let runtime = for_deadlines(self.shared.runtime());
             runtime.sleep_until(owned.partition().drain_until().unwrap_or_else(|| runtime.now())).await;
         };
-        let what = format!("partition {} of \"{}\"", owned.id(), owned.name());
+        let what = format!("partition {} of \"{}\"", owned.partition(), owned.name());
         let ended = tokio::select! {
             biased;
             ended = guarded_as(what, owned, work) => ended,
@@ -290,7 +290,9 @@ impl Supervisor<'_> {
                  wait for `revoked()` in the work, or set `restart_work`"
             }
         };
-        log::warn!(partitions = %Visible(name), partition, %token, "the work of a partition {what}");
+        let handle = owned.partition();
+        let (partitions, called) = (Visible(name), Visible(handle.name()));
+        log::warn!(%partitions, partition, name = %called, %token, "the work of a partition {what}");
         let panicked = matches!(end, End::Panicked(_));
         self.shared.emit(Event::PartitionWorkEnded { name: name.into(), partition, token, panicked });
     }

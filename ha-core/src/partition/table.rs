@@ -6,8 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::numbering::{Comparison, Numbering};
 use super::record::{
-    Assigned, Budget, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, decode_plan, encode_plan,
+    Assigned, Budget, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, Scheme, decode_plan, encode_plan,
 };
 use crate::defects::{Bug, planted};
 use crate::engine::{SAMPLE, invariant};
@@ -44,6 +45,9 @@ pub(super) struct Holder {
     pub(super) standby: Vec<u32>,
     /// The partitions in its record, granted or revoked.
     pub(super) partitions: BTreeSet<u32>,
+    /// The names that its member has yet to acknowledge, and an upper bound of their size.
+    names: BTreeMap<u32, Name>,
+    pub(super) name_bytes: usize,
 }
 
 /// The plan entry and all records, as they are once the latest step is committed.
@@ -56,6 +60,7 @@ pub(super) struct Table {
     reached: Revision,
     pub(super) holders: Vec<Holder>,
     by_member: BTreeMap<Name, usize>,
+    pub(super) numbering: Numbering,
     /// The placement of each partition; `None` for one without a holder.
     placements: Vec<Option<Placement>>,
     /// The holders whose records the next step writes.
@@ -76,6 +81,7 @@ impl Table {
             reached,
             holders: Vec::new(),
             by_member: BTreeMap::new(),
+            numbering: Numbering::default(),
             touched: BTreeSet::new(),
             plan_changed: false,
         };
@@ -130,6 +136,8 @@ impl Table {
                 evicted: false,
                 standby: Vec::new(),
                 partitions: BTreeSet::new(),
+                names: BTreeMap::new(),
+                name_bytes: 0,
             });
         }
         holder
@@ -225,6 +233,30 @@ impl Table {
         self.plan.grown = Some(grown);
     }
 
+    /// Makes this a named set for good, with room for all numbers that names have.
+    pub(super) fn use_names(&mut self) {
+        self.plan_changed |= self.plan.scheme != Scheme::Named;
+        (self.plan.scheme, self.plan.grown) = (Scheme::Named, None);
+        self.resize(self.numbering.count());
+    }
+
+    /// Changes the numbers of up to `room` names. Returns whether any has changed.
+    pub(super) fn renumber(&mut self, found: &Comparison, room: usize) -> bool {
+        let is_changed = self.numbering.update(found, &self.placements, room);
+        self.resize(self.numbering.count());
+        is_changed
+    }
+
+    /// Leaves the names of the grants up to step `seq` out of the next record of `holder`.
+    pub(super) fn forget_names(&mut self, holder: usize, seq: u64) {
+        let holder = &mut self.holders[holder];
+        let placement = |partition: u32| self.placements.get(partition as usize).copied().flatten();
+        holder.names.retain(|partition, _| {
+            placement(*partition).is_some_and(|it| it.token > seq && it.revoked_in.is_none())
+        });
+        holder.name_bytes = holder.names.values().map(stored_size).sum();
+    }
+
     /// Gives `partition` to `holder` under a new token.
     pub(super) fn grant(&mut self, partition: u32, holder: usize) {
         let before = self.placements[partition as usize].map(|placement| placement.holder);
@@ -235,6 +267,10 @@ impl Table {
         }
         self.touch(holder);
         self.holders[holder].partitions.insert(partition);
+        if let Some(name) = self.numbering.name_of(partition) {
+            self.holders[holder].names.insert(partition, name.clone());
+            self.holders[holder].name_bytes += stored_size(name);
+        }
         self.placements[partition as usize] =
             Some(Placement { holder, token: self.next_seq(), revoked_in: None });
     }
@@ -243,6 +279,7 @@ impl Table {
     pub(super) fn free(&mut self, partition: u32) {
         if let Some(placement) = self.placements[partition as usize].take() {
             self.holders[placement.holder].partitions.remove(&partition);
+            self.holders[placement.holder].names.remove(&partition);
             self.touch(placement.holder);
         }
     }
@@ -290,7 +327,7 @@ impl Table {
                 }
             };
         }
-        Write { txn, records }
+        Write { txn: self.numbering.write(txn, keys), records }
     }
 
     fn write_plan(&self, leader: Guard, keys: &Keys) -> Txn {
@@ -324,6 +361,7 @@ impl Table {
             granted: granted.into_iter().map(|(token, set)| Granted { token, set }).collect(),
             revoked: revoked.into_iter().map(|(step, set)| Revoked { step, set }).collect(),
             standby: holder.standby.clone(),
+            names: holder.names.clone(),
         }
         .encode()
     }
@@ -336,13 +374,14 @@ impl Table {
             Some(stamp) if is_plan_unchecked() => Some(stamp),
             _ => stamps.next().flatten(),
         };
-        for (holder, stamp) in holders.iter().zip(stamps) {
+        for (holder, stamp) in holders.iter().zip(&mut stamps) {
             if stamp.is_none() {
                 // The next process of that node would count as the standby.
                 self.holders[*holder].standby.clear();
             }
             self.holders[*holder].stamp = stamp;
         }
+        self.numbering.on_committed(stamps);
     }
 }
 
@@ -352,6 +391,7 @@ impl Holder {
         self.set_profile(&record.profile);
         (self.keep_ms, self.drain_ms, self.evicted) = (record.keep_ms, record.drain_ms, record.evicted);
         self.standby.clone_from(&record.standby);
+        self.names.clone_from(&record.names);
     }
 
     /// Sets the profile to the value of the member entry.
@@ -387,6 +427,11 @@ pub(super) struct WrittenRecord {
     pub(super) holder: usize,
     /// The length of the value; 0 for a deletion.
     pub(super) bytes: usize,
+}
+
+/// The most bytes that `name` takes in a record, with its length and its number.
+pub(super) fn stored_size(name: &Name) -> usize {
+    name.as_str().len() + 5
 }
 
 /// Whether a defect is planted whose steps neither compare nor write the plan entry.

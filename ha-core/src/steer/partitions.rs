@@ -15,7 +15,7 @@ use crate::visible::first_few;
 impl Steering {
     /// Deletes partitions that have no member. Done once the store has no entries for them.
     ///
-    /// This also deletes their count, the statuses of their nodes, and what is
+    /// This also deletes their count or names, the statuses of their nodes, and what is
     /// [kept](crate::partition::Partitions::keep_for) for a node that restarts. The name can then
     /// be used with any count, and tokens keep growing.
     ///

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::partition::table::Table;
+use crate::partition::table::{Table, stored_size};
 
 /// Each step names the plan entry and the leader's entry.
-const OWN_ENTRIES: usize = 2;
+pub(super) const OWN_ENTRIES: usize = 2;
 /// A step takes nothing more once its records have this size. With the two records of its last
 /// action, that is still far below the megabyte that each server accepts.
 const BYTES_MAX: usize = 400 * 1024;
-/// The most by which one action enlarges its two records.
+/// The most by which one action enlarges its two records, apart from a name.
 const ACTION_BYTES: usize = 16;
 
 /// The space that is left in one step.
@@ -37,12 +37,12 @@ impl Room {
     }
 
     /// Counts an action that was applied to `table`.
-    pub(super) fn count_action(&mut self, table: &Table) {
+    pub(super) fn count_action(&mut self, partition: u32, table: &Table) {
         if self.counted.len() < table.touched().len() {
             let new = table.touched().iter().filter(|holder| self.counted.insert(**holder));
             self.bytes += new.map(|holder| table.record_bytes(*holder)).sum::<usize>();
         }
-        self.add(ACTION_BYTES, table);
+        self.add(ACTION_BYTES + table.numbering.name_of(partition).map_or(0, stored_size), table);
     }
 
     /// Counts a record that may have changed in any way.

@@ -66,7 +66,12 @@ impl Cluster {
     /// Starts with one assignor and `owners` owners, which have only their sessions.
     pub(super) fn cold(owners: usize, partitions: u32, bounds: Bounds) -> Self {
         let owner = || Role::Owner(Box::new(OwnerState::new(keys())), Service::default());
-        let assignor = Role::Assignor(Box::new(Assignor::new(keys(), 64, 64 * 1024)));
+        let assignor = Role::Assignor(Box::new(Assignor::new(
+            keys(),
+            crate::partition::record::Scheme::Numbered,
+            64,
+            64 * 1024,
+        )));
         let roles = std::iter::once(assignor).chain((0..owners).map(|_| owner()));
         Self {
             network: Network::new(roles, bounds),
@@ -134,7 +139,8 @@ impl Cluster {
         let name = Name::internal(format!("{}-{}", process.session.as_ref().unwrap(), self.incarnations[at]));
         let record = format!(r#"{{"node":"n{at}","weight":1,"ready":true}}"#);
         let member = self.create(at, keys().members.key(name), record.into());
-        let begin = owner::Request::Begin { count: self.partitions, shrinks: false, replaces: String::new() };
+        let begin =
+            owner::Request::Begin(owner::Options { count: self.partitions, ..owner::Options::default() });
         self.request(at, Request::Owner(begin));
         self.request(at, Request::Owner(owner::Request::Entered(member)));
     }

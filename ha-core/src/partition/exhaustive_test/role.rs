@@ -45,7 +45,7 @@ pub(super) struct Run {
 impl Service {
     fn on_delivery(&mut self, delivery: owner::Delivery) {
         match delivery {
-            owner::Delivery::Start { partition, token, .. } => {
+            owner::Delivery::Start(owner::Start { partition, token, .. }) => {
                 let before = self.runs.insert(partition, Run { token, must_stop: false, is_lost: false });
                 assert!(before.is_none(), "partition {partition} starts before it has stopped");
                 self.started.push((partition, token));

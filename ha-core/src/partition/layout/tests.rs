@@ -35,13 +35,13 @@ fn feed(observer: &mut LayoutObserver, watch_id: u8, event: WatchEvent) -> Vec<L
 }
 
 fn with_a_member(keys: &Keys) -> LayoutObserver {
-    let mut observer = LayoutObserver::new(keys.clone(), Grace::default());
+    let mut observer = LayoutObserver::new(keys.clone(), super::Scheme::Numbered, Grace::default());
     feed(&mut observer, MEMBERS, shown(keys.members.key(Name::internal("s-1")), 1, Bytes::new()));
     observer
 }
 
 fn plan(seq: u64, moves: u64) -> Bytes {
-    encode_plan(&PlanRecord { seq, count: 2, grown: None, moves })
+    encode_plan(&PlanRecord { seq, count: 2, moves, ..PlanRecord::default() })
 }
 
 fn assigned(seq: u64, set: &[u32]) -> Bytes {

@@ -4,11 +4,9 @@ use super::counts::plan_within_counts;
 use super::{Plan, Planner, Problem};
 use crate::defects::{Bug, planted};
 
-/// Returns the plan of `planner`, corrected so that the members can carry it out.
-///
 /// A node that is away has a seat, so that it keeps its partitions. If the planner gives it others,
 /// those go where a second plan without such seats puts them.
-pub(crate) fn feasible_plan(planner: &dyn Planner, problem: &Problem) -> Plan {
+pub(super) fn plan_around_absent(planner: &dyn Planner, problem: &Problem) -> Plan {
     let (seats, mut plan) = (problem.seats(), plan_within_counts(planner, problem));
     let would_wait = |partition: &usize| {
         let owner = plan.owners[*partition];
@@ -40,11 +38,11 @@ mod tests {
             let all = ["a", "b", "c", "d", "e"].map(Seat::new);
             let before = planner.plan(&Problem::new(all.to_vec(), vec![None; 60])).owners;
             let seats = vec![all[0].clone().away(), all[1].clone(), all[2].clone()];
-            let after = feasible_plan(planner, &Problem::new(seats.clone(), before.clone())).owners;
+            let after = plan_around_absent(planner, &Problem::new(seats.clone(), before.clone())).owners;
             for (before, after) in before.iter().zip(&after) {
                 assert_eq!(*before == Some(0), after.unwrap() == 0);
             }
-            assert_eq!(feasible_plan(planner, &Problem::new(seats, after.clone())).owners, after);
+            assert_eq!(plan_around_absent(planner, &Problem::new(seats, after.clone())).owners, after);
         }
     }
 }

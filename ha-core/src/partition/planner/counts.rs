@@ -1,4 +1,4 @@
-//! Keeps any planner from giving a member a partition beyond its count.
+//! Keeps any planner from giving a member a partition that it cannot run.
 
 use super::{Plan, Planner, Problem};
 
@@ -28,7 +28,10 @@ pub(super) fn plan_within_counts(planner: &dyn Planner, problem: &Problem) -> Pl
     for ((partition, standbys), owner) in (0..).zip(&mut plan.standbys).zip(&plan.owners) {
         standbys.retain(|seat| knows(*seat, partition) && Some(*seat) != *owner);
     }
-    plan.complete("it is beyond the count of each member that may run it")
+    plan.complete(match problem.name_of(0) {
+        Some(_) => "the planner gave it to a member that cannot run it",
+        None => "it is beyond the count of each member that may run it",
+    })
 }
 
 #[cfg(test)]

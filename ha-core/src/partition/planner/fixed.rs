@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::Planner;
 use super::problem::{Plan, Problem};
+use super::{Planner, hash};
 
 /// Puts each partition on the node that a map names.
 ///
@@ -12,7 +12,10 @@ use super::problem::{Plan, Problem};
 /// [`Sticky`](super::Sticky) gives them to other members.
 #[derive(Clone, Debug, Default)]
 #[must_use = "a planner does nothing until a group uses it"]
-pub struct StaticMap(BTreeMap<u32, String>);
+pub struct StaticMap {
+    by_number: BTreeMap<u32, String>,
+    by_name: BTreeMap<String, String>,
+}
 
 impl StaticMap {
     /// An empty map.
@@ -22,19 +25,29 @@ impl StaticMap {
 
     /// Puts a partition on a node. A later call for the same partition replaces this one.
     pub fn put(mut self, partition: u32, node: impl Into<String>) -> Self {
-        self.0.insert(partition, node.into());
+        self.by_number.insert(partition, node.into());
+        self
+    }
+
+    /// Like [`put`](Self::put), for a named partition.
+    pub fn put_name(mut self, name: impl Into<String>, node: impl Into<String>) -> Self {
+        self.by_name.insert(name.into(), node.into());
         self
     }
 }
 
 impl Planner for StaticMap {
     fn plan(&self, problem: &Problem) -> Plan {
-        let node = |partition| self.0.get(&partition).map(String::as_str);
+        let node = |partition| match problem.name_of(partition as usize) {
+            Some(name) => self.by_name.get(name).map(String::as_str),
+            None => self.by_number.get(&partition).map(String::as_str),
+        };
         by_node(problem, node, "the map names no node for it, or that node is not available")
     }
 }
 
-/// Gives each node of a list one range of the partitions, in the order of the list.
+/// Gives each node of a list one range of the partitions, in the order of the list. Named
+/// partitions are divided by the hashes of their names.
 ///
 /// # Not promised
 /// No other node takes over, as with a [`StaticMap`].
@@ -51,9 +64,11 @@ impl HashRanges {
 
 impl Planner for HashRanges {
     fn plan(&self, problem: &Problem) -> Plan {
-        let partitions = problem.partitions().max(1);
-        let node =
-            |partition: u32| self.0.get(partition as usize * self.0.len() / partitions).map(String::as_str);
+        let range = |partition: usize| match problem.name_of(partition) {
+            Some(name) => ((hash(name.as_bytes()) >> 48) as usize * self.0.len()) >> 16,
+            None => partition * self.0.len() / problem.partitions(),
+        };
+        let node = |partition: u32| self.0.get(range(partition as usize)).map(String::as_str);
         by_node(problem, node, "the node of its range is not available")
     }
 }

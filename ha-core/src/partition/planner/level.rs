@@ -13,18 +13,25 @@ pub(super) struct Share {
     base: f64,
     /// How many partitions of this class it owns now. Each one that stays saves a move.
     present: usize,
+    is_newcomer: bool,
 }
 
 impl Share {
     pub(super) fn new(seat: usize, of: &Seat, base: usize, present: usize) -> Option<Self> {
-        (of.weight > 0).then(|| Self { seat, weight: f64::from(of.weight), base: real(base), present })
+        (of.weight > 0).then(|| Self {
+            seat,
+            weight: f64::from(of.weight),
+            base: real(base),
+            present,
+            is_newcomer: of.is_newcomer,
+        })
     }
 }
 
 /// Divides `total` partitions among `shares`, and returns the quota of each.
 ///
 /// Each seat gets the whole part of its share. The remaining partitions go to one seat each, first
-/// to the seats that would otherwise have to give a partition away.
+/// to the seats that would otherwise have to give a partition away, and then to newcomers.
 pub(super) fn quotas(shares: &[Share], total: usize) -> Vec<usize> {
     let level = level(shares, real(total));
     let wanted = |share: &Share| (level * share.weight - share.base).max(0.0);
@@ -33,9 +40,8 @@ pub(super) fn quotas(shares: &[Share], total: usize) -> Vec<usize> {
     let mut order: Vec<usize> = (0..shares.len()).collect();
     let saves = |at: usize| shares[at].present > quotas[at];
     let part = |at: usize| wanted(&shares[at]) - real(quotas[at]);
-    order.sort_by(|a, b| {
-        (saves(*b), part(*b)).partial_cmp(&(saves(*a), part(*a))).unwrap_or(std::cmp::Ordering::Equal)
-    });
+    let rank = |at: usize| (saves(at), shares[at].is_newcomer && part(at) > 0.0, part(at));
+    order.sort_by(|a, b| rank(*b).partial_cmp(&rank(*a)).unwrap_or(std::cmp::Ordering::Equal));
     // With many seats, rounding can have given out one partition too many.
     let left = total.saturating_sub(given);
     order.iter().cycle().take(if order.is_empty() { 0 } else { left }).for_each(|at| quotas[*at] += 1);

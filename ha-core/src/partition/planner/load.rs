@@ -1,19 +1,28 @@
 //! A planner that balances the measured load of partitions, with damping.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use super::Planner;
-use super::problem::{NO_MEMBER, Plan, Problem};
+use super::problem::{NO_MEMBER, Plan, Problem, Seat};
 use crate::error::{Error, ErrorKind};
 use crate::partition::record::MAX_PARTITIONS;
 use crate::sync::lock;
 
 /// The load of each partition. Your code measures and sets it, and the [`ByLoad`] planner reads it.
 /// Each load is 1 until you set it.
+///
+/// Loads stay in this process, and only those of the assignor count. So each member has to set the
+/// loads of all partitions.
 #[derive(Clone, Debug, Default)]
-pub struct Loads(Arc<Mutex<Vec<f64>>>);
+pub struct Loads(Arc<Mutex<Measured>>);
+
+#[derive(Debug, Default)]
+struct Measured {
+    by_number: Vec<f64>,
+    by_name: BTreeMap<String, f64>,
+}
 
 impl Loads {
     /// Gives each partition a load of 1.
@@ -33,12 +42,8 @@ impl Loads {
                 .on(format_args!("partition {partition}"))
                 .because(format_args!("there are at most {MAX_PARTITIONS} partitions, counted from 0")));
         }
-        if !(load.is_finite() && load > 0.0) {
-            return Err(Error::new(ErrorKind::InvalidInput, "set load")
-                .on(format_args!("partition {partition}"))
-                .because(format_args!("{load} is not a valid load; give a positive, finite number")));
-        }
-        let mut loads = lock(&self.0);
+        check_load(partition, load)?;
+        let loads = &mut lock(&self.0).by_number;
         let at = partition as usize;
         if loads.len() <= at {
             loads.resize(at + 1, 1.0);
@@ -47,18 +52,42 @@ impl Loads {
         Ok(())
     }
 
-    fn snapshot(&self, partitions: usize) -> Vec<f64> {
-        let mut loads = lock(&self.0).clone();
-        loads.resize(partitions, 1.0);
-        loads
+    /// Like [`set`](Self::set), for a named partition. A load of 1 frees the memory of a name.
+    ///
+    /// # Errors
+    /// `InvalidInput` unless `load` is positive and finite.
+    pub fn set_name(&self, name: &str, load: f64) -> Result<(), Error> {
+        check_load(name, load)?;
+        let loads = &mut lock(&self.0).by_name;
+        if load.total_cmp(&1.0).is_eq() {
+            loads.remove(name);
+        } else {
+            loads.insert(name.to_owned(), load);
+        }
+        Ok(())
     }
+
+    fn snapshot(&self, problem: &Problem) -> Vec<f64> {
+        let Measured { by_number, by_name } = &*lock(&self.0);
+        let load = |at| problem.name_of(at).map_or_else(|| by_number.get(at), |name| by_name.get(name));
+        (0..problem.partitions()).map(|at| load(at).copied().unwrap_or(1.0)).collect()
+    }
+}
+
+fn check_load(partition: impl std::fmt::Debug, load: f64) -> Result<(), Error> {
+    if load.is_finite() && load > 0.0 {
+        return Ok(());
+    }
+    Err(Error::new(ErrorKind::InvalidInput, "set load")
+        .on(format_args!("partition {partition:?}"))
+        .because(format_args!("{load} is not a valid load; give a positive, finite number")))
 }
 
 /// Balances the load of partitions rather than their number.
 ///
 /// Loads change all the time, and a move costs more than a slight imbalance. So a member within 10
 /// % of its share loses no partition. A member above that loses at most 80 % of its excess, so that
-/// the load does not swing back.
+/// the load does not swing back. A new member can therefore stay idle.
 #[derive(Clone, Debug)]
 #[must_use = "a planner does nothing until a group uses it"]
 pub struct ByLoad {
@@ -91,7 +120,7 @@ impl ByLoad {
 
 impl Planner for ByLoad {
     fn plan(&self, problem: &Problem) -> Plan {
-        let loads = self.loads.snapshot(problem.partitions());
+        let loads = self.loads.snapshot(problem);
         let mut balance = Balance::new(problem, &loads);
         balance.place_unowned();
         balance.relieve(self.band, self.damping);
@@ -101,7 +130,10 @@ impl Planner for ByLoad {
 
 /// The owners and the load of each seat, while a plan is made.
 struct Balance<'a> {
+    seats: &'a [Seat],
     loads: &'a [f64],
+    /// How many partitions each seat has.
+    counts: Vec<usize>,
     weights: Vec<f64>,
     owners: Vec<Option<u32>>,
     held: Vec<f64>,
@@ -114,17 +146,18 @@ struct Balance<'a> {
 struct Fullness(u64);
 
 impl<'a> Balance<'a> {
-    fn new(problem: &Problem, loads: &'a [f64]) -> Self {
-        let weights: Vec<f64> = problem.seats().iter().map(|seat| f64::from(seat.weight)).collect();
-        let owned = |owner: &Option<u32>| owner.filter(|seat| weights[*seat as usize] > 0.0);
-        let owners: Vec<Option<u32>> = problem.owners().iter().map(owned).collect();
-        let mut held = vec![0.0; weights.len()];
-        for (owner, load) in owners.iter().zip(loads) {
-            if let Some(seat) = owner {
-                held[*seat as usize] += load;
+    fn new(problem: &'a Problem, loads: &'a [f64]) -> Self {
+        let seats = problem.seats();
+        let weights: Vec<f64> = seats.iter().map(|seat| f64::from(seat.weight)).collect();
+        let (counts, held, owners) = (vec![0; seats.len()], vec![0.0; seats.len()], vec![None; loads.len()]);
+        let mut balance = Self { seats, loads, counts, weights, owners, held, order: BTreeSet::new() };
+        for (at, owner) in problem.owners().iter().enumerate() {
+            if let Some(seat) = owner.filter(|seat| balance.fits(*seat, at)) {
+                balance.owners[at] = Some(seat);
+                balance.counts[seat as usize] += 1;
+                balance.held[seat as usize] += loads[at];
             }
         }
-        let mut balance = Self { loads, weights, owners, held, order: BTreeSet::new() };
         let seats = 0_u32..u32::try_from(balance.weights.len()).unwrap_or(u32::MAX);
         let with_weight = seats.filter(|seat| balance.weights[*seat as usize] > 0.0);
         balance.order = with_weight.map(|seat| (balance.fullness(seat), seat)).collect();
@@ -134,6 +167,24 @@ impl<'a> Balance<'a> {
     fn fullness(&self, seat: u32) -> Fullness {
         // The bits of non-negative floats sort like their values.
         Fullness((self.held[seat as usize].max(0.0) / self.weights[seat as usize]).to_bits())
+    }
+
+    fn fits(&self, seat: u32, partition: usize) -> bool {
+        let (held, seat) = (self.counts[seat as usize], &self.seats[seat as usize]);
+        seat.weight > 0 && seat.has_room(held) && partition.try_into().is_ok_and(|it| seat.knows(it))
+    }
+
+    fn emptiest_for(&self, partition: usize) -> Option<u32> {
+        self.order.iter().map(|(_, seat)| *seat).find(|seat| self.fits(*seat, partition))
+    }
+
+    fn put(&mut self, partition: usize, to: u32) {
+        if let Some(from) = self.owners[partition].replace(to) {
+            self.counts[from as usize] -= 1;
+            self.add(from, -self.loads[partition]);
+        }
+        self.counts[to as usize] += 1;
+        self.add(to, self.loads[partition]);
     }
 
     fn add(&mut self, seat: u32, load: f64) {
@@ -148,9 +199,9 @@ impl<'a> Balance<'a> {
             (0..self.owners.len()).filter(|at| self.owners[*at].is_none()).collect();
         unowned.sort_by_key(|at| Reverse(Fullness(self.loads[*at].to_bits())));
         for at in unowned {
-            let Some((_, seat)) = self.order.first().copied() else { return };
-            self.owners[at] = Some(seat);
-            self.add(seat, self.loads[at]);
+            if let Some(seat) = self.emptiest_for(at) {
+                self.put(at, seat);
+            }
         }
     }
 
@@ -172,13 +223,11 @@ impl<'a> Balance<'a> {
         for at in heaviest {
             let Some(from) = self.owners[at] else { continue };
             let load = self.loads[at];
-            let Some((_, to)) = self.order.first().copied() else { return };
+            let Some(to) = self.emptiest_for(at) else { continue };
             let fits = self.held[to as usize] + load <= mean * self.weights[to as usize] * (1.0 + band);
             if load <= budgets[from as usize] && fits {
                 budgets[from as usize] -= load;
-                self.owners[at] = Some(to);
-                self.add(from, -load);
-                self.add(to, load);
+                self.put(at, to);
             }
         }
     }

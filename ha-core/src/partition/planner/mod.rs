@@ -14,20 +14,22 @@
 
 mod absent;
 mod counts;
+mod feasible;
 mod fixed;
 mod level;
 mod load;
+mod matching;
 mod problem;
 mod rendezvous;
 mod standby;
 mod sticky;
 
-pub(crate) use absent::feasible_plan;
+pub(crate) use feasible::feasible_plan;
 pub use fixed::{HashRanges, StaticMap};
 pub use load::{ByLoad, Loads};
 pub use problem::{Plan, Problem, Seat, Unplaced};
 pub use rendezvous::Rendezvous;
-pub(crate) use rendezvous::rank;
+pub(crate) use rendezvous::{hash, rank};
 pub use sticky::{Requirement, Sticky};
 
 /// Chooses the owner of each partition.
@@ -56,7 +58,8 @@ pub trait Planner: Send + Sync + 'static {
     /// A partition counts as unplaced if the plan omits it, or gives it to a seat that does not
     /// exist. If the plan gives it to a seat that does not [know](Seat::knows) it, the planner is
     /// called again without such seats. The same happens if it gives further partitions to a node
-    /// that is away for a restart.
+    /// that is away for a restart. A name on a seat that does not know it stays unplaced, and so does
+    /// any partition beyond the [limit](Seat::has_room) of its seat.
     fn plan(&self, problem: &Problem) -> Plan;
 }
 

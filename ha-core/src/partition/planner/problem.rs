@@ -1,8 +1,12 @@
 //! The input and the output of a planner.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Arc;
 
+use crate::error::{Error, ErrorKind};
 use crate::group::MemberRecord;
+use crate::names::Name;
 
 /// A member that can run partitions, as a planner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,12 +19,19 @@ pub struct Seat {
     pub(super) partitions: u32,
     /// Its node is expected back from a restart.
     pub(super) is_away: bool,
+    /// It takes only partitions without an owner.
+    pub(super) is_newcomer: bool,
+    can_run: Option<BTreeSet<String>>,
+    /// The positions of those names in the problem: ascending ranges that do not overlap.
+    known: Option<Vec<Range<usize>>>,
+    at_most: Option<u32>,
 }
 
 impl Seat {
     /// The seat of `member`.
     pub(crate) fn of(member: &MemberRecord) -> Self {
         let mut seat = Self::new(member.node.as_str()).weight(member.weight);
+        (seat.can_run, seat.at_most) = (member.can_run.clone(), member.at_most);
         if let Some(zone) = &member.zone {
             seat = seat.zone(zone.as_str());
         }
@@ -38,12 +49,20 @@ impl Seat {
             labels: BTreeMap::new(),
             partitions: u32::MAX,
             is_away: false,
+            is_newcomer: false,
+            can_run: None,
+            known: None,
+            at_most: None,
         }
     }
 
     /// Marks the seat of a node that is expected back. It only keeps the partitions that it has.
     pub(crate) fn away(self) -> Self {
         Self { is_away: true, ..self }
+    }
+
+    pub(crate) fn newcomer(self, is_newcomer: bool) -> Self {
+        Self { is_newcomer, ..self }
     }
 
     /// Sets the size of its share, relative to the other seats. With 0 it gets no partition, and
@@ -79,10 +98,57 @@ impl Seat {
         self
     }
 
-    /// Whether its member can run `partition`. Members differ in this while the count changes.
+    /// Sets the names that its member [can run](crate::group::Profile::can_run). Default: all.
+    #[must_use]
+    pub fn can_run(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.can_run = Some(names.into_iter().map(Into::into).collect());
+        self
+    }
+
+    /// Sets how many partitions its member runs at most. Default: no limit.
+    #[must_use]
+    pub fn at_most(mut self, partitions: u32) -> Self {
+        self.at_most = Some(partitions);
+        self
+    }
+
+    /// Whether its member can run `partition`. Members differ in this while the count changes, and
+    /// if they can run only some names.
     #[must_use]
     pub fn knows(&self, partition: u32) -> bool {
-        partition < self.partitions
+        let at = partition as usize;
+        let has = |ranges: &Vec<Range<usize>>| {
+            ranges.get(ranges.partition_point(|range| range.end <= at)).is_some_and(|range| range.start <= at)
+        };
+        partition < self.partitions && self.known.as_ref().is_none_or(has)
+    }
+
+    /// Whether its member may get another partition if it already has `held`.
+    #[must_use]
+    pub fn has_room(&self, held: usize) -> bool {
+        self.at_most.is_none_or(|most| held < most as usize)
+    }
+
+    /// Whether its member cannot run all of this many partitions, apart from its count.
+    pub(super) fn is_limited(&self, partitions: usize) -> bool {
+        self.known.is_some() || !self.has_room(partitions.saturating_sub(1))
+    }
+
+    /// Finds the names that it can run in `names`. Those are sorted, so a prefix is one range.
+    fn look_up(&mut self, names: &[Name]) {
+        let Some(patterns) = &self.can_run else { return };
+        let range = |pattern: &String| {
+            let prefix = pattern.strip_suffix('*');
+            let start = names.partition_point(|name| name.as_str() < prefix.unwrap_or(pattern));
+            let matches =
+                |name: &Name| prefix.map_or(name.as_str() == pattern, |it| name.as_str().starts_with(it));
+            start..start + names[start..].partition_point(matches)
+        };
+        let mut ranges = Vec::from_iter(patterns.iter().map(range));
+        // Two ranges are apart, or one contains the other.
+        ranges.sort_by_key(|range| (range.start, usize::MAX - range.end));
+        ranges.dedup_by(|next, outer| next.end <= outer.end);
+        self.known = Some(ranges);
     }
 
     pub(crate) fn count(&self) -> u32 {
@@ -103,12 +169,19 @@ impl Seat {
 }
 
 /// The input of a planner: the members that can run partitions, and the present owners.
+///
+/// In a named set, the partitions of a problem are positions in the sorted list of names. They
+/// shift when the list changes, so identify a partition by [`name_of`](Self::name_of).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a problem does nothing until a planner is asked"]
 pub struct Problem {
     seats: Vec<Seat>,
     owners: Vec<Option<u32>>,
     standbys: Vec<Vec<u32>>,
+    /// It is empty in a numbered set.
+    names: Arc<[Name]>,
+    /// Whether a partition may leave its owner for the sake of balance.
+    pub(super) allows_moves: bool,
 }
 
 impl Problem {
@@ -117,7 +190,54 @@ impl Problem {
     pub fn new(seats: Vec<Seat>, mut owners: Vec<Option<u32>>) -> Self {
         let known = seats.len();
         owners.iter_mut().for_each(|owner| *owner = owner.filter(|seat| (*seat as usize) < known));
-        Self { seats, owners, standbys: Vec::new() }
+        Self { seats, owners, standbys: Vec::new(), names: Arc::default(), allows_moves: true }
+    }
+
+    /// Gives the partitions these names.
+    ///
+    /// # Errors
+    /// `InvalidInput` unless there is one valid name for each partition, in ascending order.
+    pub fn with_names(self, names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, Error> {
+        let parsed = names.into_iter().zip(0..).map(|(name, at)| Ok((Name::parse(name.as_ref())?, at)));
+        let names = parsed.collect::<Result<Vec<_>, Error>>()?;
+        if names.len() != self.partitions() || !names.is_sorted_by(|one, next| one.0 < next.0) {
+            return Err(Error::new(ErrorKind::InvalidInput, "name the partitions of a problem")
+                .because("give one name for each partition, in ascending order"));
+        }
+        Ok(self.of_names(&names))
+    }
+
+    /// The problem of these sorted names, each of which is the partition with its number in this one.
+    pub(crate) fn of_names(mut self, names: &[(Name, u32)]) -> Self {
+        let numbers = || names.iter().map(|(_, number)| *number as usize);
+        self.owners = numbers().map(|number| self.owners.get(number).copied().flatten()).collect();
+        self.standbys = numbers().map(|number| self.standbys_of(number).to_vec()).collect();
+        self.names = names.iter().map(|(name, _)| name.clone()).collect();
+        self.seats.iter_mut().for_each(|seat| seat.look_up(&self.names));
+        self
+    }
+
+    pub(crate) fn without_moves(self) -> Self {
+        Self { allows_moves: false, ..self }
+    }
+
+    pub(crate) fn shared_names(&self) -> Arc<[Name]> {
+        Arc::clone(&self.names)
+    }
+
+    /// The name of `partition`; `None` in a numbered set.
+    #[must_use]
+    pub fn name_of(&self, partition: usize) -> Option<&str> {
+        self.names.get(partition).map(Name::as_str)
+    }
+
+    /// Whether a newcomer has less than the average. It then goes before the standbys, because a
+    /// roll-out is about to replace those.
+    pub(super) fn has_waiting_newcomer(&self) -> bool {
+        let mut held = vec![0; self.seats.len()];
+        self.owners.iter().flatten().for_each(|owner| held[*owner as usize] += 1);
+        let average = (self.partitions() / self.seats.len().max(1)).max(1);
+        self.seats.iter().zip(held).any(|(seat, held)| seat.is_newcomer && held < average)
     }
 
     /// The same problem with only the seats in `some`, which is in ascending order.
@@ -125,8 +245,8 @@ impl Problem {
         let seats = some.iter().map(|seat| self.seats[*seat as usize].clone()).collect();
         let renumber = |seat: &u32| u32::try_from(some.binary_search(seat).ok()?).ok();
         let standbys = self.standbys.iter().map(|seats| seats.iter().filter_map(renumber).collect());
-        Self::new(seats, self.owners.iter().map(|owner| renumber(owner.as_ref()?)).collect())
-            .with_standbys(standbys.collect())
+        let owners = self.owners.iter().map(|owner| renumber(owner.as_ref()?)).collect();
+        Self { seats, owners, standbys: standbys.collect(), names: self.shared_names(), ..*self }
     }
 
     /// Sets the present standbys of each partition, in the order in which they take over.
@@ -207,6 +327,16 @@ impl Plan {
         self.standbys.truncate(partitions);
         self.standbys.iter_mut().for_each(|standbys| standbys.retain(known));
         self.complete("the planner gave it to no existing member")
+    }
+
+    /// Moves each partition from its position to its number, which is below `count`.
+    pub(crate) fn spread(mut self, numbers: impl Iterator<Item = u32>, count: u32) -> Self {
+        let (mut owners, mut standbys) = (vec![None; count as usize], vec![Vec::new(); count as usize]);
+        for (at, number) in numbers.enumerate() {
+            owners[number as usize] = self.owners[at];
+            standbys[number as usize] = self.standbys.get_mut(at).map(std::mem::take).unwrap_or_default();
+        }
+        Self { owners, standbys, ..self }
     }
 
     /// For each partition, its seat.

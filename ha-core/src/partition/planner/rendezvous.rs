@@ -25,15 +25,27 @@ impl Rendezvous {
 
 impl Planner for Rendezvous {
     fn plan(&self, problem: &Problem) -> Plan {
-        let nodes: Vec<(u64, u32)> =
-            problem.seats().iter().map(|seat| (hash(seat.node.as_bytes()), seat.weight)).collect();
-        let owner = |partition: usize| {
-            let key = mix(partition as u64);
-            let ranked = (0_u32..).zip(&nodes).filter(|(_, (_, weight))| *weight > 0);
-            let ranked = ranked.map(|(seat, (node, weight))| (score(*node, key, *weight), seat));
-            ranked.max_by(|(a, x), (b, y)| a.total_cmp(b).then(y.cmp(x))).map(|(_, seat)| seat)
-        };
-        Plan::new((0..problem.partitions()).map(owner).collect())
+        let seats = problem.seats();
+        let nodes: Vec<u64> = seats.iter().map(|seat| hash(seat.node.as_bytes())).collect();
+        let (mut owners, mut held) = (vec![None; problem.partitions()], vec![0; seats.len()]);
+        // Partitions that run come first, so that a new one cannot take the last place of a seat.
+        let mut partitions = Vec::from_iter((0_u32..).zip(problem.owners()));
+        partitions.sort_by_key(|(_, owner)| owner.is_none());
+        for (partition, _) in partitions {
+            let key = problem
+                .name_of(partition as usize)
+                .map_or(mix(partition.into()), |name| hash(name.as_bytes()));
+            let fits = |at: &usize| {
+                seats[*at].weight > 0 && seats[*at].knows(partition) && seats[*at].has_room(held[*at])
+            };
+            let ranked =
+                (0..seats.len()).filter(fits).map(|at| (score(nodes[at], key, seats[at].weight), at));
+            if let Some((_, seat)) = ranked.max_by(|(a, x), (b, y)| a.total_cmp(b).then(y.cmp(x))) {
+                held[seat] += 1;
+                owners[partition as usize] = seat.try_into().ok();
+            }
+        }
+        Plan::new(owners)
     }
 }
 
@@ -52,7 +64,7 @@ fn score(node: u64, key: u64, weight: u32) -> f64 {
 
 /// FNV-1a, followed by a mixer. The hash must never change, and the hashers of the standard library
 /// do not promise that.
-fn hash(bytes: &[u8]) -> u64 {
+pub(crate) fn hash(bytes: &[u8]) -> u64 {
     let fnv = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
     mix(bytes.iter().fold(0xcbf2_9ce4_8422_2325, fnv))
 }

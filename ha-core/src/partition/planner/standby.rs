@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::problem::{Plan, Problem, Seat, Unplaced};
 
 /// Whether a seat may run a partition.
-type MayRun<'a> = &'a dyn Fn(&Seat, u32) -> bool;
+pub(super) type MayRun<'a> = &'a dyn Fn(&Seat, u32) -> bool;
 
 /// Names `count` standbys for each partition of `plan`. It begins with the present ones.
 pub(super) fn choose(problem: &Problem, count: usize, may_run: MayRun<'_>, plan: &mut Plan) {

@@ -3,14 +3,16 @@
 //! It groups the partitions into classes that the same seats may run. For each class it computes a
 //! quota per seat. Up to that quota, a seat takes the ownerless partitions for which it stands by,
 //! and then keeps its own. The other partitions go to the seats that have room.
+//!
+//! Members with limits can make each partition a class of its own, so [`matching`] plans for those.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::level::{Share, quotas};
-use super::problem::{NO_MEMBER, Plan, Problem, Seat};
-use super::{Planner, standby};
+use super::problem::{Plan, Problem, Seat};
+use super::{Planner, matching, standby};
 
 /// Gives each member its share, and moves as few partitions as possible.
 ///
@@ -21,6 +23,8 @@ use super::{Planner, standby};
 ///   other partition moves. The partitions of a member that leaves are spread over the others.
 /// * A partition that no member may run is [unplaced](Plan::unplaced). The others are still
 ///   planned.
+/// * If members can run only [some names](Seat::can_run) or have a [limit](Seat::at_most), as many
+///   partitions as possible are placed. No single move would then make the shares more even.
 #[derive(Clone, Debug, Default)]
 #[must_use = "a planner does nothing until a group uses it"]
 pub struct Sticky {
@@ -38,7 +42,8 @@ impl Sticky {
     ///
     /// A member has to meet all requirements of a partition. Such partitions are balanced among the
     /// members that may run them, and the remaining partitions fill up the other members. The
-    /// planner ignores requirements after the first 64.
+    /// planner ignores requirements after the first 64. In a named set only the range `0..u32::MAX`
+    /// is useful; members say which names they [can run](crate::group::Profile::can_run).
     pub fn require(mut self, partitions: Range<u32>, requirement: Requirement) -> Self {
         if self.rules.len() < 64 {
             self.rules.push((partitions, requirement));
@@ -60,6 +65,27 @@ impl Sticky {
     fn may_run(&self, seat: &Seat, partition: u32) -> bool {
         let mut rules = self.rules.iter().filter(|(range, _)| range.contains(&partition));
         seat.knows(partition) && rules.all(|(_, requirement)| requirement.is_met_by(seat))
+    }
+
+    /// Places one class after the other, and returns the owners.
+    fn fill(&self, problem: &Problem) -> Vec<Option<u32>> {
+        let mut filling = Filling::new(problem);
+        if self.rules.is_empty()
+            && problem.seats().iter().all(|seat| seat.partitions as usize >= problem.partitions())
+        {
+            let all: Vec<u32> = (0..u32::try_from(problem.partitions()).unwrap_or(u32::MAX)).collect();
+            filling.place(&all, &(0..problem.seats().len()).collect::<Vec<_>>());
+        } else {
+            let classes = self.classes(problem);
+            let mut classes: Vec<_> =
+                classes.iter().map(|(class, of)| (self.eligible(*class, problem), *class, of)).collect();
+            // The class with the fewest seats is placed first.
+            classes.sort_by_key(|(seats, class, _)| (seats.len(), Reverse(*class)));
+            for (seats, _, partitions) in &classes {
+                filling.place(partitions, seats);
+            }
+        }
+        filling.owners
     }
 
     /// Groups the partitions by the rules that they fall under, and by the seats that know them.
@@ -130,30 +156,12 @@ struct Class {
 
 impl Planner for Sticky {
     fn plan(&self, problem: &Problem) -> Plan {
-        let mut filling = Filling::new(problem);
-        if self.rules.is_empty()
-            && problem.seats().iter().all(|seat| seat.partitions as usize >= problem.partitions())
-        {
-            let all: Vec<u32> = (0..u32::try_from(problem.partitions()).unwrap_or(u32::MAX)).collect();
-            filling.place(&all, &(0..problem.seats().len()).collect::<Vec<_>>());
-        } else {
-            let classes = self.classes(problem);
-            let mut classes: Vec<_> =
-                classes.iter().map(|(class, of)| (self.eligible(*class, problem), *class, of)).collect();
-            // The class with the fewest seats is placed first.
-            classes.sort_by_key(|(seats, class, _)| (seats.len(), Reverse(*class)));
-            for (seats, _, partitions) in &classes {
-                filling.place(partitions, seats);
-            }
-        }
-        let mut plan = Plan { owners: filling.owners, ..Plan::default() }.complete(NO_MEMBER);
+        let may_run = |seat: &Seat, partition| self.may_run(seat, partition);
+        let is_limited = problem.seats().iter().any(|seat| seat.is_limited(problem.partitions()));
+        let mut plan =
+            Plan::new(if is_limited { matching::owners(problem, &may_run) } else { self.fill(problem) });
         if self.standbys > 0 {
-            standby::choose(
-                problem,
-                self.standbys,
-                &|seat, partition| self.may_run(seat, partition),
-                &mut plan,
-            );
+            standby::choose(problem, self.standbys, &may_run, &mut plan);
         }
         plan
     }
@@ -180,7 +188,11 @@ impl<'a> Filling<'a> {
                 present[owner as usize] += 1;
             }
         }
-        let heirs = self.heirs(partitions, seats, &mut present);
+        let heirs = if self.problem.has_waiting_newcomer() {
+            Vec::new()
+        } else {
+            self.heirs(partitions, seats, &mut present)
+        };
         let of = self.problem.seats();
         let share = |seat: &usize| Share::new(*seat, &of[*seat], self.held[*seat], present[*seat]);
         let shares: Vec<Share> = seats.iter().filter_map(share).collect();

@@ -51,7 +51,7 @@ impl Bench {
             now: 1,
         };
         bench.feed(Input::SessionUp { session: SessionId::parse("s1").unwrap(), hold_until: None });
-        bench.feed(Input::Request(Request::Begin { count: 4, shrinks: false, replaces: String::new() }));
+        bench.feed(Input::Request(Request::Begin(super::Options { count: 4, ..super::Options::default() })));
         bench.feed(Input::Request(Request::Entered(bench.entered())));
         bench.commit();
         bench
@@ -163,7 +163,9 @@ impl Bench {
         delivered
             .iter()
             .map(|delivery| match delivery {
-                Delivery::Start { partition, token, .. } => format!("start {partition} by {token}"),
+                Delivery::Start(super::Start { partition, token, .. }) => {
+                    format!("start {partition} by {token}")
+                }
                 Delivery::Revoke { partition, .. } => format!("revoke {partition}"),
                 Delivery::End { partition, reason, .. } => format!("end {partition}: {reason:?}"),
                 other => format!("{other:?}"),
@@ -376,7 +378,7 @@ fn a_join_that_ends_after_the_shutdown_has_begun_holds_nothing_up() {
     let mut bench = Bench::member();
     bench.feed(Input::Closing);
     bench.commit();
-    bench.feed(Input::Request(Request::Begin { count: 4, shrinks: false, replaces: String::new() }));
+    bench.feed(Input::Request(Request::Begin(super::Options { count: 4, ..super::Options::default() })));
     assert!(bench.owner.is_idle());
 }
 

@@ -2,6 +2,7 @@
 
 mod balance;
 mod limits;
+mod names;
 
 use super::{Plan, Planner, Problem, Seat};
 
