@@ -32,6 +32,7 @@ the_first_seeds_pass! {
     stored_entries_keep_their_invariants: Store,
     fleets_recover: Fleet,
     kept_items_keep_their_invariants: Trackers,
+    named_partitions_keep_their_invariants: Names,
 }
 
 #[test]

@@ -7,7 +7,7 @@ use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables};
 
-const RECIPES: [&str; 15] = [
+const RECIPES: [&str; 16] = [
     "mutex",
     "election",
     "shared",
@@ -23,6 +23,7 @@ const RECIPES: [&str; 15] = [
     "cas",
     "fleet",
     "trackers",
+    "names",
 ];
 /// How many commit digits choose the first seed. Times `SEEDS_PER_COMMIT`, they must fit a `u64`.
 const DIGITS: usize = 10;
@@ -46,7 +47,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     let from = commit.as_deref().map_or(0, first_seed).to_string();
     for recipe in RECIPES {
         // A seed of these workloads takes three times as long as one of `work`.
-        let is_slow = ["workers", "service", "keys", "cas", "fleet", "trackers"].contains(&recipe);
+        let is_slow = ["workers", "service", "keys", "cas", "fleet", "trackers", "names"].contains(&recipe);
         let fresh = if is_slow { if_slow } else { fresh };
         let seeds = ["--recipe", recipe, "--from", &from, "--count", fresh];
         command::run(&mut simulation(workspace, tier, &seeds))?;

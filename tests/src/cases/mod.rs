@@ -122,6 +122,8 @@ const RECIPES: &[&[Case]] = &[
     job::commands::CASES,
     group::barrier::CASES,
     partition::recovery::CASES,
+    partition::names::CASES,
+    partition::deployments::CASES,
     session::stalls::CASES,
 ];
 

@@ -94,10 +94,17 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            return ![Subject::Keys, Subject::Crashes, Subject::Cas, Subject::Fleet, Subject::Trackers]
-                .contains(&subject);
+            return ![
+                Subject::Keys,
+                Subject::Crashes,
+                Subject::Cas,
+                Subject::Fleet,
+                Subject::Trackers,
+                Subject::Names,
+            ]
+            .contains(&subject);
         };
-        if let Some(workload) = workload_with_items(bug).or_else(|| is_of_cas(bug).then_some(Subject::Cas)) {
+        if let Some(workload) = only_workload(bug).or_else(|| is_of_cas(bug).then_some(Subject::Cas)) {
             return subject == workload;
         }
         match bug {
@@ -211,8 +218,8 @@ impl Defect {
     }
 }
 
-/// The workload that reveals `bug`, if it is a stall or a defect of work-sets, slots or rate limits.
-fn workload_with_items(bug: Bug) -> Option<Subject> {
+/// The workload that reveals `bug`, if only one does, apart from `cas`.
+fn only_workload(bug: Bug) -> Option<Subject> {
     match bug {
         Bug::CompletedUntokened
         | Bug::AttemptAsToken
@@ -263,6 +270,12 @@ fn workload_with_items(bug: Bug) -> Option<Subject> {
         | Bug::RecallIgnored
         | Bug::OverdueItemKept
         | Bug::KeptItemOverwritten => Some(Subject::Trackers),
+        Bug::NumberFreedEarly
+        | Bug::NumbersForgotten
+        | Bug::RemovalMissed
+        | Bug::NumberKept
+        | Bug::OldListApplied
+        | Bug::LimitExceededInMove => Some(Subject::Names),
         _ => None,
     }
 }

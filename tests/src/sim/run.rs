@@ -12,8 +12,8 @@ use super::focus::Focus;
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    cas, crashes, election, fleet, group, keys, mutex, partitions, service, shared, slots, steering, store,
-    trackers, work, workers,
+    cas, crashes, election, fleet, group, keys, mutex, names, partitions, service, shared, slots, steering,
+    store, trackers, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -53,6 +53,8 @@ pub enum Subject {
     Fleet,
     /// The nodes poll items that they keep, and change them.
     Trackers,
+    /// The nodes own named partitions, and change the list of names.
+    Names,
 }
 
 impl Subject {
@@ -73,6 +75,7 @@ impl Subject {
         Self::Cas,
         Self::Fleet,
         Self::Trackers,
+        Self::Names,
     ];
 
     /// The events that must occur in a large batch of this workload.
@@ -94,6 +97,7 @@ impl Subject {
             Self::Crashes => &[Counter::OF_RECIPES, &[Counter::CrashReported, Counter::CrashReportedLate]],
             Self::Cas => &[Counter::OF_CAS],
             Self::Trackers => &[&[Counter::KeptItemRescued, Counter::KeptItemMerged]],
+            Self::Names => &[&[Counter::LastAct, Counter::Revoked, Counter::ShutDown]],
             Self::Fleet => &[&[Counter::Crashed, Counter::Restarted, Counter::StallReported]],
         };
         let common = (![Self::Cas, Self::Fleet].contains(&self)).then_some(&Counter::COMMON);
@@ -117,7 +121,7 @@ impl Subject {
             // If the store loses the entry of a worker, others make its items ready during the
             // hold. No second claim follows, but W3 forbids it.
             Self::Work => fault != FaultKind::Lose,
-            Self::Workers | Self::Steering | Self::Service | Self::Keys | Self::Trackers => {
+            Self::Workers | Self::Steering | Self::Service | Self::Keys | Self::Trackers | Self::Names => {
                 ![FaultKind::Lose, FaultKind::Delete].contains(&fault)
             }
             // This workload injects its own store faults.
@@ -146,6 +150,7 @@ impl Subject {
             Self::Cas => scene.program(),
             Self::Fleet => fleet.program(),
             Self::Trackers => trackers::program(),
+            Self::Names => names::program(),
         }
     }
 
@@ -168,7 +173,13 @@ impl Subject {
             Self::Work => {
                 &[items::ITEMS, items::WORKERS, items::DONE, items::DEAD, items::TALLIES, slots::SLOTS]
             }
-            Self::Workers | Self::Service | Self::Keys | Self::Cas | Self::Fleet | Self::Trackers => &[],
+            Self::Workers
+            | Self::Service
+            | Self::Keys
+            | Self::Cas
+            | Self::Fleet
+            | Self::Trackers
+            | Self::Names => &[],
             Self::Store => &[store::OWNED],
             Self::Steering => steering::COLLECTIONS,
             Self::Crashes => {
@@ -197,6 +208,7 @@ impl Subject {
             Self::Cas => "cas",
             Self::Fleet => "fleet",
             Self::Trackers => "trackers",
+            Self::Names => "names",
         }
     }
 }
@@ -266,6 +278,7 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Cas => cas::Trouble::of(seed).shape(&mut plan),
         Subject::Fleet => fleet::Trouble::shape(seed, &mut plan),
         Subject::Trackers => trackers::shape(seed, &mut plan),
+        Subject::Names => names::shape(&mut plan),
         _ => {}
     }
     // These seeds include none that the tests keep for a defect.

@@ -13,21 +13,27 @@
 //! | [`recovery`] | `partitions_recovering::` | restarts of all members, standbys, outages |
 //! | [`counts`] | `partitions_counts::` | members that disagree about the count |
 //! | [`endings`] | `partitions_ending::` | work that returns or panics; deleting partitions |
+//! | [`names`] | `partitions_named::` | the list of names, limits of members, converting a set |
+//! | [`deployments`] | `partitions_deploying::` | checkpoints at a shutdown, roll-outs |
 
 pub(super) mod assignment;
 pub(super) mod counts;
+pub(super) mod deployments;
 pub(super) mod endings;
 pub(super) mod faults;
 pub(super) mod moves;
+pub(super) mod names;
 pub(super) mod planners;
 pub(super) mod recovery;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use ha_core::Coordinator;
 use ha_core::partition::Partitions;
 
-use crate::fixtures::{Ledger, Worker};
+use crate::InTime;
+use crate::fixtures::{Context, Ledger, Worker};
 
 /// The name of the partitions in these cases.
 const NAME: &str = "sensors";
@@ -40,4 +46,26 @@ fn partitions(node: &Coordinator, count: u32) -> Partitions {
 /// Starts a member that runs each partition until it is revoked.
 fn work(ledger: &Arc<Ledger>, node: &Coordinator, count: u32) -> Worker {
     Worker::start(ledger, node, partitions(node, count))
+}
+
+/// A node that runs each of its partitions until that is revoked.
+struct Member {
+    node: Coordinator,
+    _worker: Worker,
+}
+
+impl Member {
+    async fn start(
+        cx: &Context,
+        ledger: &Arc<Ledger>,
+        name: &str,
+        handle: impl Fn(&Coordinator) -> Partitions,
+    ) -> Self {
+        let node = cx.node(name).await;
+        Self { _worker: Worker::start(ledger, &node, handle(&node)), node }
+    }
+
+    async fn stop(self) {
+        self.node.shutdown(Duration::from_secs(30)).await.in_time();
+    }
 }

@@ -1,16 +1,14 @@
 //! Partitions run again without an operator, and routers keep their answers meanwhile.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use ha_core::Coordinator;
 use ha_core::group::Profile;
 use ha_core::inspect::Cause;
-use ha_core::partition::Partitions;
 use ha_core::partition::planner::Sticky;
 
-use super::{NAME, partitions, work};
+use super::{Member, NAME, partitions, work};
 use crate::InTime;
 use crate::cases::common::CUT;
 use crate::faults::Fault;
@@ -27,27 +25,6 @@ crate::case::cases! {
     an_owner_has_its_latest_address { guarantee: "G181" }
     a_router_keeps_members_and_owners_until_they_have_rejoined { guarantee: "G362", needs: [CUT] }
     partitions_of_an_earlier_process_are_a_problem { guarantee: "G339" }
-}
-
-struct Member {
-    node: Coordinator,
-    _worker: Worker,
-}
-
-impl Member {
-    async fn start(
-        cx: &Context,
-        ledger: &Arc<Ledger>,
-        name: &str,
-        handle: fn(&Coordinator) -> Partitions,
-    ) -> Self {
-        let node = cx.node(name).await;
-        Self { _worker: Worker::start(ledger, &node, handle(&node)), node }
-    }
-
-    async fn stop(self) {
-        self.node.shutdown(Duration::from_secs(30)).await.in_time();
-    }
 }
 
 async fn sixty_members_restart_together(cx: Context) {

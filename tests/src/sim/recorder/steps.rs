@@ -142,7 +142,7 @@ impl Cluster {
 
     /// Crashes the assignor before it receives the answer to its step, if the plan of the run says
     /// so.
-    fn maybe_crash_assignor(self: &Arc<Self>, session: &str) {
+    pub(crate) fn maybe_crash_assignor(self: &Arc<Self>, session: &str) {
         let safe = self.world.now() < self.recorder.start() + nanos(self.plan.safety);
         let Some(assignor_crash) = self.plan.assignor_crash.filter(|_| safe) else { return };
         let process = {
@@ -161,7 +161,7 @@ impl Cluster {
         self.crash(&process, Some(Duration::from_nanos(span)));
     }
 
-    fn stored(&self, part: &[&str]) -> Vec<Entry> {
+    pub(crate) fn stored(&self, part: &[&str]) -> Vec<Entry> {
         let collection = Collection::parse(part);
         collection.map_or_else(|_| Vec::new(), |of| self.server.memory().entries(NAMESPACE, &of))
     }

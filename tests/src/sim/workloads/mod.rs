@@ -17,6 +17,7 @@ pub(super) mod fleet;
 pub(super) mod group;
 pub(super) mod keys;
 pub(super) mod mutex;
+pub(super) mod names;
 pub(super) mod partitions;
 pub(super) mod service;
 pub(super) mod shared;
