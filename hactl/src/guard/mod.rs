@@ -59,7 +59,7 @@ const KEEPER: &str = "ha-keeper";
 const SHIM: &str = "ha-shim";
 
 /// The variables that `hactl` sets for a command. A nested `hactl` does not pass on inherited ones.
-const TOLD: [&str; 16] = [
+const TOLD: [&str; 17] = [
     "HA_TOKEN",
     "HA_KIND",
     "HA_NAME",
@@ -68,6 +68,7 @@ const TOLD: [&str; 16] = [
     "HA_SLOT",
     "HA_PARTITION",
     "HA_PARTITIONS",
+    "HA_PARTITION_NAME",
     "HA_ITEM",
     "HA_ITEM_KEY",
     "HA_ATTEMPT",

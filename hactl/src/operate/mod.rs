@@ -47,7 +47,7 @@ pub(crate) enum Command {
     /// Runs a job now; pauses, resumes or deletes it
     #[command(subcommand)]
     Job(job::Command),
-    /// Deletes partitions that are no longer used
+    /// Changes and lists the names of partitions, or deletes partitions that are no longer used
     #[command(subcommand)]
     Partitions(partitions::Command),
     /// Waits until a rate limit shared by all nodes allows another use
@@ -95,7 +95,7 @@ impl Command {
             Self::Job(command) => {
                 Operator::write_after_hold(settings, async |it| command.run(it).await).await
             }
-            Self::Partitions(command) => Operator::look(settings, async |it| command.run(it).await).await,
+            Self::Partitions(command) => Box::pin(command.run(settings)).await,
             Self::Rate(command) => {
                 Operator::write_after_hold(settings, async |it| command.run(it).await).await
             }

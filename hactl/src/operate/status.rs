@@ -481,14 +481,9 @@ impl Rows for PartitionsInfo {
                 &if assigns { "assigns" } else { NONE },
             ]);
         }
-        if !self.unassigned.is_empty() || self.owners.is_empty() {
-            table.row(&[
-                &name,
-                &NONE,
-                &format_args!("{} of {}", self.unassigned.len(), self.count),
-                &0,
-                &"unassigned",
-            ]);
+        let unassigned = self.named.as_ref().map_or(self.unassigned.len(), |named| named.unassigned.len());
+        if unassigned > 0 || self.owners.is_empty() {
+            table.row(&[&name, &NONE, &format_args!("{unassigned} of {}", self.count), &0, &"unassigned"]);
         }
     }
 }

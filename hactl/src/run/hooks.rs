@@ -4,6 +4,7 @@ use std::fmt::{self, Display};
 use std::str::FromStr;
 
 use clap::ValueEnum;
+use ha::partition::Partition;
 use ha::{Grant, Standing};
 use serde_json::json;
 use tokio::sync::{Mutex, watch};
@@ -51,12 +52,16 @@ impl FromStr for Hook {
 pub(super) struct Hooks<'a> {
     unit: &'a Unit<'a>,
     supervision: &'a Supervision,
-    partition: Option<u32>,
+    partition: Option<&'a Partition>,
     turn: Mutex<()>,
 }
 
 impl<'a> Hooks<'a> {
-    pub(super) fn new(unit: &'a Unit<'a>, supervision: &'a Supervision, partition: Option<u32>) -> Self {
+    pub(super) fn new(
+        unit: &'a Unit<'a>,
+        supervision: &'a Supervision,
+        partition: Option<&'a Partition>,
+    ) -> Self {
         Self { unit, supervision, partition, turn: Mutex::new(()) }
     }
 
@@ -120,7 +125,7 @@ impl<'a> Hooks<'a> {
         let Some(grant) = self.supervision.grants.first() else { return };
         let (name, token) = (grant.name(), grant.token());
         let colon = if reason.is_empty() { "" } else { ": " };
-        let part = self.partition.map(|number| format!("partition {number} of ")).unwrap_or_default();
+        let part = self.partition.map(|it| format!("partition {it} of ")).unwrap_or_default();
         let line = format!("{event} {part}{name:?} with token {token}{colon}{reason}");
         systemd::status(&line);
         if self.unit.options.command.is_empty() {

@@ -65,7 +65,7 @@ pub(crate) struct Record {
 
 impl Record {
     pub(crate) fn new(daemon: &Daemon, options: &Options) -> Self {
-        let is_changing = options.partitions.is_some() || options.is_recurring();
+        let is_changing = options.set_of_partitions().is_some() || options.is_recurring();
         let kind = if is_changing { Kind::Changing } else { Kind::Service };
         let entry = daemon.board.enter(options.name().unwrap_or_default(), kind, options.lead.as_deref());
         Self { failures: Failures::default(), entry }
@@ -114,8 +114,8 @@ pub(crate) async fn unit(
             join_all(unit.addresses.iter().map(Address::observe)),
         )
     };
-    let exit = match &options.partitions {
-        Some((name, count)) => beside(Box::pin(partitions::run(&unit, name, *count)), background).await,
+    let exit = match options.set_of_partitions() {
+        Some(name) => beside(Box::pin(partitions::run(&unit, name)), background).await,
         None => beside(Box::pin(unit.terms()), background).await,
     };
     record.entry.update(|task| task.is_healthy = false);

@@ -21,14 +21,16 @@ use crate::setup::Setup;
 use crate::vip::{self, Vip};
 
 /// One node may have to run all partitions. This many fit the usual limit of 1,024 open files.
-const MOST_PARTITIONS: u32 = 128;
+pub(super) const MOST_PARTITIONS: u32 = 128;
 
 #[derive(Clone, Debug, clap::Args)]
 #[command(
-    group(ArgGroup::new("grant").args(["lead", "lock", "read", "write", "permit", "slot", "partitions"])),
-    group(ArgGroup::new("member").args(["join", "partitions"]).multiple(true)),
+    group(ArgGroup::new("grant").args(["lead", "lock", "read", "write", "permit", "slot", "partitions"])
+        .arg("named_partitions")),
+    group(ArgGroup::new("shares").args(["partitions", "named_partitions"])),
+    group(ArgGroup::new("member").args(["join", "partitions", "named_partitions"]).multiple(true)),
     group(ArgGroup::new("schedule").args(["once_per", "every", "cron"]).requires("command")
-        .conflicts_with_all(["lead", "slot", "partitions", "restart", "vip"])),
+        .conflicts_with_all(["lead", "slot", "partitions", "named_partitions", "restart", "vip"])),
 )]
 pub(crate) struct Options {
     /// Runs the command only while this node leads the election
@@ -53,6 +55,10 @@ pub(crate) struct Options {
     #[arg(long, value_name = "NAME/COUNT", value_parser = partitions, help_heading = "What to hold")]
     #[arg(requires = "command", conflicts_with_all = ["vip", "at_once", "wait", "exit_on_loss", "note"])]
     pub(super) partitions: Option<(String, u32)>,
+    /// The same for the names that `hactl partitions` has stored; sets HA_PARTITION_NAME
+    #[arg(long, value_name = "NAME", value_parser = name, help_heading = "What to hold")]
+    #[arg(requires = "command", conflicts_with_all = ["vip", "at_once", "wait", "exit_on_loss", "note"])]
+    pub(super) named_partitions: Option<String>,
     /// Also holds a virtual IP address, such as 10.0.0.100@eth0; may be repeated
     #[arg(long, value_name = "ADDRESS[/LENGTH]@INTERFACE", help_heading = "What to hold")]
     #[arg(requires = "grant", conflicts_with_all = ["read", "permit", "slot"])]
@@ -75,6 +81,24 @@ pub(crate) struct Options {
     /// A note that `hactl status` shows; default: the command, the user and the host
     #[arg(long, value_name = "TEXT", help_heading = "What to hold")]
     pub(super) note: Option<String>,
+
+    /// A name that this node can run, or a prefix such as 'linux.*'; may be repeated; default: all
+    #[arg(long, requires = "shares", conflicts_with = "partitions", value_name = "NAME", value_parser = name)]
+    #[arg(help_heading = "Partitions")]
+    pub(super) can_run: Vec<String>,
+    /// The most partitions on this node; default and maximum: 128
+    #[arg(long, requires = "shares", value_name = "COUNT", help_heading = "Partitions")]
+    #[arg(value_parser = clap::value_parser!(u32).range(..=i64::from(MOST_PARTITIONS)))]
+    pub(super) at_most: Option<u32>,
+    /// How long the partitions of a node that has stopped or died wait for it
+    #[arg(long, requires = "shares", value_name = "TIME", value_parser = duration, help_heading = "Partitions")]
+    pub(super) keep_for: Option<Duration>,
+    /// A cold start runs nothing until this many nodes are ready
+    #[arg(long, requires = "shares", value_name = "COUNT", help_heading = "Partitions")]
+    pub(super) min_members: Option<usize>,
+    /// For this long after its start, the node takes only partitions that have no owner
+    #[arg(long, requires = "shares", value_name = "TIME", value_parser = duration, help_heading = "Partitions")]
+    pub(super) rebalance_after: Option<Duration>,
 
     /// Does not wait for another holder
     #[arg(long = "try", conflicts_with_all = ["wait", "every", "cron"], help_heading = "Waiting")]
@@ -237,7 +261,8 @@ impl Options {
         }
         if self.name().is_none() {
             return Err(Failure::usage(
-                "there is nothing to hold; add --lead, --lock, --read, --write, --permit, --slot, --partitions, --job or --join",
+                "there is nothing to hold; add --lead, --lock, --read, --write, --permit, --slot, \
+                 --partitions, --named-partitions, --job or --join",
             ));
         }
         if !self.restart_with.is_empty() && !self.restarts() {
@@ -279,8 +304,12 @@ impl Options {
 
     /// The name of what the task holds, or else of its first group.
     pub(crate) fn name(&self) -> Option<&str> {
-        let lasting = self.lead.as_ref().or(self.slot.as_ref().or(self.partitions.as_ref()).map(|it| &it.0));
+        let lasting = self.lead.as_ref().or(self.slot.as_ref().map(|it| &it.0)).or(self.set_of_partitions());
         lasting.map(String::as_str).or(self.job_name()).or(self.join.first().map(String::as_str))
+    }
+
+    pub(super) fn set_of_partitions(&self) -> Option<&String> {
+        self.partitions.as_ref().map(|(name, _)| name).or(self.named_partitions.as_ref())
     }
 
     pub(super) fn job_name(&self) -> Option<&str> {
@@ -294,13 +323,13 @@ impl Options {
 
     /// Whether the task holds a grant that lasts indefinitely, and that a drain revokes.
     pub(super) fn is_lasting(&self) -> bool {
-        self.lead.is_some() || self.slot.is_some() || self.partitions.is_some()
+        self.lead.is_some() || self.slot.is_some() || self.set_of_partitions().is_some()
     }
 
     /// Whether a command restarts after it exits. With partitions it always does, so that the node
     /// keeps its other partitions.
     pub(super) fn restarts(&self) -> bool {
-        self.restart || self.partitions.is_some()
+        self.restart || self.set_of_partitions().is_some()
     }
 
     pub(super) fn is_job(&self) -> bool {
@@ -342,7 +371,11 @@ fn slot(text: &str) -> std::result::Result<(String, u32), String> {
 }
 
 fn partitions(text: &str) -> std::result::Result<(String, u32), String> {
-    let (name, count) = named_number(ha::setting::trimmed(text), '/', "NAME/COUNT, such as sensors/8")?;
+    let (name, count) = named_number(
+        ha::setting::trimmed(text),
+        '/',
+        "NAME/COUNT, such as sensors/8, or use --named-partitions",
+    )?;
     if !(1..=MOST_PARTITIONS).contains(&count) {
         return Err(format!("use a count from 1 to {MOST_PARTITIONS}; each partition is a process"));
     }

@@ -1,4 +1,4 @@
-//! `hactl run --partitions`: a term for each partition that this node owns.
+//! `hactl run --partitions` and `--named-partitions`: a term for each partition of this node.
 //!
 //! The library moves a partition only when its owner has dropped it or lost its session. A term
 //! ends only when its command is dead, and the keeper kills it before the session can expire.
@@ -8,7 +8,8 @@
 //! has a different partition count.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::stream::FuturesUnordered;
@@ -19,6 +20,7 @@ use ha::partition::{DrainPolicy, OwnedPartition, Ownership};
 use tokio::sync::Notify;
 
 use super::failures::Failures;
+use super::options::MOST_PARTITIONS;
 use super::supervision::Supervision;
 use super::term::{self, End};
 use super::{Unit, placement};
@@ -36,9 +38,10 @@ const LEAVING: Duration = Duration::from_secs(3);
 struct Owner<'a> {
     unit: &'a Unit<'a>,
     group: &'a Group,
-    count: u32,
+    /// `None` for named partitions.
+    count: Option<u32>,
     /// This node's history of each partition, kept even while another node owns it.
-    histories: Vec<History>,
+    histories: RefCell<BTreeMap<String, Rc<History>>>,
     /// Notified when a command may have reached its failure limit.
     term_has_ended: Notify,
 }
@@ -49,17 +52,26 @@ struct History {
     backoff: RefCell<Backoff>,
 }
 
-pub(super) async fn run(unit: &Unit<'_>, name: &str, count: u32) -> Result<Exit> {
+pub(super) async fn run(unit: &Unit<'_>, name: &str) -> Result<Exit> {
     let options = unit.options;
     let drain = options.stopping.stop.saturating_add(options.hook_timeout);
-    // The oldest member's count wins, so shrinking is as safe as growing.
-    let partitions = unit.daemon.node.partitions(name, count)?.shrinking();
-    let partitions = partitions.planner(placement::plan).drain(drain, DrainPolicy::Wait);
+    let count = options.partitions.as_ref().map(|(_, count)| *count);
+    let partitions = match count {
+        // The oldest member's count wins, so shrinking is as safe as growing.
+        Some(count) => unit.daemon.node.partitions(name, count)?.shrinking(),
+        None => unit.daemon.node.named_partitions(name)?,
+    };
+    let partitions = partitions
+        .planner(placement::plan)
+        .drain(drain, DrainPolicy::Wait)
+        .keep_for(options.keep_for.unwrap_or_default())
+        .min_members(options.min_members.unwrap_or(1))
+        .rebalance_after(options.rebalance_after.unwrap_or_default());
     let owner = Owner {
         unit,
         group: partitions.group(),
         count,
-        histories: (0..count).map(|_| History::default()).collect(),
+        histories: RefCell::default(),
         term_has_ended: Notify::new(),
     };
     unit.explain();
@@ -82,10 +94,12 @@ impl Owner<'_> {
         while !*ending.borrow() || !terms.is_empty() {
             // Read the time first, so a refusal that expires in between is not published forever.
             let (next_change, profile) = (self.next_end_of_holding_back(), self.profile());
-            if published.replace(profile.clone()).as_ref() != Some(&profile) {
+            let is_open = !*ending.borrow();
+            // A member that is not ready loses its partitions, also those that should wait for it.
+            let may_publish = is_open || self.unit.options.keep_for.is_none_or(|span| span.is_zero());
+            if may_publish && published.replace(profile.clone()).as_ref() != Some(&profile) {
                 publish(ownership, profile);
             }
-            let is_open = !*ending.borrow();
             self.unit.is_serving.send_if_modified(|is_serving| !is_open && std::mem::take(is_serving));
             tokio::select! {
                 biased;
@@ -118,24 +132,27 @@ impl Owner<'_> {
     /// Runs the command of one grant. The partition is dropped only after its command is dead.
     async fn serve(&self, owned: OwnedPartition, incarnation: Option<Token>) -> Result<()> {
         // A Rust service can raise the partition count for all members.
-        let Some(history) = self.histories.get(owned.id() as usize) else { return Ok(()) };
+        if self.count.is_some_and(|count| owned.id() >= count) {
+            return Ok(());
+        }
+        let partition = owned.partition();
+        let history = self.history_of(partition.name());
         let may_begin = async {
-            // A node that has rejoined may now be the younger member. The grant can arrive before
-            // the view that shows this.
-            let own = |view: &View| view.get(self.unit.daemon.node.node()).map(|member| member.incarnation);
-            // The view need not be current: members that it keeps after an outage only add caution.
-            let must_wait = |view: View| own(&view) < incarnation || !self.is_first_with_count(&view);
-            let mut changes = self.group.changes();
-            while changes.next().await.is_some() && self.group.view().await.is_ok_and(must_wait) {}
+            if let Some(count) = self.count {
+                self.until_first_with(count, incarnation).await;
+            }
             until(&self.unit.is_healthy, |healthy| *healthy).await;
         };
         if self.while_owned(&owned, may_begin).await.is_none() {
             return Ok(());
         }
         let mut supervision = Supervision::new("partition", vec![owned.grant()], self.unit.timing);
-        supervision.set_env("HA_PARTITION", owned.id());
-        supervision.set_env("HA_PARTITIONS", self.count);
-        let (began, partition) = (clock::now(), owned.partition());
+        supervision.set_env("HA_PARTITION_NAME", &partition);
+        if let Some(count) = self.count {
+            supervision.set_env("HA_PARTITION", owned.id());
+            supervision.set_env("HA_PARTITIONS", count);
+        }
+        let began = clock::now();
         let end =
             Box::pin(term::serve(self.unit, &supervision, Some(&partition), &history.failures)).await.end;
         self.term_has_ended.notify_one();
@@ -162,6 +179,26 @@ impl Owner<'_> {
         Ok(())
     }
 
+    /// Names come and go, so a node with many histories forgets those that it does not need now.
+    fn history_of(&self, partition: &str) -> Rc<History> {
+        let mut histories = self.histories.borrow_mut();
+        let history = Rc::clone(histories.entry(partition.to_owned()).or_default());
+        if histories.len() > 2 * MOST_PARTITIONS as usize {
+            histories.retain(|_, it| Rc::strong_count(it) > 1 || it.failures.held_back_until().is_some());
+        }
+        history
+    }
+
+    async fn until_first_with(&self, count: u32, incarnation: Option<Token>) {
+        // A node that has rejoined may now be the younger member. The grant can arrive before
+        // the view that shows this.
+        let own = |view: &View| view.get(self.unit.daemon.node.node()).map(|member| member.incarnation);
+        // The view need not be current: members that it keeps after an outage only add caution.
+        let must_wait = |view: View| own(&view) < incarnation || !self.is_first_with_count(count, &view);
+        let mut changes = self.group.changes();
+        while changes.next().await.is_some() && self.group.view().await.is_ok_and(must_wait) {}
+    }
+
     /// `None` if the partition is revoked or lost first, or if the task ends.
     async fn while_owned(&self, owned: &OwnedPartition, work: impl Future<Output = ()>) -> Option<()> {
         tokio::select! {
@@ -176,14 +213,18 @@ impl Owner<'_> {
 
     /// Lets this node accept partitions while no older member has a different count.
     async fn follow_counts(&self) {
-        let (name, count, mut was_first) = (self.unit.name(), self.count, None);
+        let Some(count) = self.count else {
+            self.unit.is_serving.send_replace(true);
+            return;
+        };
+        let (name, mut was_first) = (self.unit.name(), None);
         loop {
             let has_changed = |view: &View| {
                 view.get(self.unit.daemon.node.node()).is_some()
-                    && Some(self.is_first_with_count(view)) != was_first
+                    && Some(self.is_first_with_count(count, view)) != was_first
             };
             let Ok(view) = self.group.wait_until(has_changed).await else { return };
-            if let Some((other, its_count)) = self.older_with_other_count(&view) {
+            if let Some((other, its_count)) = self.older_with_other_count(count, &view) {
                 let text = format!(
                     "{name:?} has {its_count} partitions on {:?}, and {count} here; \
                      this node waits until the nodes with that count have stopped",
@@ -192,33 +233,39 @@ impl Owner<'_> {
                 tracing::warn!("{text}");
                 systemd::status(text);
             }
-            was_first = Some(self.is_first_with_count(&view));
+            was_first = Some(self.is_first_with_count(count, &view));
             self.unit.is_serving.send_replace(was_first == Some(true));
         }
     }
 
-    fn is_first_with_count(&self, view: &View) -> bool {
+    fn is_first_with_count(&self, count: u32, view: &View) -> bool {
         let own = view.get(self.unit.daemon.node.node()).and_then(|member| member.labels.get(COUNT));
-        own == Some(&self.count.to_string()) && self.older_with_other_count(view).is_none()
+        own == Some(&count.to_string()) && self.older_with_other_count(count, view).is_none()
     }
 
-    fn older_with_other_count<'v>(&self, view: &'v View) -> Option<(&'v Member, &'v String)> {
+    fn older_with_other_count<'v>(&self, count: u32, view: &'v View) -> Option<(&'v Member, &'v String)> {
         let own = view.get(self.unit.daemon.node.node())?;
         let older = view.members().filter(|member| member.incarnation < own.incarnation);
         let mut counts = older.filter_map(|member| Some((member, member.labels.get(COUNT)?)));
-        counts.find(|(_, count)| **count != self.count.to_string())
+        counts.find(|(_, other)| **other != count.to_string())
     }
 
     fn profile(&self) -> Profile {
         let unit = self.unit;
         let is_ready = *unit.is_healthy.borrow() && *unit.is_serving.borrow() && !*unit.is_ending.borrow();
-        let held_back = (0..).zip(&self.histories).filter(|(_, it)| it.failures.held_back_until().is_some());
-        let refused: BTreeSet<u32> = held_back.map(|(partition, _)| partition).collect();
-        placement::refusing(unit.profile().label(COUNT, self.count.to_string()).ready(is_ready), &refused)
+        let profile = match self.count {
+            Some(count) => unit.profile().label(COUNT, count.to_string()),
+            None if unit.options.can_run.is_empty() => unit.profile().at_most(MOST_PARTITIONS),
+            None => unit.profile().at_most(MOST_PARTITIONS).can_run(&unit.options.can_run),
+        };
+        let profile = unit.options.at_most.into_iter().fold(profile, Profile::at_most).ready(is_ready);
+        let histories = self.histories.borrow();
+        let held_back = histories.iter().filter(|(_, it)| it.failures.held_back_until().is_some());
+        placement::refusing(profile, &Vec::from_iter(held_back.map(|(partition, _)| partition.as_str())))
     }
 
     fn next_end_of_holding_back(&self) -> Option<Instant> {
-        self.histories.iter().filter_map(|history| history.failures.held_back_until()).min()
+        self.histories.borrow().values().filter_map(|history| history.failures.held_back_until()).min()
     }
 }
 

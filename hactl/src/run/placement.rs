@@ -4,8 +4,6 @@
 //! A member lists the partitions that it refuses in its roles. If all members refuse one, it is
 //! placed as usual: a command that fails everywhere is still tried, and moves no other partition.
 
-use std::collections::BTreeSet;
-
 use ha::group::Profile;
 use ha::partition::planner::{Plan, Planner, Problem, Requirement, Seat, Sticky};
 
@@ -13,43 +11,54 @@ use ha::partition::planner::{Plan, Planner, Problem, Requirement, Seat, Sticky};
 const REFUSES_ALL: &str = "hactl.refuses.all";
 
 /// Returns `profile` with roles that refuse these `partitions`.
-pub(super) fn refusing(profile: Profile, partitions: &BTreeSet<u32>) -> Profile {
+pub(super) fn refusing(profile: Profile, partitions: &[&str]) -> Profile {
     if partitions.len() > Profile::ROLES {
         return profile.role(REFUSES_ALL);
     }
-    partitions.iter().map(|partition| role(*partition)).fold(profile, Profile::role)
+    partitions.iter().map(|partition| role(partition)).fold(profile, Profile::role)
 }
 
 pub(super) fn plan(problem: &Problem) -> Plan {
-    let even = Sticky::new().plan(problem);
-    let owner = |(partition, seat): (u32, &Option<u32>)| {
-        seat.map(|seat| {
-            let is_refused = refuses(&problem.seats()[seat as usize], partition);
-            is_refused.then(|| substitute(problem, partition)).flatten().unwrap_or(seat)
-        })
-    };
-    Plan::new((0..).zip(even.owners()).map(owner).collect())
+    let (seats, even) = (problem.seats(), Sticky::new().plan(problem));
+    let (mut owners, mut held) = (even.owners().to_vec(), even.counts(seats.len()));
+    for (partition, owner) in (0_u32..).zip(&mut owners) {
+        let role = role(problem.name_of(partition as usize).unwrap_or(&partition.to_string()));
+        let Some(seat) = owner.filter(|seat| refuses(&seats[*seat as usize], &role)) else { continue };
+        let is_willing = |at: usize| {
+            !refuses(&seats[at], &role) && seats[at].knows(partition) && seats[at].has_room(held[at] as usize)
+        };
+        if let Some(other) = substitute(problem, partition as usize, is_willing) {
+            *owner = Some(other);
+            held[seat as usize] -= 1;
+            held[other as usize] += 1;
+        }
+    }
+    Plan::new(owners)
 }
 
 /// Picks a seat that accepts `partition`, preferring the current owner so that the plan converges.
-fn substitute(problem: &Problem, partition: u32) -> Option<u32> {
-    let at = partition as usize;
-    let is_willing = |seat: &u32| !refuses(&problem.seats()[*seat as usize], partition);
-    problem.owners()[at].filter(is_willing).or_else(|| {
-        let without_share = |seat: &Seat| seat.clone().weight(0);
-        let seats = problem.seats().iter();
+fn substitute(problem: &Problem, partition: usize, is_willing: impl Fn(usize) -> bool) -> Option<u32> {
+    problem.owners()[partition].filter(|seat| is_willing(*seat as usize)).or_else(|| {
+        // Only this partition moves, so the others must not use up the room.
+        let seats = problem.seats().iter().cloned().enumerate();
         let seats =
-            seats.map(|seat| if refuses(seat, partition) { without_share(seat) } else { seat.clone() });
-        Sticky::new().plan(&Problem::new(seats.collect(), problem.owners().to_vec())).owners()[at]
+            seats.map(|(at, seat)| if is_willing(at) { seat.at_most(u32::MAX) } else { seat.weight(0) });
+        Sticky::new().plan(&Problem::new(seats.collect(), problem.owners().to_vec())).owners()[partition]
     })
 }
 
-fn refuses(seat: &Seat, partition: u32) -> bool {
-    [role(partition), REFUSES_ALL.to_owned()].into_iter().any(|role| Requirement::Role(role).is_met_by(seat))
+fn refuses(seat: &Seat, role: &str) -> bool {
+    [role, REFUSES_ALL].into_iter().any(|role| Requirement::Role(role.to_owned()).is_met_by(seat))
 }
 
-fn role(partition: u32) -> String {
-    format!("hactl.refuses.{partition}")
+/// A role has no room for the longest names. Those that differ only in the middle are refused together.
+fn role(partition: &str) -> String {
+    let is_near_an_end = |at: usize| at < 40 || at + 40 >= partition.len();
+    let ends: String =
+        partition.char_indices().filter(|(at, _)| is_near_an_end(*at)).map(|(_, c)| c).collect();
+    // The prefix keeps the name `all` apart from `REFUSES_ALL`.
+    let prefix = if partition.parse::<u32>().is_ok() { "" } else { "name." };
+    format!("hactl.refuses.{prefix}{ends}")
 }
 
 #[cfg(test)]
@@ -60,7 +69,7 @@ mod tests {
     fn settled(masks: &[u32], mut owners: Vec<Option<u32>>) -> Vec<Option<u32>> {
         let seat = |(at, mask): (usize, &u32)| {
             let refused = (0..32).filter(|partition| mask >> partition & 1 == 1);
-            refused.map(role).fold(Seat::new(format!("n{at}")), Seat::role)
+            refused.map(|it: u32| role(&it.to_string())).fold(Seat::new(format!("n{at}")), Seat::role)
         };
         let seats: Vec<Seat> = masks.iter().enumerate().map(seat).collect();
         for _ in 0..=2 * owners.len() {
@@ -96,7 +105,7 @@ mod tests {
 
     #[test]
     fn a_node_without_a_share_is_no_substitute() {
-        let seats = vec![Seat::new("a").role(role(0)), Seat::new("b").weight(0)];
+        let seats = vec![Seat::new("a").role(role("0")), Seat::new("b").weight(0)];
         assert_eq!(plan(&Problem::new(seats, vec![Some(0)])).owners(), [Some(0)]);
     }
 }

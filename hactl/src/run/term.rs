@@ -95,7 +95,7 @@ pub(super) async fn serve(
         supervision,
         partition,
         failures,
-        hooks: Hooks::new(unit, supervision, number),
+        hooks: Hooks::new(unit, supervision, partition),
         end: watch::Sender::new(None),
         passed_by: Cell::new(None),
         serves_since: Cell::new(None),

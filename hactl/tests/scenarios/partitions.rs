@@ -20,6 +20,10 @@ crate::scenarios! {
     nodes_with_different_counts_never_run_together on BOTH,
     a_node_that_joins_again_waits_for_the_other_count on ETCD,
     serve_follows_an_edited_count on FILE,
+    a_command_runs_for_each_name_of_a_file on BOTH,
+    a_name_that_keeps_failing_moves_to_a_node_that_can_run_it on FILE,
+    a_service_converts_to_names_host_by_host on BOTH,
+    partitions_wait_for_the_minimum_and_for_a_restart on FILE,
     the_judge_sees_a_partition_that_runs_twice on FILE,
 }
 
@@ -260,6 +264,68 @@ fn serve_follows_an_edited_count(site: &Site) {
     site.wait("the new count", || running(site).values().map(|run| run.count).eq([2, 2]));
     serve.signal(Signal::TERM);
     assert_eq!((serve.code(site), running(site).len()), (0, 0));
+}
+
+/// Runs [`PART`] for the names `s0`, `s1` and so on, which stand for the same work as those numbers.
+fn named_member(site: &Site, node: &str, flags: &str) -> Running {
+    site.write("named", &format!("HA_PARTITION=${{HA_PARTITION_NAME#s}} HA_PARTITIONS=0\n{PART}"));
+    site.start(node, &format!("hactl run --named-partitions p {flags} -- sh named {node}"))
+}
+
+fn a_command_runs_for_each_name_of_a_file(site: &Site) {
+    site.write("list", "\u{feff}disk\r\n\r\n  $(touch x); 'ü' \r\ndisk\r\n");
+    site.write("echo", "echo \"$HA_PARTITION_NAME$HA_PARTITION\" >>journal; exec sleep 3600");
+    assert_eq!(site.json("partitions set p --from list --version 2")["added"], 2);
+    assert_eq!(site.json("partitions set p other --version 1")["newer_version"], 2);
+    assert!(!site.run("hactl partitions set p --from /dev/null --version 3").status.success());
+    let _a = site.start("a", "hactl run --named-partitions p --at-most 2 -- sh echo");
+    site.wait("two commands", || site.lines("journal").len() == 2);
+    site.ok("hactl partitions add p mail");
+    assert!(site.ok("hactl status partitions p").contains("no member has taken mail"));
+    site.ok("hactl partitions remove p disk");
+    site.wait_for_text("journal", "mail");
+    let mut started = site.lines("journal");
+    started.sort();
+    assert_eq!(started, ["$(touch x); 'ü'", "disk", "mail"]);
+    assert_eq!(
+        site.json("partitions list p")["names"][1],
+        serde_json::json!({ "name": "mail", "node": "a/p" })
+    );
+}
+
+fn a_name_that_keeps_failing_moves_to_a_node_that_can_run_it(site: &Site) {
+    site.ok("hactl partitions add p s0 s1 s2");
+    site.write("crash-a-0", "");
+    let _a = named_member(site, "a", "--can-run s0 --give-way-after 1");
+    site.wait_for_text("journal", "crash a 0");
+    let _others = [named_member(site, "b", "--can-run s1"), named_member(site, "c", "--can-run 's*'")];
+    wait_for_shares(site, [0, 1, 2]);
+}
+
+/// `upgrade.rs` also runs this with a release as node `a`.
+pub(crate) fn a_service_converts_to_names_host_by_host(site: &Site) {
+    let mut a = member(site, "a", "--partitions p/2");
+    wait_for_shares(site, [2, 0, 0]);
+    site.ok("hactl partitions add p s0 s1");
+    let _b = named_member(site, "b", "");
+    site.wait("that b waits", || site.ok("hactl status partitions p").contains("1 idle member"));
+    a.signal(Signal::TERM);
+    wait_for_shares(site, [0, 2, 0]);
+    a.code(site);
+    assert_ne!(member(site, "a", "--partitions p/2").code(site), 0);
+    let nodes: String = site.lines("journal").iter().map(|line| line.split(' ').nth(1).unwrap()).collect();
+    assert_eq!(nodes, "aaaabb");
+}
+
+fn partitions_wait_for_the_minimum_and_for_a_restart(site: &Site) {
+    let start = |node| member(site, node, "--partitions p/4 --min-members 2 --keep-for 1h");
+    let (_a, mut b) = (start("a"), start("b"));
+    wait_for_shares(site, [2, 2, 0]);
+    b.signal(Signal::TERM);
+    b.code(site);
+    let _b = start("b");
+    wait_for_shares(site, [2, 2, 0]);
+    assert_eq!(site.read("journal").matches("runs a").count(), 2);
 }
 
 /// Negative control: two nodes that do not share a store.

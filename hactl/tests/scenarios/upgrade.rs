@@ -18,6 +18,7 @@ use crate::operator::{
     an_item_can_be_buried_timed_out_paused_and_shown, each_item_is_done_once_or_a_dead_letter,
     five_crontabs_run_a_job_once_in_each_interval, status_shows_the_holder_and_the_waiters_in_their_order,
 };
+use crate::partitions::a_service_converts_to_names_host_by_host;
 use crate::released::{
     each_command_of_2ca5d23_answers_as_it_did, each_command_of_43b8afe9_answers_as_it_did,
     each_command_of_7421d15f_answers_as_it_did, each_command_of_a4be32a_answers_as_it_did,
@@ -102,6 +103,9 @@ pub(crate) fn trials() -> Vec<Trial> {
         let name = format!("upgrade::{store}::{name}::{half:?}").to_lowercase();
         trials.push(trial(name, &[], move || run(&Site::new(store).with_release(program, half))));
     };
+    for store in ALL_AND_POSTGRES.iter().filter(|_| !is_2ca5d23) {
+        add("names", *store, Half::Odd, a_service_converts_to_names_host_by_host);
+    }
     if !has_keys {
         for store in ALL_AND_POSTGRES {
             add("keys", *store, Half::Odd, a_release_without_keys_neither_breaks_the_order_nor_loses_an_item);
