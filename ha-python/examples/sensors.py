@@ -53,9 +53,10 @@ async def main() -> None:
     async with hatk.connect() as node:
         node.stop_on_signal()
         readings = node.work_set("readings", retention="10m", deadline="30s")
+        sensors = node.partitions("sensors", SENSORS, drain_at_shutdown=True)
         # Each of these returns after SIGTERM or Ctrl-C, once its work has ended.
         await asyncio.gather(
-            node.partitions("sensors", SENSORS).run(functools.partial(poll, readings)),
+            sensors.run(functools.partial(poll, readings)),
             readings.run(deliver, concurrency=4),
             node.election("report").run(functools.partial(report, readings)),
         )

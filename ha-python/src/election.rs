@@ -23,14 +23,18 @@ struct Candidacy {
     address: Option<String>,
     requires: Vec<String>,
     note: String,
+    drain_at_shutdown: bool,
 }
 
 #[pymethods]
 impl Election {
     #[new]
     fn new(node: &Node, name: &str, candidacy: Candidacy) -> Result<Self> {
-        let Candidacy { priority, preempt, address, requires, note } = candidacy;
+        let Candidacy { priority, preempt, address, requires, note, drain_at_shutdown } = candidacy;
         let mut election = node.get()?.election(name)?.priority(priority).preempt(preempt).note(&note)?;
+        if drain_at_shutdown {
+            election = election.drain_at_shutdown();
+        }
         if let Some(address) = address {
             election = election.address(address);
         }

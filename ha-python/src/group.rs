@@ -153,6 +153,8 @@ pub(crate) struct Profile {
     weight: u32,
     ready: bool,
     state: String,
+    can_run: Option<Vec<String>>,
+    at_most: Option<u32>,
 }
 
 impl From<Profile> for ha::group::Profile {
@@ -160,6 +162,8 @@ impl From<Profile> for ha::group::Profile {
         let profile = Self::new().weight(given.weight).ready(given.ready).state(given.state);
         let profile = given.address.into_iter().fold(profile, Self::address);
         let profile = given.zone.into_iter().fold(profile, Self::zone);
+        let profile = given.can_run.into_iter().fold(profile, Self::can_run);
+        let profile = given.at_most.into_iter().fold(profile, Self::at_most);
         let profile = given.roles.into_iter().fold(profile, Self::role);
         given.labels.into_iter().fold(profile, |profile, (name, value)| profile.label(name, value))
     }

@@ -18,6 +18,7 @@ use tokio::sync::watch;
 use crate::home::{Home, lock};
 use crate::lender::{Lender, Loan};
 use crate::log::warn_of_drop;
+use crate::node::Node;
 use crate::operation::Operation;
 use crate::value::{Data, Result, word};
 use crate::work_set::{Failure, Json, NewItem, json};
@@ -172,6 +173,16 @@ impl Guard {
         Ok(Operation::of(async move {
             ended.await;
             Ok(true)
+        }))
+    }
+
+    fn lost_or_stopping(&self, node: &Node) -> Result<Operation> {
+        let (ended, stopping) = (self.ended()?, node.get()?.shutting_down());
+        Ok(Operation::of(async move {
+            tokio::select! {
+                () = ended => Ok(true),
+                () = stopping => Ok(true),
+            }
         }))
     }
 

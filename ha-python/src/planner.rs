@@ -1,7 +1,5 @@
 //! The planners of partitions that Python can choose.
 
-use std::collections::BTreeMap;
-
 use ha::partition::Partitions;
 use ha::partition::planner::{Rendezvous, Requirement, StaticMap, Sticky};
 use ha::{Error, ErrorKind};
@@ -13,10 +11,16 @@ use crate::value::Result;
 #[pyo3(from_item_all)]
 pub(crate) struct Planner {
     /// The node of each partition. With it, the other fields do not count.
-    nodes: Option<BTreeMap<u32, String>>,
+    nodes: Option<Vec<(Which, String)>>,
     is_rendezvous: bool,
     standbys: usize,
     requires: Vec<Rule>,
+}
+
+#[derive(FromPyObject)]
+enum Which {
+    Number(u32),
+    Name(String),
 }
 
 /// A condition for the owners of the partitions from `start` to before `stop`.
@@ -33,7 +37,10 @@ struct Rule {
 impl Planner {
     pub(crate) fn set_on(self, partitions: Partitions) -> Result<Partitions> {
         if let Some(nodes) = self.nodes {
-            let map = nodes.into_iter().fold(StaticMap::new(), |map, (id, node)| map.put(id, node));
+            let map = nodes.into_iter().fold(StaticMap::new(), |map, (which, node)| match which {
+                Which::Number(id) => map.put(id, node),
+                Which::Name(name) => map.put_name(name, node),
+            });
             return Ok(partitions.planner(map));
         }
         if self.is_rendezvous {

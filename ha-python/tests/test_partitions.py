@@ -192,3 +192,61 @@ def test_the_last_members_stop_without_a_warning(local, caplog):
 def test_a_planner_that_cannot_work_is_refused(local, options):
     with pytest.raises(hatk.InvalidInput):
         local.open().partitions("sensors", 4, **options)
+
+
+def test_names_come_and_go_and_follow_what_a_running_member_can_run(cluster):
+    node, working = cluster.open("a"), set()
+
+    def work(partition):
+        working.add(partition.name)
+        partition.wait_revoked()
+        working.remove(partition.name)
+
+    sensors = node.named_partitions("sensors", profile=hatk.Profile(can_run=["linux.*"]))
+    assert sensors.set(["linux.disk", "mail"], version=2)
+    assert not sensors.set([], version=1)
+    run = in_thread(sensors.run, work)
+    until(lambda: sensors.owners() == {"linux.disk": "a", "mail": None})
+    assert (sensors.add(["linux.cpu", "mail"]), sensors.remove(["linux.disk"])) == (1, 1)
+    until(lambda: working == {"linux.cpu"})
+    sensors.update(can_run=["mail"])
+    until(lambda: working == {"mail"} and sensors.owner_of("mail") == "a")
+    sensors.update(ready=False)
+    until(lambda: not working)
+    with pytest.raises(TypeError, match="list of texts"):
+        sensors.add("disk")
+    assert sensors.names() == ["linux.cpu", "mail"]
+    node.stop(PATIENCE)
+    run.result(PATIENCE)
+
+
+def test_a_running_member_grows_the_count_and_is_replaced(local):
+    owners, a, b = Owners(), local.open("a"), local.open("b")
+    first = a.partitions("sensors", 1)
+    in_thread(first.run, owners.work("a"))
+    until(lambda: owners.are("a"))
+    first.grow(2)
+    until(lambda: owners.are("a", "a"))
+    second = b.partitions("sensors", 2, replaces="a", rebalance_after="1h")
+    in_thread(second.run, owners.work("b"))
+    until(lambda: owners.are("b", "b"))
+
+
+@on_asyncio
+async def test_a_partition_and_a_leader_save_a_checkpoint_at_a_shutdown(local):
+    started, saved = [], []
+
+    async def work(grant):
+        started.append(grant)
+        await (grant.wait_stopping() if isinstance(grant, hatk.Term) else grant.wait_revoked())
+        await asyncio.sleep(0.05)
+        saved.append(grant.is_valid)
+
+    async with local.connect() as node:
+        runs = asyncio.gather(
+            node.partitions("sensors", 1, drain_at_shutdown=True).run(work),
+            node.election("reports", drain_at_shutdown=True).run(work),
+        )
+        await eventually(lambda: len(started) == 2)
+    await runs
+    assert saved == [True, True]

@@ -39,7 +39,7 @@ from ._job import Job, LastRun, Run
 from ._locks import Lock, MultiGrant, RwLock, Slot, Slots, WriteGrant
 from ._node import Connecting, Event, Health, Node, Stall, connect, notify_systemd
 from ._operators import Inspector, Steering
-from ._partitions import Partition, Partitions
+from ._partitions import NamedPartition, NamedPartitions, Partition, Partitions
 from ._rate import RateLimit
 from ._store import Collection, Entry, Store, Transaction
 from ._values import Duration
@@ -79,6 +79,8 @@ __all__ = [
     "Member",
     "Membership",
     "MultiGrant",
+    "NamedPartition",
+    "NamedPartitions",
     "Node",
     "Partition",
     "Partitions",

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 from dataclasses import dataclass
 from typing import Any, Callable, Literal, Optional
 
 from . import _holding, _native
-from ._errors import Lost
+from ._errors import Lost, Timeout
 from ._grant import Acquirable, Grant
 from ._handle import Handle, M, Stream, waits
 from ._values import Duration, describe, seconds
@@ -45,6 +46,18 @@ class Term(Grant[M]):
             return None
         [(ending, leader)] = facts.items()
         return Predecessor(leader["node"], ending)
+
+    @waits
+    async def wait_stopping(self, timeout: Duration | None = None) -> bool:
+        """Waits until the node begins to stop, and returns false if the timeout comes first.
+
+        Like `sleep`, it raises `Lost` once the term is lost. So it needs ``drain_at_shutdown``.
+        """
+        is_stopping = False
+        with contextlib.suppress(Timeout):
+            is_stopping = await self._call(self._guard.lost_or_stopping(self._node), timeout)
+        self.check()
+        return is_stopping
 
     async def _conclude(self, error: BaseException | None) -> Lost | None:
         loss = self._unwanted_loss()

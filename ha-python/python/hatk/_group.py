@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Callable, Literal, Optional
 from . import _native
 from ._errors import Timeout
 from ._handle import Block, Handle, M, Self, Stream, waits
-from ._values import Duration, seconds, span, whole
+from ._values import Duration, list_of, seconds, span, whole
 
 
 @dataclass(frozen=True)
@@ -28,9 +28,16 @@ class Profile:
     ready: bool = True
     state: str = ""
     """A free-form description of what it is doing."""
+    can_run: Optional[Sequence[str]] = None
+    """The named partitions that it is able to run, or prefixes such as ``linux.*``."""
+    at_most: Optional[int] = None
+    """The most partitions that it runs."""
 
     def __post_init__(self) -> None:
         whole("a weight", self.weight)
+        whole("at_most", self.at_most or 0)
+        if self.can_run is not None:
+            object.__setattr__(self, "can_run", tuple(list_of(self.can_run)))
         if isinstance(self.roles, str):
             raise TypeError(f"roles are a list of texts: write [{self.roles!r}]")
         object.__setattr__(self, "roles", tuple(self.roles))

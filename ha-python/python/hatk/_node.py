@@ -23,10 +23,10 @@ from ._handle import Handle, M, Stream, waits
 from ._job import Job
 from ._locks import Lock, MultiGrant, RwLock, Slot, Slots
 from ._operators import Inspector, Steering
-from ._partitions import Partitions, planner_of
+from ._partitions import NamedPartitions, Partitions, deployment_of, moves_of, planner_of
 from ._rate import RateLimit
 from ._store import Store
-from ._values import Duration, span, whole
+from ._values import Duration, list_of, span, whole
 from ._waiting import ASYNC, BLOCKING, Async, Blocking
 from ._work_set import WorkSet
 
@@ -81,7 +81,7 @@ def connect(
             "has_password_function": function is not None,
             "password_file": password_file and os.fspath(password_file),
             "connect_timeout": span(connect_timeout),
-            "capabilities": _texts(capabilities),
+            "capabilities": list_of(capabilities),
             "require": require,
             "observer": observer,
             "heartbeat": span(heartbeat),
@@ -237,7 +237,7 @@ class Node(Handle[M]):
         self, names: Iterable[str], *, timeout: Duration | None = None, note: str = ""
     ) -> Lock[MultiGrant[M], M]:
         """Several mutexes that are held together or not at all, without a deadlock."""
-        listed = _texts(names)
+        listed = list_of(names)
         lock = _native.Lock.mutexes(self._node, listed, note)
         return Lock(self, f"mutexes {listed}", lock, MultiGrant, timeout)
 
@@ -275,6 +275,7 @@ class Node(Handle[M]):
         address: str | None = None,
         requires: Iterable[str] = (),
         note: str = "",
+        drain_at_shutdown: bool = False,
     ) -> Election[M]:
         """The election of this name.
 
@@ -283,13 +284,16 @@ class Node(Handle[M]):
             preempt: Whether this node hands over to a candidate of a higher priority.
             address: What other processes see as `Leader.address`.
             requires: Capabilities without which this node may not campaign.
+            drain_at_shutdown: Keeps the term valid when the node stops, until the work returns. The
+                work has to watch `Term.wait_stopping`, and can then save a last checkpoint.
         """
         candidacy: dict[str, object] = {
             "priority": whole("a priority", priority, -(2**31), 2**31 - 1),
             "preempt": preempt,
             "address": address,
-            "requires": _texts(requires),
+            "requires": list_of(requires),
             "note": note,
+            "drain_at_shutdown": drain_at_shutdown,
         }
         return Election(self, name, candidacy)
 
@@ -312,6 +316,9 @@ class Node(Handle[M]):
         planner: Literal["sticky", "rendezvous"] | Mapping[int, str] = "sticky",
         standbys: int = 0,
         requires: Mapping[range, Mapping[str, str]] | None = None,
+        replaces: str | None = None,
+        rebalance_after: Duration = 0,
+        drain_at_shutdown: bool = False,
     ) -> Partitions[M]:
         """``count`` partitions of this name. Give all nodes the same options.
 
@@ -330,17 +337,47 @@ class Node(Handle[M]):
             requires: Conditions for the owners of some partitions, as in
                 ``{range(4): {"role": "gpu"}}``. The keys are ``role``, ``zone``, ``node`` and
                 ``label.NAME``.
+            replaces: A node whose partitions all move to this one.
+            rebalance_after: For this long after joining, the node takes only partitions without an
+                owner. A roll-out that starts new nodes first then moves each about once.
+            drain_at_shutdown: Revokes the partitions when the node stops, instead of ending their
+                grants. The work can then save a last checkpoint.
         """
         options = {
-            "profile": profile or Profile(),
-            "drain": span(drain),
-            "overdue": overdue,
-            "keep_for": span(keep_for),
-            "min_members": whole("min_members", min_members),
+            **moves_of(drain, overdue, keep_for, min_members),
+            **deployment_of(replaces, rebalance_after, drain_at_shutdown),
             "shrinking": shrinking,
-            "planner": planner_of(planner, standbys, requires or {}),
+            "planner": planner_of(planner, int, standbys, requires or {}),
         }
-        return Partitions(self, name, whole("a count", count), options, restart_work)
+        return Partitions(self, name, whole("a count", count), profile, options, restart_work)
+
+    def named_partitions(
+        self,
+        name: str,
+        *,
+        profile: Profile | None = None,
+        drain: Duration = 10,
+        overdue: Literal["wait", "evict"] = "wait",
+        keep_for: Duration = 0,
+        min_members: int = 1,
+        restart_work: Duration | None = None,
+        planner: Literal["sticky", "rendezvous"] | Mapping[str, str] = "sticky",
+        standbys: int = 0,
+        replaces: str | None = None,
+        rebalance_after: Duration = 0,
+        drain_at_shutdown: bool = False,
+    ) -> NamedPartitions[M]:
+        """Partitions with names, whose list is in the store. The options are as for `partitions`.
+
+        The ``profile`` also says which names this node can run, and how many at most.
+        """
+        options = {
+            **moves_of(drain, overdue, keep_for, min_members),
+            **deployment_of(replaces, rebalance_after, drain_at_shutdown),
+            "shrinking": False,
+            "planner": planner_of(planner, str, standbys, {}),
+        }
+        return NamedPartitions(self, name, None, profile, options, restart_work)
 
     def work_set(
         self,
@@ -516,6 +553,8 @@ class Node(Handle[M]):
         end when that work has finished, or a second before ``timeout``. After ``timeout`` the
         session is closed in any case, and `Timeout` names what was still held.
 
+        With ``drain_at_shutdown``, leaders and partitions continue as item handlers do.
+
         As a hook of ``atexit`` it raises no `Timeout`, and waits only if daemon threads run.
         """
         main = threading.main_thread()
@@ -533,9 +572,3 @@ class Node(Handle[M]):
         finally:
             self._signals.release()
             _log.flush()
-
-
-def _texts(texts: Iterable[str]) -> list[str]:
-    if isinstance(texts, str):
-        raise TypeError(f"this takes a list of texts: write [{texts!r}]")
-    return list(texts)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta, timezone
 from typing import Any, Union, cast, overload
 
@@ -63,6 +63,12 @@ def utf8(what: str, text: object) -> str:
                 "file that is not in UTF-8; encode it, such as with `urllib.parse.quote`"
             ) from error
     return text
+
+
+def list_of(texts: Iterable[str]) -> list[str]:
+    if isinstance(texts, str):
+        raise TypeError(f"this takes a list of texts: write [{texts!r}]")
+    return list(texts)
 
 
 def to_json(value: object) -> str:
