@@ -113,3 +113,15 @@ export function matcher(query) {
     return words.every((word) => lower.includes(word));
   };
 }
+
+/**
+ * The first few of these partitions: their names if they have any, else ranges of numbers.
+ * @param {number[]} numbers
+ * @param {{names: Record<number, string>} | undefined} named
+ * @param {number} most
+ */
+export function partitionList(numbers, named, most) {
+  if (!named) return ranges(numbers, most);
+  const names = sorted(numbers.flatMap((it) => named.names[it] ?? []));
+  return names.slice(0, most).join(", ") + (names.length > most ? ", …" : "");
+}

@@ -2,7 +2,7 @@
 
 /** @import { Holder, Kind } from "./types.mjs" */
 
-import { counted, ranges } from "./format.mjs";
+import { counted, partitionList } from "./format.mjs";
 import { platform } from "./live.mjs";
 
 /**
@@ -37,10 +37,10 @@ export function holdings(isMeant) {
     add("job", name, holder, running ? "runs it" : "has its next run");
     candidates.forEach((candidate, index) => add("job", name, candidate, place(index, holder), true));
   }
-  for (const [name, { owners, assignor }] of things.partitions) {
+  for (const [name, { owners, assignor, named }] of things.partitions) {
     for (const owner of owners.filter(({ node }) => isMeant(node))) {
       const owned = [...owner.assigned, ...owner.revoking];
-      const role = `owns ${counted(owned.length, "partition")}: ${ranges(owned, 4)}`;
+      const role = `owns ${counted(owned.length, "partition")}: ${partitionList(owned, named, 4)}`;
       if (owned.length > 0) add("partitions", name, owner, role, false, owned.length);
     }
     add("partitions", name, assignor, "assigns", false, 0);

@@ -110,6 +110,7 @@
  * @property {Member[]} members
  * @property {Owner[]} owners
  * @property {number} unassigned
+ * @property {{names: Record<number, string>, unassigned: string[]}} [named]
  */
 
 /**

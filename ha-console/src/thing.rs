@@ -134,10 +134,13 @@ fn partitions(info: &PartitionsInfo) -> Description {
             "live": owner.live,
         }));
     }
-    let json = json!({
+    let mut json = json!({
         "count": info.count, "assignor": info.assignor, "members": info.members, "owners": owners,
         "unassigned": info.unassigned.len(),
     });
+    if let Some(named) = &info.named {
+        (json["named"], json["unassigned"]) = (json!(named), named.unassigned.len().into());
+    }
     Description::new(&json, Facts::of(grants))
 }
 

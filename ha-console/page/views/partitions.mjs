@@ -1,4 +1,4 @@
-// Partitions as a map: a cell for each, in the colour of its owner.
+// Partitions as a map: a cell for each, in the colour of its owner. Named ones are a table.
 
 /** @import { Child } from "../dom.mjs" */
 /** @import { Column } from "../parts.mjs" */
@@ -6,7 +6,7 @@
 
 import { h, visible } from "../dom.mjs";
 import { judgePartitions } from "../findings.mjs";
-import { MINUTE, clock, counted, number, ranges, sorted } from "../format.mjs";
+import { MINUTE, clock, counted, matcher, number, partitionList, sorted } from "../format.mjs";
 import { now, platform } from "../live.mjs";
 import {
   NONE,
@@ -14,6 +14,7 @@ import {
   detailView,
   facts,
   faint,
+  filterField,
   link,
   listView,
   memberState,
@@ -101,7 +102,7 @@ export function detail(name) {
         ["Members", number(members.length)],
         ["Assignor", assignor ? link("node", assignor.node) : NONE],
       ]),
-      count > 0 && mapCard(partitions, moves),
+      partitions.named ? nameCard(partitions) : count > 0 && mapCard(partitions, moves),
       card("Owners", ownerTable(partitions)),
     ];
     return { state: judgePartitions(partitions), content };
@@ -143,13 +144,42 @@ function ownerTable(partitions) {
     ["Owns", ({ assigned }) => number(assigned.length), "number"],
     ["Gives up", ({ revoking }) => (revoking.length > 0 ? number(revoking.length) : NONE), "number extra"],
     ["Standby", ({ standby }) => (standby.length > 0 ? number(standby.length) : NONE), "number extra"],
-    ["Partitions", ({ assigned }) => faint(ranges(assigned, 6)), "extra"],
+    ["Partitions", ({ assigned }) => faint(partitionList(assigned, partitions.named, 6)), "extra"],
   ];
   return table(ownersOf(partitions), columns, {
     none: "No node owns a partition.",
     key: ({ node }) => node,
     size: 20,
   });
+}
+
+/** Each name with its owner. Those without one come first. @param {Partitions} partitions */
+function nameCard({ named, owners }) {
+  /** @type {Map<string, {node: string, note: string}>} */
+  const owned = new Map();
+  /** @type {(numbers: number[], node: string, note: string) => void} */
+  const add = (numbers, node, note) => {
+    for (const name of numbers.flatMap((it) => named?.names[it] ?? [])) owned.set(name, { node, note });
+  };
+  for (const { node, assigned, revoking, live } of owners) {
+    add(assigned, node, live ? "" : " is away");
+    add(revoking, node, " gives it up");
+  }
+  /** @type {(name: string) => Child} */
+  const owner = (name) => {
+    const it = owned.get(name);
+    return it ? [link("node", it.node), faint(it.note)] : stateBadge("partitions", ["warn", "no owner"]);
+  };
+  /** @type {Column<string>[]} */
+  const columns = [
+    ["Name", (name) => name],
+    ["Owner", owner],
+  ];
+  const [all, matches] = [[...(named?.unassigned ?? []), ...sorted(owned.keys())], matcher(parameter("q"))];
+  const shown = all.filter((name) => matches(`${name} ${owned.get(name)?.node ?? ""}`));
+  const none = all.length > 0 ? "Nothing matches." : "The list has no names.";
+  const rows = table(shown, columns, { none, key: (name) => name, page: "names", size: 20 });
+  return card("Names", rows, filterField("Filter names"));
 }
 
 /** @typedef {{node: string, state: "on" | "kept for" | "being given up by"}} Cell */

@@ -153,7 +153,10 @@ function predicate({ kind, verb, names, count, parts, token: term, reported_by: 
     }
     default: {
       const what = counted(count, kind === "slots" ? "slot" : "partition");
-      return [got ? "got " : "no longer has ", `${what} of `, thing, faint(` (${ranges(parts, 4)})`)];
+      // The number of a name may since have gone to another name.
+      const isNamed = kind === "partitions" && platform.things.partitions.get(names[0])?.named;
+      const numbers = !isNamed && faint(` (${ranges(parts, 4)})`);
+      return [got ? "got " : "no longer has ", `${what} of `, thing, numbers];
     }
   }
 }

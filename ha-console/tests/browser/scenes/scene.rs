@@ -107,6 +107,10 @@ pub(crate) enum Task {
     Own {
         of: u32,
     },
+    /// Adds these named partitions, and runs the first.
+    Name {
+        list: Vec<String>,
+    },
     /// Dead-letters a `fail` item on its first attempt, and never finishes a `hang` item.
     Work {
         millis: u64,
@@ -287,6 +291,11 @@ impl Task {
                 keep(node.group(&name)?.join(profile).await?).await
             }
             Self::Own { of } => node.partitions(&name, of)?.run(|_, _| pending::<()>()).await,
+            Self::Name { list } => {
+                let set = node.named_partitions(&name)?.profile(Profile::new().can_run(list.first()));
+                set.names().add(list).await?;
+                set.run(|_, _| pending::<()>()).await
+            }
             Self::Work { millis } => {
                 let work_set = node.work_set::<Value>(&name)?;
                 work_set.run(2, |attempt| work(attempt.item().clone(), attempt.number(), millis)).await
