@@ -21,7 +21,7 @@ async fn member(name: &str, delay: Duration) -> Result<(), Error> {
     sleep(delay).await;
     println!("{name} joins");
     let node = ha::builder().node(name).connect("memory:").await?;
-    let sensors = node.partitions("sensors", 4)?;
+    let sensors = node.partitions("sensors", 4)?.drain_at_shutdown();
     let stop = async {
         sleep(4 * SECOND).await;
         println!("{name} shuts down");
@@ -31,13 +31,13 @@ async fn member(name: &str, delay: Duration) -> Result<(), Error> {
     Ok(())
 }
 
-/// Runs once for each partition that this node owns. A shutdown or a lost session drops it.
+/// Runs once for each partition that this node owns. A lost session drops it.
 async fn poll(name: &str, sensor: Partition, grant: Grant) -> Result<(), Failure> {
     println!("  {name} starts sensor {}, token {}", sensor.id(), grant.token());
     while !sensor.is_revoked() {
         sleep(SECOND / 10).await; // A real service would read the sensor here.
     }
-    // When a partition is revoked, its next owner waits until this function has returned.
+    // The grant is still valid, so save a checkpoint here. The next owner waits until this returns.
     println!("  {name} hands over sensor {}", sensor.id());
     Ok(())
 }

@@ -607,7 +607,7 @@ async fn when_the_assigning_box_dies_only_its_sensors_move_and_lose_no_event() {
 
 #[tokio::test]
 async fn a_sensor_runs_only_on_a_box_with_the_label_that_it_requires() {
-    for strategy in ["'even'", "'elect'"] {
+    for strategy in ["'even'", "'elect'", "{ named = 1 }"] {
         let site = Site::local(&format!("{}requires = {{ runner = 'yes' }}", sensors(strategy, "ab"))).await;
         let labelled = site.file("labelled.toml");
         std::fs::write(
@@ -628,6 +628,34 @@ async fn a_sensor_runs_only_on_a_box_with_the_label_that_it_requires() {
             0
         );
     }
+}
+
+#[tokio::test]
+async fn sensors_convert_to_names_box_by_box_and_a_new_one_disturbs_no_other() {
+    let numbered = sensors("'even'", "bc");
+    let site = Site::local(&numbered).await;
+    let start = |host: &str, version: u32, names| {
+        let (file, named) = (site.file(&format!("{host}.toml")), format!("{{ named = {version} }}"));
+        let settings = site.text("settings.toml");
+        let (common, _) = settings.split_once("[sensors]").unwrap();
+        std::fs::write(&file, format!("{common}{}", sensors(&named, names))).unwrap();
+        site.launch(host, "sensors", &[], &["--config", file.to_str().unwrap()])
+    };
+    let mut old = site.start("box-1", "sensors");
+    owners(&site, |owners| owners == "11").await;
+    let _converted = start("box-2", 1, "bc");
+    let report = async || site.console.inspect().partitions(ha_examples::daemons::sensors::PARTITIONS).await;
+    until("that box-2 waits", async || report().await.ok()?.problems.pop()).await;
+    site.reaches("SELECT count(*) FROM triggers", site.count("SELECT count(*) FROM triggers").await + 4)
+        .await;
+    assert_eq!(site.count("SELECT count(*) FROM triggers WHERE node LIKE 'box-2%'").await, 0);
+    old.terminate(LONG);
+    owners(&site, |owners| owners == "22").await;
+    let tokens = "SELECT sum(token) FROM fences WHERE name <> 'sensor.a'";
+    let before = site.count(tokens).await;
+    let _with_a_new_sensor = start("box-1", 2, "abc");
+    owners(&site, |owners| owners == "122").await;
+    assert_eq!(site.count(tokens).await, before);
 }
 
 #[tokio::test]

@@ -13,7 +13,7 @@ const RECIPES: [(&str, &[(&str, usize)]); 5] = [
     ("election", &[("box-1 leads, token", 1), ("box-2 leads, token", 1)]),
     ("locks", &[("counted to 15", 1)]),
     ("membership", &[(r#"["10.0.0.1:8080"]"#, 1), (r#"", "10."#, 1), (r#"["10.0.0.2:8080"]"#, 1)]),
-    ("partitions", &[("box-1 starts", 4), ("box-2 starts", 4), ("box-1 hands over", 2)]),
+    ("partitions", &[("box-1 starts", 4), ("box-2 starts", 4), ("box-1 hands over", 4)]),
     (
         "tracker",
         &[(" adds ", 3), ("is still running", 3), ("has ended", 3), ("all executions have ended", 1)],

@@ -3,7 +3,7 @@
 //! ```toml
 //! [sensors]
 //! strategy = "even"      # or { map = { disk = "box-1" } }, { key = "sensor-map" },
-//!                        # { ranges = ["box-1", "box-2"] }, or "elect"
+//!                        # { ranges = ["box-1", "box-2"] }, { named = 1 }, or "elect"
 //!
 //! [sensors.run.disk]
 //! command = ["/usr/local/bin/watch-disk"]
@@ -13,6 +13,7 @@
 //! | strategy | which host runs a sensor | when that host dies |
 //! |---|---|---|
 //! | `even` | all hosts get equal shares, and few sensors move | another one takes over |
+//! | `named` | the same, but the list of sensors can change during a roll-out | the same |
 //! | `map` | the host given in the file | the sensor stops until the host is back |
 //! | `key` | the same, from a key of the datastore that can change at any time | the same |
 //! | `ranges` | the host in whose range the hash of the sensor's name falls | the same |
@@ -20,7 +21,12 @@
 //!
 //! Each line is a JSON object, and becomes a trigger `sensor.NAME`. A line whose `id` is known
 //! changes nothing. A sensor starts with the last recorded `id` in `HA_CURSOR`. If it resumes from
-//! there, it loses no event when it moves to another host. All hosts need the same list of sensors.
+//! there, it loses no event when it moves to another host.
+//!
+//! The number after `named` is the version of the list; raise it with each change. The newest list
+//! applies, and a host runs only sensors that its own file has. While you convert to `named` host by
+//! host, the converted hosts wait until the last other one has stopped. That does not hold for
+//! `elect`, so stop all its hosts first. The other strategies need the same list on all hosts.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -47,7 +53,8 @@ use crate::service::Service;
 use crate::service::child::{Child, Started};
 use crate::sql;
 
-/// The name of the partitions. A sensor's partition is its index among the sorted names.
+/// The name of the partitions. Except with `named`, a sensor's partition is its index among the
+/// sorted names.
 pub const PARTITIONS: &str = "sensor-partitions";
 /// The maximum length of a sensor's output line.
 const LINE_BYTES: u64 = 256 * 1024;
@@ -70,6 +77,7 @@ struct Options {
 enum Strategy {
     #[default]
     Even,
+    Named(u64),
     Map(BTreeMap<String, String>),
     Key(String),
     Ranges(Vec<String>),
@@ -84,6 +92,13 @@ struct Sensor {
     requires: BTreeMap<String, String>,
 }
 
+impl Sensor {
+    /// Whether this host has the required labels.
+    fn fits(&self, service: &Service) -> bool {
+        self.requires.iter().all(|(label, value)| service.settings.labels.get(label) == Some(value))
+    }
+}
+
 /// Runs the daemon.
 ///
 /// # Errors
@@ -94,10 +109,10 @@ pub async fn run(service: Service) -> Result<()> {
     for (name, sensor) in &options.run {
         check_name("the name of a sensor", name)?;
         anyhow::ensure!(!name.contains(':'), "the name of the sensor {name:?} cannot contain ':'");
-        let can_require = matches!(options.strategy, Strategy::Even | Strategy::Elect);
+        let can_require = matches!(options.strategy, Strategy::Even | Strategy::Named(_) | Strategy::Elect);
         ensure!(
             can_require || sensor.requires.is_empty(),
-            "`requires` of {name:?} needs the strategy even or elect"
+            "`requires` of {name:?} needs the strategy even, named or elect"
         );
     }
     let work = async {
@@ -113,7 +128,7 @@ pub async fn run(service: Service) -> Result<()> {
 async fn elect(service: &Service, options: &Arc<Options>) -> Result<()> {
     let mut elections = JoinSet::new();
     for (name, sensor) in &options.run {
-        if sensor.requires.iter().any(|(label, value)| service.settings.labels.get(label) != Some(value)) {
+        if !sensor.fits(service) {
             continue;
         }
         let election = service.node.election(&format!("sensor.{name}"))?;
@@ -137,17 +152,40 @@ async fn elect(service: &Service, options: &Arc<Options>) -> Result<()> {
     Ok(())
 }
 
-async fn share(service: &Service, options: &Options) -> Result<()> {
+/// Opens the partitions. With names, it also stores this host's list, unless there is a newer one.
+async fn open(service: &Service, options: &Options) -> Result<Partitions> {
     let labels = service.settings.labels.iter();
     let profile = labels.fold(Profile::new(), |profile, (name, value)| profile.label(name, value));
-    let partitions = service.node.partitions(PARTITIONS, options.run.len().try_into()?)?.profile(profile);
+    let Strategy::Named(version) = options.strategy else {
+        return Ok(service.node.partitions(PARTITIONS, options.run.len().try_into()?)?.profile(profile));
+    };
+    let partitions = service.node.named_partitions(PARTITIONS)?;
+    while let Err(error) = partitions.names().set(version, Vec::from_iter(options.run.keys().cloned())).await
+    {
+        ensure!(error.is_transient() || error.kind() == ha::ErrorKind::SessionLost, error);
+        tracing::warn!("{error}");
+        sleep(RETRY_DELAY).await;
+    }
+    let fitting = options.run.iter().filter(|(_, sensor)| sensor.fits(service));
+    Ok(partitions.profile(profile.can_run(fitting.map(|(name, _)| name))))
+}
+
+async fn share(service: &Service, options: &Options) -> Result<()> {
+    let Some(partitions) = service.stopping.run_until_cancelled(open(service, options)).await.transpose()?
+    else {
+        return Ok(());
+    };
     let latest = Arc::new(Mutex::new(None));
     let partitions = planned(partitions, options, Arc::clone(&latest));
     // Each running sensor holds a read lock, so the daemon can wait until all have stopped cleanly.
     let running = &tokio::sync::RwLock::new(());
     let owning = partitions.run(|partition, grant| async move {
         let runs = running.read().await;
-        let Some((name, sensor)) = options.run.iter().nth(partition.id() as usize) else { return };
+        let found = match options.strategy {
+            Strategy::Named(_) => options.run.get_key_value(partition.name()),
+            _ => options.run.iter().nth(partition.id() as usize),
+        };
+        let Some((name, sensor)) = found else { return };
         let given_up = service.stopping.run_until_cancelled(partition.revoked());
         Owner::new(service, name, grant).supervise(&sensor.command, given_up).await;
         drop(runs);
@@ -184,6 +222,7 @@ fn planned(partitions: Partitions, options: &Options, latest: Arc<Mutex<Option<S
             }
             partitions.planner(planner)
         }
+        Strategy::Named(_) => partitions,
         Strategy::Map(map) => partitions.planner(static_map(options, |name| map.get(name))),
         Strategy::Ranges(boxes) => partitions.planner(static_map(options, |name| {
             let hash = Sha256::digest(name);
