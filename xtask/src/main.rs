@@ -87,7 +87,7 @@ cargo xtask <command>
                       measures all, or one such as `fleet`, `redis`, `python` or `console`; with --check, a missed target is a failure
   bench [--check] peers [store ..] [part ..]
                       measures beside other libraries on the same server; needs a JDK, python3, node and npm.
-                      Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill
+                      Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill, rollout
   bench peers python  only the workers of hatk, beside Dramatiq, Celery and arq
   bench python outages
                       the table of outages of docs/guides/migrating.md

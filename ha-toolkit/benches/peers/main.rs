@@ -13,6 +13,7 @@ mod library;
 mod ours;
 mod queues;
 mod results;
+mod rollout;
 mod speed;
 mod store;
 mod takeover;
@@ -26,7 +27,7 @@ use library::{Library, Process};
 use speed::Work;
 use store::{Server, Store};
 
-const PARTS: [&str; 12] = [
+const PARTS: [&str; 13] = [
     "lock",
     "many",
     "contended",
@@ -39,6 +40,7 @@ const PARTS: [&str; 12] = [
     "stop",
     "kill",
     "crash",
+    "rollout",
 ];
 /// Our default. Every library gets it.
 const TTL: Duration = Duration::from_secs(10);
@@ -77,6 +79,9 @@ fn main() -> Result<(), Failure> {
         }
         queues::on_redis(&parts)?;
     }
+    if stores.contains(&Store::ZooKeeper) && parts.contains(&"rollout") {
+        rollout::compare()?;
+    }
     if parts.contains(&"kill") {
         takeover::after_kill(&stores)?;
     }
@@ -95,7 +100,10 @@ fn chosen<T: Copy>(all: &[T], name: impl Fn(T) -> &'static str, words: &[&str]) 
 
 /// The processes live through all parts, as a service would.
 fn measure_locks(store: Store, parts: &[&str]) -> Result<(), Failure> {
-    if parts.iter().all(|part| ["items", "keys", "hatk", "wake", "polls", "kill", "crash"].contains(part)) {
+    if parts
+        .iter()
+        .all(|part| ["items", "keys", "hatk", "wake", "polls", "kill", "crash", "rollout"].contains(part))
+    {
         return Ok(());
     }
     let server = Server::start(store)?;

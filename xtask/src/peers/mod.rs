@@ -88,6 +88,11 @@ pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, 
         peers.javascript()?;
         return Ok(peers.folder);
     }
+    if words == ["zk", "rollout"] {
+        setup::fetch(workspace, &["zookeeper"])?;
+        peers.python()?;
+        return Ok(peers.folder);
+    }
     if has_kubernetes(words) {
         setup::fetch(workspace, &["etcd-3.5", "kube-apiserver", "kubectl"])?;
         peers.rust("kubernetes", &["kube-leader-election"])?;
@@ -159,6 +164,7 @@ impl Peers<'_> {
         let pins = self.workspace.root().join(hatk::FOLDER).join("tests/requirements.txt");
         command::run(environment.pip().arg("--constraint").arg(pins).args(PYPI))?;
         let (python, script) = (environment.tool("python"), self.sources.join("locks.py"));
+        self.add_launcher("partitioner", &[&python.get_program(), &self.sources.join("partitioner.py")])?;
         // With `-E`, no environment variable can stop Python from caching its compiled modules.
         ["redis-py", "tooz"]
             .iter()
