@@ -154,8 +154,17 @@ impl Judged for PartitionsInfo {
                 format!("have {} {why}", counted(self.mismatched as u64, "idle member")),
             );
         }
-        if self.count == 0 && self.named.is_none() {
-            return found.add(Cause::Incomplete, None, "have members, but no assignment yet".to_owned());
+        let missing = match &self.named {
+            None if self.count == 0 => Some("have members, but no assignment yet"),
+            Some(named) if named.is_partial => Some("have a list that is only partly set; set it again"),
+            // The store may have lost the list.
+            Some(named) if self.count == 0 && named.version.is_none() => {
+                Some("have members, but no names; add some, or set an empty list if that is intended")
+            }
+            _ => None,
+        };
+        if let Some(message) = missing {
+            return found.add(Cause::Incomplete, None, message.to_owned());
         }
         let idle_of =
             |it: &Assignment| if it.live { it.stopped } else { it.assigned.len() + it.revoking.len() };

@@ -187,7 +187,7 @@ impl Driver for Assignor {
             }
             assignor::Delivery::Planned { moves, unplaced, reason } => {
                 log::debug!(partitions = name, moves, unplaced, reason, "the assignor committed a step");
-                engine.shared().meters().planned(name, moves, unplaced);
+                engine.shared().meters().planned(name, moves);
             }
             assignor::Delivery::Forced { member, evicted } => log::warn!(
                 partitions = name,
@@ -301,6 +301,8 @@ async fn answer_questions(assignor: &Arc<Engine<Assignor>>, planner: &mut Planne
                 "the plan leaves partitions unplaced"
             );
         }
+        // No step follows a plan that only leaves a new name unplaced.
+        assignor.shared().meters().unplaced(assignor.name().as_str(), plan.unplaced().len());
         assignor.request(assignor::Request::Plan { number, plan });
     }
 }

@@ -73,6 +73,7 @@ pub struct Names {
 
 /// The result of [`Names::set`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::exhaustive_enums, reason = "a version is the latest, or it is not")]
 pub enum SetOutcome {
     /// This version is set. Both counts are 0 if it was set before.
     Applied {

@@ -388,7 +388,7 @@ impl OwnerState {
     /// A shutdown that drains is a leave, which the acknowledgement announces.
     fn on_shutdown(&mut self) {
         self.settles_at = None;
-        if self.drains_at_shutdown && self.runs.holds_a_grant() {
+        if self.drains_at_shutdown && !self.runs.is_empty() {
             (self.intent, self.settings.stage) = (Intent::Leave, Stage::Leaving);
         } else if self.intent == Intent::Own {
             self.intent = Intent::None;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::record::{Ack, Assigned, Budget, Keys, Numbered, Scheme, decode_plan};
+use super::record::{Ack, Assigned, Budget, Keys, ListVersion, Numbered, Scheme, decode_json, decode_plan};
 use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member, MemberRecord};
@@ -44,6 +44,11 @@ pub struct NamesInfo {
     pub names: BTreeMap<u32, String>,
     /// The names in the list that no node has, in ascending order. Some may have no number yet.
     pub unassigned: Vec<String>,
+    /// The version of the latest list that was set as a whole.
+    pub version: Option<u64>,
+    /// The process that sets this version has not finished.
+    #[serde(skip)]
+    pub(crate) is_partial: bool,
 }
 
 /// The partitions of one node.
@@ -108,7 +113,8 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
     let unassigned = (0..count).filter(|partition| !taken.contains(partition)).collect();
     let mut info = PartitionsInfo { count, assignor, members, owners, unassigned, named: None, mismatched };
     if scheme == Scheme::Named {
-        info.add_names(&list, &reading.all(&keys.numbers).await?, &taken)?;
+        let version = reading.one(&keys.version).await?.as_ref().map(decode_json).transpose()?;
+        info.add_names(&list, version, &reading.all(&keys.numbers).await?, &taken)?;
     }
     Ok(Some(info))
 }
@@ -139,7 +145,13 @@ fn assignment(
 
 impl PartitionsInfo {
     /// Counts the names of `list` instead of the numbers, which have gaps.
-    fn add_names(&mut self, list: &[Entry], numbers: &[Entry], taken: &BTreeSet<u32>) -> Result<(), Error> {
+    fn add_names(
+        &mut self,
+        list: &[Entry],
+        version: Option<ListVersion>,
+        numbers: &[Entry],
+        taken: &BTreeSet<u32>,
+    ) -> Result<(), Error> {
         let mut unassigned: BTreeSet<&Name> = list.iter().map(|entry| entry.key().name()).collect();
         let (mut names, mut count) = (BTreeMap::new(), list.len());
         for entry in numbers {
@@ -153,8 +165,12 @@ impl PartitionsInfo {
         }
         self.count = count.try_into().unwrap_or(u32::MAX);
         self.unassigned.retain(|number| names.contains_key(number));
-        self.named =
-            Some(NamesInfo { names, unassigned: unassigned.into_iter().map(Name::to_string).collect() });
+        self.named = Some(NamesInfo {
+            names,
+            unassigned: unassigned.into_iter().map(Name::to_string).collect(),
+            version: version.map(|it| it.version),
+            is_partial: version.is_some_and(|it| !it.is_complete),
+        });
         Ok(())
     }
 }

@@ -64,6 +64,8 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 const TERM_WAIT: Duration = Duration::from_secs(2);
 /// How often the strategy `key` reads its key.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How often the strategy `named` repeats its list, in case the store has lost it.
+const LIST_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -152,29 +154,27 @@ async fn elect(service: &Service, options: &Arc<Options>) -> Result<()> {
     Ok(())
 }
 
-/// Opens the partitions. With names, it also stores this host's list, unless there is a newer one.
-async fn open(service: &Service, options: &Options) -> Result<Partitions> {
+fn open(service: &Service, options: &Options) -> Result<Partitions> {
     let labels = service.settings.labels.iter();
     let profile = labels.fold(Profile::new(), |profile, (name, value)| profile.label(name, value));
-    let Strategy::Named(version) = options.strategy else {
-        return Ok(service.node.partitions(PARTITIONS, options.run.len().try_into()?)?.profile(profile));
-    };
-    let partitions = service.node.named_partitions(PARTITIONS)?;
-    while let Err(error) = partitions.names().set(version, Vec::from_iter(options.run.keys().cloned())).await
-    {
-        ensure!(error.is_transient() || error.kind() == ha::ErrorKind::SessionLost, error);
-        tracing::warn!("{error}");
-        sleep(RETRY_DELAY).await;
-    }
-    let fitting = options.run.iter().filter(|(_, sensor)| sensor.fits(service));
-    Ok(partitions.profile(profile.can_run(fitting.map(|(name, _)| name))))
+    let fitting = options.run.iter().filter(|(_, sensor)| sensor.fits(service)).map(|(name, _)| name);
+    Ok(match options.strategy {
+        Strategy::Named(_) => service.node.named_partitions(PARTITIONS)?.profile(profile.can_run(fitting)),
+        _ => service.node.partitions(PARTITIONS, options.run.len().try_into()?)?.profile(profile),
+    })
 }
 
 async fn share(service: &Service, options: &Options) -> Result<()> {
-    let Some(partitions) = service.stopping.run_until_cancelled(open(service, options)).await.transpose()?
-    else {
-        return Ok(());
+    let partitions = open(service, options)?;
+    let (names, list) = (partitions.names(), Vec::from_iter(options.run.keys().cloned()));
+    let set_list = || async {
+        let Strategy::Named(version) = options.strategy else { return };
+        if let Err(error) = names.set(version, list.clone()).await {
+            tracing::error!("{error}");
+        }
     };
+    // Before the join, so that this host's share includes its new sensors.
+    set_list().await;
     let latest = Arc::new(Mutex::new(None));
     let partitions = planned(partitions, options, Arc::clone(&latest));
     // Each running sensor holds a read lock, so the daemon can wait until all have stopped cleanly.
@@ -198,7 +198,10 @@ async fn share(service: &Service, options: &Options) -> Result<()> {
             *latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(map);
             sleep(POLL_INTERVAL).await;
         }
-        std::future::pending().await
+        loop {
+            sleep(LIST_INTERVAL).await;
+            set_list().await;
+        }
     };
     let stopped = async {
         service.stopping.cancelled().await;

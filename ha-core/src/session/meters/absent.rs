@@ -28,7 +28,9 @@ impl Meters {
 
     pub(crate) fn ended(&self, _kind: &'static str, _grant: &Grant, _reason: LossReason) {}
 
-    pub(crate) fn planned(&self, _partitions: &str, _moves: u64, _unplaced: usize) {}
+    pub(crate) fn planned(&self, _partitions: &str, _moves: u64) {}
+
+    pub(crate) fn unplaced(&self, _partitions: &str, _unplaced: usize) {}
 
     pub(crate) fn stalled(&self, _recipe: &'static str, _cause: &'static str, _count: u32) {}
 

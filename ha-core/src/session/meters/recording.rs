@@ -87,12 +87,15 @@ impl Meters {
     }
 
     /// A step of the assignor was written.
-    pub(crate) fn planned(&self, partitions: &str, moves: u64, unplaced: usize) {
+    pub(crate) fn planned(&self, partitions: &str, moves: u64) {
         let labels = || self.with("partitions", partitions.to_owned());
         log::emit(|| counter!("ha_partition_moves_total", labels()).absolute(moves));
         add("ha_partition_steps_total", labels(), 1);
+    }
+
+    pub(crate) fn unplaced(&self, partitions: &str, unplaced: usize) {
         let unplaced = u32::try_from(unplaced).unwrap_or(u32::MAX);
-        set("ha_partitions_unplaced", labels(), f64::from(unplaced));
+        set("ha_partitions_unplaced", self.with("partitions", partitions.to_owned()), f64::from(unplaced));
     }
 
     pub(crate) fn stalled(&self, recipe: &'static str, cause: &'static str, count: u32) {

@@ -28,6 +28,7 @@ crate::case::cases! {
     the_newest_of_concurrent_lists_wins { guarantee: "G373", needs: [COMMITS] }
     a_bad_name_changes_nothing { guarantee: "G373" }
     members_run_only_what_they_can_and_the_rest_is_a_problem { guarantee: "G374" }
+    a_missing_list_is_a_problem_and_an_empty_one_is_not { guarantee: "G374" }
     full_members_can_swap_their_names { guarantee: "G374" }
     named_members_wait_for_the_last_numbered_one { guarantee: "G375" }
     a_numbered_member_that_returns_runs_nothing_and_blocks_nothing { guarantee: "G375", needs: [CUT] }
@@ -219,6 +220,17 @@ async fn members_run_only_what_they_can_and_the_rest_is_a_problem(cx: Context) {
     assert_eq!(owner(&ledger, "db").unwrap(), "a");
     let problem = a.node.inspect().partitions(NAME).await.in_time().problems.remove(0);
     assert!(problem.cause == Cause::Incomplete && problem.message.contains("has taken mail;"), "{problem}");
+}
+
+async fn a_missing_list_is_a_problem_and_an_empty_one_is_not(cx: Context) {
+    let a = Member::start(&cx, &Ledger::new(), "a", named).await;
+    let problems = async || a.node.inspect().partitions(NAME).await.in_time().problems;
+    cx.until("it is reported", 30, async || {
+        problems().await.iter().any(|it| it.message.contains("no names"))
+    })
+    .await;
+    named(&a.node).names().set(1, some("", 0)).await.in_time();
+    assert_eq!(problems().await, []);
 }
 
 async fn full_members_can_swap_their_names(cx: Context) {
