@@ -4,7 +4,7 @@ use super::record::{Ack, Assigned, Granted, PlanRecord, Revoked, Scheme, Stage, 
 use super::table::Table;
 use crate::codec::{Reader, Writer};
 use crate::fuzz::{self, Random, entry};
-use crate::spi::Revision;
+use crate::spi::{Name, Revision};
 
 /// A number above each partition that [`set`] returns.
 const LIMIT: u32 = 20_000;

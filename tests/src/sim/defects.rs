@@ -94,15 +94,8 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            return ![
-                Subject::Keys,
-                Subject::Crashes,
-                Subject::Cas,
-                Subject::Fleet,
-                Subject::Trackers,
-                Subject::Names,
-            ]
-            .contains(&subject);
+            use Subject::{Cas, Crashes, Fleet, Keys, Names, Trackers};
+            return ![Keys, Crashes, Cas, Fleet, Trackers, Names].contains(&subject);
         };
         if let Some(workload) = only_workload(bug).or_else(|| is_of_cas(bug).then_some(Subject::Cas)) {
             return subject == workload;

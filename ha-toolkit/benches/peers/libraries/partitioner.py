@@ -9,7 +9,7 @@ import sys
 import threading
 import time
 
-from kazoo.client import KazooClient
+from kazoo.client import KazooClient  # type: ignore[import-not-found]
 
 ADDRESS = sys.argv[1]
 MEMBERS, PARTITIONS, PAUSE = map(int, sys.argv[2:])
