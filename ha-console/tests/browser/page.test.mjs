@@ -146,8 +146,8 @@ describe("the page", { concurrency: 3 }, () => {
   test("shows the names of partitions as text, with their owners", {}, async (page, scene) => {
     await goTo(page, scene, "partitions/sensors");
     await scene.begin("box-1", "name", "sensors", { list: ["<b>disk</b>", "mail"] });
-    await shows(row(region(page, "Names"), "<b>disk</b>"), "box-1");
-    await shows(row(region(page, "Names"), "mail"), "no owner");
+    await shows(row(region(page, "Names"), "box-1"), "<b>disk</b>");
+    await shows(region(page, "Names").getByRole("row", { name: "mail" }), "no owner");
     await shows(row(region(page, "Owners"), "box-1"), "<b>disk</b>");
     await picture(page, "named-partitions");
     await page.getByLabel("Filter names").fill("other");
