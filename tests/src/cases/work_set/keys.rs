@@ -516,7 +516,8 @@ async fn a_cancelled_handler_that_hangs_is_reported_and_its_deadline_frees_the_k
     let _freed = next(&cx, &other, "b2").await;
     let keys = operator.inspect().work_set(NAME).await.unwrap().found.unwrap().interrupted_keys;
     let keys = keys.iter().map(|it| (&*it.key, &*it.id, it.worker.node.as_deref(), it.since.is_some()));
-    assert_eq!(Vec::from_iter(keys), [("a", "a1", Some("node"), true)]);
+    let worker = operator.capabilities().lists_collections.then_some("node");
+    assert_eq!(Vec::from_iter(keys), [("a", "a1", worker, true)]);
 }
 
 async fn dead_letters_are_redriven_in_their_order_and_a_start_keeps_the_setting(cx: Context) {
