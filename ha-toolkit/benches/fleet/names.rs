@@ -1,7 +1,7 @@
 //! The part `names`: what one more name costs among 100 members, with 1,000 names and with 10,000.
 //!
-//! All clients connect through a proxy, which counts the bytes in both directions. The median of
-//! the additions leaves out those that met a renewal.
+//! All clients connect through a proxy, which counts the bytes in both directions. That includes
+//! the idle traffic of the members during an addition.
 
 use std::sync::Arc;
 use std::time::Duration;
