@@ -60,12 +60,18 @@ impl Connection {
 
     /// See [`Coordinator::shutdown`](crate::Coordinator::shutdown).
     pub(crate) async fn shutdown(&self, deadline: Duration) -> Result<(), Error> {
-        let (done, result) = oneshot::channel();
+        let (done, mut result) = oneshot::channel();
         let deadline = self.shared.runtime().now() + deadline;
         self.shared.note_end(false);
         self.shared.control(Control::Shutdown { deadline, done: Some(done) });
+        let answer = tokio::select! {
+            biased;
+            answer = &mut result => answer.ok(),
+            // A message that races with the end of the supervisor stays in the channel, and `done` with it.
+            () = self.shared.until_unsupervised() => result.try_recv().ok(),
+        };
         // No answer means that an earlier shutdown has ended the supervisor.
-        result.await.unwrap_or(Ok(()))
+        answer.unwrap_or(Ok(()))
     }
 }
 
@@ -281,5 +287,30 @@ fn nth_default() -> String {
     match NEXT.fetch_add(1, Ordering::Relaxed) {
         1 => String::new(),
         nth => format!("-{nth}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+    use std::task::Poll;
+
+    use super::*;
+    use crate::memory::MemoryBackend;
+    use crate::testing::model_test::{Manual, poll_once};
+
+    #[test]
+    fn a_shutdown_returns_though_the_supervisor_ends_without_reading_its_message() {
+        let options = Options::new(Arc::new(MemoryBackend::new()));
+        let (identity, capabilities) = (options.identity().unwrap(), options.backend.capabilities().clone());
+        let (shared, mut controls) = Shared::new(identity, capabilities, Arc::new(Manual::default()));
+        let dropped = CancellationToken::new();
+        let connection = Connection { shared, dropped, writer: None, process: None, thread: Weak::new() };
+
+        let mut shutdown = pin!(connection.shutdown(Duration::from_secs(5)));
+        assert!(poll_once(shutdown.as_mut()).is_pending());
+        // As after the race, the channel is closed and still has the message.
+        controls.close();
+        assert!(matches!(poll_once(shutdown), Poll::Ready(Ok(()))));
     }
 }

@@ -630,6 +630,13 @@ impl Shared {
         }
     }
 
+    /// Waits until the supervisor has ended, and so has answered all messages that it ever will.
+    pub(super) async fn until_unsupervised(&self) {
+        if !self.is_forked() {
+            self.control.closed().await;
+        }
+    }
+
     // Events, metrics and traces ------------------------------------------------------------------
 
     pub(crate) fn subscribe(&self) -> Events {
