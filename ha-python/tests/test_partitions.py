@@ -250,3 +250,19 @@ async def test_a_partition_and_a_leader_save_a_checkpoint_at_a_shutdown(local):
         await eventually(lambda: len(started) == 2)
     await runs
     assert saved == [True, True]
+
+
+@on_asyncio
+async def test_a_last_checkpoint_that_misses_the_deadline_is_logged(local, caplog):
+    started = asyncio.Event()
+
+    async def work(_):
+        started.set()
+        await asyncio.Event().wait()
+
+    async with local.connect() as node:
+        run = asyncio.create_task(node.partitions("sensors", 1, drain_at_shutdown=True).run(work))
+        await eventually(started.is_set)
+        node.stop(2)
+        await run
+    await eventually(lambda: "the shutdown cuts running work short" in caplog.text)

@@ -281,6 +281,9 @@ impl Supervisor {
             if now < closing.last_call && !(life.is_finished() && self.shared.servers().is_empty()) {
                 return ControlFlow::Continue(Some(closing.last_call));
             }
+            if !life.is_finished() {
+                log::warn!("the shutdown cuts running work short; it needs a later deadline");
+            }
             life.end(LossReason::Shutdown);
             self.shared.begin_closing();
         }
