@@ -1,8 +1,9 @@
 //! What a move does about the transactions of users.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ha_conformance::CommitFault;
 use ha_conformance::servers::Test;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::{LONG, NAMESPACE, run};
@@ -12,13 +13,15 @@ use ha_core::work_set::OnDeadLetter;
 use ha_core::{Coordinator, ErrorKind};
 use tokio::sync::watch;
 
+use crate::gateway::Gateway;
 use crate::server::{client, config, connect, sql};
-use crate::site::{TTL, node, soon};
+use crate::site::{TTL, node, soon, through};
 use crate::transactions::{code, jobs, shop};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::moving", run:
     a_move_waits_for_open_transactions_and_takes_the_whole_outbox,
     a_reopened_source_admits_the_producers_again,
+    lost_and_late_orders_to_refuse_or_admit_producers_change_nothing,
     a_role_that_cannot_refuse_producers_changes_nothing,
     an_item_whose_effects_are_committed_keeps_the_namespace_here,
 );
@@ -77,6 +80,37 @@ async fn a_reopened_source_admits_the_producers_again() {
     assert_eq!(mover().call_off(&from, &to).await.unwrap_err().kind(), ErrorKind::InvalidInput);
     assert!(mover().reopen(&from).await.unwrap());
     producer.batch_execute(ADD).await.unwrap();
+}
+
+async fn lost_and_late_orders_to_refuse_or_admit_producers_change_nothing() {
+    let (server, script) = (shop(), Arc::<Mutex<Vec<CommitFault>>>::default());
+    let faults = Arc::clone(&script);
+    let gateway = Gateway::start(server.address(), move |operation| match operation {
+        "producers" => faults.lock().unwrap().pop().unwrap_or(CommitFault::Pass),
+        _ => CommitFault::Pass,
+    });
+    node(&server.url(), "founder", TTL).await.shutdown(LONG).await.unwrap();
+    let (source, producer) = (Endpoint::new(connect(&through(gateway.address))), client(&server.url()).await);
+    let delay = Duration::from_secs(15);
+    // The first copy of the next order is late, and the answer to its second copy is lost.
+    let disturb = || script.lock().unwrap().extend([CommitFault::LoseReply, CommitFault::Delay(delay)]);
+    let late_copy_arrives = async || {
+        assert!(script.lock().unwrap().is_empty());
+        tokio::time::sleep(delay).await;
+    };
+
+    disturb();
+    mover().retire_and_export(&source, Vec::new()).await.unwrap();
+    assert!(mover().reopen(&source).await.unwrap());
+    late_copy_arrives().await;
+    producer.batch_execute(ADD).await.unwrap();
+
+    mover().retire_and_export(&source, Vec::new()).await.unwrap();
+    disturb();
+    mover().reopen(&source).await.unwrap();
+    assert_eq!(mover().retire_and_export(&source, Vec::new()).await.unwrap().items, 1);
+    late_copy_arrives().await;
+    assert_eq!(code(producer.batch_execute(ADD).await), "HA004");
 }
 
 async fn a_role_that_cannot_refuse_producers_changes_nothing() {

@@ -77,7 +77,7 @@ async fn calls(
         let length = from.read_u32().await?;
         let mut body = vec![0; length as usize - 4];
         from.read_exact(&mut body).await?;
-        let operation = Some(&body).filter(|_| kind == Some(b'P')).and_then(|body| operation(body));
+        let operation = kind.and_then(|kind| operation(kind, &body));
         match operation.map(|operation| decide(operation)) {
             Some(CommitFault::Delay(delay)) => tokio::time::sleep(delay).await,
             Some(CommitFault::LoseReply) if operation == Some("check") => return Ok(()),
@@ -107,8 +107,11 @@ async fn answers(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, is_mute: &Atom
     }
 }
 
-/// The comment that an unnamed statement begins with.
-fn operation(parse: &[u8]) -> Option<&str> {
-    let text = parse.strip_prefix(b"\0/* ")?;
+/// The comment that an unnamed statement begins with, or `producers` for the script of a move.
+fn operation(kind: u8, body: &[u8]) -> Option<&str> {
+    if kind == b'Q' {
+        return String::from_utf8_lossy(body).contains("set local toolkit.move").then_some("producers");
+    }
+    let text = body.strip_prefix(b"\0/* ").filter(|_| kind == b'P')?;
     std::str::from_utf8(text.split(|byte| *byte == b'*').next()?).ok().map(str::trim_end)
 }

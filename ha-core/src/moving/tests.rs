@@ -1,4 +1,4 @@
-//! What the conformance suite leaves out: small and unusual backends, and large collections.
+//! What the conformance suite leaves out: unusual backends, large collections, and unusual callers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use super::{Endpoint, Mover, Progress};
 use crate::memory::MemoryBackend;
 use crate::rate::Rate;
-use crate::runtime::{Runtime, TokioRuntime};
+use crate::runtime::{Runtime, TokioRuntime, within};
 use crate::spi::{
     Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Name, Naming, Outcome, Page,
     Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
@@ -207,4 +207,38 @@ async fn an_export_of_a_namespace_that_changes_is_refused() {
         mover().on_progress(move |step| _ = *step == Progress::Verifying && faults.delete("default", &key));
     assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap_err().kind(), ErrorKind::InUse);
     assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap().entries, 2);
+}
+
+/// Begins a move whose callback panics before the verification.
+async fn move_and_panic(old: &MemoryBackend, new: &MemoryBackend) {
+    let mover = mover().on_progress(|step| assert_ne!(*step, Progress::Verifying));
+    let (from, to) = (end(old), end(new));
+    let moving = tokio::spawn(async move { mover.move_namespace(&from, &to).await });
+    assert!(moving.await.unwrap_err().is_panic());
+}
+
+#[tokio::test]
+async fn a_move_continues_after_its_callback_has_panicked() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    store_values(&old, 0..3).await;
+    move_and_panic(&old, &new).await;
+    assert!(!mover().move_namespace(&end(&old), &end(&new)).await.unwrap().was_done);
+    assert_eq!((by_age(&new).len(), by_age(&new)), (3, by_age(&old)));
+}
+
+#[tokio::test]
+async fn a_dropped_connect_stops_waiting_for_a_move() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    store_values(&old, 0..1).await;
+    move_and_panic(&old, &new).await;
+
+    let backend = Arc::new(new.clone());
+    let connect = Coordinator::builder(backend.clone()).node("n").runtime(runtime()).connect();
+    assert!(within(&*runtime(), SECOND, connect).await.is_none());
+    let ended = async {
+        while Arc::strong_count(&backend) > 1 {
+            sleep(SECOND / 100).await;
+        }
+    };
+    within(&*runtime(), SECOND * 60, ended).await.expect("the supervisor ends");
 }
