@@ -124,9 +124,10 @@ impl Failure {
                 "the cluster has a CORRUPT alarm and takes no writes: `etcdctl alarm list` names the member to replace; \
                  disarm the alarm afterwards",
             ),
-            FailureKind::StaleToken | FailureKind::Denied | FailureKind::Unprotected => {
-                (ErrorKind::Denied, "check the user, its password, and its permissions on the prefix")
-            }
+            FailureKind::StaleToken | FailureKind::Denied | FailureKind::Unprotected => (
+                ErrorKind::Denied,
+                "check the user, its password, and its role; it needs readwrite on the keys of the namespace",
+            ),
             FailureKind::Rotating => (
                 ErrorKind::Unavailable,
                 "the password file or function and the cluster disagree; it is tried again",

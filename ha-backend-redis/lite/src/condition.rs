@@ -30,7 +30,8 @@ fn parse(info: &str) -> Option<StoreCondition> {
     let evicts = value("maxmemory_policy:") != Some("noeviction") && number("evicted_keys:") > Some(0);
     // An entry is a field of a hash, with its revisions, and two members of a sorted set.
     let condition = StoreCondition::new(used, limit).with_entry_overhead(400);
-    (!evicts).then(|| condition.with_advice("or raise `maxmemory`"))
+    (!evicts)
+        .then(|| condition.with_advice("or raise `maxmemory`, which a full server needs before any deletion"))
 }
 
 #[cfg(test)]

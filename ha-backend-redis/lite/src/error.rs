@@ -80,7 +80,7 @@ const CODES: &[KnownError] = &[
     (
         "OOM",
         FailureKind::Refused,
-        "the memory of the server is full; raise its maxmemory, or delete something",
+        "the memory of the server is full; raise its maxmemory, and then delete what you can",
     ),
     (
         "MISCONF",

@@ -78,8 +78,8 @@ pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: S
             }
             None => (
                 None,
-                "one holder needs etcd 3.5.13 or later, and not all members report their release; some \
-                 tell it only to etcd's user root",
+                "one holder needs etcd 3.5.13 or later, and not all members report their release; one \
+                 is down, or tells it only to etcd's user root",
             ),
         },
         Scheme::Zk | Scheme::Zks => match servers.has_unsafe_release {

@@ -13,6 +13,7 @@ crate::scenarios! {
     each_request_passes_over_a_silent_first_server on ALL_AND_POSTGRES,
     doctor_finds_each_request_that_a_proxy_breaks on ETCD,
     doctor_names_a_set_up_that_cannot_lose_a_server on ETCD,
+    doctor_needs_no_longer_ttl_than_the_service on ETCD,
     a_node_whose_renewals_fail_starts_its_command_once_in_each_session on ETCD,
 }
 
@@ -84,10 +85,35 @@ fn doctor_names_a_set_up_that_cannot_lose_a_server(site: &Site) {
             let redis = need(Redis::builder().replicas(1).sentinels(3).start());
             let hosts = redis.sentinel_addresses();
             expect(&format!("redis+sentinel://{}/main?acks=1", hosts.join(",")), "needs every replica");
+            with_failovers_that_cannot_work(&redis, &expect);
             of_three("redis+sentinel", &hosts, "/main", &|| redis.sentinels()[0].kill());
         }
         Store::File | Store::Postgres => {}
     }
+}
+
+/// Breaks the failover of `redis` in several ways, and repairs each.
+fn with_failovers_that_cannot_work(redis: &Redis, expect: &dyn Fn(&str, &str)) {
+    let url = format!("redis+sentinel://{}/main", redis.sentinel_addresses().join(","));
+    let (replica, sentinel) = (redis.server(1 - redis.primary()), &redis.sentinels()[0]);
+    for (server, setting, [bad, good], words) in [
+        (replica, "CONFIG SET replica-priority", ["0", "100"], "none can take over"),
+        (replica, "ACL SETUSER default", ["-info", "+info"], "refuses the user"),
+        (sentinel, "SENTINEL SET main quorum", ["3", "2"], "needs every sentinel"),
+    ] {
+        let set = |value| server.tell(&Vec::from_iter(setting.split(' ').chain([value])));
+        set(bad);
+        expect(&url, words);
+        set(good);
+    }
+}
+
+fn doctor_needs_no_longer_ttl_than_the_service(site: &Site) {
+    let limited = || need(ZooKeeper::builder().setting("maxSessionTimeout", "20000").start());
+    let zookeeper = (site.store == Store::ZooKeeper).then(limited);
+    let url = zookeeper.as_ref().map_or(site.url.clone(), |it| format!("zk://{}", it.addresses()[0]));
+    let output = site.run(&format!("hactl --ttl 20s --url {url} doctor"));
+    assert!(output.status.success(), "{}", text(&output.stdout));
 }
 
 fn a_node_whose_renewals_fail_starts_its_command_once_in_each_session(site: &Site) {

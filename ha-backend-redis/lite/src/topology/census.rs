@@ -106,6 +106,9 @@ impl Topology {
             };
             return Some(format!("only {answers} of the {voters} {kind} can be counted; {advice}"));
         }
+        if voters >= VOTERS_MIN && asked.reports.iter().any(|report| report.quorum >= answers) {
+            return Some("the quorum needs every sentinel that answers; lower it to a majority".to_owned());
+        }
         let mut addresses = 0;
         for host in &self.named {
             addresses +=

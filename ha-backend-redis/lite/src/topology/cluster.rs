@@ -52,6 +52,7 @@ pub(crate) fn report(
         replicas: nodes.values().filter(|node| node.master == owner.id && !node.is("nofailover")).count(),
         is_voter: nodes.values().any(|node| node.is("myself") && node.votes()),
         voters: nodes.values().filter(|node| node.votes()).count(),
+        quorum: 0,
         nodes: known,
         reporter: None,
     })

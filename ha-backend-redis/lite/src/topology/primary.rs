@@ -29,6 +29,8 @@ pub(crate) struct Report {
     /// Whether the reporter has a vote on a failover. `voters` counts those that have one.
     pub(crate) is_voter: bool,
     pub(crate) voters: usize,
+    /// How many sentinels must find the primary down; 0 in a cluster.
+    pub(crate) quorum: usize,
     /// The nodes to ask next time, instead of those in the URL.
     pub(crate) nodes: Vec<Address>,
     /// Which sentinel reports, if it was asked for that and may say it.

@@ -42,6 +42,7 @@ pub(crate) fn report(told: &Value, named: &Value) -> Result<Report, &'static str
         replicas: count("num-slaves").ok_or("it does not count the replicas")?,
         is_voter: true,
         voters: count("num-other-sentinels").ok_or("it does not count the sentinels")?.saturating_add(1),
+        quorum: count("quorum").unwrap_or(0),
         nodes: Vec::new(),
         reporter: None,
     })

@@ -5,8 +5,8 @@ mod sessions;
 
 use std::time::Duration;
 
-use ha::Scheme;
 use ha::spi::{Capabilities, Scope, Txn};
+use ha::{Coordinator, Scheme};
 use serde_json::json;
 
 use super::promises::{self, Promise};
@@ -50,11 +50,8 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
     let mut findings: Findings = options.vip.iter().map(|vip| ("address", can_be_set(vip))).collect();
     let (as_json, mut kept) = (settings.flags.json, Vec::new());
     let wanted = settings.ttl();
-    if forgets_ttls(&settings) {
-        settings.config.ttl = Some(wanted.max(OWN_TTL));
-    }
     let is_verified = check_rights(&settings, &mut findings).await;
-    match settings.connect(&Role::passing("hactl")).await {
+    match connect(&mut settings).await {
         Ok(node) => {
             let ttl = wanted.min(node.granted_ttl().unwrap_or(wanted));
             let operator = Operator { settings, node };
@@ -72,9 +69,22 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
         {
             findings.push(("store", Err(error.into())))
         }
-        Err(error) => findings.push(("store", Err(advise(error)))),
+        Err(error) => findings.push(("store", Err(advise(error, scheme(&settings))))),
     }
     report(findings, &kept, as_json)
+}
+
+/// Connects with [`OWN_TTL`], if that does no harm and the servers allow it.
+async fn connect(settings: &mut Settings) -> std::result::Result<Coordinator, ha::Error> {
+    let (wanted, role) = (settings.ttl(), Role::passing("hactl"));
+    if forgets_ttls(settings) && wanted < OWN_TTL {
+        settings.config.ttl = Some(OWN_TTL);
+        match settings.connect(&role).await {
+            Err(error) if error.kind() == ha::ErrorKind::Unsupported => settings.config.ttl = Some(wanted),
+            connected => return connected,
+        }
+    }
+    settings.connect(&role).await
 }
 
 /// On Kubernetes, adds the permission findings. Returns whether the API server is verified.
@@ -142,12 +152,17 @@ fn has_one_reader() -> bool {
     files.is_some_and(|(output, errors)| (output.st_dev, output.st_ino) == (errors.st_dev, errors.st_ino))
 }
 
-fn advise(error: ha::Error) -> Failure {
-    let kind = error.kind();
+fn advise(error: ha::Error, scheme: Option<Scheme>) -> Failure {
+    let has_sentinels = matches!(scheme, Some(Scheme::RedisSentinel | Scheme::RedissSentinel));
+    let (kind, is_full) = (error.kind(), error.is_store_full());
     let failure = Failure::from(error);
     let advice = match failure.cause {
-        Cause::Unreachable => {
+        Cause::Unreachable if !is_full => {
             "check that the store runs, and that this host reaches the hosts and ports of the URL"
+        }
+        Cause::Denied if kind == ha::ErrorKind::Denied && has_sentinels => {
+            "the password of the servers comes from HA_PASSWORD or --password-file, and that of the \
+             sentinels from sentinel_password or sentinel_password_file in the URL"
         }
         Cause::Denied if kind == ha::ErrorKind::Denied => {
             "the user comes from the URL, and the password from HA_PASSWORD or --password-file"
@@ -302,7 +317,13 @@ mod tests {
     fn advice_is_given_once() {
         let error =
             ha::Error::new(ha::ErrorKind::Unavailable, "connect").because("refused; is it up?; given up");
-        assert!(advise(error).to_string().contains("refused; given up; check that the store runs"));
+        assert!(advise(error, None).to_string().contains("refused; given up; check that the store runs"));
+    }
+
+    #[test]
+    fn a_refused_login_beside_sentinels_names_their_password_too() {
+        let error = ha::Error::new(ha::ErrorKind::Denied, "connect").because("WRONGPASS");
+        assert!(advise(error, Some(Scheme::RedisSentinel)).to_string().contains("sentinel_password"));
     }
 
     #[test]
