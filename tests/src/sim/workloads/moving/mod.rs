@@ -33,6 +33,8 @@ use crate::sim::world::store::server::Server;
 use referee::Referee;
 
 const NAME: &str = "orders";
+/// The node of the sessions that register no name.
+const NAMELESS: &str = "released";
 /// The index of the store at which the namespace begins.
 const SOURCE: usize = 0;
 
@@ -135,7 +137,7 @@ impl Node {
     /// checks the record, and writes later.
     async fn write_without_name(&self) -> Result<(), Error> {
         let (ttl, runtime) = (self.cluster.plan.ttl, self.process.runtime.clone());
-        let request = SessionRequest::observer(Name::parse(NAMESPACE)?, Name::parse("released")?, runtime);
+        let request = SessionRequest::observer(Name::parse(NAMESPACE)?, Name::parse(NAMELESS)?, runtime);
         let backend = self.stores.backend(&self.cluster, SOURCE, &self.process);
         let session = backend.open_session(request.with_ttl(ttl)).await?;
         let record = session.list(&Collection::parse(&["_ha"])?, Page::only(Name::parse("format")?)).await?;

@@ -13,7 +13,7 @@ use ha_core::{Coordinator, Error};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::{NAME, SOURCE, Stores, up_to};
+use super::{NAME, NAMELESS, SOURCE, Stores, up_to};
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, nanos};
 use crate::sim::world::store::limits::Limits;
@@ -96,6 +96,7 @@ impl Operator {
         cluster.world.sleep(up_to(cluster, ttl * 2)).await;
         while !cluster.is_healed() {
             if self.chance(300) {
+                self.until_held().await;
                 self.roll_source_back();
             }
             self.start_and_interrupt().await;
@@ -126,6 +127,16 @@ impl Operator {
         node.shutdown(PATIENCE).await
     }
 
+    /// Waits up to a ttl until some node has the lock or leads.
+    async fn until_held(&self) {
+        for _ in 0..50 {
+            if self.stores.referee().holders(&self.cluster).next().is_some() {
+                return;
+            }
+            self.cluster.world.sleep(self.cluster.plan.ttl / 50).await;
+        }
+    }
+
     /// The source forgets its latest commits and all sessions. Their nodes do not hear of it.
     fn roll_source_back(&self) {
         let (cluster, ttl) = (&self.cluster, self.cluster.plan.ttl);
@@ -139,6 +150,7 @@ impl Operator {
         self.stores.referee().has_rolled_back |= commits > 0;
         self.stores.referee().forgotten_until = cluster.world.now() + nanos(ttl);
         cluster.counters.add(Counter::Forgotten);
+        faults.expire(NAMELESS);
         for process in cluster.processes().clone() {
             faults.expire(&process.name);
             cluster.cut_off(&process, ttl);

@@ -49,6 +49,12 @@ impl Referee {
         }
     }
 
+    /// The running processes that have a valid grant, and what they hold.
+    pub(super) fn holders(&self, cluster: &Cluster) -> impl Iterator<Item = (&Process, &'static str)> {
+        let valid = self.holders.iter().filter(|(_, (_, grant))| grant.is_valid());
+        valid.map(|(what, (process, _))| (process, *what)).filter(|(it, _)| !cluster.has_crashed(it))
+    }
+
     pub(super) fn claimed(&self, cluster: &Cluster, id: &str, grant: &Grant) {
         if grant.is_valid() && self.completed.contains(id) && !self.has_rolled_back {
             cluster.recorder.violation(format!("U4: the item {id} is claimed after its completion"));
@@ -79,10 +85,8 @@ impl Stores {
         if !self.is_sealed() || !self.open_stores().is_empty() {
             return;
         }
-        for (what, (process, grant)) in &self.referee().holders {
-            if grant.is_valid() && !cluster.has_crashed(process) {
-                cluster.recorder.violation(format!("U1: {} has {what} on a sealed source", process.name));
-            }
+        for (process, what) in self.referee().holders(cluster) {
+            cluster.recorder.violation(format!("U1: {} has {what} on a sealed source", process.name));
         }
     }
 

@@ -60,14 +60,15 @@ async fn forward_until_broken(wire: &Wire, watch: &mut WatchStream, items: &Item
         };
         wire.server.write_log(None);
         wire.server.world.sleep(wire.network.delay()).await;
-        let Some(mut item) = item else { return false };
-        let is_lossy = wire.network.conditions().lose_reply > 0;
+        let is_lossy = item.is_some() && wire.network.conditions().lose_reply > 0;
+        // A node that is cut off does not hear of the end of its session either.
         let broken = !wire.link.replies_pass(Channel::Data)
             || (is_lossy && wire.server.world.draw(|random| random.chance(GAP)));
         if broken {
             // The client sees the same interruption whether it reconnects or times out.
             return items.send(WatchEvent::Interrupted).is_ok();
         }
+        let Some(mut item) = item else { return false };
         if wire.server.bug == Some(StoreBug::WatchLosesRemovals) {
             lose_removals(&mut item);
         }
