@@ -67,6 +67,11 @@ fn seeds_of_work_sets_that_found_something_pass() {
 }
 
 #[test]
+fn seeds_of_trackers_that_found_something_pass() {
+    seeds_pass(Subject::Trackers, &[7_754_402_000_020, 7_754_402_000_071]);
+}
+
+#[test]
 fn seeds_of_workers_that_found_something_pass() {
     seeds_pass(Subject::Workers, &[0, 2, 19, 72]);
 }

@@ -17,6 +17,7 @@ use bytes::Bytes;
 
 use super::affinity::{Affinity, HEAD_START, Sightings};
 use super::candidate::{Candidate, Demand, Plan, admits, choose, plan};
+use super::control::may_limit;
 use super::held::{ClaimList, Held};
 use super::settle::Settler;
 use super::sort::{self, Sorter, is_backlog};
@@ -449,14 +450,15 @@ impl Claimer {
             return false;
         }
         let settings = committed.reads.remove(0);
-        if core.control.adopt(settings.entries().first()) {
+        let settings = settings.entries().first();
+        if core.control.on_read(settings) {
             core.on_settings_changed();
             self.on_settings_changed(out);
         }
         if planted(Bug::NewLimitMissed) {
             return false;
         }
-        core.control.settings().has_limit() && core.control.stamp() != self.planned_with.as_ref()
+        settings.is_some_and(|entry| Some(entry.stamp()) != self.planned_with.as_ref() && may_limit(entry))
     }
 
     fn on_searched(

@@ -88,8 +88,18 @@ impl Control {
         self.view.is_known() && self.adopt(entry.as_ref())
     }
 
+    /// Takes in the settings that a claim has read. Returns whether they have changed.
+    ///
+    /// The watch may have overtaken that answer. It would not show a lifted limit a second time.
+    pub(super) fn on_read(&mut self, entry: Option<&Entry>) -> bool {
+        let was_seen =
+            |entry: &Entry| self.view.is_known() && self.view.revision() >= entry.stamp().modified();
+        let entry = if entry.is_some_and(was_seen) { self.view.get(&self.key) } else { entry }.cloned();
+        self.adopt(entry.as_ref())
+    }
+
     /// Takes in the entry of the settings. Returns whether it is another one than before.
-    pub(super) fn adopt(&mut self, entry: Option<&Entry>) -> bool {
+    fn adopt(&mut self, entry: Option<&Entry>) -> bool {
         if entry.map(Entry::stamp) == self.stamp.as_ref() {
             return false;
         }
@@ -101,5 +111,33 @@ impl Control {
             Settings { max_running: Some(0), ..Settings::default() }
         });
         true
+    }
+}
+
+/// Whether the `entry` of the settings has a limit, or may have one.
+pub(super) fn may_limit(entry: &Entry) -> bool {
+    Settings::decode(entry).map_or(true, |settings| settings.has_limit())
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+    use crate::spi::{Lineage, Revision};
+    use crate::testing::model_test::key;
+
+    fn settings(modified: u64, json: &'static str) -> Entry {
+        let stamp = Stamp::new(key("settings"), Revision::new(1), Revision::new(modified), Bytes::new());
+        Entry::new(stamp, Bytes::from(json), None)
+    }
+
+    #[test]
+    fn a_late_answer_does_not_bring_a_lifted_limit_back() {
+        let (mut control, limit) = (Control::new(key("settings")), r#"{"max_running":3}"#);
+        let (entries, revision) = (vec![settings(2, "{}")], Revision::new(2));
+        control.apply(WatchEvent::Snapshot { entries, revision, lineage: Lineage::default() });
+        assert!(!control.on_read(Some(&settings(1, limit))) && !control.settings().has_limit());
+        assert!(control.on_read(Some(&settings(3, limit))) && control.settings().max_running == Some(3));
     }
 }
