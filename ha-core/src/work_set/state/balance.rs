@@ -51,6 +51,16 @@ enum Mode {
     Shedding { from: u64, to: u64, credit: u64 },
 }
 
+/// What a worker does about uneven shares.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Role {
+    Gets,
+    /// It gives away what it has above its share, and lets the others claim first.
+    Gives {
+        share: u64,
+    },
+}
+
 /// Whether the claimer may send its next request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Gate {
@@ -87,12 +97,14 @@ impl Balance {
         self.announce(own, &mut core.workers.keeping, now);
         let others = core.workers.keepers().filter(|(name, it)| !core.is_own_name(name) && !it.is_busy);
         let mut all = BTreeMap::from_iter(others);
-        let share = core.workers.own_name().and_then(|me| {
+        let role = core.workers.own_name().and_then(|me| {
             all.insert(me, own);
-            share_if_uneven(&Vec::from_iter(all.values().copied()), all.keys().position(|name| *name == me)?)
+            role_if_uneven(&Vec::from_iter(all.values().copied()), all.keys().position(|name| *name == me)?)
         });
+        let share = if let Some(Role::Gives { share }) = role { Some(share) } else { None };
         let items = u64::from(own.items);
         let total = all.values().map(|worker| u64::from(worker.items)).sum();
+        core.workers.lacks_items = role == Some(Role::Gets);
         let is_arriving = total > std::mem::replace(&mut self.total, total) + total / 32 + 1;
         self.mode = match (self.mode, share) {
             (_, None) => Mode::Even,
@@ -135,10 +147,10 @@ impl Balance {
     }
 }
 
-/// The share of the worker at index `own`, if the shares are uneven and it is not to get items.
+/// The role of the worker at index `own`, if the shares are uneven.
 ///
 /// All workers use the order of their names. So they round alike, and the shares add up.
-fn share_if_uneven(all: &[Keeping], own: usize) -> Option<u64> {
+fn role_if_uneven(all: &[Keeping], own: usize) -> Option<Role> {
     let sum = |of: fn(&Keeping) -> u32| all.iter().map(|it| i128::from(of(it))).sum::<i128>();
     let (items, most, mut before) = (sum(|it| it.items), sum(|it| it.most).max(1), 0);
     let share_and_lack = |worker: &Keeping| {
@@ -150,7 +162,8 @@ fn share_if_uneven(all: &[Keeping], own: usize) -> Option<u64> {
     let workers = Vec::from_iter(all.iter().map(share_and_lack));
     let is_uneven = workers.iter().any(|(share, lack)| lack.abs() > (share / 10).max(1));
     let (worst, (share, lack)) = (workers.iter().map(|(_, lack)| *lack).max()?, workers[own]);
-    u64::try_from(share).ok().filter(|_| is_uneven && 2 * lack < worst)
+    let share = u64::try_from(share).ok().filter(|_| is_uneven)?;
+    Some(if 2 * lack < worst { Role::Gives { share } } else { Role::Gets })
 }
 
 #[cfg(test)]
@@ -159,7 +172,10 @@ mod tests {
 
     fn shares<const N: usize>(workers: [(u32, u32); N]) -> [Option<u64>; N] {
         let all = workers.map(|(items, most)| Keeping { most, items, is_busy: false });
-        std::array::from_fn(|own| share_if_uneven(&all, own))
+        std::array::from_fn(|own| match role_if_uneven(&all, own)? {
+            Role::Gives { share } => Some(share),
+            Role::Gets => None,
+        })
     }
 
     #[test]

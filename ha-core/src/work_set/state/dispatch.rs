@@ -116,6 +116,7 @@ impl Dispatch {
             && !matches!(self.sleep, Sleep::InDoubt(_))
             // Dispatchers would wake it again and again for suspects that it may not take.
             && core.held.admits_suspect()
+            && !core.workers.lacks_items
             && !self.refused.is_running()
             && !claimer.is_empty()
             && !claimer.has_non_blocking()
@@ -272,7 +273,7 @@ impl Dispatch {
         if let Some(duty) = &mut self.duty {
             duty.plan_turns(claimer.ready_lists(), rota, now);
         }
-        if self.has_idle_workers() {
+        if self.has_idle_workers() && !core.workers.lacks_items {
             claimer.ignore_ready_lists();
         } else {
             claimer.pursue_ready_lists(core, now);

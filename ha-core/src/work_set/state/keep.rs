@@ -132,7 +132,8 @@ impl Keeper {
     ) {
         let now = context.now;
         if core.keeps_most == 0 && core.held.kept() == 0 {
-            (self.next_review, self.balance, core.workers.keeping) = Default::default();
+            (self.next_review, self.balance, core.workers.keeping, core.workers.lacks_items) =
+                Default::default();
             return;
         }
         let recalled = core.held.take_recalled();

@@ -22,6 +22,8 @@ pub(super) struct Workers {
     pub(super) me: Option<Me>,
     /// What the own entry should say about kept items.
     pub(super) keeping: Keeping,
+    /// Whether the others leave kept items to this process. No dispatcher knows that.
+    pub(super) lacks_items: bool,
     collection: Collection,
     view: View,
     is_watched: bool,
@@ -61,7 +63,14 @@ pub(super) struct OwnWrites {
 
 impl Workers {
     pub(super) fn new(collection: Collection) -> Self {
-        Self { me: None, keeping: Keeping::default(), collection, view: View::default(), is_watched: false }
+        Self {
+            me: None,
+            keeping: Keeping::default(),
+            lacks_items: false,
+            collection,
+            view: View::default(),
+            is_watched: false,
+        }
     }
 
     pub(super) fn on_session_down(&mut self) {
