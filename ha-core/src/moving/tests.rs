@@ -210,6 +210,7 @@ async fn an_export_of_a_namespace_that_changes_is_refused() {
 }
 
 /// Begins a move whose callback panics before the verification.
+#[expect(clippy::disallowed_methods, reason = "the handle of the task shows its panic")]
 async fn move_and_panic(old: &MemoryBackend, new: &MemoryBackend) {
     let mover = mover().on_progress(|step| assert_ne!(*step, Progress::Verifying));
     let (from, to) = (end(old), end(new));
