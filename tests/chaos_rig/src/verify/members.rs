@@ -19,6 +19,8 @@ pub(super) fn check(outputs: &Outputs) -> Check {
                 slowest = slowest.max(seen.since(at));
             }
             Some((seen, _)) => problems.push(format!("{node} was lost at {at} and seen until {seen}")),
+            // After a failover of the store, the view keeps a missing node for another ttl.
+            None if outputs.stopping.since(at) < bound => {}
             None => problems.push(format!("{node} was lost at {at} and seen to the end")),
         }
     }
@@ -87,6 +89,15 @@ mod tests {
         let mut outputs = sample();
         outputs.events.retain(|record| !matches!(&record.event, Event::Gone { .. }));
         complains(&check(&outputs), "and seen to the end");
+    }
+
+    #[test]
+    fn a_stopped_node_may_be_seen_to_the_end_only_within_its_bound() {
+        let mut outputs = sample();
+        outputs.events.retain(|it| it.at < at(9_300) || it.event != Event::Gone { node: "a".into() });
+        assert_eq!(check(&outputs).problems, Vec::<String>::new());
+        outputs.stopping = at(10_300);
+        complains(&check(&outputs), "a was lost at 9.3");
     }
 
     #[test]
