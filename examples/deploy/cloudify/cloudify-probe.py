@@ -1,8 +1,9 @@
-#!/opt/manager/env/bin/python
+#!/opt/manager/env/bin/python -I
 """The checks and probes of cloudify.toml. Each exits with 1 and a reason.
 
     cloudify-probe broker HOST...    one of these brokers answers
     cloudify-probe database          PostgreSQL answers
+    cloudify-probe watch PROBE...    repeats one of these two for ever, and keeps its reason in a file
     cloudify-probe rest              this host's REST service answers, unless the database is away
     cloudify-probe worker            this host's management worker consumes from the broker
     cloudify-probe scheduler         no schedule is overdue
@@ -13,13 +14,10 @@ They run every few seconds, so they avoid Cloudify's own modules, which load slo
 """
 
 import contextlib
-import http.client
 import json
 import socket
-import ssl
 import sys
 import time
-import uuid
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -28,6 +26,7 @@ SETTINGS = Path("/opt/manager/cloudify-rest.conf")
 # The management worker writes this file when it starts.
 BROKER_SETTINGS = Path("/opt/mgmtworker/broker_config.json")
 CA = "/etc/cloudify/ssl/cloudify_internal_ca_cert.pem"
+REASONS = Path("/var/lib/cloudify-ha")
 SECONDS = 5
 NOW = "(now() AT TIME ZONE 'utc')"
 
@@ -40,13 +39,16 @@ def query(statement: str, *values: object) -> list[Any]:
     host, _, port = settings["postgresql_host"].partition(":")
     login = {"user": settings["postgresql_username"], "password": settings["postgresql_password"]}
     name = settings["postgresql_db_name"]
-    with psycopg2.connect(host=host, port=port or 5432, dbname=name, connect_timeout=SECONDS, **login) as database:
+    database = psycopg2.connect(host=host, port=port or 5432, dbname=name, connect_timeout=SECONDS, **login)
+    with contextlib.closing(database), database:
         cursor = database.cursor()
         cursor.execute(statement, values)
         return [row[0] for row in cursor]
 
 
 def connect_to_broker() -> Any:
+    import ssl
+
     import pika  # type: ignore[import-not-found]
 
     settings = json.loads(BROKER_SETTINGS.read_text())
@@ -60,11 +62,16 @@ def connect_to_broker() -> Any:
 
 def broker(*hosts: str) -> None:
     """The kernel accepts connections for a frozen broker too, so this waits for the TLS handshake."""
+    import ssl
+
     reasons = []
     for host in hosts:
         try:
             with socket.create_connection((host, 5671), SECONDS) as connection:
-                ssl.create_default_context(cafile=CA).wrap_socket(connection, server_hostname=host).close()
+                secured = ssl.create_default_context(cafile=CA).wrap_socket(connection, server_hostname=host)
+                # RabbitMQ logs an error unless TLS ends in good order.
+                with secured, contextlib.suppress(OSError):
+                    secured.unwrap()
             return
         except OSError as error:
             reasons.append(f"{host}: {error}")
@@ -75,12 +82,28 @@ def database() -> None:
     query("SELECT 1")
 
 
+def watch(name: str, *arguments: str) -> None:
+    """One process serves all checks of a host, because most of the cost of a probe is its start."""
+    file, written = REASONS / name, None
+    while True:
+        reason = run(name, *arguments)
+        if reason != written:
+            print(reason or f"the {name} answers", file=sys.stderr)
+            file.with_suffix(".new").write_text(reason and f"{reason}\n")
+            file.with_suffix(".new").replace(file)
+            written = reason
+        time.sleep(2)
+
+
 def rest() -> None:
     """The service waits for the database by itself, so a restart during a failover would only harm."""
-    connection = http.client.HTTPConnection("127.0.0.1", 8100, timeout=2 * SECONDS)
-    with contextlib.suppress(OSError):
-        connection.request("GET", "/api/v3.1/version")
-        if connection.getresponse().status < 500:
+    try:
+        connection = socket.create_connection(("127.0.0.1", 8100), 2 * SECONDS)
+    except ConnectionRefusedError:
+        sys.exit("the REST service does not listen")
+    with connection, contextlib.suppress(OSError):
+        connection.sendall(b"GET /api/v3.1/version HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n")
+        if connection.makefile("rb").readline()[9:10] in (b"2", b"3", b"4"):
             return
     with contextlib.suppress(Exception):
         database()
@@ -107,7 +130,7 @@ def scheduler() -> None:
 def events() -> None:
     """A message belongs to an execution. This adds one to the latest, and deletes it again."""
     for execution in query("SELECT id FROM executions ORDER BY _storage_id DESC LIMIT 1"):
-        text = str(uuid.uuid4())
+        text = f"probe {time.time_ns()}"
         message = {"timestamp": time.strftime("%F %T", time.gmtime()), "logger": "ha-probe", "level": "debug"}
         body = {**message, "context": {"execution_id": execution}, "message": {"text": text}}
         with connect_to_broker() as connection:
@@ -127,11 +150,19 @@ def executions() -> None:
         sys.exit(f"no worker has taken these executions in 5 minutes: {', '.join(waiting)}")
 
 
-PROBES: list[Callable[..., None]] = [broker, database, rest, worker, scheduler, events, executions]
-chosen = [probe for probe in PROBES if sys.argv[1:2] == [probe.__name__]]
-if not chosen:
+def run(name: str, *arguments: str) -> str:
+    """Returns why the probe has failed, or nothing."""
+    try:
+        PROBES[name](*arguments)
+    except SystemExit as reason:
+        return str(reason)
+    except Exception as error:  # noqa: BLE001
+        return f"{name}: {type(error).__name__}: {' '.join(str(error).split())[:200]}"
+    return ""
+
+
+ALL: list[Callable[..., None]] = [broker, database, watch, rest, worker, scheduler, events, executions]
+PROBES = {probe.__name__: probe for probe in ALL}
+if len(sys.argv) < 2 or sys.argv[1] not in PROBES:
     sys.exit(__doc__)
-try:
-    chosen[0](*sys.argv[2:])
-except Exception as error:  # noqa: BLE001
-    sys.exit(f"{sys.argv[1]}: {type(error).__name__}: {' '.join(str(error).split())[:200]}")
+sys.exit(run(*sys.argv[1:]) or 0)

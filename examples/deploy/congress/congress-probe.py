@@ -2,11 +2,13 @@
 """The checks and probes of congress.toml. Each exits with 1 and a reason. Run it with Congress's Python.
 
     congress-probe servers        RabbitMQ and the database answer
-    congress-probe datasources    the datasource node answers through RabbitMQ
+    congress-probe datasources    the datasource node answers through RabbitMQ, and has polled at its start
     congress-probe engine         this host's engine answers, and has the rows that it subscribes to
+    congress-probe actions        this host's engine has held no action back for a minute
 """
 
 import json
+import socket
 import sys
 import urllib.error
 import urllib.parse
@@ -42,14 +44,31 @@ def servers() -> None:
     sqlalchemy.create_engine(url, connect_args={"connect_timeout": SECONDS}).execute("select 1")
 
 
-def datasources() -> None:
+def call(service: str, method: str, server: Any = None) -> Any:
+    """Calls a method that congress-ha adds. Returns `None` if the service runs without that program."""
     import oslo_messaging  # type: ignore[import-not-found]
 
     cfg.CONF([], default_config_files=[SETTINGS])
-    topic = "congress-service-_ds_manager-" + setting("dse", "bus_id", "bus")
-    target = oslo_messaging.Target(exchange="congress", topic=topic, version="1.0")
+    topic = f"congress-service-{service}-" + setting("dse", "bus_id", "bus")
+    target = oslo_messaging.Target(exchange="congress", topic=topic, server=server, version="1.0")
     transport = oslo_messaging.get_rpc_transport(cfg.CONF, allowed_remote_exmods=[])
-    oslo_messaging.RPCClient(transport, target, timeout=SECONDS, retry=0).call({}, "ping")
+    try:
+        return oslo_messaging.RPCClient(transport, target, timeout=SECONDS, retry=0).call({}, method)
+    except oslo_messaging.RemoteError as error:
+        if error.exc_type != "NoSuchMethod":
+            raise
+        return None
+
+
+def datasources() -> None:
+    if waiting := call("_ds_manager", "ha_first_polls"):
+        sys.exit(f"these datasources are in their first poll: {', '.join(waiting)}")
+
+
+def actions() -> None:
+    held, missing = call("__engine", "ha_held", socket.gethostname()) or ([], [])
+    if held:
+        sys.exit(f"the engine holds back {', '.join(held)}; it lacks {', '.join(missing) or 'a schema'}")
 
 
 def get(*path: str) -> Any:
@@ -86,7 +105,7 @@ def engine() -> None:
                 sys.exit(f"the engine lacks the rows of {name}:{table}")
 
 
-PROBES = {"servers": servers, "datasources": datasources, "engine": engine}
+PROBES = {"servers": servers, "datasources": datasources, "engine": engine, "actions": actions}
 
 if len(sys.argv) != 2 or sys.argv[1] not in PROBES:
     sys.exit(__doc__)

@@ -1,23 +1,27 @@
 #!/opt/stackstorm/st2/bin/python
 """What st2.toml and st2-packs need from StackStorm. Each command exits with 1 and a reason.
 
-    st2-ha servers    RabbitMQ and MongoDB answer
-    st2-ha timers     a timer fires, and reaches RabbitMQ
-    st2-ha sensors    each enabled sensor of this host's containers has a process; ends a second one
-    st2-ha recover    restarts the services of systemd after each outage of RabbitMQ, and never ends
-    st2-ha prune      deletes the rules, sensors and so on whose files are no longer in the packs
+    st2-ha servers           RabbitMQ and MongoDB answer
+    st2-ha timers            a timer fires, and reaches RabbitMQ
+    st2-ha sensors           with numbered partitions: each sensor of this host has one process
+    st2-ha list-sensors      keeps the names of the enabled sensors in the store, and never ends
+    st2-ha recover           restarts the services of systemd after each outage of RabbitMQ, and never ends
+    st2-ha prune             deletes the rules, sensors and so on whose files are no longer in the packs
+    st2-ha restart PACK...   ends this host's sensors of these packs, so that they start again with the new files
 
 The first three run every few seconds, so they avoid StackStorm's own modules, which load slowly.
 """
 
 import configparser
 import contextlib
+import json
 import os
 import re
 import signal
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -144,6 +148,34 @@ def sensors() -> None:
         sys.exit(f"these sensors do not run: {', '.join(sorted(dead))}; see the log of the sensor container")
 
 
+def list_sensors() -> None:
+    sensors, partitions = database().sensor_type_d_b, ["hactl", "--json", "partitions"]
+    is_set = False
+    while True:
+        try:
+            enabled = {sensor["ref"] for sensor in sensors.find({"enabled": True}, ["ref"])}
+        except pymongo.errors.ConnectionFailure:
+            # The checks of the other tasks report that.
+            time.sleep(SECONDS)
+            continue
+        listed = json.loads(subprocess.check_output([*partitions, "list", "sensors"]))["names"] if is_set else []
+        if not is_set or enabled != {it["name"] for it in listed}:
+            flags = ["--from", "-", "--allow-empty", "--version", str(time.time_ns() // 1_000_000)]
+            subprocess.run([*partitions, "set", "sensors", *flags], input="\n".join(enabled), text=True, check=True)
+        is_set = True
+        time.sleep(SECONDS)
+
+
+def restart(*packs: str) -> None:
+    """A container for one sensor ignores changes of that sensor."""
+    for container in processes("bin/st2sensorcontainer"):
+        with contextlib.suppress(OSError):
+            command, _, sensor = (container / "cmdline").read_text().partition("\0--sensor-ref\0")
+            # One that still waits for the packs will load the new files.
+            if sensor.partition(".")[0] in packs and "st2-packs" not in command:
+                os.kill(int(container.name), signal.SIGTERM)
+
+
 def prune() -> None:
     """Only what was registered from a file names one, so what users created through the API stays."""
     set_up_st2()
@@ -159,11 +191,12 @@ def prune() -> None:
                     triggers.cleanup_trigger_db_for_rule(it)
 
 
-COMMANDS = {"servers": servers, "timers": timers, "sensors": sensors, "recover": recover, "prune": prune}
+ALL: list[Callable[..., None]] = [servers, timers, sensors, list_sensors, recover, prune, restart]
+COMMANDS = {command.__name__.replace("_", "-"): command for command in ALL}
 
-if len(sys.argv) != 2 or sys.argv[1] not in COMMANDS:
+if len(sys.argv) < 2 or sys.argv[1] not in COMMANDS:
     sys.exit(__doc__)
 try:
-    COMMANDS[sys.argv[1]]()
+    COMMANDS[sys.argv[1]](*sys.argv[2:])
 except Exception as error:  # noqa: BLE001
     sys.exit(f"{type(error).__name__}: {str(error)[:200]}")

@@ -22,6 +22,8 @@ from typing import Any
 
 HOST = socket.gethostname()
 ARCHIVES = Path("/var/lib/st2-packs")
+# The version that was installed last. The rollout shows none while a host installs the next.
+INSTALLED = ARCHIVES / "installed"
 PACKS = "/opt/stackstorm/packs/"
 VIRTUALENVS = Path("/opt/stackstorm/virtualenvs")
 # These use StackStorm's own virtualenv. One for `linux` would need GitHub.
@@ -85,13 +87,23 @@ def install(name: str) -> None:
         owner = os.stat(PACKS)
         flags = ["--recursive", "--links", "--checksum", "--delete", "--perms", "--chmod=ug+rwX,o=rX"]
         flags += ["--owner", "--group", f"--chown={owner.st_uid}:{owner.st_gid}"]
-        subprocess.check_call([*RSYNC, *flags, f"{scratch}/", PACKS])
+        changes = subprocess.check_output([*RSYNC, *flags, "--out-format=%i %n", f"{scratch}/", PACKS], text=True)
     # Registering a sensor starts it, and nothing tries again if its virtualenv is missing.
     for pack in sorted(Path(PACKS).glob("*/pack.yaml")):
         if pack.parent.name not in SYSTEM_PACKS:
             build_virtualenv(pack.parent)
     run("register the packs", REGISTER)
     run("delete what the packs no longer have", ["st2-ha", "prune"])
+    if changed := changed_packs(changes):
+        run("restart the sensors of the changed packs", ["st2-ha", "restart", *changed])
+    INSTALLED.with_suffix(".new").write_text(os.environ["HA_ROLLOUT_VERSION"])
+    INSTALLED.with_suffix(".new").replace(INSTALLED)
+
+
+def changed_packs(changes: str) -> list[str]:
+    """Reads rsync's list. The files that Python has compiled in a pack are deleted each time."""
+    paths = re.findall(r"^(?:>f|cL|\*deleting)\S* +(.*)", changes, re.MULTILINE)
+    return sorted({path.split("/")[0] for path in paths if "__pycache__" not in path})
 
 
 def build_virtualenv(pack: Path) -> None:
@@ -123,7 +135,9 @@ def last_complete(rollout: Any) -> int:
 
 def check() -> None:
     rollout = status()
-    if own_version(rollout) < last_complete(rollout):
+    is_installing = any(host_of(node) == HOST and node["state"] == "applying" for node in rollout["nodes"])
+    version = int(INSTALLED.read_text()) if is_installing and INSTALLED.exists() else own_version(rollout)
+    if version < last_complete(rollout):
         sys.exit(f"st2-packs: this host lacks version {last_complete(rollout)} of the packs")
 
 

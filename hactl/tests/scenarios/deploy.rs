@@ -1,6 +1,5 @@
 //! The shipped configurations, with stubs in place of the platforms' programs.
 
-use std::collections::BTreeMap;
 use std::fs;
 
 use ha_conformance::servers::{Address, Program};
@@ -9,18 +8,31 @@ use rustix::process::Signal;
 use crate::site::{Running, Site, is_running, text};
 
 crate::scenarios! {
-    two_boxes_of_stackstorm_cover_each_hash_once on FILE,
+    each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none on FILE,
+    stackstorm_converts_from_hashes_to_names_host_by_host on FILE,
     the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang on FILE,
     a_failed_version_of_the_packs_leaves_no_rule_and_names_its_reason on FILE needs ["python3", "rsync"],
     published_packs_outlive_their_box_and_a_late_box_waits_for_them on FILE needs ["python3", "rsync"],
     congress_has_one_datasource_node_and_haproxy_accepts_its_engines on FILE needs ["haproxy"],
-    an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move on FILE,
+    an_engine_of_congress_starts_after_the_datasources_and_outlasts_their_move on FILE,
     cloudify_stops_during_a_broker_outage_and_nginx_accepts_its_rest_service on FILE needs ["nginx"],
     the_example_of_the_package_and_that_of_the_pod_are_understood on FILE,
 }
 
 const STACKSTORM: &str = include_str!("../../../examples/deploy/stackstorm/st2.toml");
 const CONGRESS: &str = include_str!("../../../examples/deploy/congress/congress.toml");
+
+/// The task for the sensors in copies of `st2.toml` that have numbered partitions.
+const SENSORS_BY_HASH: &str = r#"
+[[run]]
+partitions = "sensors/4"
+command = ["sh", "-c", '''
+from=$((HA_PARTITION * 4294967296 / HA_PARTITIONS))
+to=$(((HA_PARTITION + 1) * 4294967296 / HA_PARTITIONS))
+export ST2_SENSORCONTAINER__PARTITION_PROVIDER="name:hash,hash_ranges:$from..$to"
+exec $SITE/opt/stackstorm/st2/bin/st2sensorcontainer
+''']
+"#;
 
 /// A stub that logs its PID, its name, and the settings that assign its work.
 const STAND_IN: &str = "#!/bin/sh\necho \"$$ ${0##*/} $ST2_SENSORCONTAINER__PARTITION_PROVIDER $*\" >>$SITE/runs\nexec sleep 3600\n";
@@ -74,41 +86,80 @@ fn running(site: &Site) -> Vec<String> {
 fn install_stackstorm(site: &Site) {
     let programs = ["timersengine", "garbagecollector", "sensorcontainer"];
     let [timers, garbage, sensors] = programs.map(|name| format!("opt/stackstorm/st2/bin/st2{name}"));
-    write_program(site, "bin/st2-ha", "#!/bin/sh\necho $1 >>$SITE/watchers\nexec sleep 3600\n");
-    let file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/");
-    let file = file.replace("\"st2-ha recover\"", r#"["$SITE/bin/st2-ha", "recover"]"#);
+    write_program(site, "bin/st2-ha", "#!/bin/sh\necho $1 >>$SITE/$1\nexec sleep 3600\n");
+    let mut file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/").replace("st2-packs exec ", "");
+    for command in ["recover", "list-sensors"] {
+        file =
+            file.replace(&format!("\"st2-ha {command}\""), &format!(r#"["$SITE/bin/st2-ha", "{command}"]"#));
+    }
     install(site, &file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot", "bin/st2-packs"]);
 }
 
-fn two_boxes_of_stackstorm_cover_each_hash_once(site: &Site) {
+/// Stands for `st2-ha list-sensors`.
+fn list_sensors(site: &Site) {
+    site.ok("hactl --require processes partitions set sensors a.One a.Two b.One b.Two --version 1");
+}
+
+/// The sensors that run in containers of their own, in order.
+fn sensors(site: &Site) -> Vec<String> {
+    let name = |run: &String| Some(run.split_once("--sensor-ref ")?.1.to_owned());
+    let mut names: Vec<String> = running(site).iter().filter_map(name).collect();
+    names.sort();
+    names
+}
+
+fn each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none(site: &Site) {
     install_stackstorm(site);
-    let is_whole = || {
-        let runs = running(site);
-        let range = |run: &String| {
-            let (from, to) =
-                run.split_once("name:hash,hash_ranges:")?.1.split_once(' ')?.0.split_once("..")?;
-            Some((from.parse::<u64>().ok()?, to.parse::<u64>().ok()?))
-        };
-        let ranges: BTreeMap<u64, u64> = runs.iter().filter_map(range).collect();
-        let end = ranges.iter().try_fold(0, |end, (from, to)| (*from == end).then_some(*to));
-        let once = |name: &&str| runs.iter().filter(|run| run.starts_with(name)).count() == 1;
+    list_sensors(site);
+    let is_whole = |names: &[&str]| {
         let singles = ["st2timersengine", "st2garbagecollector", "hubot"];
-        end == Some(1 << 32) && singles.iter().all(once) && runs.len() == ranges.len() + singles.len()
+        sensors(site) == names && singles.iter().all(|name| count(site, name).1 == 1)
     };
     let mut a = site.start("a", "hactl --require processes serve");
-    site.wait("the first box", is_whole);
+    site.wait("the first host", || is_whole(&["a.One", "a.Two", "b.One", "b.Two"]));
     let _b = site.start("b", "hactl --require processes serve");
-    site.wait("the second box", || {
-        site.read("b.log").matches("granted partition").count() >= 2 && is_whole()
-    });
+    site.wait("two sensors move", || count(site, "--sensor-ref") == (6, 4));
+
+    let all = ["a.One", "a.Two", "b.One", "b.Two", "c.One"];
+    site.ok("hactl --require processes partitions add sensors c.One");
+    site.wait("the new sensor", || is_whole(&all));
+    assert_eq!(count(site, "--sensor-ref"), (7, 5), "only the new sensor has started");
     a.signal(Signal::TERM);
     assert_eq!(a.code(site), 0);
-    site.wait("the take-over", is_whole);
+    site.wait("the take-over", || is_whole(&all));
+}
+
+fn stackstorm_converts_from_hashes_to_names_host_by_host(site: &Site) {
+    install_stackstorm(site);
+    site.write("hashes.toml", SENSORS_BY_HASH);
+    let container = "opt/stackstorm/st2/bin/st2sensorcontainer";
+    let witness = "case $* in *--sensor-ref*) for id in $(grep hash_ranges $SITE/runs | cut -d' ' -f1); do
+        ! kill -0 $id 2>/dev/null || echo $id >>$SITE/twice
+    done; esac\necho";
+    write_program(site, container, &STAND_IN.replacen("echo", witness, 1));
+    let by_hash = ["a", "b"].map(|name| (name, site.start(name, "hactl serve --config hashes.toml")));
+    for log in ["a.log", "b.log"] {
+        site.wait_for_text(log, "granted partition");
+    }
+
+    let mut by_name = Vec::new();
+    for (name, mut host) in by_hash {
+        site.wait("all hashes", || count(site, "hash_ranges").1 == 4);
+        assert_eq!(count(site, "--sensor-ref"), (0, 0));
+        host.signal(Signal::TERM);
+        assert_eq!(host.code(site), 0);
+        by_name.push(site.start(name, "hactl --require processes serve"));
+        list_sensors(site);
+        site.wait("the converted host", || count(site, "timersengine").1 == 1);
+    }
+    site.wait("all names", || sensors(site) == ["a.One", "a.Two", "b.One", "b.Two"]);
+    assert_eq!(site.read("twice"), "", "these containers of hashes ran beside one of a name");
 }
 
 /// The real timers engine survives a broker outage, but never fires again.
 fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Site) {
     install_stackstorm(site);
+    list_sensors(site);
     write_program(site, "bin/st2-packs", "#!/bin/sh\n");
     site.write("no-check", "");
     let _a = site.start("a", "hactl --require processes serve");
@@ -118,11 +169,11 @@ fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Si
     fs::remove_file(site.path("no-check")).unwrap();
     site.ok("hactl --require processes rollout publish packs v1");
     site.wait("all is well", || is_well(site));
-    site.wait_for_text("watchers", "recover");
+    site.wait_for_text("recover", "recover");
 
     site.write("no-servers", "");
     site.wait("the stop", || count(site, "timersengine") == (1, 0) && !is_well(site));
-    assert_eq!(site.lines("watchers"), ["recover"], "the other services are watched throughout");
+    assert_eq!(site.lines("recover"), ["recover"], "the other services are watched throughout");
     site.ok("rm -f passed-timers no-servers");
     site.wait("one new engine", || count(site, "timersengine") == (2, 1) && is_well(site));
 
@@ -146,7 +197,7 @@ exit 0
 "#;
 
 const PRUNE: &str = r#"#!/bin/sh
-cd "${0%/*}"
+cd "${0%/*}"; echo "$@" >>commands
 for rule in $(ls ../rules); do [ -e packs/$rule ] || rm -f ../rules/$rule; done
 "#;
 
@@ -192,7 +243,14 @@ fn published_packs_outlive_their_box_and_a_late_box_waits_for_them(site: &Site) 
     let _b = start_packs(site, "b");
     site.ok("a/st2-packs publish source");
     fs::rename(site.path("source/old"), site.path("source/new")).unwrap();
-    site.ok("a/st2-packs publish source");
+    site.write("b/slow", "");
+    let mut second = site.start("publisher", "a/st2-packs publish source");
+    site.wait_for_text("b/packs/new/pack.yaml", "1");
+    // A host keeps its sensors while it installs the next version.
+    site.ok("b/st2-packs check");
+    fs::remove_file(site.path("b/slow")).unwrap();
+    assert_eq!(second.code(site), 0);
+    assert_eq!(site.lines("b/commands"), ["prune", "restart old", "prune", "restart new old"]);
     a.signal(Signal::KILL);
     a.status(site);
     fs::remove_dir_all(site.path("a")).unwrap();
@@ -232,7 +290,7 @@ fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site)
     let file = CONGRESS.replace("/usr/sbin/haproxy", &haproxy).replace("/etc/hactl/", "$SITE/");
     // The stub serves no requests, and HAProxy must not check addresses outside this machine.
     let file = file.replace("curl -fsS", "true").replace("192.0.2.1:1790", "127.0.0.1:1");
-    install(site, &file, &["bin/congress-server"]);
+    install(site, &file, &["bin/congress-ha"]);
     let (template, front) =
         (include_str!("../../../examples/deploy/congress/congress.cfg.j2"), Address::free(&[1789]));
     site.write("congress.cfg.j2", &template.replace("bind :1789", &format!("bind {}", front.port(1789))));
@@ -245,9 +303,9 @@ fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site)
     });
 }
 
-/// Congress's policy engine subscribes to the datasources only at startup, and keeps stale rows when
-/// they move to another node. So it must start after them, and restart after each move.
-fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move(site: &Site) {
+/// An engine that started before the datasources would answer from empty tables. One that restarted
+/// with them would take the API down.
+fn an_engine_of_congress_starts_after_the_datasources_and_outlasts_their_move(site: &Site) {
     let number = |field: &str| -> u32 {
         let line = CONGRESS.lines().find_map(|line| line.strip_prefix(field)).unwrap();
         line.trim_matches(|it: char| !it.is_ascii_digit()).parse().unwrap()
@@ -257,7 +315,7 @@ fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move
         "a query may block an engine for 120 s"
     );
 
-    install(site, CONGRESS.split_once("# Each host has an HAProxy").unwrap().0, &["bin/congress-server"]);
+    install(site, CONGRESS.split_once("# Each host has an HAProxy").unwrap().0, &["bin/congress-ha"]);
     site.write("no-datasources", "");
     let _hosts = ["a", "b"].map(|name| site.start(name, "hactl --require processes serve"));
     for log in ["a.log", "b.log"] {
@@ -271,13 +329,23 @@ fn an_engine_of_congress_starts_after_the_datasources_and_again_after_their_move
         !site.json("--require processes status elections")["elections"][0]["candidates"][0].is_null()
     });
     site.ok("hactl --require processes transfer datasources");
-    site.wait("new engines", || count(site, "--policy-engine") == (4, 2));
+    site.wait("the move", || count(site, "--datasources") == (2, 1) && is_well(site));
+    for _ in 0..3 {
+        site.ok("rm -f passed-engine");
+        site.wait("a probe of an engine", || site.path("passed-engine").exists());
+    }
+    assert_eq!(count(site, "--policy-engine"), (2, 2));
 }
 
-/// The real services can hang after a broker outage.
+/// During an outage, the real services would accept work that they cannot pass on.
 fn cloudify_stops_during_a_broker_outage_and_nginx_accepts_its_rest_service(site: &Site) {
     let file = include_str!("../../../examples/deploy/cloudify/cloudify.toml");
-    let file = file.split_once("# Clients and agents").unwrap().0.replace("192.0.2.1:8100", "127.0.0.1:1");
+    // The test writes the files of the watchers, and runs no Syncthing.
+    let is_run = |table: &&str| ["syncthing", "-watchers", "vip ="].iter().all(|it| !table.contains(it));
+    let file = file.split("\n\n").filter(is_run).collect::<Vec<_>>().join("\n\n");
+    let file = file.replace("192.0.2.1:8100", "127.0.0.1:1").replace("cloudify-files ", "$SITE/probe ");
+    let file = file.replace("/var/lib/cloudify-ha/", "$SITE/");
+    site.ok("touch broker database");
     let file = file.replace("/usr/sbin/nginx", &Program::find("nginx").unwrap().to_string());
     let names = ["gunicorn", "cloudify-execution-scheduler", "cloudify-amqp-postgres"];
     let [rest, scheduler, writer] = names.map(|name| format!("opt/manager/env/bin/{name}"));
@@ -294,9 +362,9 @@ fn cloudify_stops_during_a_broker_outage_and_nginx_accepts_its_rest_service(site
     site.wait("all services", || count(site, "") == (4, 4) && is_well(site));
     site.wait_for_text("cloudify-nginx.conf", "server 127.0.0.1:1;");
     site.wait("nginx", || std::net::TcpStream::connect(front.port(4430)).is_ok());
-    site.write("no-broker", "");
+    site.write("broker", "no broker answers");
     site.wait("their stop", || count(site, "") == (4, 0) && !is_well(site));
-    fs::remove_file(site.path("no-broker")).unwrap();
+    site.write("broker", "");
     site.wait("one new start of each", || count(site, "") == (8, 4) && is_well(site));
 }
 
