@@ -23,6 +23,10 @@ pub(crate) fn soak(workspace: &Workspace, name: &str, words: &[&str]) -> Result<
     };
     setup::fetch(workspace, &["etcd", "haproxy", "nginx", "pg_dump-15", "postgres-15", "rsync"])?;
     broker::unpack(workspace)?;
+    if name == "cloudify" {
+        let root = setup::unpack(workspace, "syncthing", &[], &["syncthing"], &[])?;
+        setup::add_launcher(workspace, &root, "usr/bin/syncthing")?;
+    }
     // Building these test programs also builds `hactl` and `ha-postgres`.
     let programs = [workspace.program("hactl_scenarios")?, workspace.program("postgres_failover")?];
     executables::build(workspace, &programs)?;

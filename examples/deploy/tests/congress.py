@@ -1,17 +1,27 @@
-"""Congress on two hosts. Alarms come and go, and a rule runs an action for each."""
+"""Congress on two hosts. One rule runs an action for each alarm, which stays until it has had that action.
+
+Another rule acts on each machine that lacks an approval. All have one, but approvals are slow to poll.
+"""
 
 import json
 import shlex
 import shutil
 import time
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 
 import lab
-from lab import NOBODY, SCRATCH, SERVERS, VIP, Host, shipped, wait
+from lab import NOBODY, SCRATCH, SERVERS, VIP, Failed, Host, shipped, wait
 
-ALARMS = SCRATCH / "alarms"
+ALARMS, MACHINES, APPROVED = SCRATCH / "alarms", SCRATCH / "machines", SCRATCH / "approved"
+SLOW_POLL_SECONDS = 20
 ROWS = "policies/classification/tables/open/rows"
+RULES = [
+    "open(x) :- cloud:alarms(x)",
+    "execute[cloud:page(x)] :- cloud:alarms(x)",
+    "execute[machines:page(x)] :- machines:alarms(x), not approved:alarms(x)",
+]
 ENTRY_POINT = "[congress.datasource.drivers]\nsoak = congress_driver:Driver\n"
 
 
@@ -20,12 +30,17 @@ def api(path: str, body: object = None, at: str = f"{VIP}:1789") -> dict:
     return json.loads(lab.run(f"curl -sS --fail-with-body --max-time 5 {data} http://{at}/v1/{path}"))
 
 
-class Platform:
+def alarms_with_action() -> Counter[str]:
+    return Counter(note.subject for note in lab.notes("action") if not note.subject.startswith("machine-"))
+
+
+class Platform(lab.Platform):
     NAME, SINGLETON, TASKS, LIMIT = "congress", "--datasources", 3, 120
 
-    def __init__(self, installation: Path, logs: Path) -> None:
-        self.installation, self.alarms = installation, []
-        self.broker = lab.rabbitmq(logs, "congress")
+    def __init__(self, installation: Path, logs: Path, brokers: tuple[str, ...] = (SERVERS,)) -> None:
+        super().__init__()
+        self.installation, self.brokers, self.alarms = installation, brokers, []
+        self.broker = lab.Broker(logs, "congress", brokers)
         programs, data = lab.postgres_programs(), SCRATCH / "database"
         lab.run(f"install -d -o 65534 {data}; {NOBODY} {programs}/initdb -E UTF8 -U congress {data}")
         lab.run(f"echo host all all {SERVERS}/24 trust >>{data}/pg_hba.conf")
@@ -38,9 +53,14 @@ class Platform:
         self.hosts[0].run(f"{installation}/bin/congress-db-manage --config-file /etc/congress/congress.conf upgrade head")
         for host in self.hosts:
             host.enable("hactl", "PYTHONPATH=/opt/driver hactl serve --name congress --config /etc/hactl/congress.toml")
-        config = {"alarms": str(ALARMS), "notes": str(lab.NOTES), "poll_time": "1"}
-        wait("the API", 240, lambda: api("data-sources", {"name": "cloud", "driver": "soak", "config": config}))
-        for rule in "open(x) :- cloud:alarms(x)", "execute[cloud:page(x)] :- cloud:alarms(x)":
+        for file in MACHINES, APPROVED:
+            file.write_text(" ".join(f"machine-{number}" for number in range(20)))
+        for name, file, seconds in ("cloud", ALARMS, 0), ("machines", MACHINES, 0), ("approved", APPROVED, SLOW_POLL_SECONDS):
+            config = {"alarms": str(file), "notes": str(lab.NOTES), "poll_time": "1", "seconds": str(seconds)}
+            source = {"name": name, "driver": "soak", "config": config}
+            wait("the API", 240, lambda source=source: api("data-sources", source))
+        # The last rule comes during the first poll of the approvals.
+        for rule in RULES:
             wait("a rule", 90, lambda rule=rule: api("policies/classification/rules", {"rule": rule}))
 
     def install(self, host: Host) -> None:
@@ -48,11 +68,14 @@ class Platform:
             id congress || useradd --system congress
             install -d -o congress /etc/congress /etc/congress/keys; cp {self.installation}/etc/congress/* /etc/congress
             printf {"k" * 43}= >/etc/congress/keys/aes_key
-            ln -sf {self.installation}/bin/congress-server /usr/local/bin; ln -sf {shutil.which("haproxy")} /usr/sbin
+            ln -sf {shutil.which("haproxy")} /usr/sbin
         """)
-        probe = shipped("congress/congress-probe.py").replace("/usr/bin/env python3", f"{self.installation}/bin/python")
-        host.write("/usr/local/bin/congress-probe", probe, "755")
+        for name in "congress-ha", "congress-probe":
+            program = shipped(f"congress/{name}.py").replace("/usr/bin/env python3", f"{self.installation}/bin/python")
+            host.write(f"/usr/local/bin/{name}", program, "755")
         settings = shipped("congress/congress.conf").replace("mysql+pymysql", "postgresql")
+        nodes = ",".join(f"congress:PASSWORD@{it}:5672" for it in self.brokers)
+        settings = settings.replace(f"congress:PASSWORD@{SERVERS}:5672", nodes)
         settings = settings.replace("/congress?charset=utf8", "/postgres")
         host.write("/etc/congress/congress.conf", settings.replace("[DEFAULT]", "[DEFAULT]\nauth_strategy = noauth"))
         host.write("/etc/hactl/congress.toml", shipped("congress/congress.toml").replace("192.0.2.1:", f"{host.address}:"))
@@ -62,9 +85,11 @@ class Platform:
         host.write("/opt/driver/soak-1.dist-info/entry_points.txt", ENTRY_POINT)
 
     def add_work(self) -> None:
-        """An alarm is named after its time, and replaces the one before."""
-        self.alarms.append(str(time.time()))
-        ALARMS.with_suffix(".new").write_text(self.alarms[-1])
+        """An alarm is named after its time."""
+        if not self.alarms or time.time() - float(self.alarms[-1]) > 3:
+            self.alarms.append(str(time.time()))
+        handled = alarms_with_action()
+        ALARMS.with_suffix(".new").write_text(" ".join([it for it in self.alarms if it not in handled] + self.alarms[-1:]))
         ALARMS.with_suffix(".new").replace(ALARMS)
 
     def is_busy(self) -> bool:
@@ -73,14 +98,43 @@ class Platform:
     def is_up(self, host: Host) -> bool:
         return host.runs("--policy-engine")
 
-    def has_worked(self, hosts: list[Host], since: float) -> bool:
-        """No engine has a stale row or lacks the new one, and its action has run."""
-        answers = [api(ROWS), *(api(ROWS, at=f"{host.address}:1790") for host in hosts)]
-        are_current = all([float(row["data"][0]) > since for row in it["results"]] == [True] for it in answers)
-        return are_current and any(float(note.subject) > since for note in lab.notes("action"))
+    def signs_of_life(self, hosts: list[Host], since: float) -> dict[str, Callable[[], object]]:
+        def is_current(host: Host) -> bool:
+            rows = api(ROWS, at=f"{host.address}:1790")["results"]
+            return bool(rows) and all(float(row["data"][0]) > since for row in rows)
+
+        return {
+            "API": lambda: api(ROWS),
+            "new action": lambda: any(float(alarm) > since for alarm in alarms_with_action()),
+            "no old alarm left": lambda: all(map(is_current, hosts)),
+        }
+
+    def own_faults(self) -> dict[str, Callable[[], str]]:
+        return {"move": self.move}
+
+    def move(self) -> str:
+        """Each query has to succeed, from before the move until the slow datasource has polled again."""
+        since, queries = time.time(), 0
+        self.hactl("transfer datasources >/dev/null 2>&1 &")
+        [old] = {note.process for note in lab.notes("poll", since - 3)}
+        while not any(note.subject == "approved" and note.process != old for note in lab.notes("poll", since)):
+            if time.time() - since > self.LIMIT:
+                raise Failed("the datasources have not moved")
+            api(ROWS)
+            queries += 1
+            time.sleep(0.5)
+        return f"the API answered all {queries} queries in {time.time() - since:.0f} s"
 
     def judge(self) -> str:
-        """The README names lost and repeated actions, so this only counts them."""
-        runs = Counter(note.subject for note in lab.notes("action"))
-        repeated = sum(count > 1 for count in runs.values())
-        return f"one poller at a time; of {len(self.alarms)} alarms, {len(runs)} had their action, {repeated} of them again"
+        """The README names repeated actions, so this only counts them."""
+        alarms = set(self.alarms)
+        wait("the action of each alarm", 180, lambda: alarms <= set(alarms_with_action()))
+        # This shows that the rule can act at all.
+        MACHINES.with_suffix(".new").write_text(f"{MACHINES.read_text()} machine-new")
+        MACHINES.with_suffix(".new").replace(MACHINES)
+        paged = lambda: {note.subject for note in lab.notes("action") if note.subject.startswith("machine-")}
+        wait("the action for a machine without approval", 60, lambda: "machine-new" in paged())
+        if innocent := paged() - {"machine-new"}:
+            raise Failed(f"these approved machines got the action: {sorted(innocent)}")
+        repeated = sum(count > 1 for count in alarms_with_action().values())
+        return f"one poller at a time; no false action; all {len(alarms)} alarms had their action, {repeated} of them again"

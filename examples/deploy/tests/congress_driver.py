@@ -29,7 +29,7 @@ class Driver(PollingDataSourceDriver, ExecutionDriver):
 
     @staticmethod
     def get_datasource_info():
-        fields = {"alarms": "required", "notes": "required", "poll_time": "required"}
+        fields = {"alarms": "required", "notes": "required", "poll_time": "required", "seconds": "(optional)"}
         return {"id": "soak", "description": "", "config": fields, "secret": []}
 
     def note(self, kind, subject):
@@ -37,9 +37,10 @@ class Driver(PollingDataSourceDriver, ExecutionDriver):
             notes.write(f"{kind} {time.time()} {socket.gethostname()} {os.getpid()} {subject}\n")
 
     def update_from_datasource(self):
+        time.sleep(float(self.paths.get("seconds", 0)))
         with open(self.paths["alarms"]) as alarms:
             self.state = {"alarms": {(name,) for name in alarms.read().split()}}
-        self.note("poll", "alarms")
+        self.note("poll", self.name)
 
     def execute(self, action, action_args):
         self.note("action", action_args["positional"][0])

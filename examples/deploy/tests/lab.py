@@ -4,6 +4,7 @@ The process that calls `enter` becomes process 1 of the lab, so everything ends 
 the shared servers at `SERVERS`. Host N has the address 192.0.2.N.
 """
 
+import json
 import os
 import shlex
 import signal
@@ -16,6 +17,8 @@ from pathlib import Path
 
 EXAMPLES = Path(__file__).resolve().parents[1]
 SERVERS = "192.0.2.10"
+# The nodes of a RabbitMQ cluster.
+CLUSTER = (SERVERS, "192.0.2.11")
 VIP = "192.0.2.100"
 # A file system in memory, for the disks of the hosts and the data of the servers.
 SCRATCH = Path("/mnt")
@@ -87,8 +90,9 @@ def notes(kind: str, since: float = 0) -> list[Note]:
 
 
 class Server:
-    def __init__(self, name: str, script: str, port: int, logs: Path) -> None:
+    def __init__(self, name: str, script: str, port: int, logs: Path, address: str = SERVERS) -> None:
         self.name, self.script, self.port, self.log = name, script, port, logs / f"{name}.log"
+        self.address = address
         self.start()
 
     def start(self) -> None:
@@ -96,7 +100,7 @@ class Server:
             self.process = subprocess.Popen(["sh", "-c", self.script], stdout=log, stderr=log, start_new_session=True)
 
     def wait(self) -> None:
-        wait(self.name, 180, lambda: run(f": </dev/tcp/{SERVERS}/{self.port}"))
+        wait(self.name, 180, lambda: run(f": </dev/tcp/{self.address}/{self.port}"))
 
     def signal(self, number: int) -> None:
         os.killpg(self.process.pid, number)
@@ -124,24 +128,71 @@ def postgres_programs() -> Path:
     return root / "usr/lib/postgresql/15/bin"
 
 
-def rabbitmq(logs: Path, user: str, settings: str = "", plugins: str = "") -> Server:
-    folder = SCRATCH / "rabbitmq"
-    folder.mkdir()
-    (folder / "rabbitmq.conf").write_text(f"default_user = {user}\ndefault_pass = PASSWORD\n{settings}")
+def rabbitmq(logs: Path, user: str, settings: str = "", plugins: str = "", node: int = 0) -> Server:
+    name, folder = f"rabbitmq{node or ''}", SCRATCH / "rabbitmq"
+    folder.mkdir(exist_ok=True)
+    (folder / f"{name}.conf").write_text(f"default_user = {user}\ndefault_pass = PASSWORD\n{settings}")
     (folder / "plugins").write_text(f"[{plugins}].\n")
     variables = {
         "HOME": folder,
-        "RABBITMQ_CONFIG_FILE": folder / "rabbitmq.conf",
+        "RABBITMQ_CONFIG_FILE": folder / f"{name}.conf",
         "RABBITMQ_ENABLED_PLUGINS_FILE": folder / "plugins",
         "RABBITMQ_LOGS": "-",
         "RABBITMQ_LOG_BASE": folder,
         "RABBITMQ_MNESIA_BASE": folder,
-        "RABBITMQ_NODENAME": "rabbit@localhost",
+        "RABBITMQ_DIST_PORT": 25672 + node,
+        "RABBITMQ_NODENAME": f"rabbit{node or ''}@localhost",
         # Erlang's schedulers would spin on the processors that the hosts need.
         "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "+S 1 +sbwt none +sbwtdcpu none +sbwtdio none",
     }
     assignments = shlex.join(f"{name}={value}" for name, value in variables.items())
-    return Server("rabbitmq", f"exec env {assignments} rabbitmq-server", 5672, logs)
+    return Server(name, f"exec env {assignments} rabbitmq-server", 5672, logs, CLUSTER[node])
+
+
+class Broker:
+    """RabbitMQ at the first of the `CLUSTER`'s addresses, or at all of them with mirrored queues."""
+
+    name = "rabbitmq"
+
+    def __init__(self, logs: Path, user: str, addresses: tuple[str, ...], settings: str = "", plugins: str = "") -> None:
+        if len(addresses) == 1:
+            self.nodes = [rabbitmq(logs, user, settings, plugins)]
+            return
+        everything = dict.fromkeys(["configure", "write", "read"], ".*")
+        mirror = {"ha-mode": "all", "ha-sync-mode": "automatic"}
+        definitions = {
+            "vhosts": [{"name": "/"}],
+            "users": [{"name": user, "password": "PASSWORD", "tags": "administrator"}],
+            "permissions": [{"user": user, "vhost": "/", **everything}],
+            "policies": [{"name": "mirror", "vhost": "/", "pattern": "", "definition": mirror}],
+        }
+        (SCRATCH / "definitions.json").write_text(json.dumps(definitions))
+        settings += f"load_definitions = {SCRATCH}/definitions.json\n"
+        settings += "cluster_formation.peer_discovery_backend = classic_config\n"
+        settings += "cluster_formation.classic_config.nodes.1 = rabbit@localhost\n"
+        self.nodes = []
+        for node, address in enumerate(addresses):
+            run(f"ip address replace {address}/24 dev bridge")
+            own = settings.replace("= 5671", f"= {address}:5671") + f"listeners.tcp.default = {address}:5672\n"
+            own += f"management.ssl.ip = {address}\n" if plugins else ""
+            self.nodes.append(rabbitmq(logs, user, own, plugins, node))
+            self.wait()
+
+    def busiest(self) -> Server:
+        """Returns the node with the most clients."""
+        return max(self.nodes, key=lambda it: run(f"ss -Htn src {it.address} sport ge 5671 sport le 5672").count("ESTAB"))
+
+    def start(self) -> None:
+        for node in self.nodes:
+            node.start()
+
+    def wait(self) -> None:
+        for node in self.nodes:
+            node.wait()
+
+    def kill(self) -> None:
+        for node in self.nodes:
+            node.kill()
 
 
 class Host:
@@ -210,3 +261,62 @@ class Host:
 
     def reconnect(self) -> None:
         run(f"ip link set {self.name} master bridge")
+
+
+@dataclass
+class Loss:
+    """The moment at which a host was lost, or a server if there is no `host`."""
+
+    time: float
+    host: Host | None
+
+
+class Platform:
+    """What the soak needs from each platform. The module of a platform has a subclass of the same name."""
+
+    # The name of its file in /etc/hactl, and an argument of the process that runs on one host only.
+    NAME: str
+    SINGLETON: str
+    # How many commands may start during an outage, and the seconds within which all work has to resume.
+    TASKS: int
+    LIMIT: int
+
+    hosts: list[Host]
+    broker: Broker
+    database: Server | None = None
+
+    def __init__(self) -> None:
+        self.losses: list[Loss] = []
+
+    def hactl(self, words: str, host: Host | None = None) -> str:
+        return (host or self.hosts[0]).run(f"hactl --config /etc/hactl/{self.NAME}.toml {words}")
+
+    def add_work(self) -> None:
+        """Does what a client would. The soak calls this every second."""
+        raise NotImplementedError
+
+    def is_busy(self) -> bool:
+        raise NotImplementedError
+
+    def is_up(self, host: Host) -> bool:
+        raise NotImplementedError
+
+    def signs_of_life(self, hosts: list[Host], since: float) -> dict[str, Callable[[], object]]:
+        """Returns a condition for each kind of work, which holds once `hosts` have done some after `since`."""
+        raise NotImplementedError
+
+    def before_loss(self, host: Host) -> None:
+        """Gives work to a host that is about to be lost."""
+
+    def during_loss(self) -> None:
+        """Checks that work, while the host is away."""
+
+    def operate(self) -> None:
+        """Takes the steps that the platform's README asks of an operator."""
+
+    def own_faults(self) -> dict[str, Callable[[], str]]:
+        return {}
+
+    def judge(self) -> str:
+        """Raises `Failed` for a loss that the platform's README does not name."""
+        raise NotImplementedError

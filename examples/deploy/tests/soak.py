@@ -14,10 +14,11 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import lab
-from lab import Failed, Host, Server, wait
+from lab import Broker, Failed, Host, Loss, Server, wait
 
 OUTAGE_SECONDS = 45
 
@@ -25,7 +26,7 @@ OUTAGE_SECONDS = 45
 class Soak:
     def __init__(self, name: str, installation: Path, logs: Path) -> None:
         self.store = lab.etcd(logs)
-        self.platform = importlib.import_module(name).Platform(installation, logs)
+        self.platform: lab.Platform = importlib.import_module(name).Platform(installation, logs, lab.CLUSTER)
         self.hosts: list[Host] = self.platform.hosts
         self.logs = logs
         self.thaws: list[float] = []
@@ -34,21 +35,33 @@ class Soak:
         while True:
             with contextlib.suppress(Failed):
                 self.platform.add_work()
-            time.sleep(3)
+            time.sleep(1)
 
     def status(self, host: Host) -> str:
-        return host.run(f"hactl --config /etc/hactl/{self.platform.NAME}.toml status --check")
+        return self.platform.hactl("status --check", host)
 
     def starts(self) -> int:
         logs = "".join(log.read_text() for log in self.logs.glob("*-hactl.log"))
         return sum(map(logs.count, ["INFO granted ", "and starts again in", "restarts, because"]))
 
     def resumes(self, hosts: list[Host], since: float, limit: int) -> str:
-        """Waits for work that was added after `since`."""
-        wait("the work", limit - (time.time() - since), lambda: self.platform.has_worked(hosts, since))
-        return f"{time.time() - since:.0f} s"
+        """Waits for each kind of work that was added after `since`, and returns when it was seen."""
+
+        def measure(kind: str, sign: Callable[[], object]) -> str:
+            wait(kind, limit - (time.time() - since), sign)
+            return f"{kind} {time.time() - since:.0f} s"
+
+        signs = self.platform.signs_of_life(hosts, since)
+        with ThreadPoolExecutor(len(signs)) as threads:
+            return ", ".join(threads.map(measure, signs, signs.values()))
+
+    def lose(self, host: Host | None, fault: Callable[[], None]) -> float:
+        fault()
+        self.platform.losses.append(Loss(time.time(), host))
+        return time.time()
 
     def settle(self) -> None:
+        wait("the operator's steps", 60, self.platform.operate)
         for host in self.hosts:
             wait(f"the tasks of {host.name}", 180, lambda it=host: self.platform.is_up(it) and self.status(it))
         self.resumes(self.hosts, time.time(), 180)
@@ -56,17 +69,31 @@ class Soak:
     def break_host(self, fault: Callable[[Host], None], repair: Callable[[Host], None]) -> str:
         """Takes the host with the task that runs only once, until the others have done new work."""
         [victim] = [host for host in self.hosts if host.runs(self.platform.SINGLETON)]
+        self.platform.before_loss(victim)
         wait("work in progress", 60, self.platform.is_busy)
-        fault(victim)
-        resumed = self.resumes([it for it in self.hosts if it is not victim], time.time(), self.platform.LIMIT)
+        since = self.lose(victim, lambda: fault(victim))
+        resumed = self.resumes([it for it in self.hosts if it is not victim], since, self.platform.LIMIT)
+        self.platform.during_loss()
         if repair is Host.thaw:
             self.thaws.append(time.time())
         repair(victim)
-        return f"new work was done {resumed} after the fault"
+        return f"after the fault: {resumed}"
 
-    def outage(self, server: Server, fault: Callable[[], None], repair: Callable[[], None]) -> str:
+    def lose_broker_node(self) -> str:
+        """The other node has to carry the work for as long as an outage would last."""
+        node = self.platform.broker.busiest()
+        wait("work in progress", 60, self.platform.is_busy)
+        since = self.lose(None, node.kill)
+        resumed = self.resumes(self.hosts, since, self.platform.LIMIT)
+        time.sleep(max(0, since + OUTAGE_SECONDS - time.time()))
+        self.settle()
+        node.start()
+        node.wait()
+        return f"after the fault: {resumed}"
+
+    def outage(self, server: Server | Broker, fault: Callable[[], None], repair: Callable[[], None]) -> str:
         before = self.starts()
-        fault()
+        self.lose(None, fault)
         time.sleep(OUTAGE_SECONDS)
         with contextlib.suppress(Failed):
             sys.exit(f"the status hides an outage of {server.name}:\n{self.status(self.hosts[0])}")
@@ -76,14 +103,16 @@ class Soak:
         repair()
         server.wait()
         resumed = self.resumes(self.hosts, time.time(), self.platform.LIMIT)
-        return f"new work was done {resumed} after its return; {starts} commands started in the outage"
+        return f"after its return: {resumed}; {starts} commands started in the outage"
 
     def faults(self) -> dict[str, Callable[[], str]]:
         store, broker, database = self.store, self.platform.broker, self.platform.database
         faults = {
+            **self.platform.own_faults(),
             "kill": lambda: self.break_host(Host.kill, Host.boot),
             "freeze": lambda: self.break_host(Host.freeze, Host.thaw),
             "cut": lambda: self.break_host(Host.cut_off, Host.reconnect),
+            "broker-node": self.lose_broker_node,
             "store": lambda: self.outage(store, lambda: store.signal(signal.SIGSTOP), lambda: store.signal(signal.SIGCONT)),
             "broker": lambda: self.outage(broker, broker.kill, broker.start),
         }
@@ -92,10 +121,10 @@ class Soak:
             faults["database"] = lambda: self.outage(database, database.stop, database.start)
         return faults
 
-    def check_pollers(self, since: float) -> None:
+    def check_pollers(self) -> None:
         """A poller never follows its successor, except in the moment after a thaw."""
         processes: dict[str, list[tuple[str, str]]] = {}
-        for note in lab.notes("poll", since):
+        for note in lab.notes("poll"):
             known, process = processes.setdefault(note.subject, []), (note.host, note.process)
             if process not in known:
                 known.append(process)
@@ -105,13 +134,14 @@ class Soak:
     def run(self, chosen: list[str]) -> None:
         threading.Thread(target=self.keep_busy, daemon=True).start()
         self.settle()
-        # StackStorm's README names a second sensor just after a new pack.
-        since, faults = time.time() + 20, self.faults()
+        faults = self.faults()
+        if unknown := set(chosen) - set(faults):
+            raise Failed(f"there is no fault {', '.join(unknown)}; use {', '.join(faults)}")
         for name in chosen or faults:
             print(f"{time.strftime('%T')} {name}: ", end="")
             print(faults[name]())
             self.settle()
-        self.check_pollers(since)
+        self.check_pollers()
         print(f"passed: {self.platform.judge()}")
 
 
