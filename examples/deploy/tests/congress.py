@@ -110,7 +110,7 @@ class Platform(lab.Platform):
         }
 
     def own_faults(self) -> dict[str, Callable[[], str]]:
-        return {"move": self.move}
+        return {"move": self.move, "driver": self.break_driver}
 
     def move(self) -> str:
         """Each query has to succeed, from before the move until the slow datasource has polled again."""
@@ -124,6 +124,18 @@ class Platform(lab.Platform):
             queries += 1
             time.sleep(0.5)
         return f"the API answered all {queries} queries in {time.time() - since:.0f} s"
+
+    def break_driver(self) -> str:
+        """Adds a datasource whose polls fail until its file exists, and a rule that negates its table."""
+        file, since = SCRATCH / "broken", time.time()
+        config = {"alarms": str(file), "notes": str(lab.NOTES), "poll_time": "1"}
+        api("data-sources", {"name": "broken", "driver": "soak", "config": config})
+        rule = "execute[broken:page(x)] :- machines:alarms(x), not broken:alarms(x)"
+        wait("the rule", 90, lambda: api("policies/classification/rules", {"rule": rule}))
+        wait("the report", 180, lambda: "it lacks broken:alarms" in self.hactl("status --check || :"))
+        shutil.copy(APPROVED, file.with_suffix(".new"))
+        file.with_suffix(".new").replace(file)
+        return f"the status named the missing table after {time.time() - since:.0f} s"
 
     def judge(self) -> str:
         """The README names repeated actions, so this only counts them."""

@@ -352,15 +352,17 @@ fn cloudify_stops_during_a_broker_outage_and_nginx_accepts_its_rest_service(site
     let programs = [&*rest, &scheduler, &writer, "opt/mgmtworker/env/bin/python"];
     install(site, &file.replace("/etc/hactl/", "$SITE/"), &programs);
     site.ok("mkdir opt/mgmtworker/work");
-    let front = Address::free(&[4430]);
+    let front = Address::free(&[4430, 4431]);
     let template = include_str!("../../../examples/deploy/cloudify/cloudify-nginx.conf.j2").lines();
     let template: Vec<_> = template.filter(|it| !it.contains("ssl_") && !it.starts_with("user ")).collect();
-    let template = template.join("\n").replace("443 ssl", &front.port(4430).to_string());
+    let template = template.join("\n").replace(" ssl;", ";").replace("*:443", &front.port(4430).to_string());
+    let template = template.replace("127.0.0.1:443", &front.port(4431).to_string());
     site.write("cloudify-nginx.conf.j2", &template.replace("/run/", "$SITE/").replace("/var/tmp/", "$SITE/"));
 
     let _a = site.start("a", "hactl --require processes serve");
     site.wait("all services", || count(site, "") == (4, 4) && is_well(site));
     site.wait_for_text("cloudify-nginx.conf", "server 127.0.0.1:1;");
+    site.wait_for_text("cloudify-nginx.conf", "server 127.0.0.1:1 backup;");
     site.wait("nginx", || std::net::TcpStream::connect(front.port(4430)).is_ok());
     site.write("broker", "no broker answers");
     site.wait("their stop", || count(site, "") == (4, 0) && !is_well(site));
