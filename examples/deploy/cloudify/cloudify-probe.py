@@ -15,6 +15,7 @@ They run every few seconds, so they avoid Cloudify's own modules, which load slo
 
 import contextlib
 import json
+import signal
 import socket
 import sys
 import time
@@ -86,6 +87,8 @@ def watch(name: str, *arguments: str) -> None:
     """One process serves all checks of a host, because most of the cost of a probe is its start."""
     file, written = REASONS / name, None
     while True:
+        # A query has no timeout, and one that hangs would leave the file empty. hactl starts this again.
+        signal.alarm(2 * SECONDS * (len(arguments) + 2))
         reason = run(name, *arguments)
         if reason != written:
             print(reason or f"the {name} answers", file=sys.stderr)

@@ -202,11 +202,13 @@ class Actions:
             self.sent[name] = self.sent.get(name, set()) & self.matching[name]
         return self.matching[name] - self.sent[name]
 
-    def is_held(self, name: str, trigger: Any) -> bool:
+    def is_held(self, name: str, trigger: Any, service: str) -> bool:
         """A rule is disabled while the engine lacks the schema of a table that it reads."""
         engine = self.engine
         lacking = [*engine.tables.missing(), *engine.disabled_events]
-        if trigger not in engine.trigger_registry.relevant_triggers(lacking):
+        if not engine.is_valid_service(service):
+            lacking = [service]
+        elif trigger not in engine.trigger_registry.relevant_triggers(lacking):
             self.held.pop(name, None)
             return False
         if name not in self.held:
@@ -222,11 +224,10 @@ class Actions:
         for name, trigger in triggers.items():
             service, _, action = trigger.tablename.rpartition(":")
             service = service or trigger.policy
-            can_send = not self.is_held(name, trigger) and engine.is_valid_service(service)
-            has_turn = can_send and ask(engine, service, "ha_take_turn", action=action)
+            has_turn = not self.is_held(name, trigger, service) and ask(engine, service, "ha_take_turn", action=action)
             rows = self.unsent(name, trigger)
             # A rule can arrive while the engine asks for its turn.
-            if has_turn and not self.is_held(name, trigger):
+            if has_turn and not self.is_held(name, trigger, service):
                 self.sent[name] |= rows
                 for row in rows:
                     eventlet.spawn_n(self.send, name, service, action, row)

@@ -68,7 +68,7 @@ def datasources() -> None:
 def actions() -> None:
     held, missing = call("__engine", "ha_held", socket.gethostname()) or ([], [])
     if held:
-        sys.exit(f"the engine holds back {', '.join(held)}; it lacks {', '.join(missing) or 'a schema'}")
+        sys.exit(f"the engine holds back {', '.join(held)}; it lacks {', '.join(missing) or 'a schema, or the datasource that runs the action'}")
 
 
 def get(*path: str) -> Any:
