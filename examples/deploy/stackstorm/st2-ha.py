@@ -116,13 +116,18 @@ def processes(program: str) -> list[Path]:
     return found
 
 
+def stat(process: Path) -> list[str]:
+    """Returns the fields after the name of the process."""
+    return (process / "stat").read_text().rpartition(")")[2].split()
+
+
 def end_twins() -> None:
     """A container that reloads a sensor while it restarts it starts two, and forgets the older one."""
     containers = {it.name for it in processes("bin/st2sensorcontainer")}
     started: dict[tuple[str, str], list[tuple[int, int]]] = {}
     for process in processes("sensor_wrapper.py"):
         with contextlib.suppress(OSError):
-            fields = (process / "stat").read_text().rpartition(")")[2].split()
+            fields = stat(process)
             parent, start = fields[1], int(fields[19])
             sensor = re.findall(r"--(?:pack|class-name)=[^\0]*", (process / "cmdline").read_text())
             if parent in containers:
@@ -150,7 +155,7 @@ def sensors() -> None:
 
 def list_sensors() -> None:
     sensors, partitions = database().sensor_type_d_b, ["hactl", "--json", "partitions"]
-    is_set = False
+    version = 0
     while True:
         try:
             enabled = {sensor["ref"] for sensor in sensors.find({"enabled": True}, ["ref"])}
@@ -158,11 +163,13 @@ def list_sensors() -> None:
             # The checks of the other tasks report that.
             time.sleep(SECONDS)
             continue
-        listed = json.loads(subprocess.check_output([*partitions, "list", "sensors"]))["names"] if is_set else []
-        if not is_set or enabled != {it["name"] for it in listed}:
-            flags = ["--from", "-", "--allow-empty", "--version", str(time.time_ns() // 1_000_000)]
-            subprocess.run([*partitions, "set", "sensors", *flags], input="\n".join(enabled), text=True, check=True)
-        is_set = True
+        listed = json.loads(subprocess.check_output([*partitions, "list", "sensors"]))["names"] if version else []
+        if not version or enabled != {it["name"] for it in listed}:
+            version = max(version + 1, time.time_ns() // 1_000_000)
+            flags = ["--from", "-", "--allow-empty", "--version", str(version)]
+            answer = subprocess.check_output([*partitions, "set", "sensors", *flags], input="\n".join(enabled), text=True)
+            # The clock of the previous leader can be ahead of this one.
+            version = json.loads(answer).get("newer_version") or version
         time.sleep(SECONDS)
 
 
@@ -173,6 +180,9 @@ def restart(*packs: str) -> None:
             command, _, sensor = (container / "cmdline").read_text().partition("\0--sensor-ref\0")
             # One that still waits for the packs will load the new files.
             if sensor.partition(".")[0] in packs and "st2-packs" not in command:
+                parent = int(stat(container)[1])
+                if "trap again=yes HUP" in Path(f"/proc/{parent}/cmdline").read_text():
+                    os.kill(parent, signal.SIGHUP)
                 os.kill(int(container.name), signal.SIGTERM)
 
 

@@ -24,6 +24,8 @@ HOST = socket.gethostname()
 ARCHIVES = Path("/var/lib/st2-packs")
 # The version that was installed last. The rollout shows none while a host installs the next.
 INSTALLED = ARCHIVES / "installed"
+# The rollout's own record of that. Only root can read it.
+STATE = ARCHIVES / "version"
 PACKS = "/opt/stackstorm/packs/"
 VIRTUALENVS = Path("/opt/stackstorm/virtualenvs")
 # These use StackStorm's own virtualenv. One for `linux` would need GitHub.
@@ -75,6 +77,9 @@ def install(name: str) -> None:
     if not re.fullmatch(r"[0-9a-f]{64}\.tar", name):
         sys.exit(f"st2-packs: {name!r} names no archive; use `st2-packs publish`")
     archive = ARCHIVES / name
+    # An earlier copy of this program has not recorded the version that it installed.
+    if not INSTALLED.exists() and STATE.exists() and (passed := json.loads(STATE.read_text())["passed"]):
+        record(passed["number"])
 
     def is_whole() -> bool:
         return archive.exists() and name_of(archive) == name
@@ -96,7 +101,11 @@ def install(name: str) -> None:
     run("delete what the packs no longer have", ["st2-ha", "prune"])
     if changed := changed_packs(changes):
         run("restart the sensors of the changed packs", ["st2-ha", "restart", *changed])
-    INSTALLED.with_suffix(".new").write_text(os.environ["HA_ROLLOUT_VERSION"])
+    record(os.environ["HA_ROLLOUT_VERSION"])
+
+
+def record(version: object) -> None:
+    INSTALLED.with_suffix(".new").write_text(str(version))
     INSTALLED.with_suffix(".new").replace(INSTALLED)
 
 

@@ -9,6 +9,7 @@ use crate::site::{Running, Site, is_running, text};
 
 crate::scenarios! {
     each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none on FILE,
+    a_sensor_that_ends_is_reported_unless_its_pack_has_changed on FILE,
     stackstorm_converts_from_hashes_to_names_host_by_host on FILE,
     the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang on FILE,
     a_failed_version_of_the_packs_leaves_no_rule_and_names_its_reason on FILE needs ["python3", "rsync"],
@@ -24,6 +25,9 @@ const CONGRESS: &str = include_str!("../../../examples/deploy/congress/congress.
 
 /// The task for the sensors in copies of `st2.toml` that have numbered partitions.
 const SENSORS_BY_HASH: &str = r#"
+[store]
+namespace = "st2"
+
 [[run]]
 partitions = "sensors/4"
 command = ["sh", "-c", '''
@@ -129,6 +133,19 @@ fn each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none(site: &Site) 
     site.wait("the take-over", || is_whole(&all));
 }
 
+fn a_sensor_that_ends_is_reported_unless_its_pack_has_changed(site: &Site) {
+    install_stackstorm(site);
+    // For five starts, this signals its loop as `st2-ha restart` does.
+    let container = "#!/bin/sh\necho >>$SITE/starts\n[ $(wc -l <$SITE/starts) -gt 5 ] || kill -HUP $PPID\n";
+    write_program(site, "opt/stackstorm/st2/bin/st2sensorcontainer", container);
+    site.ok("hactl --require processes partitions add sensors a.Brief");
+    let _a = site.start("a", "hactl --require processes serve");
+    site.wait_for_text("a.log", "starts again in");
+    assert!(site.lines("starts").len() > 5, "a restart for a new pack has counted as a failure");
+    let status = || text(&site.run("hactl --require processes status --check").stdout);
+    site.wait("the report", || status().contains("a.Brief"));
+}
+
 fn stackstorm_converts_from_hashes_to_names_host_by_host(site: &Site) {
     install_stackstorm(site);
     site.write("hashes.toml", SENSORS_BY_HASH);
@@ -137,21 +154,22 @@ fn stackstorm_converts_from_hashes_to_names_host_by_host(site: &Site) {
         ! kill -0 $id 2>/dev/null || echo $id >>$SITE/twice
     done; esac\necho";
     write_program(site, container, &STAND_IN.replacen("echo", witness, 1));
-    let by_hash = ["a", "b"].map(|name| (name, site.start(name, "hactl serve --config hashes.toml")));
+    let [a, b] = ["a", "b"].map(|name| site.start(name, "hactl serve --config hashes.toml"));
     for log in ["a.log", "b.log"] {
         site.wait_for_text(log, "granted partition");
     }
-
-    let mut by_name = Vec::new();
-    for (name, mut host) in by_hash {
-        site.wait("all hashes", || count(site, "hash_ranges").1 == 4);
-        assert_eq!(count(site, "--sensor-ref"), (0, 0));
+    let convert = |name, mut host: Running| {
         host.signal(Signal::TERM);
         assert_eq!(host.code(site), 0);
-        by_name.push(site.start(name, "hactl --require processes serve"));
-        list_sensors(site);
-        site.wait("the converted host", || count(site, "timersengine").1 == 1);
-    }
+        site.start(name, "hactl --require processes serve")
+    };
+
+    let _a = convert("a", a);
+    list_sensors(site);
+    site.wait_for_text("a.log", "no name runs until the last member with a count");
+    site.wait("all hashes on the other host", || count(site, "hash_ranges").1 == 4);
+    assert_eq!(count(site, "--sensor-ref"), (0, 0));
+    let _b = convert("b", b);
     site.wait("all names", || sensors(site) == ["a.One", "a.Two", "b.One", "b.Two"]);
     assert_eq!(site.read("twice"), "", "these containers of hashes ran beside one of a name");
 }
@@ -244,6 +262,8 @@ fn published_packs_outlive_their_box_and_a_late_box_waits_for_them(site: &Site) 
     site.ok("a/st2-packs publish source");
     fs::rename(site.path("source/old"), site.path("source/new")).unwrap();
     site.write("b/slow", "");
+    // Earlier copies of the program do not write this file.
+    fs::remove_file(site.path("b/archives/installed")).unwrap();
     let mut second = site.start("publisher", "a/st2-packs publish source");
     site.wait_for_text("b/packs/new/pack.yaml", "1");
     // A host keeps its sensors while it installs the next version.
