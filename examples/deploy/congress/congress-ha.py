@@ -6,7 +6,8 @@ not it arrives. This program changes both in memory, and none of Congress's file
 
 * The datasource node hands out no table of a driver before that driver has its data.
 * An engine reloads a table when the datasource node has changed, or an update was lost.
-* An engine holds an action back while a table that its rules read is not loaded.
+* An engine holds an action back while a table that its rules read is not loaded, or is left from an
+  earlier datasource node or a deleted datasource.
 * One engine sends the action of each matching row, until a datasource node has run it.
 
 Run it with Congress's Python.
@@ -14,6 +15,7 @@ Run it with Congress's Python.
 
 from __future__ import annotations
 
+import functools
 import logging
 import sys
 import time
@@ -42,6 +44,9 @@ FIRST_POLL_SECONDS = 90
 TURN_SECONDS = 10
 # An action that is held back for longer is reported.
 PATIENCE_SECONDS = 60
+# A datasource serves 64 requests at once. More actions would keep it from answering anything else.
+ACTIONS_AT_ONCE = 32
+RAN = "ran"
 
 
 def replaces(owner: type) -> Callable[[Any], None]:
@@ -89,17 +94,19 @@ def ha_versions(self: Any, context: Any) -> Any:
 @replaces(datasource_driver.DataSourceDriverEndpoints)
 def ha_snapshot(self: Any, context: Any, table: str) -> Any:
     driver = self.service
-    return (origin_of(driver), *driver.get_last_published_data_with_seqnum(table)) if has_data(driver) else None
+    is_pushed = isinstance(driver, datasource_driver.PushedDataSourceDriver)
+    return (origin_of(driver), is_pushed, *driver.get_last_published_data_with_seqnum(table)) if has_data(driver) else None
 
 
 @replaces(datasource_driver.DataSourceDriverEndpoints)
-def ha_take_turn(self: Any, context: Any, action: str) -> bool:
+def ha_take_turn(self: Any, context: Any, action: str) -> str | None:
+    """Returns the origin, or `None` if another engine sends this action."""
     key, now = (self.service.name, action), time.monotonic()
     engine, asked = turns.get(key, (context["instance"], now))
     if engine != context["instance"] and now - asked < TURN_SECONDS:
-        return False
+        return None
     turns[key] = (context["instance"], now)
-    return True
+    return origin_of(self.service)
 
 
 @replaces(datasource_driver.DataSourceDriverEndpoints)
@@ -141,6 +148,9 @@ class Tables:
         self.origins: dict[tuple[str, str], str] = {}
         # The last update of each table that its datasource had announced in the round before.
         self.announced: dict[tuple[str, str], int] = {}
+        # The datasource node of the latest table, and for each datasource whether its rows are pushed.
+        self.node = ""
+        self.is_pushed: dict[str, bool] = {}
 
     def needed(self) -> set[tuple[str, str]]:
         """What the rules read. The subscriptions lag behind a new rule."""
@@ -150,7 +160,17 @@ class Tables:
         return {(service, table) for service, _, table in names if table and service not in policies}
 
     def missing(self) -> set[str]:
-        return {f"{service}:{table}" for service, table in self.needed() - self.origins.keys()}
+        """A new node polls its tables at different times. Its rows must not be judged by those of the old one."""
+        loaded = {key for key, origin in self.origins.items() if origin.startswith(self.node) or self.is_pushed[key[0]]}
+        return {f"{service}:{table}" for service, table in self.needed() - loaded}
+
+    def forget_deleted(self) -> None:
+        """Congress tells an engine of a deleted datasource up to a minute late."""
+        ids = {it["name"]: it["id"] for it in self.engine.node.get_datasources()}
+        for (service, table), origin in list(self.origins.items()):
+            # Some drivers do not keep their id.
+            if service not in ids or origin.partition("/")[2] not in (ids[service], "None"):
+                del self.origins[service, table]
 
     def load(self, service: str, table: str) -> None:
         engine = self.engine
@@ -158,11 +178,11 @@ class Tables:
             return
         snapshot = ask(engine, service, "ha_snapshot", seconds=60, table=table)
         if snapshot and engine.node.table_subscribers(service, table):
-            origin, version, rows = snapshot
+            origin, self.is_pushed[service], version, rows = snapshot
             engine._clear_msg_queue(service, table)
             engine._clear_receiver_seqnum(service, table)
             engine.receive_data_sequenced(service, table, rows, version, is_snapshot=True)
-            self.origins[service, table] = origin
+            self.origins[service, table], self.node = origin, origin.partition("/")[0]
 
     def refresh(self) -> None:
         engine, needed = self.engine, self.needed()
@@ -182,63 +202,89 @@ class Tables:
             self.load(service, table)
 
 
+@functools.lru_cache(maxsize=1024)
+def room_at(origin: str) -> Any:
+    """Each origin has its own, so that the unanswered requests to a dead node do not hold up its successor."""
+    return eventlet.Semaphore(ACTIONS_AT_ONCE)
+
+
 class Actions:
     """Sends the action of each row that matches a rule with `execute`."""
 
     def __init__(self, engine: Any) -> None:
         self.engine = engine
-        # The rows of each action, until the rules or the tables change.
-        self.matching: dict[str, set[tuple[Any, ...]]] = {}
-        # Those for which the action has run, or is on its way.
-        self.sent: dict[str, set[tuple[Any, ...]]] = {}
-        # Since when each action is held back.
-        self.held: dict[str, float] = {}
+        # The actions whose rows are up to date. A change of the rules or the tables empties this.
+        self.current: set[str] = set()
+        # For each matching row of each action: `RAN`, the origin that it is on the way to, or `None`.
+        self.sent: dict[str, dict[tuple[Any, ...], str | None]] = {}
+        # Since when each action is held back, and what it lacks.
+        self.held: dict[str, tuple[float, list[str]]] = {}
 
-    def unsent(self, name: str, trigger: Any) -> set[tuple[Any, ...]]:
+    def rows(self, name: str, trigger: Any) -> dict[tuple[Any, ...], str | None]:
         """A row that stops matching is forgotten, so that it gets its action again when it returns."""
-        if name not in self.matching:
+        if name not in self.current:
             [literals] = self.engine._compute_table_contents([(trigger.tablename, trigger.policy, trigger.modal)]).values()
-            self.matching[name] = {tuple(term.name for term in it.arguments) for it in literals}
-            self.sent[name] = self.sent.get(name, set()) & self.matching[name]
-        return self.matching[name] - self.sent[name]
+            known = self.sent.get(name, {})
+            self.sent[name] = {row: known.get(row) for row in (tuple(term.name for term in it.arguments) for it in literals)}
+            self.current.add(name)
+        return self.sent[name]
+
+    def lacks(self, trigger: Any, service: str) -> list[str]:
+        """A rule is disabled while the engine lacks the schema of a table that it reads."""
+        engine, readers = self.engine, self.engine.trigger_registry.relevant_triggers
+        lacking = sorted(table for table in engine.tables.missing() if trigger in readers([table]))
+        lacking += [f"a schema for the rule {it.formula}" for it in engine.disabled_events if trigger in readers([it])]
+        return lacking + [f"the datasource {service}"] * (not engine.is_valid_service(service))
 
     def is_held(self, name: str, trigger: Any, service: str) -> bool:
-        """A rule is disabled while the engine lacks the schema of a table that it reads."""
-        engine = self.engine
-        lacking = [*engine.tables.missing(), *engine.disabled_events]
-        if not engine.is_valid_service(service):
-            lacking = [service]
-        elif trigger not in engine.trigger_registry.relevant_triggers(lacking):
+        if not (lacking := self.lacks(trigger, service)):
             self.held.pop(name, None)
             return False
-        if name not in self.held:
-            LOG.warning("holding back %s until these are loaded: %s", name, ", ".join(map(str, lacking)))
-            self.held[name] = time.monotonic()
+        since, lacked = self.held.get(name, (time.monotonic(), None))
+        if lacking != lacked:
+            LOG.warning("holding back %s, which lacks %s", name, ", ".join(lacking))
+        self.held[name] = since, lacking
         return True
 
     def send_all(self) -> None:
         engine, triggers = self.engine, dict(self.engine.execution_triggers)
-        for state in self.matching, self.sent, self.held:
+        self.current &= triggers.keys()
+        for state in self.sent, self.held:
             for name in state.keys() - triggers.keys():
                 del state[name]
         for name, trigger in triggers.items():
             service, _, action = trigger.tablename.rpartition(":")
             service = service or trigger.policy
-            has_turn = not self.is_held(name, trigger, service) and ask(engine, service, "ha_take_turn", action=action)
-            rows = self.unsent(name, trigger)
-            # A rule can arrive while the engine asks for its turn.
-            if has_turn and not self.is_held(name, trigger, service):
-                self.sent[name] |= rows
-                for row in rows:
-                    eventlet.spawn_n(self.send, name, service, action, row)
+            origin = not self.is_held(name, trigger, service) and ask(engine, service, "ha_take_turn", action=action)
+            rows = self.rows(name, trigger)
+            if not origin or not (due := [row for row, sent in rows.items() if sent not in (RAN, origin)]):
+                continue
+            # A rule can arrive while the engine asks for its turn, and again while it asks the database.
+            if self.is_held(name, trigger, service):
+                continue
+            engine.tables.forget_deleted()
+            if not self.is_held(name, trigger, service):
+                for row in due:
+                    rows[row] = origin
+                    eventlet.spawn_n(self.send, name, service, action, row, origin)
 
-    def send(self, name: str, service: str, action: str, row: tuple[Any, ...]) -> None:
-        LOG.info("executing %s:%s on %s", service, action, row)
-        try:
-            self.engine.rpc(service, "ha_execute", {"action": action, "row": row}, timeout=cfg.CONF.dse.long_timeout, retry=0)
-        except Exception as error:  # noqa: BLE001
-            LOG.warning("will repeat %s:%s on %s: %s", service, action, row, error)
-            self.sent.get(name, set()).discard(row)
+    def send(self, name: str, service: str, action: str, row: tuple[Any, ...], origin: str) -> None:
+        def is_due() -> bool:
+            """While this waits, the row can stop matching, or go to the next datasource node."""
+            return self.sent.get(name, {}).get(row) == origin
+
+        outcome = None
+        with room_at(origin):
+            if not is_due():
+                return
+            LOG.info("executing %s:%s on %s", service, action, row)
+            try:
+                self.engine.rpc(service, "ha_execute", {"action": action, "row": row}, timeout=cfg.CONF.dse.long_timeout, retry=0)
+                outcome = RAN
+            except Exception as error:  # noqa: BLE001
+                LOG.warning("no answer to %s:%s on %s: %s", service, action, row, error)
+        if is_due():
+            self.sent[name][row] = outcome
 
 
 @replaces(agnostic.DseRuntime)
@@ -259,20 +305,20 @@ def delete_policy(self: Any, *arguments: Any, **options: Any) -> Any:
     """A datasource that is deleted takes its rows along."""
     deleted = self.plain_delete_policy(*arguments, **options)
     self.tables.origins = {key: origin for key, origin in self.tables.origins.items() if key[0] in self.theory}
-    self.actions.matching.clear()
+    self.actions.current.clear()
     return deleted
 
 
 @replaces(agnostic.DseRuntime)
 def _execute_table(self: Any, *change: object) -> None:
-    self.actions.matching.clear()
+    self.actions.current.clear()
 
 
 @replaces(agnostic.DseRuntimeEndpoints)
-def ha_held(self: Any, context: Any) -> tuple[list[str], list[str]]:
-    """Lists the actions that have been held back for long, and the tables that are missing."""
-    held = [name for name, since in self.dse.actions.held.items() if time.monotonic() - since > PATIENCE_SECONDS]
-    return sorted(held), sorted(self.dse.tables.missing())
+def ha_held(self: Any, context: Any) -> dict[str, list[str]]:
+    """Returns what each action lacks that has been held back for long."""
+    held = self.dse.actions.held
+    return {name: lacking for name, (since, lacking) in held.items() if time.monotonic() - since > PATIENCE_SECONDS}
 
 
 @replaces(dse_node.DseNodeEndpoints)

@@ -66,9 +66,8 @@ def datasources() -> None:
 
 
 def actions() -> None:
-    held, missing = call("__engine", "ha_held", socket.gethostname()) or ([], [])
-    if held:
-        sys.exit(f"the engine holds back {', '.join(held)}; it lacks {', '.join(missing) or 'a schema, or the datasource that runs the action'}")
+    if held := call("__engine", "ha_held", socket.gethostname()):
+        sys.exit("; ".join(f"the engine holds back {name}: it lacks {', '.join(lacking)}" for name, lacking in held.items()))
 
 
 def get(*path: str) -> Any:

@@ -30,12 +30,22 @@ def api(path: str, body: object = None, at: str = f"{VIP}:1789") -> dict:
     return json.loads(lab.run(f"curl -sS --fail-with-body --max-time 5 {data} http://{at}/v1/{path}"))
 
 
+def delete(path: str) -> None:
+    lab.run(f"curl -sS --fail-with-body --max-time 20 -X DELETE http://{VIP}:1789/v1/{path}")
+
+
+def add_machine(name: str, *files: Path) -> None:
+    for file in files:
+        file.with_suffix(".new").write_text(f"{file.read_text()} machine-{name}")
+        file.with_suffix(".new").replace(file)
+
+
 def alarms_with_action() -> Counter[str]:
     return Counter(note.subject for note in lab.notes("action") if not note.subject.startswith("machine-"))
 
 
 class Platform(lab.Platform):
-    NAME, SINGLETON, TASKS, LIMIT = "congress", "--datasources", 3, 120
+    NAME, SINGLETON, WORKER, TASKS, LIMIT = "congress", "--datasources", "congress-ha", 3, 120
 
     def __init__(self, installation: Path, logs: Path, brokers: tuple[str, ...] = (SERVERS,)) -> None:
         super().__init__()
@@ -110,14 +120,18 @@ class Platform(lab.Platform):
         }
 
     def own_faults(self) -> dict[str, Callable[[], str]]:
-        return {"move": self.move, "driver": self.break_driver}
+        return {"move": self.move, "flood": self.flood, "driver": self.break_driver}
 
     def move(self) -> str:
         """Each query has to succeed, from before the move until the slow datasource has polled again."""
         since, queries = time.time(), 0
         self.hactl("transfer datasources >/dev/null 2>&1 &")
         [old] = {note.process for note in lab.notes("poll", since - 3)}
-        while not any(note.subject == "approved" and note.process != old for note in lab.notes("poll", since)):
+        polled = lambda: {note.subject for note in lab.notes("poll", since) if note.process != old}
+        while "approved" not in polled():
+            # The new node sees this machine long before its approval.
+            if polled() and "machine-moved" not in MACHINES.read_text():
+                add_machine("moved", APPROVED, MACHINES)
             if time.time() - since > self.LIMIT:
                 raise Failed("the datasources have not moved")
             api(ROWS)
@@ -125,25 +139,52 @@ class Platform(lab.Platform):
             time.sleep(0.5)
         return f"the API answered all {queries} queries in {time.time() - since:.0f} s"
 
+    def flood(self) -> str:
+        """Raises many alarms with slow actions, and moves the datasources while the answers are outstanding."""
+        slow, since = ALARMS.with_suffix(".slow"), time.time()
+        slow.touch()
+        alarms = {f"{since + number / 1e5:.6f}" for number in range(200)}
+        self.alarms[:0] = alarms
+        wait("the first actions", 30, lambda: len(alarms & set(alarms_with_action())) > 40)
+        ends = [note.time for note in lab.notes("action") if note.subject in alarms]
+        if (at_once := sum(it < ends[0] + 2 for it in ends)) > 32:
+            raise Failed(f"{at_once} actions ran at once")
+        self.hactl("transfer datasources >/dev/null 2>&1 &")
+        # This is less than Congress's timeout for an answer.
+        wait("the action of each alarm", 100, lambda: alarms <= set(alarms_with_action()))
+        slow.unlink()
+        return f"all {len(alarms)} alarms had their action after {time.time() - since:.0f} s"
+
     def break_driver(self) -> str:
-        """Adds a datasource whose polls fail until its file exists, and a rule that negates its table."""
+        """Adds a datasource whose polls fail until its file exists, and a rule that negates its table. Then deletes it."""
         file, since = SCRATCH / "broken", time.time()
         config = {"alarms": str(file), "notes": str(lab.NOTES), "poll_time": "1"}
-        api("data-sources", {"name": "broken", "driver": "soak", "config": config})
-        rule = "execute[broken:page(x)] :- machines:alarms(x), not broken:alarms(x)"
-        wait("the rule", 90, lambda: api("policies/classification/rules", {"rule": rule}))
-        wait("the report", 180, lambda: "it lacks broken:alarms" in self.hactl("status --check || :"))
-        shutil.copy(APPROVED, file.with_suffix(".new"))
+        source = {"name": "broken", "driver": "soak", "config": config}
+        api("data-sources", source)
+        add_machine("late", APPROVED)
+        rules = ["execute[machines:page(x)] :- machines:alarms(x), not broken:alarms(x)", "execute[absent:page(x)] :- open(x)"]
+        for rule in rules:
+            wait("the rule", 90, lambda rule=rule: api("policies/classification/rules", {"rule": rule}))
+        reports = ["machines:page: it lacks broken:alarms", "absent:page: it lacks the datasource absent"]
+        wait("the report", 180, lambda: all(it in self.hactl("status --check || :") for it in reports))
+        seconds = time.time() - since
+        [absent] = [it["id"] for it in api("policies/classification/rules")["results"] if "absent" in it["rule"]]
+        delete(f"policies/classification/rules/{absent}")
+        shutil.copy(MACHINES, file.with_suffix(".new"))
         file.with_suffix(".new").replace(file)
-        return f"the status named the missing table after {time.time() - since:.0f} s"
+        wait("the table", 120, lambda: self.hactl("status --check"))
+        delete("data-sources/broken")
+        add_machine("late", file, MACHINES)
+        time.sleep(5)
+        api("data-sources", source)
+        return f"the status named the missing table after {seconds:.0f} s"
 
     def judge(self) -> str:
         """The README names repeated actions, so this only counts them."""
         alarms = set(self.alarms)
         wait("the action of each alarm", 180, lambda: alarms <= set(alarms_with_action()))
         # This shows that the rule can act at all.
-        MACHINES.with_suffix(".new").write_text(f"{MACHINES.read_text()} machine-new")
-        MACHINES.with_suffix(".new").replace(MACHINES)
+        add_machine("new", MACHINES)
         paged = lambda: {note.subject for note in lab.notes("action") if note.subject.startswith("machine-")}
         wait("the action for a machine without approval", 60, lambda: "machine-new" in paged())
         if innocent := paged() - {"machine-new"}:

@@ -43,4 +43,6 @@ class Driver(PollingDataSourceDriver, ExecutionDriver):
         self.note("poll", self.name)
 
     def execute(self, action, action_args):
+        if os.path.exists(self.paths["alarms"] + ".slow"):
+            time.sleep(3)
         self.note("action", action_args["positional"][0])
