@@ -2,6 +2,8 @@
 
 import contextlib
 import json
+import math
+import re
 import shlex
 import shutil
 import time
@@ -78,6 +80,20 @@ def seconds(text: str) -> float:
     return datetime.fromisoformat(text).timestamp()
 
 
+def is_primary(host: Host) -> bool:
+    return "standby.signal" not in host.run("ls /var/lib/ha-postgres/data")
+
+
+def tasks(host: Host, execution: str) -> list[tuple[float, float]]:
+    """Returns when the worker of `host` has started and finished the workflow or an operation, from its log."""
+    log = (host.logs / f"{host.name}-hactl.log").read_text()
+    entry = rf"^([-\d]+ [:\d]+,\d+):INFO: \n\t(Started|Finished) handling .*\n\tTask name: (.*)\n\tExecution ID: {execution}"
+    starts, ends = {}, {}
+    for moment, event, task in re.findall(entry, log, re.MULTILINE):
+        (starts if event == "Started" else ends).setdefault(task, seconds(moment))
+    return [(start, ends.get(task, math.inf)) for task, start in starts.items()]
+
+
 def pack_plugin(name: str) -> Path:
     """Makes the smallest wagon. Its operation is that of the script."""
     wheel = SCRATCH / f"{name}-plugin/wheels/{name}-1.0-py3-none-any.whl"
@@ -110,6 +126,7 @@ def create_deployment(name: str, blueprint: str) -> None:
 
 class Platform(lab.Platform):
     NAME, SINGLETON, TASKS, LIMIT = "cloudify", "/opt/manager/env/bin/cloudify-execution-scheduler", 8, 240
+    WORKER = "mgmtworker.worker"
 
     def __init__(self, installation: Path, logs: Path, brokers: tuple[str, ...] = (SERVERS,)) -> None:
         super().__init__()
@@ -143,7 +160,7 @@ class Platform(lab.Platform):
         host.run(f"""
             id cfyuser || useradd --system --user-group --uid 900 cfyuser
             install -d -o cfyuser -m 700 /var/lib/ha-postgres /var/lib/cloudify-ha {SYNCTHING}
-            install -d -o cfyuser /opt/manager{{,/resources}} /opt/mgmtworker{{,/work}} \
+            install -d -o cfyuser /opt/manager/resources /opt/mgmtworker{{,/work}} \
                 /var/log/cloudify/{{rest,execution-scheduler,amqp-postgres,mgmtworker}}
             for top in manager mgmtworker; do [ -e /opt/$top/env ] || ln -s {self.installation} /opt/$top/env; done
             ln -sf {shutil.which("nginx")} /usr/sbin; ln -sf {shutil.which("syncthing")} /usr/bin
@@ -212,7 +229,10 @@ class Platform(lab.Platform):
         return bool(lab.notes("operation", time.time() - 3))
 
     def is_up(self, host: Host) -> bool:
-        return host.runs("mgmtworker.worker") and bool(host.run(f"{HA_POSTGRES} check"))
+        return host.runs(self.WORKER) and bool(host.run(f"{HA_POSTGRES} check"))
+
+    def dependents(self, host: Host) -> list[Host]:
+        return self.hosts if is_primary(host) else [host]
 
     def before_loss(self, host: Host) -> None:
         """Uploads a plugin and a blueprint to this host. The blueprint runs that plugin, and a script of its own."""
@@ -253,6 +273,25 @@ class Platform(lab.Platform):
             "a whole execution with its events": lambda: has_started(manual()) and has_ended(),
         }
 
+    def own_faults(self) -> dict[str, Callable[[], str]]:
+        return {"drain": self.drain}
+
+    def drain(self) -> str:
+        """Takes the README's steps. This is no loss, so it excuses no execution."""
+        host, other = self.hosts
+        wait("work in progress", 60, self.is_busy)
+        since = time.time()
+        api("maintenance/activate", "POST")
+        wait("the maintenance mode", 60, lambda: api("maintenance")["status"] == "activated")
+        if is_primary(host):
+            host.run(f"{HA_POSTGRES} switch {other.name}")
+        self.hactl(f"drain {host.name}")
+        wait("the end of the maintenance", 60, lambda: api("maintenance/deactivate", "POST"))
+        ended = time.time()
+        wait("work on the other host", 60, lambda: {note.host for note in lab.notes("operation", ended)} == {other.name})
+        self.hactl(f"undrain {host.name}")
+        return f"new executions were refused for {ended - since:.0f} s"
+
     def operate(self) -> None:
         """Cancels each execution that was stored, but whose request got no answer."""
         for execution in executions("manual") if self.losses else []:
@@ -262,11 +301,16 @@ class Platform(lab.Platform):
                 self.cancelled.add(execution["id"])
 
     def was_lost(self, execution: dict) -> bool:
-        """The README names executions that are in progress on a lost host or broker, or in a failover of the database."""
-        created = seconds(execution["created_at"])
-        ended = seconds(execution["ended_at"]) if execution["ended_at"] else time.time()
-        has_no_answer = execution["id"] in self.cancelled
-        return any(created < it.time + (30 if has_no_answer else 1) and it.time < min(ended, created + 60) for it in self.losses)
+        """The README names executions that a lost worker was running, and those whose request got no answer."""
+        if execution["id"] in self.cancelled:
+            return any(-1 < seconds(execution["created_at"]) - loss.time < 30 for loss in self.losses)
+        return any(loss.has_hit(*task) for loss in self.losses for host in loss.hosts for task in tasks(host, execution["id"]))
+
+    def resume(self, execution: dict) -> None:
+        """Takes the README's step for an execution whose script was interrupted."""
+        path = f"executions/{execution['id']}"
+        wait("the request to resume", 60, lambda: api(path, "POST", {"action": "force-resume"}))
+        wait(f"the end of the resumed {execution}", 90, lambda: api(path)["status"] == "terminated")
 
     def judge(self) -> str:
         self.operate()
@@ -279,7 +323,11 @@ class Platform(lab.Platform):
         with contextlib.suppress(Failed):
             wait("the last executions", 45, lambda: all(it["ended_at"] for it in current()))
         if unexcused := [it for it in current() if it["status"] != "terminated" and not self.was_lost(it)]:
-            raise Failed(f"these executions were not in progress at a loss: {unexcused}")
+            raise Failed(f"these executions were not running on a lost part: {unexcused}")
         again = sum(count > 1 for it, count in Counter(note.subject for note in lab.notes("operation")).items() if it in ids)
         ends = dict(Counter(it["status"] for it in current()))
-        return f"{len(scheduled)} occurrences, none twice; {len(self.uploads)} uploads ran; executions: {ends}; {again} operations ran again"
+        failed = [it for it in current() if it["status"] == "failed"]
+        for execution in failed:
+            self.resume(execution)
+        counts = f"executions: {ends}; {again} operations ran again; {len(failed)} were resumed, and succeeded"
+        return f"{len(scheduled)} occurrences, none twice; {len(self.uploads)} uploads ran; {counts}"

@@ -6,6 +6,7 @@ the shared servers at `SERVERS`. Host N has the address 192.0.2.N.
 
 import json
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -239,6 +240,12 @@ class Host:
     def runs(self, argument: str) -> bool:
         return argument in self.run("cat /proc/[0-9]*/cmdline 2>/dev/null || :").split("\0")
 
+    def is_client(self, program: str, server: Server) -> bool:
+        """Tells whether a process with `program` in its command line has a connection to that node of RabbitMQ."""
+        sockets = self.run(f"ss -Htnp dst {server.address} dport ge 5671 dport le 5672")
+        files = " ".join(f"/proc/{it}/cmdline" for it in re.findall(r"pid=(\d+)", sockets))
+        return program in self.run(f"cat {files} 2>/dev/null || :")
+
     def kill(self) -> None:
         """Simulates a power loss. The link goes first, so that no peer sees a connection close."""
         run(f"ip link delete {self.name}")
@@ -265,10 +272,14 @@ class Host:
 
 @dataclass
 class Loss:
-    """The moment at which a host was lost, or a server if there is no `host`."""
-
     time: float
-    host: Host | None
+    # The hosts whose work in progress depended on the lost part.
+    hosts: list[Host]
+    # For how many seconds they can still begin work that is lost too.
+    lag: float
+
+    def has_hit(self, start: float, end: float) -> bool:
+        return start < self.time + self.lag and self.time < end
 
 
 class Platform:
@@ -277,6 +288,8 @@ class Platform:
     # The name of its file in /etc/hactl, and an argument of the process that runs on one host only.
     NAME: str
     SINGLETON: str
+    # A part of the command line of the processes that lose their work with their node of RabbitMQ.
+    WORKER: str
     # How many commands may start during an outage, and the seconds within which all work has to resume.
     TASKS: int
     LIMIT: int
@@ -304,6 +317,10 @@ class Platform:
     def signs_of_life(self, hosts: list[Host], since: float) -> dict[str, Callable[[], object]]:
         """Returns a condition for each kind of work, which holds once `hosts` have done some after `since`."""
         raise NotImplementedError
+
+    def dependents(self, host: Host) -> list[Host]:
+        """Returns the hosts that can lose their work in progress with `host`."""
+        return [host]
 
     def before_loss(self, host: Host) -> None:
         """Gives work to a host that is about to be lost."""

@@ -21,6 +21,7 @@ import lab
 from lab import Broker, Failed, Host, Loss, Server, wait
 
 OUTAGE_SECONDS = 45
+TTL_SECONDS = 10
 
 
 class Soak:
@@ -55,9 +56,9 @@ class Soak:
         with ThreadPoolExecutor(len(signs)) as threads:
             return ", ".join(threads.map(measure, signs, signs.values()))
 
-    def lose(self, host: Host | None, fault: Callable[[], None]) -> float:
+    def lose(self, hosts: list[Host], fault: Callable[[], None], lag: float = 1) -> float:
         fault()
-        self.platform.losses.append(Loss(time.time(), host))
+        self.platform.losses.append(Loss(time.time(), hosts, lag))
         return time.time()
 
     def settle(self) -> None:
@@ -70,8 +71,9 @@ class Soak:
         """Takes the host with the task that runs only once, until the others have done new work."""
         [victim] = [host for host in self.hosts if host.runs(self.platform.SINGLETON)]
         self.platform.before_loss(victim)
+        dependents = self.platform.dependents(victim)
         wait("work in progress", 60, self.platform.is_busy)
-        since = self.lose(victim, lambda: fault(victim))
+        since = self.lose(dependents, lambda: fault(victim))
         resumed = self.resumes([it for it in self.hosts if it is not victim], since, self.platform.LIMIT)
         self.platform.during_loss()
         if repair is Host.thaw:
@@ -83,7 +85,7 @@ class Soak:
         """The other node has to carry the work for as long as an outage would last."""
         node = self.platform.broker.busiest()
         wait("work in progress", 60, self.platform.is_busy)
-        since = self.lose(None, node.kill)
+        since = self.lose([it for it in self.hosts if it.is_client(self.platform.WORKER, node)], node.kill)
         resumed = self.resumes(self.hosts, since, self.platform.LIMIT)
         time.sleep(max(0, since + OUTAGE_SECONDS - time.time()))
         self.settle()
@@ -93,7 +95,8 @@ class Soak:
 
     def outage(self, server: Server | Broker, fault: Callable[[], None], repair: Callable[[], None]) -> str:
         before = self.starts()
-        self.lose(None, fault)
+        # The services go on without the store until their sessions end.
+        self.lose(self.hosts, fault, lag=TTL_SECONDS if server is self.store else 1)
         time.sleep(OUTAGE_SECONDS)
         with contextlib.suppress(Failed):
             sys.exit(f"the status hides an outage of {server.name}:\n{self.status(self.hosts[0])}")

@@ -1,6 +1,7 @@
 """StackStorm on two hosts. Sensors poll. A timer and a client each start a workflow of two steps."""
 
 import json
+import re
 import shlex
 import shutil
 import time
@@ -13,6 +14,7 @@ import lab
 from lab import NOTES, SCRATCH, SERVERS, Failed, Host, shipped, wait
 
 SENSORS = ["Alpha", "Beta", "Gamma"]
+STEP_SECONDS = 3
 PACKS = SCRATCH / "packs"
 # The services that stay with systemd.
 SERVICES = ["api", "rulesengine", "scheduler", "workflowengine", "actionrunner", "notifier"]
@@ -36,7 +38,7 @@ class {name}(PollingSensor):
 def step(name: str) -> dict:
     """Notes who has started the workflow, and when."""
     subject = "<% ctx(by) %> $(date +%s -d '<% ctx(tick) %>')"
-    return {"action": "core.local", "input": {"cmd": f"echo {name} $(date +%s.%N) $(hostname) $$ {subject} >>{NOTES}; sleep 3"}}
+    return {"action": "core.local", "input": {"cmd": f"echo {name} $(date +%s.%N) $(hostname) $$ {subject} >>{NOTES}; sleep {STEP_SECONDS}"}}
 
 
 def steps(name: str, by: str, since: float = 0) -> list[int]:
@@ -88,6 +90,14 @@ def start_of(workflow: dict) -> float:
     return datetime.fromisoformat(workflow["start_timestamp"]).timestamp()
 
 
+def handled(host: Host, workflow: dict) -> list[tuple[float, float]]:
+    """Returns when a service of `host` had the workflow in its hands. A runner logs only the start of a step."""
+    lines = host.run(f"cd /var/log/st2; grep -a {workflow['id']} *.log | cut -c-80")
+    found = re.findall(r"^(\w+)\S*\.log:([-\d]+ [:\d]+,\d+)", lines, re.MULTILINE)
+    starts = [(service, datetime.fromisoformat(moment).timestamp()) for service, moment in found]
+    return [(start, start + (STEP_SECONDS + 2 if service == "st2actionrunner" else 1)) for service, start in starts]
+
+
 def pollers(since: float) -> dict[str, set[tuple[str, str]]]:
     """Returns the processes of each sensor."""
     found: dict[str, set[tuple[str, str]]] = {}
@@ -98,6 +108,7 @@ def pollers(since: float) -> dict[str, set[tuple[str, str]]]:
 
 class Platform(lab.Platform):
     NAME, SINGLETON, TASKS, LIMIT = "st2", "/opt/stackstorm/st2/bin/st2timersengine", 6, 150
+    WORKER = "/opt/stackstorm/st2/bin/st2"
 
     def __init__(self, installation: Path, logs: Path, brokers: tuple[str, ...] = (SERVERS,)) -> None:
         super().__init__()
@@ -195,10 +206,10 @@ class Platform(lab.Platform):
         return f"the new sensor had {len(later)} processes in turn, and each other sensor kept its own"
 
     def was_lost(self, workflow: dict) -> bool:
-        """The README names workflows that are in progress at a loss, and those whose request got an error."""
+        """The README names workflows that were in progress on a lost part, and those whose request got an error."""
         start = start_of(workflow)
         was_refused = workflow["status"] == "requested" and any(0 < start - sent < 10 for sent in self.refused)
-        return was_refused or any(-20 < start - loss.time < 1 for loss in self.losses)
+        return was_refused or any(loss.has_hit(*it) for loss in self.losses for host in loss.hosts for it in handled(host, workflow))
 
     def judge(self) -> str:
         for name, by in ("first", "timer"), ("second", "timer"), ("first", "client"), ("second", "client"):
@@ -210,6 +221,6 @@ class Platform(lab.Platform):
         workflows = api(self.hosts[0], f"executions?action=soak.work&limit=-1&{fields}")
         workflows = [it for it in workflows if start_of(it) < end]
         if unexcused := [it for it in workflows if it["status"] != "succeeded" and not self.was_lost(it)]:
-            raise Failed(f"these workflows were not in progress at a loss: {unexcused}")
+            raise Failed(f"these workflows were not running on a lost part: {unexcused}")
         ends = dict(Counter(it["status"] for it in workflows))
         return f"each sensor on one host at a time; no step twice; workflows: {ends}"
