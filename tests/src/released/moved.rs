@@ -43,11 +43,15 @@ pub async fn judge_journey(route: &[Connect<'_>]) {
     let memory = MemoryBackend::new();
     let home = || Arc::new(memory.clone()) as Arc<dyn Backend>;
     let scene = Box::pin(Scene::play(home)).await;
+    let administrator = administrator(&memory).await;
+    let sessions = others(&*administrator.move_hooks().unwrap()).await;
+    // A worker that still ran could take over the tally of a dead one after the entries are read.
+    for session in &sessions {
+        memory.faults().cut(&session.node);
+    }
     let stored = Stored::parse(&scene.entries().await);
     scene.leave_alone().await;
-    let administrator = administrator(&memory).await;
-    for session in others(&*administrator.move_hooks().unwrap()).await {
-        memory.faults().cut(&session.node);
+    for session in sessions {
         administrator.end(&session.id).await.unwrap();
     }
     administrator.close().await.unwrap();
