@@ -29,6 +29,8 @@ use crate::plan::{Data, Hosts, Memory};
 use crate::session::{Session, is_overload};
 
 const SUPERUSER: &str = "postgres";
+/// This is above the largest process id of Linux.
+const NO_PROCESS: i32 = i32::MAX;
 const CLIENTS: &str = "local all all trust\n\
                        host all all all scram-sha-256\n\
                        host replication postgres all scram-sha-256\n";
@@ -173,6 +175,7 @@ impl Server {
     }
 
     pub(crate) async fn rewind(&self, primary: SocketAddr) -> Result<()> {
+        self.disown_lock_files()?;
         // pg_rewind first recovers a crashed server. Without our `wal_keep_size`, that would
         // recycle the log that the rewind needs.
         let settings = format!("--config-file={}", self.path("keeper.conf").display());
@@ -223,6 +226,7 @@ impl Server {
 
     /// A replica refuses to start with lower limits than its primary, so this then raises them.
     async fn start(&mut self, role: &[(&str, String)]) -> Result<()> {
+        self.disown_lock_files()?;
         // Unlike a line in a file, a command-line option overrides ALTER SYSTEM.
         let mut options = "-c config_file=keeper.conf".to_owned();
         let Err(error) = self.load(role, &["start", "-l", "server.log", "-o", &options]).await else {
@@ -303,9 +307,34 @@ impl Server {
 
     /// Probes the socket. After a reboot, `postmaster.pid` can refer to an unrelated process.
     async fn is_running(&self) -> bool {
-        let socket =
-            UnixStream::connect(self.path(&format!(".s.PGSQL.{}", self.options.address.port()))).await;
+        let socket = UnixStream::connect(self.path(&self.socket_name())).await;
         !socket.is_err_and(|error| matches!(error.kind(), ErrorKind::NotFound | ErrorKind::ConnectionRefused))
+    }
+
+    fn socket_name(&self) -> String {
+        format!(".s.PGSQL.{}", self.options.address.port())
+    }
+
+    /// PostgreSQL refuses to start while any process of its user has the id in one of its lock
+    /// files, as can happen after a reboot. A power loss can also leave such a file without an id.
+    fn disown_lock_files(&self) -> Result<()> {
+        let identity = |folder: &Path| fs::metadata(folder).map(|it| (it.dev(), it.ino()));
+        let data = identity(&self.path("data")).context("cannot find the data folder")?;
+        for path in [self.path("data/postmaster.pid"), self.path(&(self.socket_name() + ".lock"))] {
+            let Ok(text) = fs::read_to_string(&path) else { continue };
+            let (id, rest) = text.split_once('\n').unwrap_or_default();
+            // A server for a single user writes its id with a minus sign.
+            let Ok(id) = id.trim_start_matches('-').parse::<u32>() else {
+                fs::remove_file(&path).with_context(|| format!("cannot remove {}", path.display()))?;
+                continue;
+            };
+            // A server works in its data folder. The rest of the file stays, because PostgreSQL
+            // uses it to find the surviving children of a dead server.
+            if !identity(Path::new(&format!("/proc/{id}/cwd"))).is_ok_and(|folder| folder == data) {
+                write(&path, &format!("{NO_PROCESS}\n{rest}"))?;
+            }
+        }
+        Ok(())
     }
 
     fn clear_unfinished(&self) -> Result<()> {

@@ -45,6 +45,7 @@ const SCENARIOS: &[Scenario] = scenarios![
     mishaps::a_foreign_or_torn_data_folder_is_never_used_or_deleted,
     mishaps::a_store_that_was_restored_or_emptied_costs_no_row,
     mishaps::a_replica_whose_log_was_recycled_takes_a_new_copy,
+    mishaps::lock_files_from_before_a_reboot_keep_no_server_down,
     repairs::init_refuses_a_replica_that_lags_also_in_a_new_store,
     repairs::a_former_primary_whose_log_was_recycled_takes_a_new_copy,
     repairs::a_copy_confirms_no_commit_and_is_not_repeated_without_end,

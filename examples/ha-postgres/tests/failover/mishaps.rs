@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use ha_conformance::servers::Process;
 use ha_postgres::plan::{self, PLAN, Phase, Plan};
 use tokio::time::timeout;
 use tokio_postgres::NoTls;
@@ -55,6 +56,28 @@ pub(crate) async fn without_a_fit_replica_nothing_is_acknowledged_or_promoted(lo
     assert_eq!(next.primary, NAMES[late]);
     site.hosts[primary].start("keeper");
     assert_eq!(clients.judge(&site).await, Verdict::default());
+}
+
+pub(crate) async fn lock_files_from_before_a_reboot_keep_no_server_down(logs: &Path) {
+    let mut site = Site::start(logs, None).await;
+    site.says("init db-1", "db-1 becomes the primary").await;
+    let first = site.whole().await;
+    let line = format!("{} sleep inf", site.hosts[0].as_owner());
+    let bystander =
+        Process::start("bystander", Path::new("env"), line.split(' '), logs.join("bystander.log"));
+    let reused = format!("1s/.*/{}/", bystander.id());
+
+    // First a primary, which has to be rewound, and then a replica.
+    for edit in [&*reused, &*reused, "d"] {
+        site.hosts[0].die();
+        let is_replaced = |plan: &Plan| plan.term > first.term && !plan.candidates.contains("db-1");
+        site.plan("a plan without db-1", is_replaced).await;
+        let folder = &site.hosts[0].folder;
+        shell(&format!("cd {folder:?}; sed -i '{edit}' data/postmaster.pid .s.PGSQL.5432.lock"));
+        site.hosts[0].boot();
+        site.whole().await;
+    }
+    assert!(!site.hosts[0].log("keeper").contains("the old data is in"), "the host has taken a new copy");
 }
 
 async fn a_cancelled_commit_is_not_acknowledged() {
