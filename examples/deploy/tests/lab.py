@@ -147,7 +147,8 @@ def rabbitmq(logs: Path, user: str, settings: str = "", plugins: str = "", node:
         "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "+S 1 +sbwt none +sbwtdcpu none +sbwtdio none",
     }
     assignments = shlex.join(f"{name}={value}" for name, value in variables.items())
-    return Server(name, f"exec env {assignments} rabbitmq-server", 5672, logs, CLUSTER[node])
+    # A node can fail if it boots together with another. Its systemd unit would start it again too.
+    return Server(name, f"until env {assignments} rabbitmq-server; do sleep 2; done", 5672, logs, CLUSTER[node])
 
 
 class Broker:
