@@ -142,7 +142,7 @@ async fn export(mover: &Mover, source: &Endpoint, path: &Path, retire: bool, as_
         if retire { mover.retire_and_export(source, file).await } else { mover.export(source, file).await };
     let summary = exported.or_else(|error| output::check_reader().and(Err(error.into())))?;
     destination.keep().map_err(failure())?;
-    if path == "-" { Ok(()) } else { show(as_json, "exported", &summary) }
+    if path == Path::new("-") { Ok(()) } else { show(as_json, "exported", &summary) }
 }
 
 /// Where an export goes. A regular file appears only once it is whole.
@@ -154,7 +154,7 @@ struct Destination {
 
 impl Destination {
     fn create(path: &Path) -> io::Result<Self> {
-        if path == "-" {
+        if path == Path::new("-") {
             return Ok(Self { file: rustix::io::dup(io::stdout())?.into(), names: None });
         }
         if fs::metadata(path).is_ok_and(|it| !it.is_file()) {
@@ -189,7 +189,7 @@ impl Drop for Destination {
 
 fn open_export(path: &Path) -> Result<BufReader<File>> {
     let refuse = |reason: String| Failure::usage(format_args!("cannot read {}: {reason}", path.display()));
-    if path == "-" || fs::metadata(path).is_ok_and(|it| !it.is_file()) {
+    if path == Path::new("-") || fs::metadata(path).is_ok_and(|it| !it.is_file()) {
         return Err(refuse(
             "an import checks all of a file before it stores any; name a regular file".into(),
         ));
