@@ -1,6 +1,8 @@
 //! A service that reaches all kinds of servers over TLS, and also uses rustls with `ring`.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+use std::io::{Read, Write};
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -16,6 +18,7 @@ fn main() -> ExitCode {
     let tests: &[Test] = ha_conformance::tests!("tls", testbed::run:
         one_process_reaches_all_kinds_of_servers_over_tls_beside_ring,
         a_server_without_tls_is_named_as_the_likely_cause,
+        each_way_to_refuse_a_handshake_gets_that_hint,
     );
     run_trials(2, trials(&[], &[tests]))
 }
@@ -85,4 +88,26 @@ async fn a_server_without_tls_is_named_as_the_likely_cause() {
     let url = format!("etcds://{}?ca={}", etcd.member(0).client_address(), authority.certificate().display());
     let error = ha::builder().connect_timeout(Duration::from_secs(3)).connect(&url).await.unwrap_err();
     assert_eq!(error.to_string().matches("does it speak TLS on this port?").count(), 1, "{error}");
+}
+
+/// Whether etcd closes or resets the connection is a matter of timing, so this server stands in.
+async fn each_way_to_refuse_a_handshake_gets_that_hint() {
+    let (authority, mut without_hint) = (need(Authority::new()), Vec::new());
+    // Closing a socket with unread bytes resets the connection.
+    for (bytes_to_read, answer) in [(65536, ""), (1, ""), (65536, "HTTP/1.1 400 Bad Request\r\n\r\n")] {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url =
+            format!("etcds://{}?ca={}", listener.local_addr().unwrap(), authority.certificate().display());
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                drop(stream.read(&mut vec![0; bytes_to_read]));
+                drop(stream.write_all(answer.as_bytes()));
+            }
+        });
+        let error = ha::builder().connect_timeout(Duration::from_secs(3)).connect(&url).await.unwrap_err();
+        if !error.to_string().contains("does it speak TLS on this port?") {
+            without_hint.push(error.to_string());
+        }
+    }
+    assert!(without_hint.is_empty(), "{without_hint:#?}");
 }

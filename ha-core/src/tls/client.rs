@@ -15,7 +15,7 @@ use rustls::crypto::{
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::{ClientConfig, DigitallySignedStruct, InvalidMessage, RootCertStore, SignatureScheme};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -111,15 +111,25 @@ impl TlsClient {
         let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
         // The handshake's future is large, and only needed for a moment.
         let handshake = Box::pin(TlsConnector::from(Arc::clone(&self.config)).connect(name, stream));
-        match handshake.await {
-            Ok(stream) => Ok(TlsStream(Box::new(stream))),
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(io::Error::new(
-                error.kind(),
-                "the server hung up during the TLS handshake; does it speak TLS on this port?",
-            )),
-            Err(error) => Err(error),
-        }
+        Ok(TlsStream(Box::new(handshake.await.map_err(with_likely_cause)?)))
     }
+}
+
+/// Rewords the errors of a handshake that a server without TLS causes.
+fn with_likely_cause(error: io::Error) -> io::Error {
+    use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
+
+    let of_rustls = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
+    let symptom = match (error.kind(), of_rustls) {
+        // A server that closes its socket before it has read the whole greeting causes a reset.
+        (UnexpectedEof | ConnectionReset | ConnectionAborted | BrokenPipe, _) => "hung up",
+        (_, Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType))) => {
+            "answered in another protocol"
+        }
+        _ => return error,
+    };
+    let text = format!("the server {symptom} during the TLS handshake; does it speak TLS on this port?");
+    io::Error::new(error.kind(), text)
 }
 
 impl fmt::Debug for TlsClient {
