@@ -82,18 +82,13 @@ impl Peer {
             .await;
     }
 
-    /// Stops all work of the process. It takes a moment until the thread has noticed.
-    async fn freeze(&self) {
-        let (running, stopped) = tokio::sync::oneshot::channel::<()>();
-        self.node
-            .runtime()
-            .spawn("until stopped", Box::pin(async move { (running, std::future::pending::<()>().await).1 }));
+    /// Stops all work of the process.
+    fn freeze(&self) {
         self.thread.stop();
-        drop(stopped.await);
     }
 
-    async fn crash(&self) {
-        self.freeze().await;
+    fn crash(&self) {
+        self.freeze();
         self.process.kill();
     }
 }
@@ -121,7 +116,7 @@ async fn all_that_a_crashed_process_held_moves_at_once(cx: Context) {
     assert!(mails.add("m", &1).await.unwrap().is_new());
     let _claim = mails.next(1).await.unwrap();
     let standing = stand(&cx, &remote, remote.election("timers").unwrap()).await;
-    dying.crash().await;
+    dying.crash();
     let leads = cx.within("the successor leads", SOON, standing).await.unwrap();
     assert_eq!(*leads.predecessor(), Predecessor::Vanished { node: "dying".into() });
     let holds = cx.within("the lock moves", SOON, remote.mutex("deploy").unwrap().acquire()).await.unwrap();
@@ -139,7 +134,7 @@ async fn all_that_a_crashed_process_held_moves_at_once(cx: Context) {
 
 async fn one_survivor_reports_all_that_die_together(cx: Context) {
     let [a, b, c, survivor, e] = Peer::host(&cx, &Machine::started(), ["a", "b", "c", "survivor", "e"]).await;
-    join_all([&a, &b, &c, &e].map(Peer::freeze)).await;
+    [&a, &b, &c, &e].into_iter().for_each(Peer::freeze);
     [&e, &c, &b, &a].iter().for_each(|peer| peer.process.kill());
     for node in ["a", "b", "c", "e"] {
         loses_session(&cx, &survivor, node).await;
@@ -148,8 +143,8 @@ async fn one_survivor_reports_all_that_die_together(cx: Context) {
 
 async fn the_second_reporter_stands_in_for_a_frozen_one(cx: Context) {
     let [frozen, second, dying] = Peer::host(&cx, &Machine::started(), ["frozen", "second", "dying"]).await;
-    frozen.freeze().await;
-    dying.crash().await;
+    frozen.freeze();
+    dying.crash();
     loses_session(&cx, &second, "dying").await;
     assert!(has_session(&second, "frozen").await);
 }
@@ -159,7 +154,7 @@ async fn a_record_that_is_lost_or_late_does_not_keep_the_session(cx: Context) {
     let faults = [CommitFault::LoseReply, CommitFault::LoseRequest, CommitFault::Delay(cx.ttl())];
     for (dying, fault) in [a, b, c].iter().zip(faults) {
         script_commits(&cx, "watcher", &[fault]).await;
-        dying.crash().await;
+        dying.crash();
         loses_session(&cx, &watcher, dying.node.node()).await;
     }
 }
@@ -172,14 +167,14 @@ async fn a_process_joins_again_after_a_rollback(cx: Context) {
     cx.inject(Fault::Forget(cx.ttl())).await;
     let watcher = Peer::start(&cx, &machine, "watcher").await;
     watcher.notices(&cx, &dying).await;
-    dying.crash().await;
+    dying.crash();
     loses_session(&cx, &watcher, "dying").await;
 }
 
 async fn a_session_keeps_its_ttl_without_an_observed_exit(cx: Context) {
     let machine = Machine::started();
     let [unseen] = Peer::host(&cx, &machine, ["unseen"]).await;
-    unseen.crash().await;
+    unseen.crash();
     // An assertion about names must not become a proof.
     let watcher =
         Peer::start_with(&cx, &machine, "watcher", |it| it.crash_detection().exclusive_identity()).await;
@@ -189,9 +184,9 @@ async fn a_session_keeps_its_ttl_without_an_observed_exit(cx: Context) {
     // Its process id is that of `unseen`, in another boot.
     let elsewhere = Peer::start(&cx, &machine.restarted(), "elsewhere").await;
     join_all([&unseen, &frozen, &proven].map(|peer| watcher.notices(&cx, peer))).await;
-    frozen.freeze().await;
-    join_all([&without, &elsewhere].map(Peer::crash)).await;
-    proven.crash().await;
+    frozen.freeze();
+    [&without, &elsewhere].into_iter().for_each(Peer::crash);
+    proven.crash();
     loses_session(&cx, &watcher, "proven").await;
     for node in ["unseen", "frozen", "without", "elsewhere"] {
         assert!(has_session(&watcher, node).await, "{node}");
@@ -202,9 +197,9 @@ async fn a_session_keeps_its_ttl_without_an_observed_exit(cx: Context) {
 async fn a_late_report_spares_the_next_session_of_the_node(cx: Context) {
     let machine = Machine::started();
     let [watcher, first, witness] = Peer::host(&cx, &machine, ["watcher", "box", "witness"]).await;
-    witness.freeze().await;
+    witness.freeze();
     cx.inject(Fault::Cut(name("watcher"))).await;
-    first.crash().await;
+    first.crash();
     cx.until("the watcher tries to report", SOON, async || watcher.requests.ends() > 0).await;
     let second = Peer::start(&cx, &machine, "box").await;
     let held = second.node.mutex("deploy").unwrap().acquire().await.unwrap();
@@ -222,9 +217,9 @@ async fn only_a_supervisor_ends_the_session_of_a_helper(cx: Context) {
     let helper =
         Peer::start_with(&cx, &machine, "helper", |it| it.crash_detection().on_behalf_of(worker.pid())).await;
     watcher.notices(&cx, &helper).await;
-    helper.crash().await;
+    helper.crash();
     worker.kill();
-    proven.crash().await;
+    proven.crash();
     loses_session(&cx, &watcher, "proven").await;
     assert!(
         watcher.node.report_crashes(|_| false).await.unwrap().is_empty()
@@ -240,7 +235,7 @@ async fn only_a_supervisor_ends_the_session_of_a_helper(cx: Context) {
 async fn a_report_of_a_supervisor_can_be_repeated(cx: Context) {
     let (machine, judge) = (Machine::started(), cx.session().await);
     let [dying] = Peer::host(&cx, &machine, ["dying"]).await;
-    dying.crash().await;
+    dying.crash();
     let supervisor = Peer::start_with(&cx, &machine, "supervisor", |builder| builder).await;
     // An earlier call was dropped after it had stored the record.
     let sessions = [session_of(&cx, "dying").await, session_of(&cx, "supervisor").await];
@@ -257,7 +252,7 @@ async fn a_crash_costs_two_requests_and_an_idle_node_none(cx: Context) {
     tokio::time::sleep(cx.ttl()).await;
     assert_eq!(sent(), idle);
     let (commits, judge) = (peers[0].requests.commits(), cx.session().await);
-    peers[3].crash().await;
+    peers[3].crash();
     cx.until("the session ends", SOON, async || judge.all(&host()).await.len() == 3).await;
     let after = cx.settled("all are idle", sent).await;
     assert_eq!((peers[0].requests.commits() - commits, peers[0].requests.ends()), (1, 1));
@@ -277,7 +272,7 @@ async fn old_records_of_crashes_are_deleted(cx: Context) {
     let watcher = Peer::start_with(&cx, &machine, "watcher", |it| it.crash_detection().runtime(lucky)).await;
     let dying = Peer::start(&cx, &machine, "dying").await;
     watcher.notices(&cx, &dying).await;
-    dying.crash().await;
+    dying.crash();
     cx.until("the oldest are deleted", SOON, async || judge.all(&records).await.len() == 64).await;
     assert_eq!(watcher.node.inspect().crashes().await.unwrap().found[0].node, "dying");
 }
@@ -326,12 +321,12 @@ async fn the_history_names_the_reporter_of_a_crash(cx: Context) {
     leaving.node.shutdown(cx.ttl() * SOON).await.unwrap();
     leaving.process.kill();
     let _first_term = first.node.election("timers").unwrap().campaign().await.unwrap();
-    first.crash().await;
+    first.crash();
     loses_session(&cx, &watcher, "box").await;
     // The next term of the node vanishes too, but without a crash.
     let second = Peer::start_with(&cx, &machine, "box", |builder| builder.ttl(cx.ttl())).await;
     let _second_term = second.node.election("timers").unwrap().campaign().await.unwrap();
-    second.freeze().await;
+    second.freeze();
     let _third_term =
         cx.within("the watcher leads", SOON, watcher.node.election("timers").unwrap().campaign()).await;
     let terms = watcher.node.inspect().election("timers").await.unwrap().found.unwrap().terms;
