@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ha_backend_etcd::client::messages::{
     LeaseGrantRequest, Op, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
-use ha_conformance::released::{self, Dump, Scene, text};
+use ha_conformance::released::{self, Dump, Moves, Scene, text};
 use ha_conformance::servers::etcd::Etcd;
 
 use super::Test;
@@ -33,8 +33,14 @@ const OF_43B8AFE9: Dump = Dump::new(
     include_str!("../../../tests/released/43b8afe9/etcd.txt"),
     include_str!("../../../tests/released/43b8afe9/etcd.entries"),
 );
+const OF_9DB3A6D2: Dump = Dump::new(
+    include_str!("../../../tests/released/9db3a6d2/etcd.txt"),
+    include_str!("../../../tests/released/9db3a6d2/etcd.entries"),
+);
+const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/etcd.txt");
+const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/etcd.txt");
 
-const DUMPS: [Dump; 5] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9];
+const DUMPS: [Dump; 6] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2];
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -46,8 +52,13 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_43b8afe9_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_43B8AFE9)
     }),
+    ("released::what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_9DB3A6D2)
+    }),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
+    ("released::each_move_of_9db3a6d2_continues", moves_continue),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
+    ("released::a_namespace_in_each_state_of_a_move_can_be_dumped", dump_moves),
 ];
 
 /// Written where nothing else is to be done at a revision.
@@ -66,6 +77,14 @@ fn moves_whole(dump: Dump) {
     runtime().block_on(async {
         load(&etcd, dump.store).await;
         released::judge_moved(&|| connect(&url(&etcd)), dump.entries).await;
+    });
+}
+
+fn moves_continue() {
+    let [sources, targets] = [start(Etcd::builder()), start(Etcd::builder())];
+    runtime().block_on(async {
+        tokio::join!(load(&sources, SOURCES_OF_9DB3A6D2), load(&targets, TARGETS_OF_9DB3A6D2));
+        Moves::new(&|| connect(&url(&sources)), &|| connect(&url(&targets))).judge().await;
     });
 }
 
@@ -101,15 +120,28 @@ fn dump() {
         let scene = Scene::play_newest(|| connect(&url(&etcd))).await;
         released::write("etcd.entries", &released::anonymous(&scene.entries().await));
         scene.leave_alone().await;
-        // From the first key on, without an end.
-        let all = RangeRequest { key: vec![0], range_end: vec![0], ..RangeRequest::default() };
-        let found = ask(&etcd, all).await;
-        let lines = found.kvs.iter().map(|kv| {
-            let numbers = [kv.create_revision, kv.mod_revision, kv.lease].map(|number| number.to_string());
-            let words = numbers.iter().map(String::as_bytes).chain([&kv.key[..], &kv.value]);
-            text::line(words) + "\n"
-        });
-        let lines = "# created, modified, lease, key, value\n".to_owned() + &lines.collect::<String>();
-        released::write("etcd.txt", &released::anonymous(&lines));
+        released::write("etcd.txt", &keys(&etcd).await);
     });
+}
+
+fn dump_moves() {
+    let [sources, targets] = [start(Etcd::builder()), start(Etcd::builder())];
+    runtime().block_on(async {
+        Moves::new(&|| connect(&url(&sources)), &|| connect(&url(&targets))).play().await;
+        released::write("sources/etcd.txt", &keys(&sources).await);
+        released::write("targets/etcd.txt", &keys(&targets).await);
+    });
+}
+
+/// All keys of the server, one on each line.
+async fn keys(etcd: &Etcd) -> String {
+    // From the first key on, without an end.
+    let all = RangeRequest { key: vec![0], range_end: vec![0], ..RangeRequest::default() };
+    let found = ask(etcd, all).await;
+    let lines = found.kvs.iter().map(|kv| {
+        let numbers = [kv.create_revision, kv.mod_revision, kv.lease].map(|number| number.to_string());
+        let words = numbers.iter().map(String::as_bytes).chain([&kv.key[..], &kv.value]);
+        text::line(words) + "\n"
+    });
+    released::anonymous(&("# created, modified, lease, key, value\n".to_owned() + &lines.collect::<String>()))
 }

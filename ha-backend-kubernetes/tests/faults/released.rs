@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use ha_conformance::released::{self, Dump, Scene, text};
+use ha_conformance::released::{self, Dump, Moves, Scene, text};
 use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::testbed;
 use ha_core::Coordinator;
@@ -30,14 +30,23 @@ const OF_43B8AFE9: Dump = Dump::new(
     include_str!("../../../tests/released/43b8afe9/kubernetes.txt"),
     include_str!("../../../tests/released/43b8afe9/kubernetes.entries"),
 );
+const OF_9DB3A6D2: Dump = Dump::new(
+    include_str!("../../../tests/released/9db3a6d2/kubernetes.txt"),
+    include_str!("../../../tests/released/9db3a6d2/kubernetes.entries"),
+);
+const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/kubernetes.txt");
+const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/kubernetes.txt");
 
 pub(crate) const TESTS: &[Shared] = ha_conformance::tests!("released":
     what_processes_of_7421d15f_held_stays_held_until_they_are_gone,
     what_processes_of_43b8afe9_held_stays_held_until_they_are_gone,
+    what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone,
     the_dump_of_each_release_moves_whole,
+    each_move_of_9db3a6d2_continues,
     the_annotation_of_leaders_is_written_as_43b8afe9_wrote_it,
     each_option_of_a_url_of_7421d15f_is_known,
     a_namespace_with_the_newest_formats_can_be_dumped,
+    a_namespace_in_each_state_of_a_move_can_be_dumped,
 );
 
 /// Stands for the uid of the ConfigMap, which its state repeats. A state with another uid is an
@@ -63,8 +72,27 @@ fn what_processes_of_43b8afe9_held_stays_held_until_they_are_gone(cluster: &Kube
     });
 }
 
+fn what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone(cluster: &Kubernetes) {
+    let url = fresh(cluster, "of-9db3a6d2");
+    testbed::run(async {
+        load(&apis(cluster, "of-9db3a6d2"), OF_9DB3A6D2.store).await;
+        Box::pin(released::judge(|| connect(&url), OF_9DB3A6D2.entries)).await;
+    });
+}
+
+fn each_move_of_9db3a6d2_continues(cluster: &Kubernetes) {
+    let [sources, targets] = ["sources-of-9db3a6d2", "targets-of-9db3a6d2"].map(|name| fresh(cluster, name));
+    testbed::run(async {
+        load(&apis(cluster, "sources-of-9db3a6d2"), SOURCES_OF_9DB3A6D2).await;
+        load(&apis(cluster, "targets-of-9db3a6d2"), TARGETS_OF_9DB3A6D2).await;
+        Box::pin(Moves::new(&|| connect(&sources), &|| connect(&targets)).judge()).await;
+    });
+}
+
 fn the_dump_of_each_release_moves_whole(cluster: &Kubernetes) {
-    for (name, dump) in [("from-7421d15f", OF_7421D15F), ("from-43b8afe9", OF_43B8AFE9)] {
+    let dumps =
+        [("from-7421d15f", OF_7421D15F), ("from-43b8afe9", OF_43B8AFE9), ("from-9db3a6d2", OF_9DB3A6D2)];
+    for (name, dump) in dumps {
         let url = fresh(cluster, name);
         testbed::run(async {
             load(&apis(cluster, name), dump.store).await;
@@ -125,9 +153,24 @@ fn a_namespace_with_the_newest_formats_can_be_dumped(cluster: &Kubernetes) {
         let scene = Box::pin(Scene::play_newest(|| connect(&url))).await;
         released::write("kubernetes.entries", &anonymous(&scene.entries().await));
         scene.leave_alone().await;
-        let ((maps, leases), all) = (apis(cluster, "dump"), ListParams::default());
-        let mut dump = "# kind, name, field, key, a piece of the value\n".to_owned();
-        let map = maps.get("ha-platform").await.unwrap();
+        released::write("kubernetes.txt", &objects(&apis(cluster, "dump")).await);
+    });
+}
+
+fn a_namespace_in_each_state_of_a_move_can_be_dumped(cluster: &Kubernetes) {
+    let [sources, targets] = ["dump-sources", "dump-targets"].map(|name| fresh(cluster, name));
+    testbed::run(async {
+        Box::pin(Moves::new(&|| connect(&sources), &|| connect(&targets)).play()).await;
+        released::write("sources/kubernetes.txt", &objects(&apis(cluster, "dump-sources")).await);
+        released::write("targets/kubernetes.txt", &objects(&apis(cluster, "dump-targets")).await);
+    });
+}
+
+/// All ConfigMaps and Leases, as a dump.
+async fn objects((maps, leases): &(Api<ConfigMap>, Api<Lease>)) -> String {
+    let all = ListParams::default();
+    let mut dump = "# kind, name, field, key, a piece of the value\n".to_owned();
+    for map in maps.list(&all).await.unwrap() {
         for (key, ByteString(value)) in map.binary_data.iter().flatten() {
             let value = edited(value, |text| anonymous(text).replace(&map.uid().unwrap(), UID));
             dump += &lines(["ConfigMap", &map.name_any(), "binaryData", key], &value);
@@ -135,15 +178,15 @@ fn a_namespace_with_the_newest_formats_can_be_dumped(cluster: &Kubernetes) {
         for (key, value) in map.annotations() {
             dump += &lines(["ConfigMap", &map.name_any(), "annotations", key], value.as_bytes());
         }
-        for lease in leases.list(&all).await.unwrap() {
-            for (field, values) in [("labels", lease.labels()), ("annotations", lease.annotations())] {
-                for (key, value) in values {
-                    dump += &lines(["Lease", &lease.name_any(), field, key], value.as_bytes());
-                }
+    }
+    for lease in leases.list(&all).await.unwrap() {
+        for (field, values) in [("labels", lease.labels()), ("annotations", lease.annotations())] {
+            for (key, value) in values {
+                dump += &lines(["Lease", &lease.name_any(), field, key], value.as_bytes());
             }
         }
-        released::write("kubernetes.txt", &dump);
-    });
+    }
+    dump
 }
 
 fn lines(start: [&str; 4], value: &[u8]) -> String {

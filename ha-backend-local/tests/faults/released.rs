@@ -1,6 +1,6 @@
 //! A file as each release left it, with processes that held and waited, is opened and used.
 
-use ha_conformance::released::{self, BOOT, Dump, Scene, text};
+use ha_conformance::released::{self, BOOT, Dump, Moves, Scene, text};
 use ha_core::runtime::{LocalProcesses, Processes};
 use rusqlite::Connection;
 use rusqlite::types::ValueRef;
@@ -28,8 +28,18 @@ const OF_43B8AFE9: Dump = Dump::new(
     include_str!("../../../tests/released/43b8afe9/local.sql"),
     include_str!("../../../tests/released/43b8afe9/local.entries"),
 );
+const OF_9DB3A6D2: Dump = Dump::new(
+    include_str!("../../../tests/released/9db3a6d2/local.sql"),
+    include_str!("../../../tests/released/9db3a6d2/local.entries"),
+);
+const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/local.sql");
+const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/local.sql");
+const EXPORT_OF_9DB3A6D2: Dump = Dump::new(
+    include_str!("../../../tests/released/9db3a6d2/platform.export"),
+    include_str!("../../../tests/released/9db3a6d2/export.entries"),
+);
 
-const DUMPS: [Dump; 5] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9];
+const DUMPS: [Dump; 6] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2];
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -41,13 +51,21 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_43b8afe9_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_43B8AFE9)
     }),
+    ("released::what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_9DB3A6D2)
+    }),
     ("released::what_7cf2303_stored_is_there_after_a_boot", || after_a_boot(OF_7CF2303)),
     ("released::what_2ca5d23_stored_is_there_after_a_boot", || after_a_boot(OF_2CA5D23)),
     ("released::what_a4be32a_stored_is_there_after_a_boot", || after_a_boot(OF_A4BE32A)),
     ("released::what_7421d15f_stored_is_there_after_a_boot", || after_a_boot(OF_7421D15F)),
     ("released::what_43b8afe9_stored_is_there_after_a_boot", || after_a_boot(OF_43B8AFE9)),
+    ("released::what_9db3a6d2_stored_is_there_after_a_boot", || after_a_boot(OF_9DB3A6D2)),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
+    ("released::each_move_of_9db3a6d2_continues", moves_continue),
+    ("released::the_export_of_9db3a6d2_restores_whole", export_restores),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
+    ("released::a_namespace_in_each_state_of_a_move_can_be_dumped", dump_moves),
+    ("released::a_namespace_with_every_recipe_can_be_exported", || run(released::export_scene())),
     ("released::the_scene_for_the_first_dump_of_a_store_can_be_set_up", whole_scene),
 ];
 
@@ -71,6 +89,20 @@ fn after_a_boot(dump: Dump) {
     run(released::judge_without_sessions(|| place.backend(), dump.entries));
 }
 
+fn moves_continue() {
+    let [sources, targets] = [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2].map(|file| {
+        let place = Place::new();
+        load(&place, file);
+        place
+    });
+    run(Moves::new(&|| sources.backend(), &|| targets.backend()).judge());
+}
+
+fn export_restores() {
+    let place = Place::new();
+    run(released::judge_export(&|| place.backend(), EXPORT_OF_9DB3A6D2));
+}
+
 fn load(place: &Place, file: &str) {
     Connection::open(place.path()).unwrap().execute_batch(file).unwrap();
 }
@@ -83,6 +115,13 @@ fn dump() {
         scene.leave_alone().await;
         released::write("local.sql", &statements(&Connection::open(place.path()).unwrap()));
     });
+}
+
+fn dump_moves() {
+    let [sources, targets] = [Place::new(), Place::new()];
+    run(Moves::new(&|| sources.backend(), &|| targets.backend()).play());
+    released::write("sources/local.sql", &statements(&Connection::open(sources.path()).unwrap()));
+    released::write("targets/local.sql", &statements(&Connection::open(targets.path()).unwrap()));
 }
 
 fn whole_scene() {

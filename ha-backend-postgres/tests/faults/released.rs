@@ -5,7 +5,7 @@
 
 use std::process::Command;
 
-use ha_conformance::released::{self, Dump, Scene};
+use ha_conformance::released::{self, Dump, Moves, Scene};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::testbed::{LONG, run};
 use ha_conformance::servers::{Program, Test, need};
@@ -28,9 +28,16 @@ const OF_43B8AFE9: Dump = Dump::new(
     include_str!("../../../tests/released/43b8afe9/postgres.sql"),
     include_str!("../../../tests/released/43b8afe9/postgres.entries"),
 );
+const OF_9DB3A6D2: Dump = Dump::new(
+    include_str!("../../../tests/released/9db3a6d2/postgres.sql"),
+    include_str!("../../../tests/released/9db3a6d2/postgres.entries"),
+);
+const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/postgres.sql");
+const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/postgres.sql");
 const CALLS_OF_A4BE32A: &str = include_str!("../released/a4be32a/calls.sql");
 const CALLS_OF_7421D15F: &str = include_str!("../released/7421d15f/calls.sql");
 const CALLS_OF_43B8AFE9: &str = include_str!("../released/43b8afe9/calls.sql");
+const CALLS_OF_9DB3A6D2: &str = include_str!("../released/9db3a6d2/calls.sql");
 
 /// Each landing runs the tests below `transactions`.
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::released", run:
@@ -51,8 +58,13 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::released
     each_call_of_43b8afe9_works_on_its_own_schema,
     each_call_of_43b8afe9_works_on_a_new_schema,
     each_call_of_7421d15f_works_on_the_schema_of_43b8afe9,
+    what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone,
+    what_9db3a6d2_stored_is_there_after_its_processes_have_ended,
+    each_move_of_9db3a6d2_continues,
+    each_call_of_9db3a6d2_works_on_its_own_schema,
     the_dump_of_each_release_moves_whole,
     a_namespace_with_the_newest_formats_can_be_dumped,
+    a_namespace_in_each_state_of_a_move_can_be_dumped,
 );
 
 /// The namespace of a dump that has the rows of the SQL functions. A reader would empty its outbox.
@@ -66,15 +78,8 @@ const ALWAYS_HERE: &str = "update ha.witness
         else (pg_relation_filenode('ha.entry')::bigint # d.xmin::text::bigint)::oid end
     from pg_database d where datname = current_database()";
 
-/// Leaves rows in each group of the outbox of [`SHOP`], and a pointer to an urgent row with a key.
-const ADDITIONS: &str = "select ha.add('shop', 'billing', 'low', '1', priority => -5);
-    select ha.add('shop', 'billing', 'plain', '2');
-    select ha.add('shop', 'billing', 'high', '3', priority => 5);
-    select ha.add('shop', 'billing', 'first', '4', priority => -1, key => 'ä/b');
-    select ha.add('shop', 'billing', 'second', '5', priority => 9, key => 'ä/b')";
-
 async fn the_dump_of_each_release_moves_whole() {
-    for dump in [OF_A4BE32A, OF_7421D15F, OF_43B8AFE9] {
+    for dump in [OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2] {
         let server = load(dump, "now() + ttl");
         Box::pin(released::judge_moved(&|| connect(&server.url()), dump.entries)).await;
     }
@@ -216,6 +221,48 @@ async fn each_call_of_7421d15f_works_on_the_schema_of_43b8afe9() {
     each_call_works(&load(OF_43B8AFE9, "now() + ttl"), CALLS_OF_7421D15F).await;
 }
 
+async fn what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone() {
+    let server = load(OF_9DB3A6D2, "now() + ttl");
+    Box::pin(released::judge(|| connect(&server.url()), OF_9DB3A6D2.entries)).await;
+}
+
+async fn what_9db3a6d2_stored_is_there_after_its_processes_have_ended() {
+    let server = load(OF_9DB3A6D2, "now() - ttl");
+    Box::pin(released::judge_without_sessions(|| connect(&server.url()), OF_9DB3A6D2.entries)).await;
+}
+
+/// The triggers of the release refuse `ha.add` until the namespace is open.
+async fn each_move_of_9db3a6d2_continues() {
+    let [sources, targets] = [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2].map(load_without_sessions);
+    assert_eq!(open_to_producers(&sources).await, ["stayed"]);
+    assert_eq!(open_to_producers(&targets).await, ["moved"]);
+    Box::pin(Moves::new(&|| connect(&sources.url()), &|| connect(&targets.url())).judge()).await;
+    assert_eq!(open_to_producers(&sources).await, ["moved", "stayed", "to-call-off"]);
+    assert_eq!(open_to_producers(&targets).await, ["to-finish"]);
+}
+
+/// The namespaces of the moves in which `ha.add` works. It stores nothing.
+async fn open_to_producers(server: &Postgres) -> Vec<&'static str> {
+    let database = client(&server.url()).await;
+    let mut open = Vec::new();
+    for namespace in ["moved", "stayed", "to-call-off", "to-finish"] {
+        let found = answer(&database, &format!("begin; select ha.add('{namespace}', 'w', 'a', '1')")).await;
+        database.batch_execute("rollback").await.unwrap();
+        if found == "=" {
+            open.push(namespace);
+        } else {
+            assert!(found.starts_with("! HA004"), "{namespace}: {found}");
+        }
+    }
+    open
+}
+
+async fn each_call_of_9db3a6d2_works_on_its_own_schema() {
+    let server = load_without_sessions(SOURCES_OF_9DB3A6D2);
+    let _today = node(&server, "stayed", "today").await;
+    assert!(check_answers(&server, CALLS_OF_9DB3A6D2).await > 10, "calls are missing");
+}
+
 /// Runs `calls` as the owner of the store, once a process of today has opened it.
 async fn each_call_works(server: &Postgres, calls: &str) {
     sql(server, "create role service; grant service to app");
@@ -232,24 +279,32 @@ async fn each_call_works(server: &Postgres, calls: &str) {
         calls = calls.replace(&format!(":'claim{number}'"), &format!("'{}'", claim.to_fence()));
     }
 
-    let (database, mut statement, mut count) = (client(&server.url()).await, String::new(), 0);
+    assert!(check_answers(server, &calls).await > 20, "calls are missing");
+    let added = [next(&billing).await, next(&billing).await];
+    assert_eq!(
+        added.each_ref().map(|claim| (claim.id(), *claim.item())),
+        [("by position", 1), ("by name", 2)]
+    );
+}
+
+/// Compares the answer to each of `calls` with the pinned one, and returns their number.
+async fn check_answers(server: &Postgres, calls: &str) -> usize {
+    let database = client(&server.url()).await;
+    let mut statement = String::new();
+    let mut count = 0;
     for line in calls.lines() {
         match line.strip_prefix("-- ").filter(|comment| comment.starts_with(['=', '!'])) {
             Some(pinned) => {
                 let found = answer(&database, &statement).await;
                 let fits = pinned.strip_suffix('…').map_or(found == pinned, |start| found.starts_with(start));
                 assert!(fits, "{statement}released: {pinned}\ntoday:    {found}");
-                (statement, count) = (String::new(), count + 1);
+                statement.clear();
+                count += 1;
             }
             None => statement += &format!("{line}\n"),
         }
     }
-    assert!(count > 20, "calls are missing");
-    let added = [next(&billing).await, next(&billing).await];
-    assert_eq!(
-        added.each_ref().map(|claim| (claim.id(), *claim.item())),
-        [("by position", 1), ("by name", 2)]
-    );
+    count
 }
 
 /// The last row of `statement`, or its SQLSTATE, in the form of `calls.sql`.
@@ -275,15 +330,29 @@ fn load(dump: Dump, deadline: &str) -> Postgres {
     server
 }
 
+fn load_without_sessions(store: &'static str) -> Postgres {
+    load(Dump::new(store, ""), "now() - ttl")
+}
+
 async fn a_namespace_with_the_newest_formats_can_be_dumped() {
-    let (pg_dump, server) = (need(Program::find("pg_dump-15")), need(Postgres::start(Postgres::OLDEST, &[])));
+    let server = need(Postgres::start(Postgres::OLDEST, &[]));
     let scene = Box::pin(Scene::play_newest(|| connect(&server.url()))).await;
     released::write("postgres.entries", &released::anonymous(&scene.entries().await));
     scene.leave_alone().await;
-    enable_keys(&server, SHOP).await;
-    sql(&server, ADDITIONS);
+    released::write("postgres.sql", &statements(&server));
+}
 
-    let mut dump = Command::new(pg_dump.path());
+async fn a_namespace_in_each_state_of_a_move_can_be_dumped() {
+    let sources = need(Postgres::start(Postgres::OLDEST, &[]));
+    let targets = need(Postgres::start(Postgres::OLDEST, &[]));
+    Box::pin(Moves::new(&|| connect(&sources.url()), &|| connect(&targets.url())).play()).await;
+    released::write("sources/postgres.sql", &statements(&sources));
+    released::write("targets/postgres.sql", &statements(&targets));
+}
+
+/// The database as SQL.
+fn statements(server: &Postgres) -> String {
+    let mut dump = Command::new(need(Program::find("pg_dump-15")).path());
     // As text, the values can be read and made anonymous.
     dump.env("PGOPTIONS", "-c bytea_output=escape -c timezone=UTC");
     let output = dump.args(["--no-owner", "--inserts", "-d", &server.url()]).output().unwrap();
@@ -293,7 +362,7 @@ async fn a_namespace_with_the_newest_formats_can_be_dumped() {
     let lines =
         text.lines().filter(|line| !line.is_empty() && !line.starts_with("--") && !line.starts_with('\\'));
     let statements: String = lines.map(|line| format!("{line}\n")).collect();
-    released::write("postgres.sql", &released::anonymous(&statements));
+    released::anonymous(&statements)
 }
 
 async fn node(server: &Postgres, namespace: &str, name: &str) -> Coordinator {

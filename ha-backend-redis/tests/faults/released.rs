@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ha_conformance::released::{self, Dump, Scene, text};
+use ha_conformance::released::{self, Dump, Moves, Scene, text};
 use ha_conformance::servers::redis::{Member, Redis};
 use ha_conformance::verbs::refused;
 use ha_core::{Coordinator, Error, ErrorKind};
@@ -30,6 +30,12 @@ const OF_43B8AFE9: Dump = Dump::new(
     include_str!("../../../tests/released/43b8afe9/redis.txt"),
     include_str!("../../../tests/released/43b8afe9/redis.entries"),
 );
+const OF_9DB3A6D2: Dump = Dump::new(
+    include_str!("../../../tests/released/9db3a6d2/redis.txt"),
+    include_str!("../../../tests/released/9db3a6d2/redis.entries"),
+);
+const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/redis.txt");
+const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/redis.txt");
 /// How a process of 7cf2303 renews its session.
 const RENEW: &str = include_str!("../support/first_release.lua");
 
@@ -40,7 +46,7 @@ const SESSIONS: [(&str, &str); 3] = [
     ("box-3", "8d0d8d03232dade88893710e"),
 ];
 
-const DUMPS: [Dump; 5] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9];
+const DUMPS: [Dump; 6] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2];
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", upgrade),
@@ -52,11 +58,16 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_43b8afe9_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_43B8AFE9)
     }),
+    ("released::what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_9DB3A6D2)
+    }),
     ("released::a_process_that_waits_upgrades_though_a_replica_is_missing", without_a_replica),
     ("released::a_server_that_may_have_forgotten_renewals_is_not_upgraded_during_its_hold", during_a_hold),
     ("released::old_processes_in_the_namespace_as_it_is_written_are_named_with_both_names", as_written),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
+    ("released::each_move_of_9db3a6d2_continues", moves_continue),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
+    ("released::a_namespace_in_each_state_of_a_move_can_be_dumped", dump_moves),
 ];
 
 /// The keys of a namespace in format 2.
@@ -80,13 +91,13 @@ return write(redis.call(unpack(ARGV)))";
 
 fn side_by_side(dump: Dump) {
     let servers = one();
-    load(servers.primary_of(released::NAMESPACE), dump);
+    load(servers.primary_of(released::NAMESPACE), dump.store);
     runtime().block_on(released::judge(|| connect(&servers.url()), dump.entries));
 }
 
 fn moves_whole(dump: Dump) {
     let servers = one();
-    load(servers.primary_of(released::NAMESPACE), dump);
+    load(servers.primary_of(released::NAMESPACE), dump.store);
     if dump.store == OF_7CF2303.store {
         // This release waits until the sessions of that format have ended.
         expire(servers.primary_of(released::NAMESPACE), &SESSIONS);
@@ -94,10 +105,19 @@ fn moves_whole(dump: Dump) {
     runtime().block_on(released::judge_moved(&|| connect(&servers.url()), dump.entries));
 }
 
+fn moves_continue() {
+    let [sources, targets] = [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2].map(|dump| {
+        let servers = one();
+        load(servers.primary_of(released::NAMESPACE), dump);
+        servers
+    });
+    runtime().block_on(Moves::new(&|| connect(&sources.url()), &|| connect(&targets.url())).judge());
+}
+
 fn upgrade() {
     let servers = one();
     let server = servers.primary_of(released::NAMESPACE);
-    load(server, OF_7CF2303);
+    load(server, OF_7CF2303.store);
     runtime().block_on(async {
         let revision = || server.tell(&["HGET", "ha:{platform}:state", "revision"]);
         let before = revision();
@@ -119,7 +139,7 @@ fn without_a_replica() {
     let servers = start(Topology::Sentinels, Redis::builder().down_after(LONG));
     let Servers::Watched(redis) = &servers else { panic!("there are sentinels") };
     let server = servers.primary_of(released::NAMESPACE);
-    load(server, OF_7CF2303);
+    load(server, OF_7CF2303.store);
     redis.server(2).kill();
     runtime().block_on(async {
         let dying = async {
@@ -133,7 +153,7 @@ fn without_a_replica() {
 fn during_a_hold() {
     let servers = one();
     let server = servers.primary_of(released::NAMESPACE);
-    load(server, OF_7CF2303);
+    load(server, OF_7CF2303.store);
     expire(server, &SESSIONS);
     // No server listens there, so that it keeps what it has.
     server.tell(&["REPLICAOF", "127.0.0.1", "1"]);
@@ -145,7 +165,7 @@ fn during_a_hold() {
 fn as_written() {
     let servers = one();
     let server = servers.primary_of(released::NAMESPACE);
-    load(server, OF_7CF2303);
+    load(server, OF_7CF2303.store);
     for part in PARTS {
         server.tell(&["RENAME", &format!("ha:{{platform}}:{part}"), &format!("ha:{{platform%0a}}:{part}")]);
     }
@@ -191,14 +211,14 @@ fn renew(server: &Member) -> String {
 
 /// Loads the dump as if this server had always had it: its sessions live for a ttl from now on, and
 /// the head names the run and the history of this server, so that nothing can have been forgotten.
-fn load(server: &Member, dump: Dump) {
+fn load(server: &Member, dump: &str) {
     let info = server.tell(&["INFO"]).remove(0);
     let value =
         |key: &str| info.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(':')).unwrap().trim();
     let history = format!("{:<54}", format!("master_replid:{}", value("master_replid")));
     let seconds: u64 = server.tell(&["TIME"])[0].parse().unwrap();
     let deadline = ((seconds + released::TTL.as_secs()) * 1_000_000).to_string();
-    for mut command in text::lines(dump.store) {
+    for mut command in text::lines(dump) {
         let has_deadlines = command[1].ends_with(b":deadlines") || command[1].ends_with(b":mailboxes");
         if has_deadlines && command[3] != b"!" {
             command[2] = deadline.clone().into_bytes();
@@ -227,9 +247,17 @@ fn dump() {
     });
 }
 
-/// What makes the namespace again, a command a line.
+fn dump_moves() {
+    let [sources, targets] = [one(), one()];
+    runtime().block_on(Moves::new(&|| connect(&sources.url()), &|| connect(&targets.url())).play());
+    for (file, servers) in [("sources/redis.txt", sources), ("targets/redis.txt", targets)] {
+        released::write(file, &released::anonymous(&commands(servers.primary_of(released::NAMESPACE))));
+    }
+}
+
+/// What makes all namespaces again, a command a line.
 fn commands(server: &Member) -> String {
-    let mut keys = server.tell(&["KEYS", &format!("ha:{{{}}}:*", released::NAMESPACE)]);
+    let mut keys = server.tell(&["KEYS", "ha:{*}:*"]);
     keys.sort_unstable();
     let mut lines = String::new();
     for key in keys {

@@ -75,7 +75,7 @@ async fn crashes(node: &Coordinator) -> Vec<Crash> {
     node.inspect().crashes().await.unwrap().found
 }
 
-async fn neighbours(node: &Coordinator) -> Vec<Neighbour> {
+pub(super) async fn neighbours(node: &Coordinator) -> Vec<Neighbour> {
     let mut found = Vec::new();
     let is_dead = |neighbour: &Neighbour| {
         found.push(neighbour.clone());

@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use super::scene::jobs;
 use super::{
-    LONG, Stored, administrator, attempts, connect, crashes, history, keys, limits, operations, rollouts,
-    tasks, terms, times, until,
+    LONG, Stored, administrator, attempts, connect, crashes, fields, history, kept, keys, limits, names,
+    operations, rollouts, tasks, terms, times, until,
 };
 use crate::InTime;
 
@@ -41,6 +41,11 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
     if keys::are_in(&stored) {
         Box::pin(keys::judge_while_held(&opened.today)).await;
         Box::pin(crashes::judge_while_held(&opened.today, backend())).await;
+    }
+    if names::are_in(&stored) {
+        Box::pin(names::judge_while_held(&opened.today, &*opened.administrator)).await;
+        Box::pin(kept::judge_while_held(&opened.today)).await;
+        Box::pin(fields::judge_while_held(&opened.today, backend())).await;
     }
     if has_every_recipe(&stored) {
         Box::pin(opened.every_recipe_goes_on(&stored, &found)).await;
@@ -313,6 +318,11 @@ impl Opened {
         if keys::are_in(stored) {
             Box::pin(keys::judge(&self.today)).await;
             Box::pin(crashes::judge(&self.today)).await;
+        }
+        if names::are_in(stored) {
+            Box::pin(names::judge(&self.today, self.largest)).await;
+            Box::pin(kept::judge(&self.today)).await;
+            Box::pin(fields::judge(&self.today)).await;
         }
     }
 

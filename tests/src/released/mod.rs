@@ -9,6 +9,8 @@
 //! |---|---|
 //! | `<backend>.…` | the raw content of the store, as text: SQL, or lines of [words](text) |
 //! | `<backend>.entries` | the same as the earlier release listed it, [entry by entry](Stored) |
+//! | `sources/<backend>.…`, `targets/<backend>.…` | the raw content of two stores with [moves](Moves) |
+//! | `platform.export`, `export.entries` | an [export](export_scene), and the entries of its source |
 //!
 //! # Making a dump
 //!
@@ -23,12 +25,16 @@
 //! Run it on the code of the release, as `tests/released/README.md` explains.
 
 mod attempts;
+mod closed;
 mod crashes;
+mod fields;
 mod history;
 mod judge;
+mod kept;
 mod keys;
 mod limits;
 mod moved;
+mod names;
 mod operations;
 mod rollouts;
 mod scene;
@@ -46,12 +52,13 @@ use ha_core::runtime::{LocalProcesses, Processes, TokioRuntime};
 use ha_core::spi::{Backend, Name, Session, SessionRequest};
 use ha_core::{Coordinator, CoordinatorBuilder};
 
+pub use closed::Moves;
 pub use judge::{judge, judge_without_sessions};
-pub use moved::{Connect, judge_journey, judge_moved};
+pub use moved::{Connect, export_scene, judge_export, judge_journey, judge_moved};
 pub use scene::Scene;
 pub use stored::Stored;
 
-/// The namespace of all dumps.
+/// The namespace of all dumps, except those of [`Moves`].
 pub const NAMESPACE: &str = "platform";
 
 /// The ttl of every session in a dump. Even on a busy machine, none expires before the test ends
@@ -120,9 +127,13 @@ fn builder(backend: Arc<dyn Backend>, node: &str) -> CoordinatorBuilder {
 
 /// Opens a session that reads the store and ends other sessions.
 async fn administrator(backend: &dyn Backend) -> Arc<dyn Session> {
+    administrator_of(backend, NAMESPACE).await
+}
+
+async fn administrator_of(backend: &dyn Backend, namespace: &str) -> Arc<dyn Session> {
     let name = |text| Name::parse(text).unwrap();
     let runtime = Arc::new(TokioRuntime::current().unwrap());
-    let request = SessionRequest::observer(name(NAMESPACE), name("administrator"), runtime);
+    let request = SessionRequest::observer(name(namespace), name("administrator"), runtime);
     backend.open_session(request.with_ttl(TTL)).await.unwrap()
 }
 

@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
 use super::{
-    LONG, Stored, administrator, attempts, connect, crashes, history, keys, limits, operations, rollouts,
-    tasks, terms, times, until,
+    LONG, Stored, administrator, attempts, connect, crashes, fields, history, kept, keys, limits, names,
+    operations, rollouts, tasks, terms, times, until,
 };
 
 /// The retention of done items and the back-off of failed ones. Dumps are read years later.
@@ -52,6 +52,8 @@ impl Scene {
         scene.waiting.push(Box::pin(attempts::play(&one, &two, connect(backend(), "box-6").await)).await);
         Box::pin(times::play(&two, backend())).await;
         scene.waiting.push(tasks::play(&one).await);
+        scene.hold(Box::pin(keys::play(&one, backend())).await);
+        scene.hold(Box::pin(crashes::play(&one, [backend(), backend()])).await);
         Box::pin(scene.add_newest(backend)).await;
         scene
     }
@@ -86,9 +88,10 @@ impl Scene {
     }
 
     async fn add_newest(&mut self, backend: impl Fn() -> Arc<dyn Backend>) {
-        let one = self.nodes[0].clone();
-        self.hold(Box::pin(keys::play(&one, backend())).await);
-        self.hold(Box::pin(crashes::play(&one, [backend(), backend()])).await);
+        let [one, two] = [0, 1].map(|node| self.nodes[node].clone());
+        self.hold(Box::pin(names::play(&one, &two, connect(backend(), "assignor").await)).await);
+        self.hold(Box::pin(fields::play(&one, [backend(), backend()])).await);
+        self.waiting.push(Box::pin(kept::play(&one)).await);
     }
 
     fn hold(&mut self, held: impl Any + Send) {
