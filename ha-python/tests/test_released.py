@@ -24,7 +24,7 @@ from released import api
 from support import PACKAGE, PATIENCE, needs_linux
 
 # The oldest first.
-RELEASES = ["a4be32a", "7421d15f", "43b8afe9"]
+RELEASES = ["a4be32a", "7421d15f", "43b8afe9", "9db3a6d2"]
 PINS = PACKAGE / "tests/released"
 DUMPS = PACKAGE.parent / "tests/released"
 BOOT_OF_DUMPS = "00000000-0000-0000-0000-000000000000"

@@ -7,11 +7,12 @@ use clap::{Arg, ArgAction, Command, CommandFactory};
 use super::Cli;
 
 /// The releases, oldest first. A list may omit lines that an earlier list has.
-const RELEASES: [(&str, &str); 4] = [
+const RELEASES: [(&str, &str); 5] = [
     ("2ca5d23", include_str!("../tests/released/2ca5d23/flags.txt")),
     ("a4be32a", include_str!("../tests/released/a4be32a/flags.txt")),
     ("7421d15f", include_str!("../tests/released/7421d15f/flags.txt")),
     ("43b8afe9", include_str!("../tests/released/43b8afe9/flags.txt")),
+    ("9db3a6d2", include_str!("../tests/released/9db3a6d2/flags.txt")),
 ];
 
 /// The properties of each command and argument, such as `hactl run --stop` and `default=10s`.

@@ -171,6 +171,18 @@ fn _2946(a0: &ha::testing::Cluster, a1: &str) -> ha_core::CoordinatorBuilder { <
 fn _2947(a0: &ha::testing::Cluster, a1: &str) -> impl Future<Output = Result<ha_core::Coordinator, ha_core::Error>> + Send { <ha::testing::Cluster>::connect(a0, a1) }
 fn _2948(a0: &ha::testing::Cluster, a1: &str) { <ha::testing::Cluster>::crash(a0, a1) }
 fn _2949(a0: &ha::testing::Cluster) -> ha_core::Timestamp { <ha::testing::Cluster>::now(a0) }
+
+// ha::Stall
+use ha::Stall as _3099;
+
+// ha::moving
+use ha::moving as _3100;
+
+// ha::testing::Cluster
+fn _3101(a0: &ha::testing::Cluster, a1: &str) { <ha::testing::Cluster>::cut(a0, a1) }
+fn _3102(a0: &ha::testing::Cluster, a1: &str) { <ha::testing::Cluster>::expire(a0, a1) }
+fn _3103(a0: &ha::testing::Cluster, a1: &str) { <ha::testing::Cluster>::heal(a0, a1) }
+fn _3104(a0: &ha::testing::Cluster) -> ha_core::memory::Faults { <ha::testing::Cluster>::faults(a0) }
 }
 
 mod ha_core_items {
@@ -2732,6 +2744,236 @@ fn _3054(a: &ha_core::work_set::Settings) { let _: &Option<ha_core::work_set::On
 const _3055: usize = <ha_core::work_set::WorkSet<u8>>::UNSTORED_RESULTS;
 fn _3056<T>(a0: &ha_core::work_set::WorkSet<T>, a1: Duration) -> impl Future<Output = Result<u64, ha_core::Error>> + Send { <ha_core::work_set::WorkSet<T>>::remove_done(a0, a1) }
 fn _3057<T>(a0: &ha_core::work_set::WorkSet<T>, a1: ha_core::work_set::OnDeadLetter) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::work_set::WorkSet<T>>::enable_keys(a0, a1) }
+
+// ha_core::Coordinator
+fn _3105(a0: &ha_core::Coordinator, a1: &str) -> Result<ha_core::partition::Partitions, ha_core::Error> { <ha_core::Coordinator>::named_partitions(a0, a1) }
+fn _3106(a0: &ha_core::Coordinator) -> impl Future<Output = ()> + Send { <ha_core::Coordinator>::crash_for_test(a0) }
+
+// ha_core::Error
+fn _3107(a0: &ha_core::Error) -> bool { <ha_core::Error>::is_store_full(a0) }
+fn _3108(a0: ha_core::Error, a1: bool) -> ha_core::Error { <ha_core::Error>::with_store_full(a0, a1) }
+
+// ha_core::Event
+fn _3109(a: &ha_core::Event) { if let ha_core::Event::Resumed { name, recipe, .. } = a { let _: &String = name; let _: &&'static str = recipe; } }
+fn _3110(a: &ha_core::Event) { if let ha_core::Event::Stalled(stall) = a { let _: &ha_core::Stall = stall; } }
+
+// ha_core::Health
+fn _3111(a: &ha_core::Health) { let _: &Vec<ha_core::Stall> = &a.stalls; }
+
+// ha_core::Stall
+fn _3112(a: &ha_core::Stall) { let _: &&'static str = &a.cause; }
+fn _3113(a: &ha_core::Stall) { let _: &String = &a.message; }
+fn _3114(a: &ha_core::Stall) { let _: &String = &a.name; }
+fn _3115(a: &ha_core::Stall) { let _: &&'static str = &a.recipe; }
+fn _3116(a: &ha_core::Stall) { let _: &ha_core::Timestamp = &a.since; }
+fn _3117() { fn is<X: Clone + Debug + Eq + PartialEq + Display + Serialize + Send + Sync + ?Sized>() {} is::<ha_core::Stall>(); }
+
+// ha_core::backend::SessionProtocol
+fn _3118<P: ha_core::backend::SessionProtocol>(a0: &Arc<P>) -> impl Future<Output = Result<(), ha_core::Error>> + Send { P::close_last(a0) }
+fn _3119<P: ha_core::backend::SessionProtocol>(a0: &Arc<P>) -> Option<Arc<dyn ha_core::spi::MoveHooks>> { P::move_hooks(a0) }
+
+// ha_core::backend::fragile_quorum
+fn _3120(a0: usize, a1: usize, a2: &[String]) -> Option<String> { ha_core::backend::fragile_quorum(a0, a1, a2) }
+
+// ha_core::backend::node_of_session_record
+fn _3121(a0: &[u8]) -> String { ha_core::backend::node_of_session_record(a0) }
+
+// ha_core::election::Election
+fn _3122(a0: ha_core::election::Election) -> ha_core::election::Election { <ha_core::election::Election>::drain_at_shutdown(a0) }
+
+// ha_core::group::Profile
+fn _3123(a0: ha_core::group::Profile, a1: u32) -> ha_core::group::Profile { <ha_core::group::Profile>::at_most(a0, a1) }
+fn _3124(a0: ha_core::group::Profile, a1: impl IntoIterator<Item = impl Into<String>>) -> ha_core::group::Profile { <ha_core::group::Profile>::can_run(a0, a1) }
+
+// ha_core::inspect::Assignment
+fn _3125(a: &ha_core::inspect::Assignment) { let _: &bool = &a.live; }
+
+// ha_core::inspect::Cause
+fn _3126(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::Crowded { .. }) }
+fn _3127(a: &ha_core::inspect::Cause) -> bool { matches!(a, ha_core::inspect::Cause::Unclaimed { .. }) }
+
+// ha_core::inspect::InterruptedKey
+fn _3128(a: &ha_core::inspect::InterruptedKey) { let _: &String = &a.id; }
+fn _3129(a: &ha_core::inspect::InterruptedKey) { let _: &String = &a.key; }
+fn _3130(a: &ha_core::inspect::InterruptedKey) { let _: &Option<ha_core::Timestamp> = &a.since; }
+fn _3131(a: &ha_core::inspect::InterruptedKey) { let _: &ha_core::inspect::Worker = &a.worker; }
+fn _3132() { fn is<X: Clone + Debug + Eq + PartialEq + Serialize + Send + Sync + ?Sized>() {} is::<ha_core::inspect::InterruptedKey>(); }
+
+// ha_core::inspect::ItemInfo
+fn _3133(a: &ha_core::inspect::ItemInfo) { let _: &bool = &a.kept; }
+
+// ha_core::inspect::NamesInfo
+fn _3134(a: &ha_core::inspect::NamesInfo) { let _: &BTreeMap<u32, String> = &a.names; }
+fn _3135(a: &ha_core::inspect::NamesInfo) { let _: &Vec<String> = &a.unassigned; }
+fn _3136(a: &ha_core::inspect::NamesInfo) { let _: &Option<u64> = &a.version; }
+fn _3137() { fn is<X: Clone + Debug + Eq + PartialEq + Serialize + Send + Sync + ?Sized>() {} is::<ha_core::inspect::NamesInfo>(); }
+
+// ha_core::inspect::Neighbour
+fn _3138(a: &ha_core::inspect::Neighbour) { let _: &Option<String> = &a.invocation; }
+
+// ha_core::inspect::PartitionsInfo
+fn _3139(a: &ha_core::inspect::PartitionsInfo) { let _: &Option<ha_core::inspect::NamesInfo> = &a.named; }
+
+// ha_core::inspect::StoreCondition
+fn _3140(a: &ha_core::inspect::StoreCondition) { let _: &&'static str = &a.advice; }
+fn _3141(a: &ha_core::inspect::StoreCondition) { let _: &u64 = &a.entry_overhead; }
+fn _3142(a0: ha_core::inspect::StoreCondition, a1: &'static str) -> ha_core::inspect::StoreCondition { <ha_core::inspect::StoreCondition>::with_advice(a0, a1) }
+fn _3143(a0: ha_core::inspect::StoreCondition, a1: u64) -> ha_core::inspect::StoreCondition { <ha_core::inspect::StoreCondition>::with_entry_overhead(a0, a1) }
+
+// ha_core::inspect::WorkSetInfo
+fn _3144(a: &ha_core::inspect::WorkSetInfo) { let _: &Vec<ha_core::inspect::InterruptedKey> = &a.interrupted_keys; }
+
+// ha_core::inspect::Worker
+fn _3145(a: &ha_core::inspect::Worker) { let _: &Option<u32> = &a.keep_limit; }
+fn _3146(a: &ha_core::inspect::Worker) { let _: &Option<u32> = &a.kept; }
+
+// ha_core::memory::Faults
+fn _3147(a0: &ha_core::memory::Faults, a1: &str, a2: &str, a3: bool) { <ha_core::memory::Faults>::set_cut_in(a0, a1, a2, a3) }
+
+// ha_core::moving::Endpoint
+fn _3148(a0: Arc<dyn ha_core::spi::Backend>) -> ha_core::moving::Endpoint { <ha_core::moving::Endpoint>::new(a0) }
+fn _3149(a0: ha_core::moving::Endpoint, a1: impl Into<String>) -> ha_core::moving::Endpoint { <ha_core::moving::Endpoint>::named(a0, a1) }
+fn _3150() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_core::moving::Endpoint>(); }
+
+// ha_core::moving::Mover
+fn _3151(a0: &str) -> Result<ha_core::moving::Mover, ha_core::Error> { <ha_core::moving::Mover>::new(a0) }
+fn _3152(a0: ha_core::moving::Mover, a1: Duration) -> ha_core::moving::Mover { <ha_core::moving::Mover>::connect_timeout(a0, a1) }
+fn _3153(a0: ha_core::moving::Mover, a1: Duration) -> ha_core::moving::Mover { <ha_core::moving::Mover>::ttl(a0, a1) }
+fn _3154(a0: ha_core::moving::Mover, a1: Arc<dyn ha_core::runtime::Runtime>) -> ha_core::moving::Mover { <ha_core::moving::Mover>::runtime(a0, a1) }
+fn _3155(a0: ha_core::moving::Mover, a1: impl Fn(&ha_core::moving::Progress) + Send + Sync + 'static) -> ha_core::moving::Mover { <ha_core::moving::Mover>::on_progress(a0, a1) }
+fn _3156(a0: &ha_core::moving::Mover, a1: &ha_core::moving::Endpoint, a2: &ha_core::moving::Endpoint) -> impl Future<Output = Result<ha_core::moving::Summary, ha_core::Error>> + Send { <ha_core::moving::Mover>::move_namespace(a0, a1, a2) }
+fn _3157(a0: &ha_core::moving::Mover, a1: &ha_core::moving::Endpoint, a2: &ha_core::moving::Endpoint) -> impl Future<Output = Result<ha_core::moving::Summary, ha_core::Error>> + Send { <ha_core::moving::Mover>::dry_run(a0, a1, a2) }
+fn _3158(a0: &ha_core::moving::Mover, a1: &ha_core::moving::Endpoint, a2: &ha_core::moving::Endpoint) -> impl Future<Output = Result<bool, ha_core::Error>> + Send { <ha_core::moving::Mover>::call_off(a0, a1, a2) }
+fn _3159(a0: &ha_core::moving::Mover, a1: &ha_core::moving::Endpoint) -> impl Future<Output = Result<bool, ha_core::Error>> + Send { <ha_core::moving::Mover>::reopen(a0, a1) }
+fn _3160(a0: &ha_core::moving::Mover, a1: &ha_core::moving::Endpoint, a2: impl io::Write + Send) -> impl Future<Output = Result<ha_core::moving::Summary, ha_core::Error>> + Send { <ha_core::moving::Mover>::export(a0, a1, a2) }
+fn _3161(a0: &ha_core::moving::Mover, a1: &ha_core::moving::Endpoint, a2: impl io::Write + Send) -> impl Future<Output = Result<ha_core::moving::Summary, ha_core::Error>> + Send { <ha_core::moving::Mover>::retire_and_export(a0, a1, a2) }
+fn _3162(a0: &ha_core::moving::Mover, a1: impl io::BufRead + io::Seek + Send, a2: &ha_core::moving::Endpoint, a3: Option<u64>) -> impl Future<Output = Result<ha_core::moving::Summary, ha_core::Error>> + Send { <ha_core::moving::Mover>::import(a0, a1, a2, a3) }
+fn _3163() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_core::moving::Mover>(); }
+
+// ha_core::moving::Progress
+fn _3164(a: &ha_core::moving::Progress) { if let ha_core::moving::Progress::Checking { entries, .. } = a { let _: &u64 = entries; } }
+fn _3165(a: &ha_core::moving::Progress) -> bool { matches!(a, ha_core::moving::Progress::Clearing { .. }) }
+fn _3166(a: &ha_core::moving::Progress) { if let ha_core::moving::Progress::Copying { entries, total, .. } = a { let _: &u64 = entries; let _: &u64 = total; } }
+fn _3167(a: &ha_core::moving::Progress) -> bool { matches!(a, ha_core::moving::Progress::Retired { .. }) }
+fn _3168(a: &ha_core::moving::Progress) -> bool { matches!(a, ha_core::moving::Progress::RetiredForExport { .. }) }
+fn _3169(a: &ha_core::moving::Progress) { if let ha_core::moving::Progress::Retrying { cause, .. } = a { let _: &String = cause; } }
+fn _3170(a: &ha_core::moving::Progress) -> bool { matches!(a, ha_core::moving::Progress::Verifying { .. }) }
+fn _3171(a: &ha_core::moving::Progress) { if let ha_core::moving::Progress::WaitingForHold { remaining, .. } = a { let _: &Duration = remaining; } }
+fn _3172(a: &ha_core::moving::Progress) { if let ha_core::moving::Progress::WaitingForNodes { nodes, .. } = a { let _: &Vec<String> = nodes; } }
+fn _3173() { fn is<X: Clone + Debug + Eq + PartialEq + Display + Send + Sync + ?Sized>() {} is::<ha_core::moving::Progress>(); }
+
+// ha_core::moving::Summary
+fn _3174(a: &ha_core::moving::Summary) { let _: &u64 = &a.bytes; }
+fn _3175(a: &ha_core::moving::Summary) { let _: &u64 = &a.entries; }
+fn _3176(a: &ha_core::moving::Summary) { let _: &u64 = &a.items; }
+fn _3177(a: &ha_core::moving::Summary) { let _: &Option<ha_core::Token> = &a.last_token; }
+fn _3178(a: &ha_core::moving::Summary) { let _: &Vec<String> = &a.nodes; }
+fn _3179(a: &ha_core::moving::Summary) { let _: &bool = &a.was_done; }
+fn _3180() { fn is<X: Clone + Debug + Eq + PartialEq + Default + Serialize + Send + Sync + ?Sized>() {} is::<ha_core::moving::Summary>(); }
+
+// ha_core::moving::is_known
+fn _3181(a0: &ha_core::spi::Key) -> bool { ha_core::moving::is_known(a0) }
+
+// ha_core::partition::Layout
+fn _3182(a0: &ha_core::partition::Layout) -> bool { <ha_core::partition::Layout>::is_current(a0) }
+fn _3183(a0: &ha_core::partition::Layout, a1: u32) -> Option<&str> { <ha_core::partition::Layout>::name_of(a0, a1) }
+fn _3184(a0: &ha_core::partition::Layout) -> impl Iterator<Item = &str> { <ha_core::partition::Layout>::names(a0) }
+fn _3185(a0: &ha_core::partition::Layout, a1: &str) -> Option<ha_core::partition::Owner> { <ha_core::partition::Layout>::owner_of_name(a0, a1) }
+
+// ha_core::partition::Names
+const _3186: usize = <ha_core::partition::Names>::MAX;
+fn _3187(a0: &ha_core::partition::Names) -> impl Future<Output = Result<Vec<String>, ha_core::Error>> + Send { <ha_core::partition::Names>::list(a0) }
+async fn _3188(a0: &ha_core::partition::Names, a1: impl IntoIterator<Item = impl AsRef<str>>) -> Result<usize, ha_core::Error> { <ha_core::partition::Names>::add(a0, a1).await }
+fn _3189(a0: &ha_core::partition::Names, a1: Vec<String>) -> impl Future<Output = Result<usize, ha_core::Error>> + Send { <ha_core::partition::Names>::add(a0, a1) }
+async fn _3190(a0: &ha_core::partition::Names, a1: impl IntoIterator<Item = impl AsRef<str>>) -> Result<usize, ha_core::Error> { <ha_core::partition::Names>::remove(a0, a1).await }
+fn _3191(a0: &ha_core::partition::Names, a1: Vec<String>) -> impl Future<Output = Result<usize, ha_core::Error>> + Send { <ha_core::partition::Names>::remove(a0, a1) }
+async fn _3192(a0: &ha_core::partition::Names, a1: u64, a2: impl IntoIterator<Item = impl AsRef<str>>) -> Result<ha_core::partition::SetOutcome, ha_core::Error> { <ha_core::partition::Names>::set(a0, a1, a2).await }
+fn _3193(a0: &ha_core::partition::Names, a1: u64, a2: Vec<String>) -> impl Future<Output = Result<ha_core::partition::SetOutcome, ha_core::Error>> + Send { <ha_core::partition::Names>::set(a0, a1, a2) }
+fn _3194() { fn is<X: Clone + Debug + Send + Sync + ?Sized>() {} is::<ha_core::partition::Names>(); }
+
+// ha_core::partition::Partition
+fn _3195(a0: &ha_core::partition::Partition) -> &str { <ha_core::partition::Partition>::name(a0) }
+fn _3196() { fn is<X: Display + ?Sized>() {} is::<ha_core::partition::Partition>(); }
+
+// ha_core::partition::Partitions
+fn _3197(a0: ha_core::partition::Partitions) -> ha_core::partition::Partitions { <ha_core::partition::Partitions>::drain_at_shutdown(a0) }
+fn _3198(a0: &ha_core::partition::Partitions) -> ha_core::partition::Names { <ha_core::partition::Partitions>::names(a0) }
+fn _3199(a0: &ha_core::partition::Partitions, a1: &str) -> impl Future<Output = Result<Option<ha_core::partition::Owner>, ha_core::Error>> + Send { <ha_core::partition::Partitions>::owner_of_name(a0, a1) }
+fn _3200(a0: ha_core::partition::Partitions, a1: Duration) -> ha_core::partition::Partitions { <ha_core::partition::Partitions>::rebalance_after(a0, a1) }
+
+// ha_core::partition::SetOutcome
+fn _3201(a: ha_core::partition::SetOutcome) { match a { ha_core::partition::SetOutcome::Applied { added, removed } => { let _: [usize; 2] = [added, removed]; } ha_core::partition::SetOutcome::Outdated { latest } => { let _: u64 = latest; } } }
+fn _3202() { fn is<X: Clone + Debug + Eq + PartialEq + Copy + Send + Sync + ?Sized>() {} is::<ha_core::partition::SetOutcome>(); }
+
+// ha_core::partition::planner::Loads
+fn _3203(a0: &ha_core::partition::planner::Loads, a1: &str, a2: f64) -> Result<(), ha_core::Error> { <ha_core::partition::planner::Loads>::set_name(a0, a1, a2) }
+
+// ha_core::partition::planner::Problem
+fn _3204(a0: &ha_core::partition::planner::Problem, a1: usize) -> Option<&str> { <ha_core::partition::planner::Problem>::name_of(a0, a1) }
+fn _3205(a0: ha_core::partition::planner::Problem, a1: impl IntoIterator<Item = impl AsRef<str>>) -> Result<ha_core::partition::planner::Problem, ha_core::Error> { <ha_core::partition::planner::Problem>::with_names(a0, a1) }
+
+// ha_core::partition::planner::Seat
+fn _3206(a0: ha_core::partition::planner::Seat, a1: u32) -> ha_core::partition::planner::Seat { <ha_core::partition::planner::Seat>::at_most(a0, a1) }
+fn _3207(a0: ha_core::partition::planner::Seat, a1: impl IntoIterator<Item = impl Into<String>>) -> ha_core::partition::planner::Seat { <ha_core::partition::planner::Seat>::can_run(a0, a1) }
+fn _3208(a0: &ha_core::partition::planner::Seat, a1: usize) -> bool { <ha_core::partition::planner::Seat>::has_room(a0, a1) }
+
+// ha_core::partition::planner::StaticMap
+fn _3209(a0: ha_core::partition::planner::StaticMap, a1: impl Into<String>, a2: impl Into<String>) -> ha_core::partition::planner::StaticMap { <ha_core::partition::planner::StaticMap>::put_name(a0, a1, a2) }
+
+// ha_core::probe::HealthReport
+fn _3210(a: &ha_core::probe::HealthReport) { let _: &Vec<ha_core::Stall> = &a.stalls; }
+
+// ha_core::runtime::Processes
+fn _3211(a0: &dyn ha_core::runtime::Processes) -> Option<String> { ha_core::runtime::Processes::invocation(a0) }
+
+// ha_core::runtime::virtual_time::Clock
+fn _3212(a0: Duration) -> Arc<ha_core::runtime::virtual_time::Clock> { <ha_core::runtime::virtual_time::Clock>::start(a0) }
+fn _3213(a0: &Arc<ha_core::runtime::virtual_time::Clock>) -> Arc<ha_core::runtime::virtual_time::NodeRuntime> { <ha_core::runtime::virtual_time::Clock>::node(a0) }
+fn _3214(a0: &ha_core::runtime::virtual_time::Clock) -> Duration { <ha_core::runtime::virtual_time::Clock>::wall(a0) }
+
+// ha_core::runtime::virtual_time::NodeRuntime
+fn _3215(a0: &ha_core::runtime::virtual_time::NodeRuntime) { <ha_core::runtime::virtual_time::NodeRuntime>::crash(a0) }
+fn _3216() { fn is<X: ha_core::runtime::Runtime + ?Sized>() {} is::<ha_core::runtime::virtual_time::NodeRuntime>(); }
+
+// ha_core::spi::Capabilities
+fn _3217(a: &ha_core::spi::Capabilities) { let _: &Option<u64> = &a.entries_advised; }
+
+// ha_core::spi::MoveHooks
+#[derive(Debug)]
+struct OwnHooks;
+impl ha_core::spi::MoveHooks for OwnHooks {
+    fn sessions<'life0, 'async_trait>(self: &'life0 Self) -> Pin<Box<dyn Future<Output = Result<Vec<ha_core::spi::OpenSession>, ha_core::Error>> + Send + 'async_trait>> where Self: 'async_trait, 'life0: 'async_trait { unimplemented!() }
+}
+fn _3218(a0: &dyn ha_core::spi::MoveHooks) -> ha_core::runtime::BoxFuture<'_, Result<Vec<ha_core::spi::OpenSession>, ha_core::Error>> { ha_core::spi::MoveHooks::sessions(a0) }
+fn _3219(a0: &dyn ha_core::spi::MoveHooks) -> ha_core::runtime::BoxFuture<'_, Result<(), ha_core::Error>> { ha_core::spi::MoveHooks::check_rights(a0) }
+fn _3220(a0: &dyn ha_core::spi::MoveHooks) -> ha_core::runtime::BoxFuture<'_, Result<(), ha_core::Error>> { ha_core::spi::MoveHooks::flush(a0) }
+fn _3221<'a>(a0: &'a dyn ha_core::spi::MoveHooks, a1: &'a ha_core::spi::Stamp) -> ha_core::runtime::BoxFuture<'a, Result<(), ha_core::Error>> { ha_core::spi::MoveHooks::admit_producers(a0, a1) }
+fn _3222<'a>(a0: &'a dyn ha_core::spi::MoveHooks, a1: &'a ha_core::spi::Stamp) -> ha_core::runtime::BoxFuture<'a, Result<(), ha_core::Error>> { ha_core::spi::MoveHooks::refuse_producers(a0, a1) }
+
+// ha_core::spi::OpenSession
+fn _3223(a: &ha_core::spi::OpenSession) { let _: &ha_core::spi::SessionId = &a.id; }
+fn _3224(a: &ha_core::spi::OpenSession) { let _: &String = &a.node; }
+fn _3225(a0: ha_core::spi::SessionId, a1: impl Into<String>) -> ha_core::spi::OpenSession { <ha_core::spi::OpenSession>::new(a0, a1) }
+fn _3226() { fn is<X: Clone + Debug + Eq + PartialEq + Send + Sync + ?Sized>() {} is::<ha_core::spi::OpenSession>(); }
+
+// ha_core::spi::Page
+fn _3227(a0: &ha_core::spi::Page) -> Option<&ha_core::spi::Name> { <ha_core::spi::Page>::end(a0) }
+fn _3228(a0: ha_core::spi::Page, a1: ha_core::spi::Name) -> ha_core::spi::Page { <ha_core::spi::Page>::needed_before(a0, a1) }
+
+// ha_core::spi::Session
+fn _3229(a0: &dyn ha_core::spi::Session) -> ha_core::runtime::BoxFuture<'_, Result<(), ha_core::Error>> { ha_core::spi::Session::close_last(a0) }
+fn _3230(a0: &dyn ha_core::spi::Session) -> Option<Arc<dyn ha_core::spi::MoveHooks>> { ha_core::spi::Session::move_hooks(a0) }
+
+// ha_core::work_set::Retry
+fn _3231(a: &ha_core::work_set::Retry) { let _: &bool = &a.consecutive_failures; }
+fn _3232(a0: ha_core::work_set::Retry, a1: bool) -> ha_core::work_set::Retry { <ha_core::work_set::Retry>::consecutive_failures(a0, a1) }
+
+// ha_core::work_set::Seen
+fn _3233<T>(a0: &ha_core::work_set::Seen<T>) -> bool { <ha_core::work_set::Seen<T>>::is_kept(a0) }
+
+// ha_core::work_set::WorkSet
+fn _3234<T>(a0: ha_core::work_set::WorkSet<T>, a1: usize) -> ha_core::work_set::WorkSet<T> { <ha_core::work_set::WorkSet<T>>::keep(a0, a1) }
+fn _3235<T>(a0: &ha_core::work_set::WorkSet<T>, a1: ha_core::work_set::OnDeadLetter) -> impl Future<Output = Result<(), ha_core::Error>> + Send { <ha_core::work_set::WorkSet<T>>::ensure_keys(a0, a1) }
 }
 
 #[cfg(feature = "local")]
@@ -2799,6 +3041,9 @@ fn _1899() { fn is<X: Clone + Debug + Default + Eq + PartialEq + Send + Sync + ?
 fn _3058(a0: ha_backend_redis::RedisConfig, a1: Option<&str>, a2: ha_core::PasswordSource) -> ha_backend_redis::RedisConfig { <ha_backend_redis::RedisConfig>::credentials_from(a0, a1, a2) }
 fn _3059(a0: ha_backend_redis::RedisConfig, a1: Option<&str>, a2: ha_core::PasswordSource) -> Result<ha_backend_redis::RedisConfig, ha_core::Error> { <ha_backend_redis::RedisConfig>::sentinel_credentials_from(a0, a1, a2) }
 fn _3060(a: ha_backend_redis_lite::RedisConfig) -> ha_backend_redis::RedisConfig { a }
+
+// ha_backend_redis::RedisBackend
+fn _3236(a0: &ha_backend_redis::RedisBackend, a1: &ha_core::spi::Name, a2: Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Result<Option<String>, ha_core::Error>> + Send { <ha_backend_redis::RedisBackend>::single_point_of_failure(a0, a1, a2) }
 }
 
 #[cfg(feature = "zk")]
@@ -2836,6 +3081,13 @@ fn _1920() { fn is<X: Clone + Debug + Default + Eq + PartialEq + Send + Sync + ?
 fn _3061(a0: ha_backend_zk::ZkConfig, a1: impl Into<String>, a2: ha_core::PasswordSource) -> Result<ha_backend_zk::ZkConfig, ha_core::Error> { <ha_backend_zk::ZkConfig>::digest_from(a0, a1, a2) }
 fn _3062(a0: ha_backend_zk::ZkConfig, a1: impl Into<String>, a2: ha_core::PasswordSource) -> Result<ha_backend_zk::ZkConfig, ha_core::Error> { <ha_backend_zk::ZkConfig>::sasl_from(a0, a1, a2) }
 fn _3063(a: ha_backend_zk_lite::ZkConfig) -> ha_backend_zk::ZkConfig { a }
+
+// ha_backend_zk::ZkBackend
+fn _3237(a0: &ha_backend_zk::ZkBackend, a1: Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Result<Option<String>, ha_core::Error>> + Send { <ha_backend_zk::ZkBackend>::single_point_of_failure(a0, a1) }
+fn _3238(a0: &ha_backend_zk::ZkBackend) -> impl Future<Output = Vec<String>> + Send { <ha_backend_zk::ZkBackend>::storage_warnings(a0) }
+
+// ha_backend_zk::ZkConfig
+fn _3239(a0: ha_backend_zk::ZkConfig, a1: Duration) -> ha_backend_zk::ZkConfig { <ha_backend_zk::ZkConfig>::forget_after(a0, a1) }
 }
 
 #[cfg(feature = "etcd")]
@@ -2872,6 +3124,11 @@ fn _1939() { fn is<X: Clone + Copy + Debug + Default + Eq + PartialEq + Send + S
 // ha_backend_etcd::EtcdConfig
 fn _3064(a0: ha_backend_etcd::EtcdConfig, a1: impl Into<String>, a2: ha_core::PasswordSource) -> ha_backend_etcd::EtcdConfig { <ha_backend_etcd::EtcdConfig>::credentials_from(a0, a1, a2) }
 fn _3065(a: ha_backend_etcd_lite::EtcdConfig) -> ha_backend_etcd::EtcdConfig { a }
+
+// ha_backend_etcd::EtcdBackend
+fn _3240(a0: &ha_backend_etcd::EtcdBackend, a1: Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Option<bool>> + Send { <ha_backend_etcd::EtcdBackend>::can_end_sessions_early(a0, a1) }
+fn _3241(a0: &ha_backend_etcd::EtcdBackend, a1: Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Result<Option<String>, ha_core::Error>> + Send { <ha_backend_etcd::EtcdBackend>::single_point_of_failure(a0, a1) }
+fn _3242(a0: &ha_backend_etcd::EtcdBackend, a1: Arc<dyn ha_core::runtime::Runtime>) -> impl Future<Output = Vec<String>> + Send { <ha_backend_etcd::EtcdBackend>::storage_warnings(a0, a1) }
 }
 
 mod ha_conformance_items {
@@ -4368,6 +4625,61 @@ fn _3093(a: &ha_conformance::sim::Counter) -> bool { matches!(a, ha_conformance:
 fn _3094(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Keys { .. }) }
 fn _3095(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Crashes { .. }) }
 fn _3096(a: &ha_conformance::sim::Subject) -> bool { matches!(a, ha_conformance::sim::Subject::Cas { .. }) }
+
+// ha_conformance::Harness
+fn _3245(a0: &dyn ha_conformance::Harness) -> bool { ha_conformance::Harness::has_virtual_time(a0) }
+
+// ha_conformance::InTime
+fn _3246(a0: Result<u8, tokio::time::error::Elapsed>) -> u8 { ha_conformance::InTime::in_time(a0) }
+
+// ha_conformance::MemoryHarness
+fn _3247() -> ha_conformance::MemoryHarness { <ha_conformance::MemoryHarness>::on_virtual_time() }
+
+// ha_conformance::Need
+fn _3248(a: &ha_conformance::Need) -> bool { matches!(a, ha_conformance::Need::RealThreads { .. }) }
+const _3249: &[ha_conformance::Need] = <ha_conformance::Need>::FAULTS;
+
+// ha_conformance::Suite
+fn _3250(a0: impl ha_conformance::Harness) -> ha_conformance::Suite { <ha_conformance::Suite>::new(a0) }
+fn _3251(a0: ha_conformance::Suite, a1: &[ha_conformance::Need]) -> ha_conformance::Suite { <ha_conformance::Suite>::without(a0, a1) }
+fn _3252(a0: ha_conformance::Suite, a1: usize) -> ha_conformance::Suite { <ha_conformance::Suite>::bytes_max(a0, a1) }
+fn _3253(a0: ha_conformance::Suite, a1: usize) -> ha_conformance::Suite { <ha_conformance::Suite>::nodes_max(a0, a1) }
+fn _3254(a0: ha_conformance::Suite) -> ExitCode { <ha_conformance::Suite>::run(a0) }
+fn _3255(a0: ha_conformance::Suite) -> ExitCode { <ha_conformance::Suite>::run_short(a0) }
+fn _3256() { fn is<X: Debug + ?Sized>() {} is::<ha_conformance::Suite>(); }
+
+// ha_conformance::timed_out
+fn _3257(a0: impl Display) -> ! { ha_conformance::timed_out(a0) }
+
+// ha_conformance::cas::CasSetup
+fn _3258(a0: &dyn ha_conformance::cas::CasSetup) -> Option<SocketAddr> { ha_conformance::cas::CasSetup::server_address(a0) }
+fn _3259(a0: &dyn ha_conformance::cas::CasSetup, a1: SocketAddr) -> Arc<dyn ha_core::cas::CasStore> { ha_conformance::cas::CasSetup::store_via(a0, a1) }
+
+// ha_conformance::released::judge_journey
+async fn _3260(a0: &[ha_conformance::released::Connect<'_>]) { ha_conformance::released::judge_journey(a0).await }
+
+// ha_conformance::released::judge_moved
+async fn _3261(a0: ha_conformance::released::Connect<'_>, a1: &str) { ha_conformance::released::judge_moved(a0, a1).await }
+
+// ha_conformance::servers::Proxy
+fn _3262(a0: &ha_conformance::servers::Proxy, a1: Duration) { <ha_conformance::servers::Proxy>::delay_connections(a0, a1) }
+
+// ha_conformance::servers::broken::fails_with
+fn _3263(a0: &str, a1: impl FnOnce()) { ha_conformance::servers::broken::fails_with(a0, a1) }
+
+// ha_conformance::servers::holder::Holder
+fn _3264(a0: &mut ha_conformance::servers::holder::Holder, a1: Duration) { <ha_conformance::servers::holder::Holder>::wait_for_loss(a0, a1) }
+
+// ha_conformance::servers::kubernetes::Kubernetes
+fn _3265(a0: &ha_conformance::servers::kubernetes::Kubernetes, a1: SocketAddr) -> PathBuf { <ha_conformance::servers::kubernetes::Kubernetes>::administrator_via(a0, a1) }
+
+// ha_conformance::servers::run_within
+fn _3266(a0: Duration, a1: impl FnOnce() + Send + 'static) -> Result<(), libtest_mimic::Failed> { ha_conformance::servers::run_within(a0, a1) }
+
+// ha_conformance::servers::setup::Setup
+fn _3267(a0: &'static str, a1: Duration) -> ha_conformance::servers::setup::Setup { <ha_conformance::servers::setup::Setup>::named(a0, a1) }
+fn _3268(a0: ha_conformance::servers::setup::Setup, a1: &[ha_conformance::Need]) -> ha_conformance::servers::setup::Setup { <ha_conformance::servers::setup::Setup>::without(a0, a1) }
+fn _3269(a0: ha_conformance::servers::setup::Setup, a1: &'static str) -> ha_conformance::servers::setup::Setup { <ha_conformance::servers::setup::Setup>::without_moves(a0, a1) }
 }
 
 #[cfg(feature = "postgres")]
@@ -4397,4 +4709,8 @@ fn _3097(a: &ha_backend_postgres::Examination) { let _: &bool = &a.checks_revoca
 
 // ha_backend_postgres::PostgresConfig
 fn _3098(a: ha_backend_postgres_lite::PostgresConfig) -> ha_backend_postgres::PostgresConfig { a }
+
+// ha_backend_postgres::Examination
+fn _3243(a: &ha_backend_postgres::Examination) { let _: &bool = &a.allows_spare_standby; }
+fn _3244(a: &ha_backend_postgres::Examination) { let _: &bool = &a.needs_each_standby; }
 }

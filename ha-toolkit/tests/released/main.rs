@@ -27,6 +27,8 @@ mod settings_of_43b8afe9;
 mod settings_of_7421d15f;
 #[path = "7cf2303/settings.rs"]
 mod settings_of_7cf2303;
+#[path = "9db3a6d2/settings.rs"]
+mod settings_of_9db3a6d2;
 #[path = "a4be32a/settings.rs"]
 mod settings_of_a4be32a;
 
@@ -43,6 +45,7 @@ fn main() -> ExitCode {
         settings_of_a4be32a::TESTS,
         settings_of_7421d15f::TESTS,
         settings_of_43b8afe9::TESTS,
+        settings_of_9db3a6d2::TESTS,
     ]
     .concat();
     let trials = tests.into_iter().map(|(name, test)| {

@@ -18,7 +18,7 @@ crate::scenarios! {
     a_worker_says_why_its_work_set_does_not_drain on FILE,
 }
 
-fn a_worker_keeps_a_postponed_item_and_operators_see_it(site: &Site) {
+pub(crate) fn a_worker_keeps_a_postponed_item_and_operators_see_it(site: &Site) {
     site.fails("hactl work-set run w --keep 5 -- true", 2, "--postpone-code");
     site.ok("hactl work-set add w job 1");
     // Two attempts fail, but not in a row.

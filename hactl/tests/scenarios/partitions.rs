@@ -272,7 +272,7 @@ fn named_member(site: &Site, node: &str, flags: &str) -> Running {
     site.start(node, &format!("hactl run --named-partitions p {flags} -- sh named {node}"))
 }
 
-fn a_command_runs_for_each_name_of_a_file(site: &Site) {
+pub(crate) fn a_command_runs_for_each_name_of_a_file(site: &Site) {
     site.write("list", "\u{feff}disk\r\n\r\n  $(touch x); 'ü' \r\ndisk\r\n");
     site.write("echo", "echo \"$HA_PARTITION_NAME$HA_PARTITION\" >>journal; exec sleep 3600");
     assert_eq!(site.json("partitions set p --from list --version 2")["added"], 2);
@@ -293,7 +293,7 @@ fn a_command_runs_for_each_name_of_a_file(site: &Site) {
     );
 }
 
-fn a_name_that_keeps_failing_moves_to_a_node_that_can_run_it(site: &Site) {
+pub(crate) fn a_name_that_keeps_failing_moves_to_a_node_that_can_run_it(site: &Site) {
     site.ok("hactl partitions add p s0 s1 s2");
     site.write("crash-a-0", "");
     let _a = named_member(site, "a", "--can-run s0 --give-way-after 1");

@@ -16,6 +16,7 @@ crate::scenarios! {
     each_command_of_a4be32a_answers_as_it_did on FILE,
     each_command_of_7421d15f_answers_as_it_did on FILE,
     each_command_of_43b8afe9_answers_as_it_did on FILE,
+    each_command_of_9db3a6d2_answers_as_it_did on FILE,
     json_may_gain_fields_and_may_lose_or_change_none on FILE,
 }
 
@@ -58,6 +59,15 @@ pub(crate) const OF_43B8AFE9: Pin = Pin {
     files: &[("all.toml", include_str!("../released/43b8afe9/hactl.toml"))],
 };
 
+pub(crate) const OF_9DB3A6D2: Pin = Pin {
+    dump: include_str!("../../../tests/released/9db3a6d2/local.sql"),
+    commands: include_str!("../released/9db3a6d2/commands.txt"),
+    files: &[
+        ("all.toml", include_str!("../released/9db3a6d2/hactl.toml")),
+        ("platform.export", include_str!("../../../tests/released/9db3a6d2/platform.export")),
+    ],
+};
+
 /// Loads the store file of `site` with a dump taken while processes of 2ca5d23 were running.
 pub(crate) fn load_dump(site: &Site) {
     OF_2CA5D23.load(site);
@@ -79,10 +89,20 @@ pub(crate) fn each_command_of_43b8afe9_answers_as_it_did(site: &Site) {
     OF_43B8AFE9.check_commands(site);
 }
 
+pub(crate) fn each_command_of_9db3a6d2_answers_as_it_did(site: &Site) {
+    load_file(site, "sources.db", include_str!("../../../tests/released/9db3a6d2/sources/local.sql"));
+    load_file(site, "targets.db", include_str!("../../../tests/released/9db3a6d2/targets/local.sql"));
+    OF_9DB3A6D2.check_commands(site);
+}
+
+fn load_file(site: &Site, name: &str, dump: &str) {
+    let dump = dump.replace(BOOT, &LocalProcesses::new().process().boot.unwrap());
+    rusqlite::Connection::open(site.path(name)).unwrap().execute_batch(&dump).unwrap();
+}
+
 impl Pin {
     pub(crate) fn load(&self, site: &Site) {
-        let dump = self.dump.replace(BOOT, &LocalProcesses::new().process().boot.unwrap());
-        rusqlite::Connection::open(site.path("store.db")).unwrap().execute_batch(&dump).unwrap();
+        load_file(site, "store.db", self.dump);
     }
 
     fn check_commands(&self, site: &Site) {

@@ -21,12 +21,13 @@ use crate::operator::{
 };
 use crate::partitions::a_service_converts_to_names_host_by_host;
 use crate::released::{
-    each_command_of_2ca5d23_answers_as_it_did, each_command_of_43b8afe9_answers_as_it_did,
-    each_command_of_7421d15f_answers_as_it_did, each_command_of_a4be32a_answers_as_it_did,
+    each_command_of_2ca5d23_answers_as_it_did, each_command_of_9db3a6d2_answers_as_it_did,
+    each_command_of_43b8afe9_answers_as_it_did, each_command_of_7421d15f_answers_as_it_did,
+    each_command_of_a4be32a_answers_as_it_did,
 };
 use crate::released_routes::{
-    each_route_of_43b8afe9_answers_as_it_did, each_route_of_7421d15f_answers_as_it_did,
-    each_route_of_a4be32a_answers_as_it_did,
+    each_route_of_9db3a6d2_answers_as_it_did, each_route_of_43b8afe9_answers_as_it_did,
+    each_route_of_7421d15f_answers_as_it_did, each_route_of_a4be32a_answers_as_it_did,
 };
 use crate::short_programs::a_node_that_zookeeper_has_forgotten_returns;
 use crate::site::{ALL_AND_POSTGRES, Half, Site, Store};
@@ -83,6 +84,20 @@ mod from_43b8afe9 {
     }
 }
 
+/// The scenarios for named partitions and kept items.
+mod from_9db3a6d2 {
+    use crate::keys::a_worker_keeps_a_postponed_item_and_operators_see_it;
+    use crate::partitions::{
+        a_command_runs_for_each_name_of_a_file, a_name_that_keeps_failing_moves_to_a_node_that_can_run_it,
+    };
+
+    crate::scenarios! {
+        a_command_runs_for_each_name_of_a_file on BOTH,
+        a_name_that_keeps_failing_moves_to_a_node_that_can_run_it on FILE,
+        a_worker_keeps_a_postponed_item_and_operators_see_it on FILE,
+    }
+}
+
 pub(crate) fn trials() -> Vec<Trial> {
     let Some(program) = std::env::var_os(PROGRAM).map(PathBuf::from) else {
         let why = "needs the hactl of a release, which `cargo xtask soak upgrade` builds";
@@ -90,11 +105,9 @@ pub(crate) fn trials() -> Vec<Trial> {
     };
     let commit = std::env::var(COMMIT).unwrap_or_else(|_unset| "2ca5d23".to_owned());
     let is_2ca5d23 = commit == "2ca5d23";
-    let later = if is_2ca5d23 { &[] } else { from_a4be32a::SCENARIOS };
     let has_keys = !["2ca5d23", "a4be32a", "7421d15f"].contains(&commit.as_str());
-    let latest = if has_keys { from_43b8afe9::SCENARIOS } else { &[] };
     let mut trials = Vec::new();
-    for scenario in SCENARIOS.iter().chain(later).chain(latest) {
+    for scenario in scenarios_of(&commit) {
         for store in scenario.stores {
             trials.extend([Half::Odd, Half::Even].map(|half| mixed(scenario, *store, program.clone(), half)));
         }
@@ -144,6 +157,21 @@ pub(crate) fn trials() -> Vec<Trial> {
     trials
 }
 
+/// The scenarios whose features a release has.
+fn scenarios_of(commit: &str) -> impl Iterator<Item = &'static Scenario> + use<> {
+    let added = [
+        ("2ca5d23", SCENARIOS),
+        ("a4be32a", from_a4be32a::SCENARIOS),
+        ("7421d15f", &[]),
+        ("43b8afe9", from_43b8afe9::SCENARIOS),
+        ("9db3a6d2", from_9db3a6d2::SCENARIOS),
+    ];
+    let Some(last) = added.iter().position(|(release, _)| *release == commit) else {
+        panic!("the release {commit} has no scenarios");
+    };
+    added.into_iter().take(last + 1).flat_map(|(_, scenarios)| scenarios)
+}
+
 /// The checks of the histories, the commands and the routes of a release after 2ca5d23.
 fn checks_of(commit: &str) -> [fn(&Site); 3] {
     match commit {
@@ -161,6 +189,11 @@ fn checks_of(commit: &str) -> [fn(&Site); 3] {
             a_released_node_reports_and_harms_no_history,
             each_command_of_43b8afe9_answers_as_it_did,
             each_route_of_43b8afe9_answers_as_it_did,
+        ],
+        "9db3a6d2" => [
+            a_released_node_reports_and_harms_no_history,
+            each_command_of_9db3a6d2_answers_as_it_did,
+            each_route_of_9db3a6d2_answers_as_it_did,
         ],
         _ => panic!("the release {commit} has no pins"),
     }
