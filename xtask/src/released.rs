@@ -30,7 +30,7 @@ pub(crate) struct Release {
     shares_dependencies: bool,
 }
 
-pub(crate) const RELEASES: [Release; 5] = [
+pub(crate) const RELEASES: [Release; 6] = [
     Release {
         commit: "7cf2303",
         programs: &["examples"],
@@ -92,6 +92,26 @@ pub(crate) const RELEASES: [Release; 5] = [
         has_postgres: true,
         shares_dependencies: true,
     },
+    Release {
+        commit: "9db3a6d2",
+        programs: &[
+            "examples",
+            "examples/consul-backend",
+            "examples/consul-hactl",
+            "examples/daemons",
+            "examples/ha-postgres",
+            "examples/kubernetes",
+            "examples/recipes",
+            "examples/tiny-backend",
+            "hactl",
+            "tests/chaos_rig",
+        ],
+        included: &[],
+        needs_protoc: false,
+        shares_redis: true,
+        has_postgres: true,
+        shares_dependencies: true,
+    },
 ];
 
 /// The packages of a release that the profile of the tests would optimise.
@@ -129,11 +149,26 @@ pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure
         write(&folder.join("Cargo.lock"), &read(&workspace.root().join("Cargo.lock"))?)?;
         let mut check = workspace.cargo(["check", "--workspace"]);
         for member in &members {
-            check.args(feature_flags(&parse(&read(&folder.join(member).join("Cargo.toml"))?)?));
+            let path = folder.join(member).join("Cargo.toml");
+            let package = with_examples_as_programs(parse(&read(&path)?)?);
+            write(&path, &package.to_string())?;
+            check.args(feature_flags(&package));
         }
         command::run(check.current_dir(&folder).env("CARGO_TARGET_DIR", workspace.target()))?;
     }
     Ok(Verdict::Passed)
+}
+
+/// Turns the examples of `package` into binaries, unless they may need its dev-dependencies.
+/// `cargo check` skips examples, and `--examples` would compile the dev-dependencies of all members.
+fn with_examples_as_programs(mut package: Table) -> Table {
+    if !package.contains_key("dev-dependencies")
+        && !package.contains_key("bin")
+        && let Some(examples) = package.remove("example")
+    {
+        package.insert("bin".to_owned(), examples);
+    }
+    package
 }
 
 /// The flags that enable each feature of `package` that builds without extra tools.
@@ -308,6 +343,15 @@ mod tests {
         let written = with_commit_in_version(root, "abc").unwrap();
         assert_eq!(written, root.replacen("0.1.0", "0.1.0+abc", 1));
         assert!(with_commit_in_version("[workspace]\n", "abc").is_err());
+    }
+
+    #[test]
+    fn old_examples_are_checked_unless_they_may_need_dev_dependencies() {
+        let plain = "[[example]]\nname = \"e\"\n";
+        let checked = with_examples_as_programs(parse(plain).unwrap());
+        assert_eq!(checked, parse("[[bin]]\nname = \"e\"\n").unwrap());
+        let with_more = parse(&format!("{plain}[dev-dependencies]\n")).unwrap();
+        assert_eq!(with_examples_as_programs(with_more.clone()), with_more);
     }
 
     #[test]
