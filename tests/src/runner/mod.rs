@@ -36,8 +36,12 @@ const THREADS: usize = 8;
 /// On a file or a server the ttl is seconds, so a case waits even more.
 const THREADS_ON_A_SLOW_STORE: usize = 16;
 
-/// The 110 nodes of this case can keep two cores so busy that the sessions of other cases expire.
-const RUNS_ALONE: &str = "partitions_in_trouble::more_members_than_fit_into_one_step_are_served";
+const RUN_ALONE: [&str; 2] = [
+    // Its 110 nodes can keep two cores so busy that the sessions of other cases expire.
+    "partitions_in_trouble::more_members_than_fit_into_one_step_are_served",
+    // It counts the workers that a quick claim wakes, and on a busy store no claim is quick.
+    "work_set_waiting::one_item_leaves_most_of_a_large_fleet_asleep",
+];
 
 /// The suite on one backend. Run it from the `main` of a test target with `harness = false`.
 ///
@@ -182,7 +186,7 @@ fn judge_in_turn(
     harness: &Arc<dyn Harness>,
     pace: &Arc<Pace>,
 ) -> Result<Completion, Failed> {
-    let begin = if case.name == RUNS_ALONE { Pace::begin_alone } else { Pace::begin };
+    let begin = if RUN_ALONE.contains(&case.name) { Pace::begin_alone } else { Pace::begin };
     let _turn = (!harness.has_virtual_time()).then(|| begin(pace));
     match judge(case, harness) {
         Verdict::Passed => Ok(Completion::Completed),

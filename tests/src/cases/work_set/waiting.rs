@@ -12,7 +12,6 @@ use tokio::task::JoinSet;
 use super::{add, ids, work};
 use crate::cases::common::counted_node;
 use crate::fixtures::Context;
-use crate::timed_out;
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -115,12 +114,10 @@ async fn one_item_leaves_most_of_a_large_fleet_asleep(cx: Context) {
     let adder = cx.node("adder").await;
     let requests = || counts.iter().map(|count| count.others()).collect::<Vec<_>>();
     // Dispatchers have to volunteer first, and a slow claim wakes another idle worker. So the case
-    // waits up to 30 items for a quick claim.
+    // tries up to 30 items.
     let mut asked = Vec::new();
     while asked.last().is_none_or(|workers| *workers > 2) {
-        if asked.len() == 30 {
-            timed_out(format!("too many of {WORKERS} workers sent requests for each item: {asked:?}"));
-        }
+        assert!(asked.len() < 30, "too many of {WORKERS} workers sent requests for each item: {asked:?}");
         let before = cx.settled("all workers are idle", requests).await;
         assert!(work(&adder).add(&format!("e-{}", asked.len()), &1).await.unwrap().is_new());
         assert!(cx.within("a worker completes the item", 10, completed.recv()).await.unwrap().is_applied());
