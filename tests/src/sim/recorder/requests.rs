@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use ha_core::spi::{Change, Collection, Entry, Outcome, Stamp, WatchEvent};
+use ha_core::spi::{Change, Collection, Entry, Operation, Outcome, Stamp, Txn, WatchEvent};
 use ha_core::{Effect, Error, ErrorKind};
 
 use crate::history::{self, Action, Event, Item, Key, Version};
@@ -18,6 +18,14 @@ pub(crate) fn too_large(value: u64) -> Bytes {
     let mut text = value.to_string().into_bytes();
     text.resize(LIMIT + 1, b' ');
     text.into()
+}
+
+/// Whether `txn` only writes a value of [`too_large`].
+pub(crate) fn is_too_large_on_purpose(txn: &Txn) -> bool {
+    let [Operation::Create { value, .. } | Operation::Update { value, .. }] = txn.operations() else {
+        return false;
+    };
+    value.len() == LIMIT + 1 && value.ends_with(b" ")
 }
 
 /// Records the requests of one session.

@@ -6,7 +6,7 @@
 //! | Z1 | once the fault has ended, each recipe works again within [`RECOVERY`], and no stall remains |
 //! | Z2 | while a recipe has not worked for that long, a node reports it |
 //! | Z3 | an outage leaves no router without its members and owners |
-//! | Z4 | no transaction names more entries than the store allows; this holds in all workloads |
+//! | Z4 | no recipe builds a transaction beyond the capabilities; this holds in all workloads |
 //! | Z5 | no partition runs twice |
 
 mod node;

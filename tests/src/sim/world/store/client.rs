@@ -24,6 +24,7 @@ use super::{clock, watch};
 use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::plan::Plan;
+use crate::sim::recorder::requests::is_too_large_on_purpose;
 use crate::sim::world::cluster::nanos;
 use crate::sim::world::network::{Channel, Link, Network};
 
@@ -379,9 +380,9 @@ impl Session for SimSession {
     }
 
     async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        // The server has the limit on values, but a higher one on entries.
-        if txn.guards().len() + txn.operations().len() > self.0.capabilities.operations_max
-            && let Err(error) = txn.check(&self.0.capabilities)
+        // The server refuses a value that is too large on purpose, and that violates nothing.
+        if let Err(error) = txn.check(&self.0.capabilities)
+            && !is_too_large_on_purpose(&txn)
         {
             self.0.wire.server.oversized.get_or_init(|| error.to_string());
             return Err(error);
