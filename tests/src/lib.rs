@@ -130,6 +130,7 @@ mod random;
 #[doc(hidden)]
 pub mod released;
 mod runner;
+mod sample;
 #[cfg(feature = "servers")]
 pub mod servers;
 #[cfg(all(feature = "sim", not(test)))]
@@ -149,6 +150,8 @@ pub use harness::{Harness, MemoryHarness, Missing, Store};
 pub use runner::Suite;
 #[doc(hidden)]
 pub use runner::{Verdict, is_short_run, judge, run, run_short};
+#[doc(hidden)]
+pub use sample::Sample;
 #[doc(hidden)]
 pub use timeout::InTime;
 pub use timeout::timed_out;

@@ -39,8 +39,7 @@ const CALLS_OF_7421D15F: &str = include_str!("../released/7421d15f/calls.sql");
 const CALLS_OF_43B8AFE9: &str = include_str!("../released/43b8afe9/calls.sql");
 const CALLS_OF_9DB3A6D2: &str = include_str!("../released/9db3a6d2/calls.sql");
 
-/// Each landing runs the tests below `transactions`.
-pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::released", run:
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("released", run:
     what_processes_of_a4be32a_held_stays_held_until_they_are_gone,
     what_a4be32a_stored_is_there_after_its_processes_have_ended,
     what_transactions_added_and_completed_under_a4be32a_counts,

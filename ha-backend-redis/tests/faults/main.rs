@@ -21,7 +21,7 @@ mod turns;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{holder, run_trials, trial, trials};
+use ha_conformance::servers::{holder, run_trials_always_with, trial, trials};
 use libtest_mimic::Trial;
 
 /// Fewer than a suite has: each test brings up to six servers, and several holders.
@@ -29,6 +29,8 @@ const THREADS: usize = 6;
 
 /// What the tests need: the compiler makes clocks of their own for servers.
 const PROGRAMS: [&str; 2] = ["redis-server", "cc"];
+
+const OF_THE_MANUAL: &str = "deployments::the_manual_says_what_is_tested";
 
 fn main() -> ExitCode {
     if let Some(ended) = holder::main(servers::connect) {
@@ -51,9 +53,9 @@ fn main() -> ExitCode {
     }
     let cells = deployments::cells().filter(|cell| !is_short || cell.is_of_a_common_setup());
     let cells = cells.map(|cell| trial(cell.name(), &PROGRAMS, move || cell.test()));
-    let manual = Trial::test("deployments::the_manual_says_what_is_tested", || {
+    let manual = Trial::test(OF_THE_MANUAL, || {
         deployments::the_manual_says_so();
         Ok(())
     });
-    run_trials(THREADS, cells.chain(plain).chain([manual]).collect())
+    run_trials_always_with(&[OF_THE_MANUAL], THREADS, cells.chain(plain).chain([manual]).collect())
 }

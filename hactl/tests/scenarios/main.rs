@@ -1,6 +1,8 @@
 //! `hactl` as operators use it: real processes, on a file and on etcd, with nginx and HAProxy.
 //!
 //! By default only the scenarios in [`SHORT`] run; `HA_TEST_ALL=1` or a filter selects from all.
+//! `HA_TEST_SAMPLE` adds a share of the others.
+//!
 //! With `HA_SOAK=1` the scenarios run all their rounds and print their measurements. With
 //! `HA_TEST_STORE=zk`, `redis` or `postgres`, the etcd scenarios run on that store instead.
 #![expect(clippy::unwrap_used, reason = "a scenario fails by panicking")]
@@ -45,7 +47,7 @@ mod work_sets;
 use std::process::ExitCode;
 
 use ha_conformance::Missing;
-use ha_conformance::servers::{Program, need, run_trials, trial};
+use ha_conformance::servers::{Program, need, run_trials_always_with, trial};
 use libtest_mimic::Trial;
 
 use site::{Site, Store};
@@ -156,7 +158,7 @@ fn main() -> ExitCode {
     } else if std::env::var_os("HA_TEST_ALL").is_some_and(|value| value == "rest") {
         trials.retain(|trial| !SHORT.contains(&trial.name()));
     }
-    run_trials(THREADS, trials)
+    run_trials_always_with(&SHORT, THREADS, trials)
 }
 
 /// The store to use instead of etcd.

@@ -5,6 +5,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use ha_conformance::Sample;
 use ha_conformance::sim::batch::{self, Batch};
 use ha_conformance::sim::{Counters, Defect, Settings, Subject, run};
 
@@ -23,6 +24,7 @@ Runs the recipes in a simulated world, where a seed decides everything.
   --span SECONDS       the virtual time of a run (default: 60); another span gives another run
   --threads N          how many seeds run at a time (default: 2)
   --defect NAME        plant this defect
+  --sample 1/N@TEXT    with defects: plant one in N of them; the text chooses which
   --digest             print the digest of the batch, which is equal for equal runs
   --commit ID          the commit under test, for the line that replays a failure
 
@@ -42,6 +44,7 @@ struct Arguments {
     history: bool,
     digest: bool,
     defects: bool,
+    sample: Option<Sample>,
     commit: Option<String>,
 }
 
@@ -73,6 +76,7 @@ fn parse() -> Result<Option<Arguments>, String> {
             }
             "--threads" => parsed.batch.threads = number(value())?.max(1),
             "--commit" => parsed.commit = Some(value()?),
+            "--sample" => parsed.sample = Some(value()?.parse()?),
             "--history" => parsed.history = true,
             "--digest" => parsed.digest = true,
             "defects" | "zoo" => parsed.defects = true,
@@ -94,6 +98,9 @@ fn parse() -> Result<Option<Arguments>, String> {
         return Err(
             "defects with --span: the known seeds catch their defects only with the default span".to_owned()
         );
+    }
+    if parsed.sample.is_some() && (!parsed.defects || parsed.settings.defect.is_some()) {
+        return Err("--sample chooses among all defects; use it with `defects`, and without --defect".into());
     }
     parsed.batch.count = parsed.count.unwrap_or(if parsed.defects { 2_000 } else { parsed.batch.count });
     Ok(Some(parsed))
@@ -147,11 +154,7 @@ fn many(arguments: &Arguments) -> bool {
         println!("{name}: {} seeds from {from}, {} failed", outcome.seeds, outcome.failed.len());
         for report in outcome.failed.iter().take(10) {
             print!("{report}");
-            let at = arguments
-                .commit
-                .as_ref()
-                .map_or(String::new(), |commit| format!("git checkout {commit} && "));
-            println!("  replay: {at}cargo xtask sim --recipe {name} --seed {}{span}", report.seed);
+            print_replay(arguments, &format!("--recipe {name} --seed {}{span}", report.seed));
         }
         for counter in &outcome.missing {
             println!("  never happened: {}", counter.text());
@@ -172,18 +175,36 @@ fn many(arguments: &Arguments) -> bool {
 
 /// Shows which seed catches each planted defect.
 fn defects(arguments: &Arguments) -> bool {
-    let (mut caught, mut missed) = (0, 0);
+    let mut caught = 0;
+    let mut missed = Vec::new();
     println!("| defect | caught by | at seed | invariants |\n|---|---|---|---|");
-    let chosen = arguments.settings.defect;
-    for defect in Defect::all().filter(|defect| chosen.is_none_or(|chosen| chosen == *defect)) {
+    for defect in chosen_defects(arguments) {
         if let Some(catch) = batch::catch(&arguments.batch, defect) {
             println!("| {defect} | {} | {} | {} |", catch.subject, catch.seed, catch.invariants.join(", "));
             caught += 1;
         } else {
             println!("| {defect} | **not caught in {} seeds** | | |", arguments.batch.count);
-            missed += 1;
+            missed.push(defect);
         }
     }
-    println!("\n{caught} caught, {missed} not caught");
-    missed == 0
+    println!("\n{caught} caught, {} not caught", missed.len());
+    for defect in &missed {
+        let Batch { from, count, .. } = arguments.batch;
+        print_replay(arguments, &format!("defects --defect {defect} --from {from} --count {count}"));
+    }
+    missed.is_empty()
+}
+
+fn chosen_defects(arguments: &Arguments) -> Vec<Defect> {
+    if let Some(defect) = arguments.settings.defect {
+        return vec![defect];
+    }
+    let Some(sample) = arguments.sample else { return Defect::all().collect() };
+    let share = sample.choose(Defect::all().map(|defect| defect.to_string()));
+    Defect::all().filter(|defect| share.contains(&defect.to_string())).collect()
+}
+
+fn print_replay(arguments: &Arguments, options: &str) {
+    let checkout = arguments.commit.as_ref().map(|commit| format!("git checkout {commit} && "));
+    println!("  replay: {}cargo xtask sim {options}", checkout.unwrap_or_default());
 }

@@ -104,6 +104,9 @@ impl Suite {
     /// With `HA_TEST_ALL=1` in the environment it runs all cases. With `HA_TEST_ALL=contract` it
     /// adds only those that test the backend without a recipe, which suits a second setup of the
     /// same store. Without that variable, a filter on the command line chooses among all cases.
+    ///
+    /// With `HA_TEST_SAMPLE=1/5@TEXT` it runs the cases of `contract` and a fifth of the others. The
+    /// text chooses that fifth, so the hash of a commit gives each merge another one.
     #[must_use]
     #[cfg_attr(not(debug_assertions), inline)]
     pub fn run_short(self) -> ExitCode {

@@ -7,6 +7,7 @@ use crate::fixtures::Context;
 const CASES: &[Case] = &[
     Case::new("sample::first", "G1", &[], passes),
     Case::new("sample::second", "G1", &[], passes),
+    Case::new("sample::third", "G1", &[], passes),
     Case::new("sample::needs_a_cut", "G2", &[Need::Fault(FaultKind::Cut)], passes),
     Case::new("sample::needs_a_rollback", "G3", &[Need::Fault(FaultKind::Forget)], passes),
 ];

@@ -58,6 +58,8 @@ pub use launch::process::Process;
 pub use launch::program::Program;
 pub use proxy::{Direction, Proxy};
 #[doc(hidden)]
+pub use trial::run_trials_always_with;
+#[doc(hidden)]
 pub use trial::within as run_within;
 pub use trial::{Test, need, run_trials, trial, trials};
 

@@ -15,6 +15,7 @@ use super::Program;
 use super::launch::watchdog::Watchdog;
 use crate::harness::{Missing, missing_is_a_failure};
 use crate::panics::Panics;
+use crate::sample::Sample;
 
 /// A test that takes longer is stuck. Waiting for it would hold back the results of the other
 /// tests.
@@ -81,11 +82,30 @@ pub fn trials(programs: &'static [&'static str], tests: &[&[Test]]) -> Vec<Trial
 }
 
 /// Runs `trials` as the command line says, and at most `threads` at a time.
+///
+/// With `HA_TEST_SAMPLE=1/5@TEXT` in the environment it runs a fifth of them, which the text
+/// chooses. The tests of released data, whose names begin with `released::`, always run.
 #[must_use]
 pub fn run_trials(threads: usize, trials: Vec<Trial>) -> ExitCode {
+    run_trials_always_with(&[], threads, trials)
+}
+
+/// Like [`run_trials`], but each sample also has the trials called `always`.
+#[must_use]
+pub fn run_trials_always_with(always: &[&str], threads: usize, mut trials: Vec<Trial>) -> ExitCode {
+    if let Some(sample) = Sample::requested() {
+        keep_share(&mut trials, sample, always);
+    }
     let mut arguments = Arguments::from_args();
     arguments.test_threads = Some(arguments.test_threads.map_or(threads, |asked| asked.min(threads)));
     libtest_mimic::run(&arguments, trials).exit_code()
+}
+
+fn keep_share(trials: &mut Vec<Trial>, sample: Sample, always: &[&str]) {
+    let is_optional = |name: &str| !name.starts_with("released::") && !always.contains(&name);
+    let optional = trials.iter().map(Trial::name).filter(|name| is_optional(name));
+    let share = sample.choose(optional.map(str::to_owned));
+    trials.retain(|trial| !is_optional(trial.name()) || share.contains(trial.name()));
 }
 
 /// Runs `test`, and distinguishes a missing server from a failure.
@@ -135,6 +155,17 @@ mod tests {
         assert_eq!(complete(true, test).err().unwrap().message(), Some("no etcd here"));
         assert!(matches!(complete(false, || Ok(())), Ok(Completion::Completed)));
         assert!(catch_unwind(|| complete(false, || panic!("a defect"))).is_err());
+    }
+
+    #[test]
+    fn a_sample_has_the_pins_and_the_named_trials_and_a_share_of_the_others() {
+        for run in 0..10 {
+            let names = ["released::dump", "quick", "a", "b", "c", "d"];
+            let mut trials = Vec::from(names.map(|name| Trial::test(name, || Ok(()))));
+            keep_share(&mut trials, format!("1/2@{run}").parse().unwrap(), &["quick"]);
+            let kept = Vec::from_iter(trials.iter().map(Trial::name));
+            assert!(matches!(kept[..], ["released::dump", "quick", _, _]), "{kept:?}");
+        }
     }
 
     #[test]

@@ -72,7 +72,8 @@ fn main() -> ExitCode {
 /// Returns whether the suite has passed, and its output.
 fn suite(adapter: &str, argument: &str) -> (bool, String) {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    let output = command.env(ADAPTER, adapter).env_remove("HA_TEST_ALL").arg(argument).output().unwrap();
+    command.env(ADAPTER, adapter).env_remove("HA_TEST_ALL").env_remove("HA_TEST_SAMPLE");
+    let output = command.arg(argument).output().unwrap();
     (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
