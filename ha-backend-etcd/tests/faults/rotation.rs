@@ -1,13 +1,11 @@
 //! Passwords that change while a node runs.
 
-use std::sync::Arc;
-
-use ha_backend_etcd::{EtcdBackend, EtcdConfig};
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::rotation::Account;
 use ha_conformance::servers::testbed;
 
 use super::operator::{Operator, protect};
+use super::url::{open, with_client};
 use super::{Test, site};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("rotation", testbed::run:
@@ -21,7 +19,7 @@ fn protected() -> (Etcd, Account) {
     let etcd = site::start(Etcd::builder().argument("--bcrypt-cost=4"));
     protect(&etcd);
     let url = site::url(&etcd).replace("etcd://", "etcd://app@");
-    (etcd, Account::new(&url, FIRST, |url| Arc::new(EtcdBackend::new(EtcdConfig::from_url(url).unwrap()))))
+    (etcd, Account::new(&with_client(&url), FIRST, open))
 }
 
 async fn a_node_follows_its_password_file() {

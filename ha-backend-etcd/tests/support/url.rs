@@ -20,5 +20,16 @@ pub(crate) fn url_of(servers: impl Iterator<Item = SocketAddr>) -> String {
 
 /// A backend, as a process builds it from its URL.
 pub(crate) fn connect(url: &str) -> Arc<dyn Backend> {
-    Arc::new(EtcdBackend::new(EtcdConfig::from_url(&StoreUrl::parse(url).unwrap()).unwrap()))
+    open(&StoreUrl::parse(&with_client(url)).unwrap())
+}
+
+pub(crate) fn open(url: &StoreUrl) -> Arc<dyn Backend> {
+    Arc::new(EtcdBackend::new(EtcdConfig::from_url(url).unwrap()))
+}
+
+/// Adds the option `client`, if `HA_TEST_ETCD_CLIENT` is set.
+pub(crate) fn with_client(url: &str) -> String {
+    let Ok(client) = std::env::var("HA_TEST_ETCD_CLIENT") else { return url.to_owned() };
+    let separator = if url.contains('?') { '&' } else { '?' };
+    format!("{url}{separator}client={client}")
 }
