@@ -108,7 +108,10 @@ impl<'a> Changes<'a> {
     fn add_library(&mut self, packages: &'a [Package], changed: &'a Package) {
         self.lints.insert("doc");
         self.add_unit_tests(changed);
-        self.beyond.extend((changed.is_published && changed.library.is_some()).then_some("api"));
+        // A macro, a derive or a re-export can change a public item from any line of a library.
+        if changed.is_published && changed.library.is_some() {
+            self.lints.insert("api");
+        }
         for package in dependents(packages, &changed.name) {
             self.programs.extend(package.programs.iter().filter(|program| program.is_quick));
             self.docs.extend(package.library.is_some().then_some(package.folder.as_path()));
@@ -236,6 +239,22 @@ mod tests {
             for needed in ["ha_core", "memory", "sim", "etcd_conformance", "zk_conformance", "hactl"] {
                 assert!(checks.contains(needed), "{file} needs {needed}: {checks}");
             }
+        }
+    }
+
+    #[test]
+    fn the_listing_of_the_api_is_checked_if_a_public_item_may_have_changed() {
+        let needs_api = |file| checks(file).starts_with("lints: api");
+        for file in [
+            "ha-core/src/lock/mod.rs",
+            "ha-backend-zk/lite/src/lib.rs",
+            "ha-toolkit/Cargo.toml",
+            "Cargo.toml",
+        ] {
+            assert!(needs_api(file), "{file}");
+        }
+        for file in ["ha-core/src/url/tests.rs", "examples/src/lib.rs", "xtask/src/main.rs", "README.md"] {
+            assert!(!needs_api(file), "{file}");
         }
     }
 

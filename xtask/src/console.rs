@@ -12,7 +12,7 @@ use crate::apt::create_directory;
 use crate::failure::Failure;
 use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
-use crate::{command, javascript, setup};
+use crate::{command, executables, javascript, setup};
 
 pub(crate) const FOLDER: &str = "ha-console";
 pub(crate) const PLAYWRIGHT: &str = "playwright-core@1.66.1";
@@ -83,9 +83,6 @@ pub(crate) fn benchmark(workspace: &Workspace, stores: &[&str]) -> Result<Comman
 /// Builds the test binaries while it downloads the browser. Returns a Node.js command with the
 /// environment variables that `tests/browser/harness.mjs` reads.
 fn node(workspace: &Workspace) -> Result<Command, Failure> {
-    // Building an example makes cargo use the features of the tests, so nothing is recompiled.
-    let mut cargo = workspace.cargo_on_all(&["build", "--profile", "test"]);
-    cargo.args(["--example", "console_scenes", "--bin", "hactl", "--bin", "platform"]);
     let (built, fetched) = thread::scope(|scope| {
         let fetching = scope.spawn(|| {
             Ok::<_, Failure>((
@@ -93,7 +90,8 @@ fn node(workspace: &Workspace) -> Result<Command, Failure> {
                 javascript::install(workspace, "browser", &[PLAYWRIGHT])?,
             ))
         });
-        (command::run(&mut cargo), fetching.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        let built = executables::build_products(workspace);
+        (built, fetching.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     });
     let (chromium, npm) = built.and(fetched)?;
     let pictures = workspace.target().join("console");

@@ -1,5 +1,6 @@
 //! Checks the dependency trees: the core has no client library, the toolkit has one TLS provider, a
-//! default build needs no extra tool, SQLite has the WAL fix, and every licence is permissive.
+//! default build needs no extra tool, the README's first command builds no backend, SQLite has the
+//! WAL fix, and every licence is permissive.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -40,6 +41,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let everything = packages(&everything);
     one_tls_provider(&everything)?;
     one_build(workspace)?;
+    first_command_is_small(workspace)?;
     let lock = fs::read_to_string(workspace.root().join("Cargo.lock"));
     fixed_sqlite(&lock.map_err(Failure::because("read Cargo.lock"))?)?;
     println!("ha-core: {} packages, no client library; hactl: {} packages", core.len(), everything.len());
@@ -58,7 +60,7 @@ fn fixed_sqlite(lock: &str) -> Result<(), Failure> {
     )))
 }
 
-/// Checks that plain `cargo test`, whose build CI reuses, has all features and needs no extra tool.
+/// Checks that plain `cargo test` has all features and needs no extra tool.
 fn one_build(workspace: &Workspace) -> Result<(), Failure> {
     let format = ["--workspace", "--format", "{p} {f}"];
     let plain = command::capture(workspace.cargo(["tree", "--locked", "--prefix", "none"]).args(format))?;
@@ -74,6 +76,29 @@ fn one_build(workspace: &Workspace) -> Result<(), Failure> {
             "plain `cargo test` lacks the feature `{feature}` of {member}; turn it on by a dev-dependency of ha-examples"
         ))),
     }
+}
+
+/// Checks that the README's first command builds no client library and no TLS provider.
+fn first_command_is_small(workspace: &Workspace) -> Result<(), Failure> {
+    let readme = fs::read_to_string(workspace.root().join("README.md"));
+    let readme = readme.map_err(Failure::because("read README.md"))?;
+    let mut cargo = workspace.cargo_on_all(&["tree", "--prefix", "none"]);
+    if let Some(package) = package_of_first_command(&readme) {
+        cargo.args(["--package", package]);
+    }
+    let tree = command::capture(&mut cargo)?;
+    let built = packages(&tree);
+    match CLIENT_LIBRARIES.iter().chain(TLS_PROVIDERS).find(|name| built.contains(*name)) {
+        None => Ok(()),
+        Some(name) => Err(Failure::new(format!(
+            "the README's first command builds `{name}`; choose a package without it by `-p`"
+        ))),
+    }
+}
+
+fn package_of_first_command(readme: &str) -> Option<&str> {
+    let command = readme.lines().find(|line| line.starts_with("cargo "))?;
+    command.split_whitespace().skip_while(|word| *word != "-p").nth(1)
 }
 
 /// The members and their features, in lines like `ha-core v0.1.0 (/path) cron,tls`.
@@ -164,6 +189,12 @@ mod tests {
     fn the_features_of_members_are_read_without_those_of_transports() {
         let tree = "hactl v0.1.0 (/x/hactl) etcd,etcd-client (*)\nxtask v0.1.0 (/x/xtask) \nlog v0.4.0 std\n";
         assert_eq!(features_of_members(tree), [("hactl", "etcd")].into());
+    }
+
+    #[test]
+    fn only_the_first_command_of_the_readme_names_the_package() {
+        assert_eq!(package_of_first_command("```sh\ncargo run -p a --example b\ncargo run -p c"), Some("a"));
+        assert_eq!(package_of_first_command("```sh\ncargo run --example b\ncargo run -p c"), None);
     }
 
     #[test]

@@ -2,10 +2,10 @@
 
 use std::process::Command;
 
-use crate::command;
 use crate::failure::Failure;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
+use crate::{command, executables};
 
 /// The Cargo examples, each with texts that it must print, and how often. The test program `short`
 /// checks the order and the tokens of the first two.
@@ -35,7 +35,7 @@ const SERVICES: &[(&str, &[&str])] = &[
 
 /// Runs the example of each core recipe, from the build of the tests.
 pub(crate) fn recipes(workspace: &Workspace) -> Result<Verdict, Failure> {
-    command::run(&mut workspace.cargo_on_all(&["build", "--profile", "test", "--examples"]))?;
+    executables::build_products(workspace)?;
     for (name, expected) in RECIPES {
         let example = workspace.target().join("debug/examples").join(name);
         let output = command::capture(Command::new("timeout").arg("60").arg(example))?;

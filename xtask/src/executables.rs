@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use serde_json::Value;
@@ -13,36 +14,36 @@ use serde_json::Value;
 use crate::command;
 use crate::failure::Failure;
 use crate::packages::{Kind, Program};
-use crate::transport::Transport;
+use crate::transport::{Build, Transport};
 use crate::workspace::Workspace;
 
-/// The executables that this process has built, keyed by transport and crate root.
-static BUILT: Mutex<BTreeMap<(Transport, PathBuf), PathBuf>> = Mutex::new(BTreeMap::new());
+/// The executables that this process has built, keyed by build and crate root.
+static BUILT: Mutex<BTreeMap<(Build, PathBuf), PathBuf>> = Mutex::new(BTreeMap::new());
+
+/// Whether this process has run [`build_products`].
+static HAS_PRODUCTS: AtomicBool = AtomicBool::new(false);
 
 /// Builds those of `programs` that this process has not built yet, in one call of cargo.
 pub(crate) fn build(workspace: &Workspace, programs: &[&Program]) -> Result<(), Failure> {
-    build_on(Transport::Default, workspace, programs)
+    build_on(Build::Usual, workspace, programs)
 }
 
-/// Like `build`, for any transport.
-pub(crate) fn build_on(
-    transport: Transport,
-    workspace: &Workspace,
-    programs: &[&Program],
-) -> Result<(), Failure> {
-    let key = |source: &Path| (transport.build(), source.to_owned());
+/// Like `build`, for any choice of members.
+pub(crate) fn build_on(build: Build, workspace: &Workspace, programs: &[&Program]) -> Result<(), Failure> {
+    let key = |source: &Path| (build, source.to_owned());
     let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
     let mut missing: Vec<_> = programs.iter().filter(|it| !built.contains_key(&key(&it.source))).collect();
     if missing.is_empty() {
         return Ok(());
     }
     let mut cargo =
-        transport.cargo(workspace, &["test", "--no-run", "--message-format=json-render-diagnostics"])?;
+        build.cargo(workspace, &["test", "--no-run", "--message-format=json-render-diagnostics"])?;
     // Cargo cannot choose among libraries without choosing packages, which would change the
     // features. `--tests` chooses what plain `cargo test` runs, and `--lib` all libraries.
-    let is_every_quick_one = workspace.programs()?.all(|it| !it.is_quick || missing.contains(&&it));
-    cargo.args(is_every_quick_one.then_some("--tests"));
-    missing.retain(|program| !(is_every_quick_one && program.is_quick));
+    if workspace.programs()?.all(|it| it.is_quick == missing.contains(&&it)) {
+        cargo.arg("--tests");
+        missing.clear();
+    }
     if missing.iter().any(|program| program.kind == Kind::Library) {
         cargo.arg("--lib");
     }
@@ -59,6 +60,19 @@ pub(crate) fn build_on(
     Ok(())
 }
 
+/// Builds what tests in other languages start: the examples, `hactl`, `platform` and the library of
+/// `hatk`. They are in `target/debug` afterwards.
+pub(crate) fn build_products(workspace: &Workspace) -> Result<(), Failure> {
+    if HAS_PRODUCTS.load(Ordering::SeqCst) {
+        return Ok(());
+    }
+    // With `--examples` cargo uses the features of the tests, so nothing is recompiled.
+    let mut cargo = Build::Usual.cargo(workspace, &["build", "--profile", "test"])?;
+    command::run(cargo.args(["--lib", "--examples", "--bin", "hactl", "--bin", "platform"]))?;
+    HAS_PRODUCTS.store(true, Ordering::SeqCst);
+    Ok(())
+}
+
 /// The command that runs `program` as cargo would. It builds the program if need be.
 pub(crate) fn command(workspace: &Workspace, program: &Program) -> Result<Command, Failure> {
     command_on(Transport::Default, workspace, program)
@@ -70,7 +84,7 @@ pub(crate) fn command_on(
     workspace: &Workspace,
     program: &Program,
 ) -> Result<Command, Failure> {
-    build_on(transport, workspace, &[program])?;
+    build_on(transport.build(), workspace, &[program])?;
     let built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
     let Some(executable) = built.get(&(transport.build(), program.source.clone())) else {
         return Err(Failure::new(format!("cargo has built no test program of {}", program.source.display())));

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::python::Environment;
 use crate::stage::{Tier, Verdict};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{command, conda, second_try, setup};
+use crate::{command, conda, executables, second_try, setup};
 
 pub(crate) const FOLDER: &str = "ha-python";
 
@@ -33,7 +33,8 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     if tier == Tier::Full {
         setup::fetch(workspace, &FURTHER_SERVERS)?;
     }
-    let (environment, built) = beside(|| test_environment(workspace), || build_as_tests(workspace));
+    let (environment, built) =
+        beside(|| test_environment(workspace), || executables::build_products(workspace));
     let (environment, site) = (environment?, built.and_then(|()| lay_out(workspace, "debug"))?);
     let python = || {
         let mut python = python_for_tests(workspace, &environment);
@@ -50,7 +51,7 @@ pub(crate) fn pythons_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
     // This also installs the old tooz.
     test_environment(workspace)?;
-    build_as_tests(workspace)?;
+    executables::build_products(workspace)?;
     let site = lay_out(workspace, "debug")?;
     on_other_pythons(workspace, |version, python, requirements| {
         let environment = Environment::create(python, own(workspace, &format!("environment-{version}")))?;
@@ -138,12 +139,6 @@ fn run_tests(workspace: &Workspace, python: impl Fn() -> Command + Sync) -> Resu
 pub(crate) fn pytest(mut python: Command, cache: &Path) -> Command {
     python.args(["-m", "pytest", "--quiet", "-o"]).arg(format!("cache_dir={}", cache.display()));
     python
-}
-
-fn build_as_tests(workspace: &Workspace) -> Result<(), Failure> {
-    // With `--examples` cargo uses the features of the tests, so nothing is recompiled.
-    let mut cargo = workspace.cargo_on_all(&["build", "--profile", "test"]);
-    command::run(cargo.args(["--lib", "--examples", "--bin", "hactl"]))
 }
 
 pub(crate) fn test_environment(workspace: &Workspace) -> Result<Environment, Failure> {

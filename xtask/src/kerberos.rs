@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::apt::create_directory;
 use crate::failure::Failure;
 use crate::stage::Verdict;
+use crate::transport::Build;
 use crate::workspace::Workspace;
 use crate::{command, setup};
 
@@ -43,7 +44,7 @@ pub(crate) fn stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &["zookeeper"])?;
     let variables = set_up(workspace)?;
     let run = |subcommand: &[&str], rest: &[&str]| {
-        let mut cargo = workspace.cargo_on_all(subcommand);
+        let mut cargo = Build::Usual.cargo(workspace, subcommand)?;
         cargo.args(["--features", "hactl/kerberos", "--test", PROGRAM]).args(rest);
         command::run(cargo.envs(variables.iter().cloned()))
     };

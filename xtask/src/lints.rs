@@ -1,9 +1,12 @@
 //! Runs rustfmt and clippy on all code.
 
+use std::path::Path;
+use std::process::Command;
+
 use crate::failure::Failure;
 use crate::packages::{Kind, Program};
 use crate::stage::Verdict;
-use crate::transport::with_etcd_client;
+use crate::transport::Build;
 use crate::workspace::Workspace;
 use crate::{command, kerberos};
 
@@ -22,18 +25,20 @@ pub(crate) fn fmt(workspace: &Workspace) -> Result<Verdict, Failure> {
 
 pub(crate) fn clippy(workspace: &Workspace) -> Result<Verdict, Failure> {
     for targets in all_targets(workspace)? {
-        let mut clippy = workspace.cargo_with_kubernetes(&["clippy", "--profile", "test"]);
+        let mut clippy = Build::WithKube.cargo(workspace, &["clippy", "--profile", "test"])?;
         command::run(clippy.args(targets).args(["--", "-D", "warnings"]))?;
     }
     Ok(Verdict::Passed)
 }
 
-/// Runs clippy, including the code behind the feature `etcd-client`. It needs `protoc`.
-pub(crate) fn clippy_with_etcd_client(workspace: &Workspace) -> Result<Verdict, Failure> {
-    clippy(workspace)?;
-    // The other features stay the same, so most dependencies are checked only once.
-    let mut clippy =
-        with_etcd_client(workspace, workspace.cargo_with_kubernetes(&["clippy", "--profile", "test"]))?;
-    command::run(clippy.args(["--lib", "--test", "etcd_faults", "--", "-D", "warnings"]))?;
-    Ok(Verdict::Passed)
+/// Lets `cargo` check the members as [`clippy`] does. It then reuses those results, which saves
+/// minutes. If a later clippy has other variables, the members are only checked again.
+pub(crate) fn reuse_results_of_clippy(cargo: &mut Command) -> Result<(), Failure> {
+    let sysroot = command::capture(Command::new("rustc").args(["--print", "sysroot"]))?;
+    let driver = Path::new(sysroot.trim()).join("bin/clippy-driver");
+    if driver.exists() {
+        cargo.env("RUSTC_WORKSPACE_WRAPPER", driver);
+        cargo.env("CLIPPY_ARGS", "-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
+    }
+    Ok(())
 }

@@ -48,6 +48,7 @@ mod quick;
 mod release;
 mod released;
 mod retries;
+mod sample;
 mod second_try;
 mod setup;
 mod sim;
@@ -71,11 +72,12 @@ cargo xtask <command>
   verify [--since commit]
                       before each commit: the lints and the tests that the changed files can break
   verify stage ..     some of these checks, whole
-  ci [--skip stage] [stage ..]
-                      before each merge: test, lints, docs, fuzzing, simulation, and the whole suite and
-                      the faults on one setup of each backend
+  ci [--sample commit] [--skip stage] [stage ..]
+                      before each merge: lints, docs, the oldest Rust, the tests of `test`, and the contract
+                      on one setup of each backend. Of the other cases, faults, planted defects and seeds it
+                      runs a share, which the hash of the last commit chooses, or that of --sample
   ci --full [--again | --table] [part ..]
-                      all of that, every further setup, and the programs of earlier releases, in parts of at most
+                      all of that whole, every further setup, and the programs of earlier releases, in parts of at most
                       20 minutes. It leaves out parts that have passed for the present sources, except with
                       --again; --table only shows what has run. `etcd` chooses all parts called `etcd-…`
   ci --groups [--full]
@@ -145,13 +147,13 @@ fn main() -> ExitCode {
 
 fn run(arguments: &[&str]) -> Result<(), Failure> {
     match arguments {
-        ["test"] => quick::stage(&Workspace::load()?, stage::Tier::Ci).map(drop),
+        ["test"] => quick::all(&Workspace::load()?).map(drop),
         ["test", "--rest"] => quick::rest(&Workspace::load()?).map(drop),
         ["api"] => api::write_listing(&Workspace::load()?),
         ["fetch", names @ ..] if !names.is_empty() => setup::fetch(&Workspace::load()?, names),
         ["verify", names @ ..] => verify::run(&Workspace::load()?, names),
         ["ci", "--groups", arguments @ ..] => ci::print_groups(arguments),
-        ["ci", names @ ..] => ci::run(&Workspace::load()?, names),
+        ["ci", names @ ..] => ci::run(Workspace::load()?.with_etcd_client(), names),
         ["fix"] => fix::run(&Workspace::load()?),
         ["bench", arguments @ ..] => bench::run(&Workspace::load()?, arguments),
         ["package"] => package::run(&Workspace::load()?),
@@ -174,7 +176,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
             soak::upgrade(&Workspace::load()?, soak::Part::Workers, choice)
         }
         ["soak", "upgrade", choice @ ..] => soak::upgrade(&Workspace::load()?, soak::Part::All, choice),
-        ["soak", "matrix", names @ ..] => soak::matrix(&Workspace::load()?, names),
+        ["soak", "matrix", names @ ..] => soak::matrix(&Workspace::load()?.with_etcd_client(), names),
         ["soak", "trackers", stores @ ..] => soak::trackers(&Workspace::load()?, stores),
         ["soak", name] => soak::by_name(&Workspace::load()?, name),
         ["sim", arguments @ ..] => sim::run(&Workspace::load()?, arguments),

@@ -14,6 +14,8 @@ pub(crate) struct Package {
     pub(crate) folder: PathBuf,
     /// The name of its library, if it has one.
     pub(crate) library: Option<String>,
+    /// The names of the binaries that `cargo doc` documents.
+    pub(crate) documented_binaries: Vec<String>,
     pub(crate) is_published: bool,
     pub(crate) features: Vec<String>,
     pub(crate) programs: Vec<Program>,
@@ -76,9 +78,11 @@ impl Package {
         };
         let name = text(&package["name"]).to_owned();
         let targets = list(&package["targets"]);
+        let documented = targets.iter().filter(|it| it["kind"][0] == "bin" && it["doc"] == true);
         Self {
             name,
             library: targets.iter().find(|it| it["kind"][0] == "lib").map(|it| text(&it["name"]).to_owned()),
+            documented_binaries: documented.map(|it| text(&it["name"]).to_owned()).collect(),
             is_published: package["publish"].is_null(),
             features: package["features"].as_object().into_iter().flat_map(|it| it.keys().cloned()).collect(),
             programs: targets.iter().filter_map(program).collect(),

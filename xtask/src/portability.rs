@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::failure::Failure;
-use crate::stage::Verdict;
+use crate::stage::{Tier, Verdict};
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{command, conda, setup};
 
@@ -24,15 +24,28 @@ const PORTABLE: [&str; 2] = [
     "--features=cron,etcd,local,metrics,postgres,redis,tower,zk,zookeeper-client",
 ];
 
-/// Builds all libraries and programs, with each feature that needs no extra tool.
-pub(crate) fn oldest_rust(workspace: &Workspace) -> Result<Verdict, Failure> {
+/// Type-checks the published crates and `hactl`, with each feature that needs no extra tool. The full
+/// check builds and links all libraries and programs.
+pub(crate) fn oldest_rust(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     let version = workspace.setting("rust-version")?;
     let Some(rust) = conda::environment(workspace, "rust-oldest", &[format!("rust={version}")])? else {
         return without_micromamba();
     };
-    let mut build = cargo(workspace, &rust, "oldest-rust");
-    build.args(["build", "--locked", "--workspace"]);
-    command::run(build.args(workspace.packages()?.iter().flat_map(|package| package.feature_flags())))?;
+    let mut packages = Vec::from_iter(workspace.packages()?);
+    let mut command;
+    if tier == Tier::Ci {
+        packages.retain(|package| package.is_published || package.name == "hactl");
+        command = cargo(workspace, &rust, "oldest-rust-check");
+        // Only for the largest library, because macros link the C code of other crates.
+        command.arg("check").env("AWS_LC_SYS_CC", idle_compiler(workspace)?);
+    } else {
+        command = cargo(workspace, &rust, "oldest-rust");
+        command.arg("build");
+    }
+    for package in packages {
+        command.args(["--package", &package.name]).args(package.feature_flags());
+    }
+    command::run(command.arg("--locked"))?;
     Ok(Verdict::Passed)
 }
 
@@ -64,7 +77,7 @@ fn cargo(workspace: &Workspace, rust: &Path, folder: &str) -> Command {
     cargo
 }
 
-/// The build script of `aws-lc-sys` compiles C even for a check, and this machine lacks the headers
+/// Build scripts compile C even for a check. That takes minutes, and this machine lacks the headers
 /// of the other systems. A check never reads the object files, so empty ones suffice.
 fn idle_compiler(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let path = workspace.target().join("tools/conda/idle-cc");

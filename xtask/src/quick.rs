@@ -10,9 +10,10 @@ use std::time::Duration;
 
 use crate::failure::Failure;
 use crate::outcome::{self, Outcome};
-use crate::packages::Program;
+use crate::packages::{Kind, Program};
 use crate::stage::{Tier, Verdict, now};
 use crate::suite::SUITES;
+use crate::transport::Build;
 use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{command, executables, second_try, setup};
 
@@ -64,15 +65,51 @@ const TESTS_PER_DOT: usize = 20;
 /// The programs of the alias `cargo quick-test`. They are never retried.
 const OF_QUICK_TEST: [&str; 4] = ["memory", "mutants", "sim", "local_processes"];
 
-/// In the full check, this leaves out the programs that another part runs whole on the same setup.
-pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    let elsewhere = SUITES.iter().filter(|_| tier == Tier::Full).flat_map(|suite| suite.runs(Tier::Ci));
-    run_all_but(workspace, &Vec::from_iter(elsewhere.map(|run| run.program)))
+/// The programs of `cargo xtask test` that only compute, except those of `cargo quick-test`.
+const OF_FIXED_SEEDS: [&str; 1] = ["sim_regressions"];
+
+pub(crate) fn all(workspace: &Workspace) -> Result<Verdict, Failure> {
+    run_all_but(workspace, &[])
 }
 
 /// Leaves out what `cargo quick-test` runs.
 pub(crate) fn rest(workspace: &Workspace) -> Result<Verdict, Failure> {
     run_all_but(workspace, &OF_QUICK_TEST)
+}
+
+/// `ci` runs these tests in stages, so that those which only compute can run beside its servers.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Portion {
+    /// The programs of `cargo quick-test`.
+    Quick,
+    FixedSeeds,
+    Docs,
+    /// All other programs, except those of which a suite runs more than the short selection.
+    Units,
+}
+
+impl Portion {
+    pub(crate) fn run(self, workspace: &Workspace) -> Result<Verdict, Failure> {
+        let programs = Vec::from_iter(workspace.programs()?.filter(|program| self.has(program)));
+        run(workspace, &programs, matches!(self, Self::Docs).then_some(&[]))
+    }
+
+    fn has(self, program: &Program) -> bool {
+        let name = program.name.as_str();
+        let is_integration = program.kind == Kind::Integration;
+        match self {
+            Self::Quick => is_integration && OF_QUICK_TEST.contains(&name),
+            Self::FixedSeeds => is_integration && OF_FIXED_SEEDS.contains(&name),
+            Self::Docs => false,
+            Self::Units => {
+                let mut suites = SUITES.iter().flat_map(|suite| suite.runs(Tier::Ci));
+                let is_elsewhere = Self::Quick.has(program)
+                    || Self::FixedSeeds.has(program)
+                    || (is_integration && suites.any(|run| run.program == name));
+                program.is_quick && !is_elsewhere
+            }
+        }
+    }
 }
 
 /// Builds the `skipped` programs too, because cargo keeps more cores busy with one call.
@@ -196,7 +233,7 @@ impl Step<'_> {
         let command = match self {
             Self::Program(program) => executables::command(workspace, program)?,
             Self::Docs(folders) => {
-                let mut cargo = workspace.cargo_on_all(&["test", "--doc", "--no-fail-fast"]);
+                let mut cargo = Build::Usual.cargo(workspace, &["test", "--doc", "--no-fail-fast"])?;
                 cargo.arg("--").args(folders);
                 cargo
             }
@@ -319,6 +356,17 @@ mod tests {
         let names = PARTS.iter().flat_map(|part| part.programs).chain(SERVERS.iter().map(|(name, _)| name));
         for name in names {
             assert!(workspace.program(name).unwrap().is_quick, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_merge_runs_each_program_of_plain_cargo_test_in_one_portion_or_in_a_suite() {
+        let workspace = Workspace::load().unwrap();
+        let in_suites = Vec::from_iter(SUITES.iter().flat_map(|it| it.runs(Tier::Ci)).map(|run| run.program));
+        for program in workspace.programs().unwrap().filter(|program| program.is_quick) {
+            let portions = [Portion::Quick, Portion::FixedSeeds, Portion::Docs, Portion::Units];
+            let count = portions.iter().filter(|portion| portion.has(program)).count();
+            assert_eq!(count, usize::from(!in_suites.contains(&program.name.as_str())), "{program:?}");
         }
     }
 

@@ -7,6 +7,7 @@ use std::fs::{self, File};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::apt::{Apt, create_directory};
 use crate::failure::Failure;
@@ -175,6 +176,14 @@ const SERVERS: &[Tool] = &[
         version: &["--version"],
     },
     Tool {
+        name: "pg_restore-15",
+        package: "postgresql-client-15",
+        libraries: POSTGRES_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/lib/postgresql/15/bin/pg_restore"),
+        version: &["--version"],
+    },
+    Tool {
         name: "mkfs.btrfs",
         package: "btrfs-progs",
         libraries: &[],
@@ -242,14 +251,6 @@ const ONLY_IN_FULL: &[Tool] = &[
         libraries: &["libc-ares", "libevent", "libssl"],
         releases: &["bookworm", "bookworm-backports"],
         program: Program::Binary("usr/sbin/pgbouncer"),
-        version: &["--version"],
-    },
-    Tool {
-        name: "pg_restore-15",
-        package: "postgresql-client-15",
-        libraries: POSTGRES_LIBRARIES,
-        releases: &["bookworm", "bookworm-backports"],
-        program: Program::Binary("usr/lib/postgresql/15/bin/pg_restore"),
         version: &["--version"],
     },
     Tool {
@@ -347,6 +348,16 @@ pub(crate) fn everything(workspace: &Workspace) -> Result<(), Failure> {
     fetch(workspace, &ONLY_IN_FULL.iter().map(|tool| tool.name).collect::<Vec<_>>())
 }
 
+/// Like [`run`], unless this process has done that.
+pub(crate) fn once(workspace: &Workspace) -> Result<(), Failure> {
+    static IS_DONE: AtomicBool = AtomicBool::new(false);
+    if !IS_DONE.load(Ordering::SeqCst) {
+        run(workspace)?;
+        IS_DONE.store(true, Ordering::SeqCst);
+    }
+    Ok(())
+}
+
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let mut is_new = false;
     let with_java = java_is_here(&workspace.target().join("tools"));
@@ -386,6 +397,11 @@ pub(crate) struct Fetching {
 }
 
 impl Fetching {
+    /// Starts fetching all that [`run`] needs, and is missing.
+    pub(crate) fn start_all(workspace: &Workspace) -> Result<Self, Failure> {
+        Self::start(workspace, &Vec::from_iter(SERVERS.iter().map(|tool| tool.name)))
+    }
+
     /// Starts fetching the named tools that are missing.
     pub(crate) fn start(workspace: &Workspace, names: &[&str]) -> Result<Self, Failure> {
         let is_missing = |tool: &&Tool| names.contains(&tool.name) && tool.find(workspace).is_none();

@@ -9,6 +9,7 @@ use std::time::Duration;
 use crate::failure::Failure;
 use crate::released::{RELEASES, Release};
 use crate::stage::{self, Stage, Tier, Verdict};
+use crate::transport::Build;
 use crate::workspace::Workspace;
 use crate::{bench, command, executables, setup, suite};
 
@@ -19,22 +20,32 @@ const SEEDS_PER_BATCH: u64 = 50_000;
 
 const STORES: &[&str] = &["local", "etcd", "zk", "redis", "postgres"];
 
-/// Runs all fuzz targets with the same seeds each time.
+/// How many seeds each fuzz target runs for a merge, and how many batches in the full check.
+const SEEDS_PER_MERGE: u64 = 10_000;
+const BATCHES_IN_FULL: u64 = 4;
+
+/// Runs all fuzz targets: for a merge with seeds that the commit chooses, and in the full check with
+/// the same seeds each time.
 pub(crate) fn fuzz_stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-    let (batches, seeds) = if tier == Tier::Full { (4, SEEDS_PER_BATCH) } else { (1, 20_000) };
-    (0..batches).try_for_each(|batch| fuzz_batch(workspace, batch * seeds, seeds))?;
+    if tier == Tier::Ci {
+        fuzz_batch(workspace, workspace.sample().first_seed(), SEEDS_PER_MERGE)?;
+    } else {
+        for batch in 0..BATCHES_IN_FULL {
+            fuzz_batch(workspace, batch * SEEDS_PER_BATCH, SEEDS_PER_BATCH)?;
+        }
+    }
     Ok(Verdict::Passed)
 }
 
 fn fuzz_batch(workspace: &Workspace, first: u64, count: u64) -> Result<(), Failure> {
-    let mut tests = workspace.cargo_on_all(&["test", "--quiet", "--lib"]);
+    let mut tests = Build::Usual.cargo(workspace, &["test", "--quiet", "--lib"])?;
     let seeds = format!("{first}..{}", first + count);
     command::run(tests.args(["--", "fuzz_test::"]).env("HA_FUZZ_SEEDS", seeds))
 }
 
 /// Runs all fuzz targets with batches of new seeds, until `seconds` have passed.
 pub(crate) fn fuzz(workspace: &Workspace, seconds: u64) -> Result<(), Failure> {
-    command::run(&mut workspace.cargo_on_all(&["test", "--quiet", "--lib", "--no-run"]))?;
+    command::run(&mut Build::Usual.cargo(workspace, &["test", "--quiet", "--lib", "--no-run"])?)?;
     let timer = thread::spawn(move || thread::sleep(Duration::from_secs(seconds)));
     let first = RandomState::new().hash_one(()) >> 16;
     let mut next = first;

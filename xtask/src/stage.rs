@@ -213,7 +213,9 @@ pub(crate) fn run_in_background(
     let attempt = || Failure::because(format!("run the stage {name} beside others"));
     let output = File::create(workspace.log(name)).map_err(attempt())?;
     let xtask = std::env::current_exe().map_err(attempt())?;
-    let mut nice = command::at_lowest_priority(Command::new(xtask).args(["ci", name]).args(flags));
+    let mut stage = Command::new(xtask);
+    stage.args(["ci", "--sample", &workspace.sample().to_string(), name]).args(flags);
+    let mut nice = command::at_lowest_priority(&stage);
     nice.stderr(output.try_clone().map_err(attempt())?);
     let status = nice.stdout(output).status().map_err(attempt())?;
     command::check(&nice, status)?;

@@ -9,12 +9,15 @@ use crate::failure::Failure;
 use crate::outcome::Outcome;
 use crate::packages::Program;
 use crate::stage::{Tier, Verdict};
-use crate::transport::Transport::{self, EtcdClient, Kube, ZookeeperClient};
+use crate::transport::Build;
+use crate::transport::Transport::{self, EtcdClient, Kube, OwnEtcdClient, ZookeeperClient};
 use crate::workspace::Workspace;
 use crate::{command, executables, second_try, setup};
 
 /// With this variable, a program runs all its tests instead of its short selection.
 const ALL: (&str, &str) = ("HA_TEST_ALL", "1");
+/// With this one, it runs a share of them.
+const SAMPLE: &str = "HA_TEST_SAMPLE";
 const NEWEST: (&str, &str) = ("HA_TEST_SERVERS", "newest");
 
 /// One test program of a stage.
@@ -37,26 +40,11 @@ enum Share {
     Short,
     /// The cases of the contract, and one case for each guarantee.
     Contract,
+    /// Those cases, the pins of releases, and a share of all other tests that the commit chooses.
+    Sampled,
     /// The tests whose names contain this.
     Named(&'static str),
-    /// All tests except those whose names contain this.
-    Except(&'static str),
     Nothing,
-}
-
-impl Share {
-    /// Whether it chooses among all tests of a program.
-    fn is_long(self) -> bool {
-        matches!(self, Self::All | Self::Except(_))
-    }
-
-    fn filter(self) -> Vec<&'static str> {
-        match self {
-            Self::Named(name) => vec![name],
-            Self::Except(name) => vec!["--skip", name],
-            Self::All | Self::Short | Self::Contract | Self::Nothing => Vec::new(),
-        }
-    }
 }
 
 const fn all(program: &'static str) -> Run {
@@ -74,10 +62,8 @@ const fn short(program: &'static str) -> Run {
     Run { in_ci: Share::Short, ..all(program) }
 }
 
-/// The suite on a store that chooses the items of a claim. It reruns the work-set cases without
-/// that capability, which counts as another setup.
-const fn with_takes(program: &'static str) -> Run {
-    Run { in_ci: Share::Except("_without_takes"), ..all(program) }
+const fn sampled(program: &'static str) -> Run {
+    Run { in_ci: Share::Sampled, ..all(program) }
 }
 
 const fn only_in_full(program: &'static str) -> Run {
@@ -142,7 +128,7 @@ pub(crate) const SUITES: &[Suite] = &[
     ),
     suite("memory", &[&[only_in_full("memory_real_time")]]),
     suite("console-server", &[&[all("ha_console")]]),
-    suite("hactl-scenarios", &[&[all("hactl_scenarios")]]),
+    suite("hactl-scenarios", &[&[sampled("hactl_scenarios")]]),
     suite(
         "hactl-stores",
         &[&[
@@ -155,8 +141,8 @@ pub(crate) const SUITES: &[Suite] = &[
     suite(
         "local",
         &[&[
-            all("local_conformance"),
-            all("local_faults"),
+            sampled("local_conformance"),
+            sampled("local_faults"),
             Run { threads: Some("14"), ..only_in_full("local_daemons") },
             short("tiny_conformance"),
             only_in_full("tiny_faults"),
@@ -164,25 +150,36 @@ pub(crate) const SUITES: &[Suite] = &[
     ),
     // The tests of the launchers themselves. Every other server stage relies on the launchers.
     suite("launchers", &[&[only_in_full("launchers")]]),
-    suite("etcd-single", &[&[all("etcd_conformance"), short("etcd_faults")]]),
-    suite("etcd-setups", &[&[further("etcd_conformance_3_5"), further("etcd_conformance_cluster")]]),
     suite(
-        "etcd-newest",
-        &[&[on_the_newest(further("etcd_conformance")), on_the_newest(only_in_full("etcd_faults"))]],
+        "etcd-single",
+        &[&[sampled("etcd_conformance").on(EtcdClient), sampled("etcd_faults").on(EtcdClient)]],
     ),
     suite(
-        "etcd-client",
+        "etcd-setups",
         &[&[
-            Run { in_ci: Share::Short, ..further("etcd_conformance").on(EtcdClient) },
-            only_in_full("etcd_faults").on(EtcdClient),
-            only_in_full("ha_backend_etcd_lite").on(EtcdClient),
+            further("etcd_conformance_3_5").on(EtcdClient),
+            further("etcd_conformance_cluster").on(EtcdClient),
         ]],
     ),
     suite(
-        "etcd-client-setups",
+        "etcd-newest",
         &[&[
-            combined("etcd_conformance_3_5").on(EtcdClient),
-            combined("etcd_conformance_cluster").on(EtcdClient),
+            on_the_newest(further("etcd_conformance")).on(EtcdClient),
+            on_the_newest(only_in_full("etcd_faults")).on(EtcdClient),
+        ]],
+    ),
+    suite(
+        "etcd-own",
+        &[&[
+            Run { in_ci: Share::Contract, ..all("etcd_conformance").on(OwnEtcdClient) },
+            sampled("etcd_faults").on(OwnEtcdClient),
+        ]],
+    ),
+    suite(
+        "etcd-own-setups",
+        &[&[
+            combined("etcd_conformance_3_5").on(OwnEtcdClient),
+            combined("etcd_conformance_cluster").on(OwnEtcdClient),
         ]],
     ),
     suite(
@@ -190,10 +187,7 @@ pub(crate) const SUITES: &[Suite] = &[
         &[&[only_in_full("etcd_platform"), only_in_full("etcd_daemons"), only_in_full("etcd_deployment")]],
     ),
     // One lane each: on two cores, several JVMs use so much CPU that sessions would expire.
-    suite(
-        "zk-single",
-        &[&[all("zk_conformance"), Run { in_ci: Share::Except("members::"), ..all("zk_faults") }]],
-    ),
+    suite("zk-single", &[&[sampled("zk_conformance"), sampled("zk_faults")]]),
     suite("zk-setups", &[&[further("zk_conformance_ensemble")]]),
     suite(
         "zk-newest",
@@ -209,14 +203,14 @@ pub(crate) const SUITES: &[Suite] = &[
         "redis-setups",
         &[
             &[
-                with_takes("redis_conformance"),
+                sampled("redis_conformance"),
                 further("redis_conformance_cluster"),
                 further("redis_conformance_sentinels"),
                 further("redis_conformance_valkey"),
             ],
             &[
-                short("redis_faults"),
-                all("redis_native"),
+                sampled("redis_faults"),
+                sampled("redis_native"),
                 all("forks"),
                 all("tls"),
                 only_in_full("redis_platform"),
@@ -236,9 +230,9 @@ pub(crate) const SUITES: &[Suite] = &[
     suite(
         "postgres-single",
         &[&[
-            with_takes("postgres_conformance"),
-            Run { in_ci: Share::Named("transactions::"), ..all("postgres_faults") },
-            all("postgres_connections"),
+            sampled("postgres_conformance"),
+            sampled("postgres_faults"),
+            sampled("postgres_connections"),
             only_in_full("postgres_platform"),
         ]],
     ),
@@ -257,7 +251,7 @@ pub(crate) const SUITES: &[Suite] = &[
         ]],
     ),
     suite("postgres-failover", &[&[all("ha_postgres"), short("postgres_failover")]]),
-    suite("cas", &[&[with_takes("cas_memory")], &[all("cas_scenarios"), all("cas_mutants")]]),
+    suite("cas", &[&[sampled("cas_memory")], &[sampled("cas_scenarios"), sampled("cas_mutants")]]),
     suite("kubernetes-suite", &[&[only_in_full("kubernetes_conformance").on(Kube)]]),
     suite(
         "kubernetes-faults",
@@ -287,19 +281,34 @@ impl Suite {
             .filter(move |run| run.share(tier) != Share::Nothing)
     }
 
+    /// What it needs of `build` in this tier.
+    pub(crate) fn programs(
+        self,
+        workspace: &Workspace,
+        tier: Tier,
+        build: Build,
+    ) -> Result<Vec<&Program>, Failure> {
+        let runs = self.runs(tier).filter(|run| run.transport.build() == build);
+        runs.flat_map(|run| with_its_binaries(run.program)).map(|name| workspace.program(name)).collect()
+    }
+
     /// Whether the full check leaves some of its tests to `soak matrix`.
     pub(crate) fn is_in_matrix(self) -> bool {
         self.runs(Tier::Matrix).any(|run| run.in_full != Share::All)
     }
 
     pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
-        if tier != Tier::Ci {
+        if tier == Tier::Ci {
+            setup::once(workspace)?;
+        } else {
             setup::everything(workspace)?;
         }
         if self.runs(tier).any(|run| run.variable == Some(NEWEST)) {
             setup::newest(workspace)?;
         }
-        build(workspace, &[self], tier)?;
+        for build in [Build::Usual, Build::WithKube] {
+            executables::build_on(build, workspace, &self.programs(workspace, tier, build)?)?;
+        }
         let (mut late, mut failures) = (Vec::new(), Vec::new());
         for (run, mut outcome) in self.run_lanes(workspace, tier)? {
             match second_try::run(&mut outcome, || run.command(workspace, tier, None)) {
@@ -346,8 +355,10 @@ fn run_lane(
     let mut outcomes = Vec::new();
     for run in lane.iter().filter(|run| run.share(tier) != Share::Nothing) {
         let mut program = run.command(workspace, tier, run.threads)?;
-        program.args(run.share(tier).filter());
-        println!("$ {}{}", command::line(&program), run.transport.remark());
+        if let Share::Named(name) = run.share(tier) {
+            program.arg(name);
+        }
+        println!("$ {}", command::line(&program));
         let outcome = Outcome::of(&mut program, show)?;
         if outcome.failure.is_none() && outcome.ran_nothing() {
             return Err(Failure::new(format!("{} has run no test; was one renamed?", run.program)));
@@ -374,24 +385,24 @@ impl Run {
         let source = workspace.program(self.program)?;
         let mut program = executables::command_on(self.transport, workspace, source)?;
         program.args(threads.iter().flat_map(|threads| ["--test-threads", threads]));
-        // In `ci`, the stage `test` has run the short selection.
-        let all = if tier == Tier::Ci && source.is_quick { (ALL.0, "rest") } else { ALL };
-        program.envs(self.share(tier).is_long().then_some(all)).envs(self.variable);
-        program.envs((self.share(tier) == Share::Contract).then_some((ALL.0, "contract")));
+        // A variable of the caller must not shorten a run that counts as whole.
+        program.env_remove(SAMPLE).envs(self.variable);
+        match self.share(tier) {
+            Share::All => _ = program.envs([ALL]),
+            Share::Contract => _ = program.env(ALL.0, "contract"),
+            Share::Sampled => _ = program.env(SAMPLE, workspace.sample().share_of(&self.subject())),
+            Share::Short | Share::Named(_) | Share::Nothing => {}
+        }
         Ok(program)
     }
-}
 
-/// Builds the programs that `suites` run in this tier.
-pub(crate) fn build(workspace: &Workspace, suites: &[Suite], tier: Tier) -> Result<(), Failure> {
-    for build in [Transport::Default, EtcdClient, Kube] {
-        let runs =
-            suites.iter().flat_map(|suite| suite.runs(tier)).filter(|run| run.transport.build() == build);
-        let names = runs.flat_map(|run| with_its_binaries(run.program));
-        let programs: Vec<&Program> = names.map(|name| workspace.program(name)).collect::<Result<_, _>>()?;
-        executables::build_on(build, workspace, &programs)?;
+    /// Names the program and its transport, so that each gets a share of its own.
+    fn subject(self) -> String {
+        match self.transport.variable() {
+            Some((_, client)) => format!("{}-{client}", self.program),
+            None => self.program.to_owned(),
+        }
     }
-    Ok(())
 }
 
 /// The program, and tests of the other packages whose binaries it starts. Cargo builds a package's
@@ -411,9 +422,9 @@ pub(crate) fn soak(
     arguments: &[&str],
 ) -> Result<(), Failure> {
     let programs = with_its_binaries(program).into_iter().map(|name| workspace.program(name));
-    let build = if program.starts_with("kubernetes") { Kube } else { Transport::Default };
-    executables::build_on(build, workspace, &programs.collect::<Result<Vec<_>, _>>()?)?;
-    let mut soak = executables::command_on(build, workspace, workspace.program(program)?)?;
+    let transport = if program.starts_with("kubernetes") { Kube } else { Transport::Default };
+    executables::build_on(transport.build(), workspace, &programs.collect::<Result<Vec<_>, _>>()?)?;
+    let mut soak = executables::command_on(transport, workspace, workspace.program(program)?)?;
     command::run(soak.args(arguments).envs([ALL, ("HA_TEST_REQUIRE", "1")]).envs(variables.iter().copied()))
 }
 
@@ -448,7 +459,9 @@ mod tests {
 
     #[test]
     fn both_transports_of_a_backend_run_the_same_suite_and_faults_in_the_matrix() {
-        for (group, transport) in [("etcd", EtcdClient), ("zk", ZookeeperClient)] {
+        for (group, first, second) in
+            [("etcd", EtcdClient, OwnEtcdClient), ("zk", Transport::Default, ZookeeperClient)]
+        {
             let programs = |tier, transport| -> Vec<&str> {
                 let runs = runs_of(group, tier)
                     .into_iter()
@@ -456,23 +469,37 @@ mod tests {
                 let names = runs.map(|run| run.program);
                 names.filter(|name| name.contains("conformance") || name.ends_with("_faults")).collect()
             };
-            assert_eq!(programs(Tier::Matrix, transport), programs(Tier::Matrix, Transport::Default));
-            assert_eq!(programs(Tier::Full, transport), programs(Tier::Ci, Transport::Default));
+            assert_eq!(programs(Tier::Matrix, second), programs(Tier::Matrix, first));
+            assert_eq!(programs(Tier::Full, second), programs(Tier::Ci, first));
         }
     }
 
     #[test]
-    fn each_backend_has_one_setup_with_the_whole_suite_and_the_full_check_leaves_out_no_fault() {
+    fn a_merge_runs_the_contract_on_both_transports_of_etcd() {
+        let suites = runs_of("etcd", Tier::Ci).into_iter().filter(|run| run.program == "etcd_conformance");
+        let shares = Vec::from_iter(suites.map(|run| (run.transport, run.in_ci)));
+        assert_eq!(shares, [(EtcdClient, Share::Sampled), (OwnEtcdClient, Share::Contract)]);
+    }
+
+    #[test]
+    fn a_merge_samples_the_suite_and_the_faults_of_each_backend() {
         for group in ["local", "etcd", "zk", "redis", "postgres"] {
             let runs = runs_of(group, Tier::Ci);
-            let is_whole = |run: &&Run| run.program.contains("conformance") && run.share(Tier::Ci).is_long();
-            assert_eq!(runs.iter().filter(is_whole).count(), 1, "{runs:?}");
-            assert!(runs.iter().any(|run| run.program.ends_with("_faults")), "{group}");
-            for run in runs_of(group, Tier::Matrix) {
-                let is_further =
-                    run.program.contains("conformance") && !run.in_ci.is_long() && group != "local";
-                assert_eq!(run.in_full == Share::All, !is_further, "{run:?}");
+            for program in [format!("{group}_conformance"), format!("{group}_faults")] {
+                assert!(
+                    runs.iter().any(|run| run.program == program && run.in_ci == Share::Sampled),
+                    "{program}"
+                );
             }
+        }
+    }
+
+    #[test]
+    fn the_full_check_shortens_only_the_suite_on_further_setups() {
+        for run in SUITES.iter().flat_map(|suite| suite.runs(Tier::Matrix)) {
+            let is_suite = run.program.contains("conformance") || run.program == "consul_hactl";
+            let is_further = is_suite && run.in_ci == Share::Nothing;
+            assert!(run.in_full == Share::All || is_further, "{run:?}");
         }
     }
 }

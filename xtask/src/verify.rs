@@ -20,7 +20,8 @@ const LINTS: &[Stage] = &[
 ];
 
 /// When selected by name, these stages run in full, regardless of what has changed.
-const TESTS: &[Stage] = &[Stage::new("doctest", doctests), Stage::new("test", quick::stage)];
+const TESTS: &[Stage] =
+    &[Stage::new("doctest", doctests), Stage::new("test", |workspace, _| quick::all(workspace))];
 
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
     match arguments {

@@ -7,12 +7,15 @@ use std::sync::OnceLock;
 use crate::command;
 use crate::failure::Failure;
 use crate::packages::{Kind, Package, Program};
+use crate::sample::Sample;
 
-/// The workspace that xtask was started in.
+/// The workspace that xtask was started in, and what all stages of one command share.
 #[derive(Debug)]
 pub(crate) struct Workspace {
     root: PathBuf,
     packages: OnceLock<Vec<Package>>,
+    has_etcd_client: bool,
+    sample: OnceLock<Sample>,
 }
 
 impl Workspace {
@@ -22,7 +25,26 @@ impl Workspace {
             return Err(Failure::new("the workspace is unknown; start this as `cargo xtask`"));
         };
         let root = Path::new(&package).parent().unwrap_or(Path::new(".")).to_path_buf();
-        Ok(Self { root, packages: OnceLock::new() })
+        Ok(Self { root, packages: OnceLock::new(), has_etcd_client: false, sample: OnceLock::new() })
+    }
+
+    /// Builds with the feature `etcd-client`, as the packages do. That needs `protoc`, so the
+    /// commands of the README do without it.
+    pub(crate) fn with_etcd_client(self) -> Self {
+        Self { has_etcd_client: true, ..self }
+    }
+
+    pub(crate) fn has_etcd_client(&self) -> bool {
+        self.has_etcd_client
+    }
+
+    /// Runs `sample` instead of the sample of the commit that is checked out.
+    pub(crate) fn with_sample(self, sample: Sample) -> Self {
+        Self { sample: sample.into(), ..self }
+    }
+
+    pub(crate) fn sample(&self) -> &Sample {
+        self.sample.get_or_init(|| Sample::of_head(&self.root))
     }
 
     pub(crate) fn root(&self) -> &Path {
@@ -74,13 +96,6 @@ impl Workspace {
     pub(crate) fn cargo_on_all(&self, subcommand: &[&str]) -> Command {
         let mut command = self.cargo(subcommand);
         command.arg("--locked");
-        command
-    }
-
-    /// Like `cargo_on_all`, plus the members and features that need `kube` (minutes to build).
-    pub(crate) fn cargo_with_kubernetes(&self, subcommand: &[&str]) -> Command {
-        let mut command = self.cargo_on_all(subcommand);
-        command.args(["--workspace", "--features=hactl/kubernetes,ha-python/kubernetes"]);
         command
     }
 

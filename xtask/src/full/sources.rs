@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn a_page_that_no_test_reads_concerns_only_tidy() {
-        assert!(reads("tidy", "docs/testing.md") && !reads("test", "docs/testing.md"));
-        assert!(reads("test", "README.md") && reads("api", LISTING));
+        assert!(reads("tidy", "docs/testing.md") && !reads("test-units", "docs/testing.md"));
+        assert!(reads("test-units", "README.md") && reads("api", LISTING));
     }
 }
