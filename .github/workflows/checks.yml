@@ -25,9 +25,12 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/cache
+      - run: cargo run -p ha-recipes --example election
       - run: cargo quick-test
       - run: cargo run --example election
 
+  # The cheap checks. No stage starts before they have passed.
   plan:
     runs-on: ubuntu-latest
     timeout-minutes: 10
@@ -35,9 +38,11 @@ jobs:
       groups: ${{ steps.list.outputs.groups }}
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/cache
+      - run: cargo xtask ci fmt tidy tree
       - id: list
         run: |
-          groups=$(cargo xtask ci --groups ${{ env.TIER }})
+          groups=$(cargo xtask ci --groups ${{ env.TIER }} --skip fmt --skip tidy --skip tree --skip api --skip semver)
           echo "groups=$groups" >>"$GITHUB_OUTPUT"
 
   stages:
@@ -58,16 +63,39 @@ jobs:
           # The checks build earlier releases from the history.
           fetch-depth: 0
       - uses: ./.github/actions/setup
+      - uses: ./.github/actions/cache
+        with:
+          key: ${{ matrix.group }}
       - run: cargo xtask ci setup
       - run: cargo xtask ci ${{ env.TIER }} ${{ matrix.group }}
 
+  compatibility:
+    needs: plan
+    runs-on: ubuntu-latest
+    # The tools in xtask/src/api.rs read the JSON that this rustdoc writes.
+    container: rust:1.95-bookworm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # `semver` compares with the newest release in the history.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/cache
+      # This is saved first, before the step above deletes all but dependencies from `target`.
+      - uses: actions/cache@v4
+        with:
+          path: target/tools/cargo
+          key: api-tools-${{ hashFiles('xtask/src/api.rs') }}
+      - run: cargo xtask ci api semver
+
   # One result for the protection of a branch. A skipped job would count as passed.
   checks:
-    needs: [readme, stages]
+    needs: [readme, stages, compatibility]
     if: always()
     runs-on: ubuntu-latest
     steps:
-      - run: test "$RESULTS" = "success success"
+      - run: test "$RESULTS" = "success success success"
         env:
           RESULTS: ${{ join(needs.*.result, ' ') }}
 
@@ -82,6 +110,7 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
+      - uses: ./.github/actions/cache
       - run: brew install etcd redis
       - run: python -m pip install ./ha-python --requirement ha-python/tests/requirements.txt
       # The suite of tooz also needs its old release, which `cargo xtask` installs on Linux.

@@ -26,6 +26,11 @@ jobs:
           # The checks build earlier releases from the history.
           fetch-depth: 0
       - uses: ./.github/actions/setup
+      # Only the downloads, whose checksums cargo verifies. A release compiles everything itself.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          cache-targets: false
+          cache-bin: false
       - uses: taiki-e/install-action@cargo-audit
       - run: cargo xtask ci setup
       - run: cargo xtask release ${{ inputs.publish && '--publish' || '' }}
