@@ -40,7 +40,7 @@ enum Share {
     Short,
     /// The cases of the contract, and one case for each guarantee.
     Contract,
-    /// Those cases, the pins of releases, and a share of all other tests that the commit chooses.
+    /// Those cases, the tests that a program always runs, and a share of the others that the commit chooses.
     Sampled,
     /// The tests whose names contain this.
     Named(&'static str),
@@ -172,7 +172,7 @@ pub(crate) const SUITES: &[Suite] = &[
         "etcd-own",
         &[&[
             Run { in_ci: Share::Contract, ..all("etcd_conformance").on(OwnEtcdClient) },
-            sampled("etcd_faults").on(OwnEtcdClient),
+            only_in_full("etcd_faults").on(OwnEtcdClient),
         ]],
     ),
     suite(

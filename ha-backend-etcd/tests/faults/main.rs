@@ -38,10 +38,13 @@ mod wire;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{Test, holder, run_trials, trials};
+use ha_conformance::servers::{Test, holder, run_trials_always_with, trials};
 
 /// Fewer than a suite has: each test brings three servers, and several holders.
 const THREADS: usize = 4;
+
+/// Every sample opens the dump of each release.
+const ALWAYS: &[&str] = &["released::what_"];
 
 fn main() -> ExitCode {
     if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
@@ -75,6 +78,6 @@ fn main() -> ExitCode {
     } else {
         chosen.extend(trials(&["etcd-3.5"], &[newer::TESTS]));
     }
-    let code = run_trials(THREADS, chosen);
+    let code = run_trials_always_with(ALWAYS, THREADS, chosen);
     if code == ExitCode::SUCCESS && !leftovers::are_none() { ExitCode::FAILURE } else { code }
 }

@@ -28,7 +28,7 @@ use std::process::ExitCode;
 use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
-use ha_conformance::servers::{Test, holder, run_trials, run_within};
+use ha_conformance::servers::{Test, holder, run_trials_always_with, run_within};
 use libtest_mimic::Trial;
 
 /// Each test has several processes.
@@ -69,6 +69,9 @@ fn obstacle(name: &str) -> Option<&'static str> {
     (needs_others && !start::is_root()).then_some("ignored: this user cannot start processes of another one")
 }
 
+/// Every sample has all pins.
+const ALWAYS: &[&str] = &["released::"];
+
 fn main() -> ExitCode {
     if let Some(ended) = start::differently()
         .or_else(|| holder::main(site::connect))
@@ -107,5 +110,5 @@ fn main() -> ExitCode {
             Some(reason) => trial.with_ignored_flag(true).with_kind(reason),
         }
     });
-    run_trials(THREADS, trials.collect())
+    run_trials_always_with(ALWAYS, THREADS, trials.collect())
 }

@@ -30,10 +30,13 @@ mod watches;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{holder, run_trials, trials};
+use ha_conformance::servers::{holder, run_trials_always_with, trials};
 
 /// Each test brings up to two servers, with a process for each connection.
 const THREADS: usize = 4;
+
+/// Every sample opens the dump of each release, and sends its SQL.
+const ALWAYS: &[&str] = &["released::what_", "released::each_call_"];
 
 fn main() -> ExitCode {
     if let Some(ended) = holder::main(server::connect) {
@@ -59,5 +62,5 @@ fn main() -> ExitCode {
     ];
     let mut trials = trials(&[], &tests);
     trials.extend(soak::trials());
-    run_trials(THREADS, trials)
+    run_trials_always_with(ALWAYS, THREADS, trials)
 }

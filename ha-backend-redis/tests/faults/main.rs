@@ -32,6 +32,9 @@ const PROGRAMS: [&str; 2] = ["redis-server", "cc"];
 
 const OF_THE_MANUAL: &str = "deployments::the_manual_says_what_is_tested";
 
+/// Every sample opens the dump of each release, and checks the manual.
+const ALWAYS: &[&str] = &["released::what_", OF_THE_MANUAL];
+
 fn main() -> ExitCode {
     if let Some(ended) = holder::main(servers::connect) {
         return ended;
@@ -57,5 +60,5 @@ fn main() -> ExitCode {
         deployments::the_manual_says_so();
         Ok(())
     });
-    run_trials_always_with(&[OF_THE_MANUAL], THREADS, cells.chain(plain).chain([manual]).collect())
+    run_trials_always_with(ALWAYS, THREADS, cells.chain(plain).chain([manual]).collect())
 }

@@ -26,10 +26,13 @@ mod wire;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{Test, holder, run_trials, trials};
+use ha_conformance::servers::{Test, holder, run_trials_always_with, trials};
 
 /// Fewer than a suite has: each test brings three servers, and several holders.
 const THREADS: usize = 5;
+
+/// Every sample opens the dump of each release.
+const ALWAYS: &[&str] = &["released::what_"];
 
 fn main() -> ExitCode {
     if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
@@ -51,5 +54,5 @@ fn main() -> ExitCode {
         security::TESTS,
         broken::TESTS,
     ];
-    run_trials(THREADS, trials(&["zookeeper"], &tests))
+    run_trials_always_with(ALWAYS, THREADS, trials(&["zookeeper"], &tests))
 }

@@ -84,13 +84,13 @@ pub fn trials(programs: &'static [&'static str], tests: &[&[Test]]) -> Vec<Trial
 /// Runs `trials` as the command line says, and at most `threads` at a time.
 ///
 /// With `HA_TEST_SAMPLE=1/5@TEXT` in the environment it runs a fifth of them, which the text
-/// chooses. The tests of released data, whose names begin with `released::`, always run.
+/// chooses.
 #[must_use]
 pub fn run_trials(threads: usize, trials: Vec<Trial>) -> ExitCode {
     run_trials_always_with(&[], threads, trials)
 }
 
-/// Like [`run_trials`], but each sample also has the trials called `always`.
+/// Like [`run_trials`], but each sample also has the trials whose names begin with one of `always`.
 #[must_use]
 pub fn run_trials_always_with(always: &[&str], threads: usize, mut trials: Vec<Trial>) -> ExitCode {
     if let Some(sample) = Sample::requested() {
@@ -102,7 +102,7 @@ pub fn run_trials_always_with(always: &[&str], threads: usize, mut trials: Vec<T
 }
 
 fn keep_share(trials: &mut Vec<Trial>, sample: Sample, always: &[&str]) {
-    let is_optional = |name: &str| !name.starts_with("released::") && !always.contains(&name);
+    let is_optional = |name: &str| always.iter().all(|start| !name.starts_with(start));
     let optional = trials.iter().map(Trial::name).filter(|name| is_optional(name));
     let share = sample.choose(optional.map(str::to_owned));
     trials.retain(|trial| !is_optional(trial.name()) || share.contains(trial.name()));
@@ -158,11 +158,11 @@ mod tests {
     }
 
     #[test]
-    fn a_sample_has_the_pins_and_the_named_trials_and_a_share_of_the_others() {
+    fn a_sample_has_the_named_trials_and_a_share_of_the_others() {
         for run in 0..10 {
             let names = ["released::dump", "quick", "a", "b", "c", "d"];
             let mut trials = Vec::from(names.map(|name| Trial::test(name, || Ok(()))));
-            keep_share(&mut trials, format!("1/2@{run}").parse().unwrap(), &["quick"]);
+            keep_share(&mut trials, format!("1/2@{run}").parse().unwrap(), &["released::", "quick"]);
             let kept = Vec::from_iter(trials.iter().map(Trial::name));
             assert!(matches!(kept[..], ["released::dump", "quick", _, _]), "{kept:?}");
         }
