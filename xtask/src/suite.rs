@@ -32,6 +32,8 @@ pub(crate) struct Run {
     transport: Transport,
     /// A variable that chooses its servers.
     variable: Option<(&'static str, &'static str)>,
+    /// The tools that some of its tests need beyond the servers of each merge.
+    tools: &'static [&'static str],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +57,7 @@ const fn all(program: &'static str) -> Run {
         threads: None,
         transport: Transport::Default,
         variable: None,
+        tools: &[],
     }
 }
 
@@ -231,7 +234,7 @@ pub(crate) const SUITES: &[Suite] = &[
         "postgres-single",
         &[&[
             sampled("postgres_conformance"),
-            sampled("postgres_faults"),
+            Run { tools: &["postgres-18"], ..sampled("postgres_faults") },
             sampled("postgres_connections"),
             only_in_full("postgres_platform"),
         ]],
@@ -300,6 +303,7 @@ impl Suite {
     pub(crate) fn run(self, workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
         if tier == Tier::Ci {
             setup::once(workspace)?;
+            self.runs(tier).try_for_each(|run| setup::fetch(workspace, run.tools))?;
         } else {
             setup::everything(workspace)?;
         }
