@@ -132,11 +132,19 @@ async fn a_removed_replica_is_no_longer_awaited_after_a_reset() {
 }
 
 async fn who_cannot_be_asked_for_the_primary_is_named() {
-    let redis = need(Redis::builder().replicas(1).sentinels(1).start());
+    // With a replica, a pause of the machine would let the sentinel replace the primary.
+    let redis = need(Redis::builder().replicas(0).sentinels(1).start());
     let sentinel = redis.sentinels()[0].address();
     let unknown = RedisConfig::sentinel([(sentinel.ip().to_string(), sentinel.port())], "other").unwrap();
-    let error = open(&RedisBackend::new(unknown), TTL).await.unwrap_err();
-    assert!(error.to_string().contains("No such master"), "{error}");
+    let backend = RedisBackend::new(unknown);
+    until("an answer of the sentinel", async || {
+        // The error is that of the last attempt, whose answer may have been late.
+        let error = open(&backend, TTL).await.unwrap_err().to_string();
+        let is_late = error.contains("does not answer in");
+        assert!(is_late || error.contains("No such master"), "{error}");
+        !is_late
+    })
+    .await;
     let server = redis.server(0).address();
     let none = RedisConfig::sentinel([(server.ip().to_string(), server.port())], "main").unwrap();
     let error = open(&RedisBackend::new(none), TTL).await.unwrap_err();
