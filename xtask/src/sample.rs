@@ -28,8 +28,9 @@ impl Sample {
     /// The sample of `revision`. A hash need not be in this clone, if it has enough digits.
     pub(crate) fn of(root: &Path, revision: &str) -> Result<Self, Failure> {
         let revision = revision.trim();
-        let digits = revision.get(..DIGITS).filter(|_| revision.bytes().all(|it| it.is_ascii_hexdigit()));
-        let hash = digits.map(str::to_ascii_lowercase).or_else(|| commit(root, revision));
+        let is_hash = revision.len() >= DIGITS && revision.bytes().all(|it| it.is_ascii_hexdigit());
+        let hash =
+            if is_hash { Some(revision[..DIGITS].to_ascii_lowercase()) } else { commit(root, revision) };
         hash.map(Self).ok_or_else(|| {
             Failure::new(format!(
                 "--sample {revision}: this clone has no such commit; give at least {DIGITS} digits of its hash"
