@@ -358,6 +358,18 @@ defects! {
     CallOffIgnoresDecision,
     /// A call-off opens the target, where the nodes with the new URL wait.
     CalledOffTargetOpens,
+    /// A move gives up when its target has lost its data, and leaves it open.
+    EmptiedTargetStaysOpen,
+    /// A source is reopened without a token base, although its target has granted.
+    ReopenLowersTokens,
+    /// A call-off fails unless it can write to the target.
+    CallOffNeedsTarget,
+    /// A call-off overlooks the move of a source that has lost its data.
+    CallOffNeedsOrigin,
+    /// A retired source refuses the child processes of its running nodes.
+    RetirementRefusesChildren,
+    /// A move waits for the nodes of its source, but not for the child processes that it has admitted.
+    MoveIgnoresChildren,
 }
 
 #[cfg(feature = "zoo")]

@@ -46,7 +46,8 @@ async fn main() {
         println!("figure {store}_move_memory {megabytes} MB target < 200");
         println!("figure {store}_move_against_add {:.2} times target <= 3", many / adding);
         for file in &files {
-            assert!(Mover::new(NAMESPACE).unwrap().reopen(&endpoint(file)).await.unwrap());
+            // No node has run on the target, whose tokens count microseconds since 1970.
+            assert!(Mover::new(NAMESPACE).unwrap().reopen_above(&endpoint(file), 1 << 53).await.unwrap());
         }
     }
 }

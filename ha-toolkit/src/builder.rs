@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::runtime::{Processes, Runtime};
-use ha_core::spi::Scope;
+use ha_core::spi::{Scope, SessionId};
 use ha_core::{
     Coordinator, CoordinatorBuilder, Error, EventObserver, Heartbeat, OverrunPolicy, PasswordSource, StoreUrl,
 };
@@ -136,6 +136,17 @@ impl Builder {
     /// [`CoordinatorBuilder::on_behalf_of`].
     pub fn on_behalf_of(self, pid: u32) -> Self {
         self.set(move |builder| builder.on_behalf_of(pid))
+    }
+
+    /// Lets the source of a move admit this process while `parent` lives; see
+    /// [`CoordinatorBuilder::parent_session`].
+    pub fn parent_session(self, parent: SessionId) -> Self {
+        self.set(move |builder| builder.parent_session(parent.clone()))
+    }
+
+    /// Lets the source of a move admit this short command; see [`CoordinatorBuilder::operator`].
+    pub fn operator(self) -> Self {
+        self.set(CoordinatorBuilder::operator)
     }
 
     /// Uses `processes` instead of the operating system to identify this process, and to check

@@ -23,7 +23,8 @@ use crate::error::{Error, ErrorKind};
 use crate::runtime::{Backoff, within};
 use crate::spi::{
     Capabilities, Collection, CollectionNames, CollectionPage, Listing, MoveHooks, OpenSession, Outcome,
-    Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
+    Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, StoreSnapshot, Txn, WatchStream,
+    WatchTarget,
 };
 
 const OPEN: &str = "open a session";
@@ -321,5 +322,10 @@ impl MoveHooks for CasSession {
         }
         let describe = |id: &SessionId| OpenSession::new(id.clone(), nodes.remove(id).unwrap_or_default());
         Ok(latest.state.sessions.keys().map(describe).collect())
+    }
+
+    async fn snapshot(&self) -> Result<Option<Arc<dyn StoreSnapshot>>, Error> {
+        let latest = self.replica.fresh("take a snapshot").await?;
+        Ok(Some(latest.state.contents(self.replica.lineage()).snapshot()))
     }
 }

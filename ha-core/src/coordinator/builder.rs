@@ -6,9 +6,10 @@ use std::time::Duration;
 use super::Coordinator;
 use crate::error::Error;
 use crate::runtime::{Processes, Runtime};
+use crate::session::format::Guest;
 use crate::session::{EventObserver, Heartbeat, ObservedBy, Options, OverrunPolicy};
 use crate::setting::trimmed;
-use crate::spi::{Backend, Scope};
+use crate::spi::{Backend, Scope, SessionId};
 
 /// Settings of a [`Coordinator`]. Nothing is checked or sent before [`connect`](Self::connect).
 #[derive(Clone, Debug)]
@@ -163,6 +164,25 @@ impl CoordinatorBuilder {
     /// all of this.
     pub fn on_behalf_of(mut self, pid: u32) -> Self {
         self.options.on_behalf_of = Some(pid);
+        self
+    }
+
+    /// Says that this process does a part of the work of another one, which has the session `parent`.
+    /// [`Grant::session`](crate::Grant::session) returns that id.
+    ///
+    /// The source of a [move](crate::moving) refuses new processes. It admits this one for as long as
+    /// `parent` lives, and the move then waits for it too. The option has no other effect.
+    pub fn parent_session(mut self, parent: SessionId) -> Self {
+        self.options.guest = Some(Guest::Child(parent));
+        self
+    }
+
+    /// Says that this is a short command of an operator. The source of a [move](crate::moving) admits
+    /// it while the move waits for nodes, so that it can show, drain or end them.
+    ///
+    /// Do not set it in a service: it would start on the source again, and hold up the move.
+    pub fn operator(mut self) -> Self {
+        self.options.guest = Some(Guest::Operator);
         self
     }
 

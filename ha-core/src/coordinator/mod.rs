@@ -575,7 +575,7 @@ impl Coordinator {
         })?;
         let ((answer, result), shared) = (oneshot::channel(), Arc::clone(self.shared()));
         let task = async move {
-            let raised = format::check(&**life.session(), base).await;
+            let raised = format::check(&**life.session(), base, None).await;
             let raised = raised.map(|format| shared.saw_token_base(format.token_base));
             // The caller may have stopped waiting.
             drop(answer.send(raised));

@@ -129,6 +129,7 @@ impl Client {
             node: name("a"),
             capabilities: [].into(),
             observer: false,
+            guest: None,
             ttl: Duration::from_secs(10),
         };
         let (shared, controls) = Shared::new(identity, backend.capabilities().clone(), clock);

@@ -2,11 +2,15 @@
 //!
 //! They change nothing and know no session. The [compare-and-swap backend](crate::cas) shares them.
 
+use std::sync::Arc;
+
+use async_trait::async_trait;
+
 use crate::error::{Error, ErrorKind};
 use crate::memory::table::{Table, Tables};
 use crate::spi::{
     Collection, CollectionNames, CollectionPage, Entry, Guard, Key, Lineage, Listing, Name, Operation, Page,
-    Reads, Revision, Stamp, Take, Txn, WatchTarget,
+    Reads, Revision, Stamp, StoreSnapshot, Take, Txn, WatchTarget,
 };
 
 /// The entries of a namespace at one revision.
@@ -17,7 +21,37 @@ pub(crate) struct Contents<'a> {
     pub(crate) lineage: Lineage,
 }
 
+/// A copy of [`Contents`].
+#[derive(Debug)]
+struct Frozen {
+    tables: Tables,
+    revision: Revision,
+    lineage: Lineage,
+}
+
+impl Frozen {
+    fn contents(&self) -> Contents<'_> {
+        Contents { tables: &self.tables, revision: self.revision, lineage: self.lineage }
+    }
+}
+
+#[async_trait]
+impl StoreSnapshot for Frozen {
+    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
+        Ok(self.contents().list(collection, &page))
+    }
+
+    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
+        Ok(self.contents().collections(&page))
+    }
+}
+
 impl Contents<'_> {
+    /// Copies the entries. Their values stay shared.
+    pub(crate) fn snapshot(&self) -> Arc<dyn StoreSnapshot> {
+        Arc::new(Frozen { tables: self.tables.clone(), revision: self.revision, lineage: self.lineage })
+    }
+
     /// Reads a page.
     pub(crate) fn list(&self, collection: &Collection, page: &Page) -> Listing {
         let (entries, more) =

@@ -19,7 +19,7 @@ use crate::memory::watch::Watch;
 use crate::runtime::Runtime;
 use crate::spi::{
     ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks, OpenSession, Outcome,
-    Page, Renewal, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Page, Renewal, Session, SessionId, SessionRequest, StoreSnapshot, Txn, WatchStream, WatchTarget,
 };
 
 /// A session on a memory store.
@@ -90,6 +90,10 @@ impl Session for MemorySession {
 impl MoveHooks for MemorySession {
     async fn sessions(&self) -> Result<Vec<OpenSession>, Error> {
         faults::request(&self.inner, Request::List, SessionInner::sessions).await
+    }
+
+    async fn snapshot(&self) -> Result<Option<Arc<dyn StoreSnapshot>>, Error> {
+        faults::request(&self.inner, Request::List, SessionInner::snapshot).await.map(Some)
     }
 }
 
@@ -184,6 +188,10 @@ impl SessionInner {
             let leased = namespace.sessions.rows.iter().filter(|(_, row)| row.lease.is_some());
             Ok(leased.map(|(id, row)| OpenSession::new(id.clone(), row.node.as_str())).collect())
         })
+    }
+
+    fn snapshot(&self) -> Result<Arc<dyn StoreSnapshot>, Error> {
+        self.alive(Request::List, |namespace, _| Ok(namespace.contents().snapshot()))
     }
 
     /// The sessions of a store share the clock of their runtimes.

@@ -16,7 +16,8 @@ use serde::{Deserialize, Serialize};
 use sha1_smol::Sha1;
 
 use super::layout::{Content, Rule};
-use super::read::{BATCH_BYTES, Batch, unknown};
+use super::pages::BATCH_BYTES;
+use super::read::{Batch, unknown};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::spi::Page;

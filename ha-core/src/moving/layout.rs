@@ -11,12 +11,22 @@ use crate::spi::Naming;
 pub(super) struct Rule {
     pub(super) content: Content,
     pub(super) naming: Naming,
-    /// Whether readers rely on the order in which the entries were created.
-    pub(super) keeps_age: bool,
+    pub(super) age: Age,
     /// Whether the names begin with the id of a session. The target could give that id to a new one.
     pub(super) names_sessions: bool,
     /// The names that occur; empty for any.
     names: &'static [&'static str],
+}
+
+/// How much a copy keeps of the order in which entries were created.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Age {
+    /// No reader relies on it.
+    Ignored,
+    /// An entry is never copied after a younger one, but it may be copied in the same commit.
+    Rough,
+    /// That order stays, whatever it costs in commits. The collection is small.
+    Exact,
 }
 
 /// What the values of a collection hold.
@@ -24,7 +34,7 @@ pub(super) struct Rule {
 pub(super) enum Content {
     /// Nothing that depends on the store.
     Portable,
-    /// The same, and each is an item of a work-set.
+    /// The items of a work-set.
     Items,
     /// The state of this store itself, which is not copied.
     Local,
@@ -47,10 +57,10 @@ impl Rule {
         let segments = Vec::from_iter(collection.segments().iter().map(Name::as_str));
         Some(match segments[..] {
             ["_ha"] => Self::new(Content::Local).only(&["format", "copy"]),
-            ["_ha", "moves"] => Self::new(Content::Local),
+            ["_ha", "moves" | "probe"] => Self::new(Content::Local),
             ["_ha", "wishes"] => Self::PORTABLE,
-            ["_ha", "crashes"] => Self { keeps_age: true, names_sessions: true, ..Self::PORTABLE },
-            ["store", _] => Self { keeps_age: true, ..Self::PORTABLE },
+            ["_ha", "crashes"] => Self { age: Age::Exact, names_sessions: true, ..Self::PORTABLE },
+            ["store", _] => Self { age: Age::Rough, ..Self::PORTABLE },
             ["group" | "partition", _, "status"] | ["partition", _, "names"] => Self::PORTABLE,
             ["election" | "job" | "partition", _, "record"] | ["partition", _, "named-record"] => {
                 Self::new(Content::Election).only(&["tenure", "history"])
@@ -77,7 +87,7 @@ impl Rule {
             "item" => Self::new(Content::Items),
             "ready" | "later" | "done" => list,
             "claim" | "turn" | "tally" => Self { names_sessions: true, ..list },
-            "dead" => Self { keeps_age: true, ..Self::PORTABLE },
+            "dead" => Self { age: Age::Rough, ..Self::PORTABLE },
             "tail" | "page" | "blocked" | "interrupted" => Self::PORTABLE,
             _ => return None,
         })
@@ -86,7 +96,7 @@ impl Rule {
     const PORTABLE: Self = Self::new(Content::Portable);
 
     const fn new(content: Content) -> Self {
-        Self { content, naming: Naming::Reusable, keeps_age: false, names_sessions: false, names: &[] }
+        Self { content, naming: Naming::Reusable, age: Age::Ignored, names_sessions: false, names: &[] }
     }
 
     const fn only(self, names: &'static [&'static str]) -> Self {

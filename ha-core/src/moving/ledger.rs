@@ -4,7 +4,7 @@
 //! |---|---|---|---|
 //! | `_ha/format` | both | the [`Record`], whose [`Closure`] refuses new sessions | |
 //! | `_ha/copy` | the target | [`Copying`] | from the claim to the decision |
-//! | `_ha/moves/<id>` | the target | the [`Decision`] | for ever, and it never changes |
+//! | `_ha/moves/<id>` | the target; after a call-off also the source | the [`Decision`] | for ever, and it never changes |
 //!
 //! They are separate for two reasons. Earlier releases rewrite the record without the fields that they
 //! do not know. And each commit of the copy writes its progress, which must neither wake the nodes that
@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::link::Link;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
-use crate::session::format::{self, Closure, Record};
+use crate::session::format::{self, Closure, Record, Retirement};
 use crate::spi::{Committed, Entry, Stamp, Txn};
 
 /// How many earlier moves a namespace remembers.
@@ -38,6 +38,22 @@ impl Namespace {
         };
         let Record { token_base, closed, .. } = format::decode(&entry)?;
         Ok(Self { stamp: Some(entry.stamp().clone()), token_base, closed })
+    }
+
+    /// Like [`read`](Self::read), but a damaged record counts as that of an open namespace without a base.
+    /// Also returns whether the record is whole.
+    pub(super) async fn read_damaged(link: &Link) -> Result<(Self, bool), Error> {
+        match Self::read(link).await {
+            Ok(namespace) => {
+                let is_whole = namespace.stamp.is_some();
+                Ok((namespace, is_whole))
+            }
+            Err(error) if error.kind() == ErrorKind::Corrupt => {
+                let stamp = link.get(&format::key()).await?.map(|entry| entry.stamp().clone());
+                Ok((Self { stamp, token_base: 0, closed: None }, false))
+            }
+            Err(error) => Err(error),
+        }
     }
 
     /// Replaces the closure, if the record is unchanged.
@@ -73,12 +89,22 @@ impl Namespace {
         self.stamp.as_ref().map_or(0, |stamp| stamp.created().as_u64())
     }
 
-    /// The move that has retired the namespace.
-    pub(super) fn retired_by(&self) -> Option<&str> {
+    pub(super) fn retirement(&self) -> Option<&Retirement> {
         match &self.closed {
-            Some(Closure::Retired { id, .. }) => Some(id),
+            Some(Closure::Retired(retirement)) => Some(retirement),
             _ => None,
         }
+    }
+
+    /// The move that has retired the namespace.
+    pub(super) fn retired_by(&self) -> Option<&str> {
+        self.retirement().map(|retirement| retirement.id.as_str())
+    }
+
+    /// Sets the base so that the revisions after `reached` give tokens above `last_token`. The smallest
+    /// such base keeps the tokens of stores that count from 1970 below 2^53, move after move.
+    pub(super) fn continue_above(&mut self, last_token: u64, reached: u64) {
+        self.token_base = self.token_base.max(last_token.saturating_sub(reached));
     }
 
     /// Lets producers and nodes in.
@@ -86,7 +112,12 @@ impl Namespace {
     /// The first write defeats the late commits and hooks of other commands. The nodes come last, so an
     /// open namespace never refuses producers.
     pub(super) async fn open(&mut self, link: &Link) -> Result<(), Error> {
-        self.set(link, self.closed.clone()).await?;
+        self.open_with(Txn::new(), link).await
+    }
+
+    /// Like [`open`](Self::open), and the first write also commits `txn`.
+    pub(super) async fn open_with(&mut self, txn: Txn, link: &Link) -> Result<(), Error> {
+        self.set_in(txn, link, self.closed.clone()).await?;
         self.admit_producers(link).await?;
         self.set(link, None).await
     }
@@ -114,8 +145,17 @@ impl Namespace {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Copying {
     /// The command that works on it.
+    ///
+    /// Earlier releases call it `runner`, and refuse an entry without that field. They must not continue
+    /// a move of this release, because they would open the target without the hand-over.
+    #[serde(rename = "command", alias = "runner")]
     pub(super) runner: String,
-    /// Whether a process may have begun to use the target just before it was closed.
+    #[serde(default)]
+    pub(super) purpose: Purpose,
+    /// The bound of the tokens of an import, and of those that a replaced namespace has issued.
+    #[serde(default)]
+    pub(super) last_token: u64,
+    /// Whether processes may still use the target, because they have connected before it was closed.
     pub(super) may_be_used: bool,
     /// About how many entries there are to copy.
     pub(super) total: u64,
@@ -127,7 +167,25 @@ pub(super) struct Copying {
     pub(super) stamp: Option<Stamp>,
 }
 
+/// Why a target is closed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Purpose {
+    /// It was unused.
+    #[default]
+    Fill,
+    /// It has lost its closure during the move, and processes have its URL already.
+    Refill,
+    /// A backup replaces its data.
+    Replace,
+}
+
 impl Copying {
+    /// The revision of its latest write.
+    pub(super) fn revision(&self) -> u64 {
+        self.stamp.as_ref().map_or(0, |stamp| stamp.modified().as_u64())
+    }
+
     pub(super) async fn read(link: &Link) -> Result<Self, Error> {
         let Some(entry) = link.get(&Self::key()).await? else { return Ok(Self::default()) };
         Ok(Self { stamp: Some(entry.stamp().clone()), ..decode(&entry)? })

@@ -3,20 +3,22 @@
 //! All its answers are of one generation of the store. After a rollback every request fails, so the
 //! [run](super::run) begins again and decides from what the store has now.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+use super::pages::{PageSize, Pages};
 use super::{Endpoint, Mover, Progress};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::runtime::{Backoff, Runtime, within};
 use crate::spi::{
-    Capabilities, ClockReading, CollectionPage, Committed, Entry, Lineage, Listing, MoveHooks, OpenSession,
-    Outcome, Page, Session, SessionRequest, StoreCondition, Txn,
+    Capabilities, ClockReading, CollectionPage, Committed, Creations, Entry, Lineage, Listing, MoveHooks,
+    OpenSession, Order, Outcome, Page, Session, SessionId, SessionRequest, StoreCondition, StoreSnapshot,
+    Txn,
 };
 use crate::sync::lock;
 
@@ -39,8 +41,11 @@ pub(super) struct Link {
     /// The name of the session's node.
     pub(super) node: Name,
     pub(super) capabilities: Capabilities,
+    pub(super) page_size: PageSize,
     session: Arc<dyn Session>,
     hooks: Option<Arc<dyn MoveHooks>>,
+    /// The state that all reads show, if they do not show the present one.
+    snapshot: Mutex<Option<Arc<dyn StoreSnapshot>>>,
     mover: Mover,
     runtime: Arc<dyn Runtime>,
     /// That of the latest answer.
@@ -56,11 +61,11 @@ impl Link {
         endpoint: &Endpoint,
         access: Access,
     ) -> Result<Self, Error> {
-        let (backend, name) = (Arc::clone(&endpoint.backend), endpoint.name.clone());
+        let backend = Arc::clone(&endpoint.backend);
         let capabilities = backend.capabilities().clone();
         if !capabilities.lists_collections {
             return Err(Error::new(ErrorKind::Unsupported, "move the namespace of")
-                .on(name)
+                .on(&endpoint.name_before_login)
                 .because("its backend cannot list collections"));
         }
         let node = Name::internal(format!("{NODE_PREFIX}{:08x}", runtime.random() >> 32));
@@ -79,13 +84,15 @@ impl Link {
         };
         let opened = on_runtime(&**runtime, mover.connect_timeout, open).await;
         let opened = opened.unwrap_or_else(|| Err(attempts.take_failure().unwrap_or_else(no_answer)));
-        let session = opened.map_err(|error| at(&name, error))?;
+        let session = opened.map_err(|error| at(&endpoint.name_before_login, error))?;
         Ok(Self {
-            name,
+            name: endpoint.name.clone(),
             node,
+            page_size: PageSize::new(capabilities.value_bytes_max),
             capabilities,
             hooks: session.move_hooks(),
             session,
+            snapshot: Mutex::default(),
             mover: mover.clone(),
             runtime: Arc::clone(runtime),
             lineage: Mutex::default(),
@@ -96,36 +103,68 @@ impl Link {
 
     /// Closes the session now. A dropped link closes it in the background.
     pub(super) async fn close(&self) {
+        lock(&self.snapshot).take();
         let session = Arc::clone(&self.session);
         drop(on_runtime(&*self.runtime, CLOSE_TIMEOUT, async move { session.close_last().await }).await);
     }
 
     // Entries -------------------------------------------------------------------------------------
 
-    pub(super) async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
+    /// Lets all further reads show the present state. Returns false if the store cannot keep one.
+    pub(super) async fn freeze(&self) -> Result<bool, Error> {
+        let snapshot = self.hook(|hooks| async move { hooks.snapshot().await }).await?;
+        let is_frozen = snapshot.is_some();
+        *lock(&self.snapshot) = snapshot;
+        Ok(is_frozen)
+    }
+
+    /// Reads at most `limit` entries. Each retry asks for fewer, because the answer may have been too large.
+    pub(super) async fn list(
+        &self,
+        collection: &Collection,
+        order: Order,
+        limit: usize,
+    ) -> Result<Listing, Error> {
+        let failures = AtomicUsize::new(0);
         let listing = self.request(|session| {
-            let (collection, page) = (collection.clone(), page.clone());
-            async move { session.list(&collection, page).await }
+            let limit = self.page_size.after_failures(limit, failures.fetch_add(1, Ordering::Relaxed));
+            let page = Page::new(order.clone(), limit);
+            let collection = collection.clone();
+            let snapshot = lock(&self.snapshot).clone();
+            async move {
+                match snapshot {
+                    Some(snapshot) => snapshot.list(&collection, page).await,
+                    None => session.list(&collection, page).await,
+                }
+            }
         });
-        let listing = listing.await?;
-        self.revision.fetch_max(listing.revision().as_u64(), Ordering::Relaxed);
-        self.observe(listing.lineage()).map(|()| listing)
+        self.observe_listing(listing.await?)
+    }
+
+    pub(super) async fn next_creations(
+        &self,
+        of: &Arc<dyn Creations>,
+        limit: usize,
+    ) -> Result<Listing, Error> {
+        let listing = self.request(|_| {
+            let creations = Arc::clone(of);
+            async move { creations.next(limit).await }
+        });
+        self.observe_listing(listing.await?)
     }
 
     pub(super) async fn get(&self, key: &Key) -> Result<Option<Entry>, Error> {
-        Ok(self.list(key.collection(), Page::only(key.name().clone())).await?.into_entries().pop())
+        let only = Order::Only { name: key.name().clone() };
+        Ok(self.list(key.collection(), only, 1).await?.into_entries().pop())
     }
 
     pub(super) async fn all(&self, collection: &Collection) -> Result<Vec<Entry>, Error> {
-        let (mut entries, mut page) = (Vec::new(), Page::by_name(Page::MAX_LIMIT));
-        loop {
-            let listing = self.list(collection, page).await?;
-            let last =
-                listing.entries().last().filter(|_| listing.has_more()).map(|it| it.key().name().clone());
-            entries.extend(listing.into_entries());
-            let Some(last) = last else { return Ok(entries) };
-            page = Page::after(last, Page::MAX_LIMIT);
+        let mut entries = Vec::new();
+        let mut pages = Pages::new(self, collection);
+        while let Some(page) = pages.next().await? {
+            entries.extend(page);
         }
+        Ok(entries)
     }
 
     /// The segments that follow `prefix` in the names of collections, in order.
@@ -134,7 +173,13 @@ impl Link {
         loop {
             let found = self.request(|session| {
                 let page = page.clone();
-                async move { session.collections(page).await }
+                let snapshot = lock(&self.snapshot).clone();
+                async move {
+                    match snapshot {
+                        Some(snapshot) => snapshot.collections(page).await,
+                        None => session.collections(page).await,
+                    }
+                }
             });
             let found = found.await?;
             self.observe(found.lineage())?;
@@ -201,6 +246,18 @@ impl Link {
         self.request(|session| async move { session.catch_up().await }).await
     }
 
+    /// Ends the session `other`, if the store can do that.
+    pub(super) async fn end(&self, other: &SessionId) -> Result<(), Error> {
+        if !self.capabilities.ends_sessions {
+            return Ok(());
+        }
+        let ending = self.request(|session| {
+            let other = other.clone();
+            async move { session.end(&other).await }
+        });
+        ending.await
+    }
+
     pub(super) fn has_hooks(&self) -> bool {
         self.hooks.is_some()
     }
@@ -211,6 +268,22 @@ impl Link {
 
     pub(super) async fn check_rights(&self) -> Result<(), Error> {
         self.hook(|hooks| async move { hooks.check_rights().await }).await
+    }
+
+    pub(super) async fn prepare(&self) -> Result<(), Error> {
+        self.hook(|hooks| async move { hooks.prepare().await }).await
+    }
+
+    pub(super) async fn obstacles(&self) -> Result<Vec<String>, Error> {
+        self.hook(|hooks| async move { hooks.obstacles().await }).await
+    }
+
+    pub(super) async fn creations(&self, of: &Collection) -> Result<Option<Arc<dyn Creations>>, Error> {
+        let following = self.hook(|hooks| {
+            let collection = of.clone();
+            async move { hooks.creations(&collection).await }
+        });
+        following.await
     }
 
     pub(super) async fn flush(&self) -> Result<(), Error> {
@@ -262,6 +335,11 @@ impl Link {
             (self.mover.on_progress)(&Progress::Retrying { cause: error.to_string() });
             backoff.wait(runtime).await;
         }
+    }
+
+    fn observe_listing(&self, listing: Listing) -> Result<Listing, Error> {
+        self.revision.fetch_max(listing.revision().as_u64(), Ordering::Relaxed);
+        self.observe(listing.lineage()).map(|()| listing)
     }
 
     fn observe(&self, lineage: Lineage) -> Result<(), Error> {

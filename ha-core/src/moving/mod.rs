@@ -6,40 +6,56 @@
 
 // | file | its job |
 // |---|---|
-// | `protocol` | the order of the steps of a move and of a call-off, and why it is safe |
-// | `export` | the same for an export and an import |
+// | `protocol` | the order of the steps of a move, and why it is safe |
+// | `call_off` | the same for a call-off and for reopening |
+// | `export`, `import` | the two halves of a move, which also make and restore backups |
+// | `live`, `spill` | back up work-sets without a snapshot; keep their items meanwhile |
+// | `checks`, `room` | what can refuse a move; how much fits into the target |
 // | `source`, `target` | the steps on each store |
 // | `ledger` | the entries in which both stores record a move |
 // | `sessions` | waits for the sessions of a closed namespace |
 // | `layout` | which collections exist, and what a copy does with each |
+// | `pages`, `scan` | read one collection; read all of them |
 // | `read`, `write` | turn the entries of one store into portable ones, and store those in another |
+// | `census` | counts and compares entries |
 // | `file` | the format of an export |
 // | `run`, `link` | one command with its retries; one session with its renewals |
 
+mod call_off;
+mod census;
+mod checks;
 mod export;
 mod file;
 #[cfg(test)]
 mod fuzz_test;
+mod import;
 mod layout;
 mod ledger;
 mod link;
+mod live;
+mod pages;
 mod protocol;
 mod read;
+mod room;
 mod run;
+mod scan;
 mod sessions;
 mod source;
+mod spill;
 mod target;
 #[cfg(test)]
 mod tests;
 mod write;
 
 use std::fmt;
-use std::io::{BufRead, Seek, Write};
+use std::fs::File;
+use std::io::{self, BufRead, Seek, Write};
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
 
+pub use import::{ExportInfo, ImportOptions, check_export};
 #[doc(hidden)]
 pub use layout::is_known;
 
@@ -48,6 +64,7 @@ use crate::names::Name;
 use crate::runtime::Runtime;
 use crate::spi::Backend;
 use crate::token::{Token, Ttl};
+use crate::url::StoreUrl;
 use crate::visible::first_few;
 use run::Run;
 
@@ -87,6 +104,7 @@ pub struct Mover {
     connect_timeout: Duration,
     runtime: Option<Arc<dyn Runtime>>,
     on_progress: Arc<dyn Fn(&Progress) + Send + Sync>,
+    open_spill: Option<Arc<dyn Fn() -> io::Result<File> + Send + Sync>>,
 }
 
 /// The source or the target of a move.
@@ -94,6 +112,8 @@ pub struct Mover {
 pub struct Endpoint {
     backend: Arc<dyn Backend>,
     name: String,
+    /// The same for the error of a login, which may have failed because a password stands for the user.
+    name_before_login: String,
 }
 
 /// The step that a move is at. It displays as a line for an operator.
@@ -135,6 +155,11 @@ pub enum Progress {
         /// The text of the error.
         cause: String,
     },
+    /// The command goes on, but cannot guarantee something by itself. Show this to the operator.
+    Caution {
+        /// The risk, and what to do about it.
+        text: String,
+    },
 }
 
 /// What a command has copied, or would copy.
@@ -154,20 +179,33 @@ pub struct Summary {
     pub nodes: Vec<String>,
     /// Whether an earlier command had finished the copy. The other fields then have its figures.
     pub was_done: bool,
+    /// In the dry run of a new move, about how many milliseconds pass from the end of the last node of the
+    /// source until the target opens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pause_ms: Option<u64>,
 }
 
 impl Endpoint {
     /// The store of `backend`.
     #[must_use]
     pub fn new(backend: Arc<dyn Backend>) -> Self {
-        Self { name: backend.capabilities().backend.to_owned(), backend }
+        let name = backend.capabilities().backend.to_owned();
+        Self { backend, name_before_login: name.clone(), name }
     }
 
     /// Sets the name by which messages refer to the store, such as its URL. The other store keeps it,
     /// so it must not contain a secret. Default: the name of the backend.
     #[must_use]
     pub fn named(self, name: impl Into<String>) -> Self {
-        Self { name: name.into(), ..self }
+        let name = name.into();
+        Self { name_before_login: name.clone(), name, ..self }
+    }
+
+    /// [Names](Self::named) the store by its URL. That name shows the user, and the options that say where
+    /// the data is. It hides the password and the values of other options.
+    #[must_use]
+    pub fn at(self, url: &StoreUrl) -> Self {
+        Self { name: url.location(), name_before_login: url.to_string(), ..self }
     }
 }
 
@@ -183,6 +221,7 @@ impl Mover {
             connect_timeout: Duration::from_secs(10),
             runtime: None,
             on_progress: Arc::new(|_| {}),
+            open_spill: None,
         })
     }
 
@@ -209,6 +248,12 @@ impl Mover {
         Self { on_progress: Arc::new(report), ..self }
     }
 
+    /// Lets an [`export`](Self::export) without a snapshot keep the items of work-sets in a file while it
+    /// reads them. `open` returns an empty temporary file. By default they stay in memory.
+    pub fn spill_to(self, open: impl Fn() -> io::Result<File> + Send + Sync + 'static) -> Self {
+        Self { open_spill: Some(Arc::new(open)), ..self }
+    }
+
     /// Moves the namespace from `source` to `target`, or continues that move.
     ///
     /// It closes the target, retires the source, and waits until the nodes of the source have stopped.
@@ -218,26 +263,27 @@ impl Mover {
     /// # Guarantees
     /// * The two stores never both grant, and each token of the target is larger than all tokens of
     ///   the source.
+    /// * A target that loses its data during the call is closed again.
     /// * A target that an earlier move of the same data has retired is replaced. Any other target must
     ///   be unused.
     ///
     /// # Errors
-    /// Before anything has changed:
-    /// * `InUse` if the target is in use, or is the source;
+    /// Before anything has changed, one error lists all obstacles. Its kind is that of the first:
+    /// * `InUse` if the target is in use or is the source, or if the source has data that cannot move;
     /// * `TooLarge` if the namespace does not fit;
     /// * `InvalidInput` if the source has no such namespace;
     /// * `Incompatible` if it has entries that this release does not know;
     /// * `Unsupported`, `Denied` or `Unavailable`.
     ///
-    /// Later, `InUse` if another command has called the move off, or has taken it over. After an error
-    /// of a store, both namespaces stay closed until the move is continued or called off.
+    /// Later, `InUse` if another command has called the move off, or has taken it over, and `TooLarge` if
+    /// the target comes close to its limit. After that or an error of a store, both namespaces stay closed until the move is continued or called off.
     pub async fn move_namespace(&self, source: &Endpoint, target: &Endpoint) -> Result<Summary, Error> {
         let run = Run::begin(self)?;
         run.retry(|| protocol::move_namespace(&run, source, target)).await
     }
 
-    /// Makes the checks of [`move_namespace`](Self::move_namespace), and changes no entry. It
-    /// opens a session in each store.
+    /// Makes the checks of [`move_namespace`](Self::move_namespace), and estimates the pause. It
+    /// opens a session in each store, and times one commit on the target, which it then undoes.
     ///
     /// # Errors
     /// Those that a move would have before it changes anything.
@@ -253,33 +299,55 @@ impl Mover {
     /// Either the move or its call-off succeeds, never both. The target stays closed, so that nodes
     /// with its URL cannot run beside those of the source.
     ///
+    /// A move is called off even if its target is full or unreachable. [`Progress::Caution`] then says so,
+    /// and a later call deletes the partial copy.
+    ///
     /// # Errors
     /// `InUse` if the move is complete, and `InvalidInput` if `target` does not know it.
     pub async fn call_off(&self, source: &Endpoint, target: &Endpoint) -> Result<bool, Error> {
         let run = Run::begin(self)?;
-        run.retry(|| protocol::call_off(&run, source, target)).await
+        run.retry(|| call_off::call_off(&run, source, target)).await
     }
 
     /// Opens a namespace that a move has closed, without asking the other store. A source has its data
-    /// again, and the target of an unfinished move is emptied. Returns false if it was open.
+    /// again, and the target of an unfinished move loses the partial copy. Returns false if it was open.
     ///
     /// Use it only if the other store is gone for good. Otherwise both can grant.
     ///
     /// # Errors
-    /// Those of the store.
+    /// `InvalidInput` for a source whose target may have issued tokens; use
+    /// [`reopen_above`](Self::reopen_above). Those of the store.
     pub async fn reopen(&self, store: &Endpoint) -> Result<bool, Error> {
         let run = Run::begin(self)?;
-        run.retry(|| protocol::reopen(&run, store)).await
+        run.retry(|| call_off::reopen(&run, store, None)).await
     }
 
-    /// Writes the namespace to `file`, and leaves it in use. Writing blocks the task of the caller.
-    ///
-    /// # Guarantees
-    /// It reads the namespace twice, and fails unless each entry is unchanged. After a failure, the
-    /// file lacks its end, and no import accepts it.
+    /// Like [`reopen`](Self::reopen), and the tokens continue above `token_base`. That must be above all
+    /// tokens of the other store. The work that was done there is not known here, and runs again.
     ///
     /// # Errors
-    /// `InUse` if the namespace has changed meanwhile, and `InvalidInput` if `file` cannot be written.
+    /// `InvalidInput` if `token_base` is certainly too small. Those of the store.
+    pub async fn reopen_above(&self, store: &Endpoint, token_base: u64) -> Result<bool, Error> {
+        let run = Run::begin(self)?;
+        run.retry(|| call_off::reopen(&run, store, Some(token_base))).await
+    }
+
+    /// Writes a backup of the namespace to `file`, while its nodes keep working. Writing blocks the task of
+    /// the caller.
+    ///
+    /// # Guarantees
+    /// The file shows one state of the namespace if the store has [snapshots](crate::spi::MoveHooks::snapshot).
+    /// Redis and ZooKeeper have none. There, other transactions can be torn, but:
+    /// * nothing is missing that existed throughout the call;
+    /// * no item that was done before the call runs again, and the items of each key keep their order;
+    /// * an item is done in the file only if the items that its completion has added are in the file, and the
+    ///   earlier items of its key have ended. An item that was deleted during the call can be missing;
+    /// * the file also has what its handler has added or stored, unless [`Progress::Caution`] says otherwise.
+    ///
+    /// After a failure, the file lacks its end, and no import accepts it.
+    ///
+    /// # Errors
+    /// `InvalidInput` if `file` cannot be written, and those of the store.
     pub async fn export(&self, source: &Endpoint, file: impl Write + Send) -> Result<Summary, Error> {
         let run = Run::begin(self)?;
         run.finish(export::of_open(&run, source, file).await).await
@@ -311,15 +379,29 @@ impl Mover {
     ///
     /// # Errors
     /// `Corrupt` for a damaged or truncated file, `InvalidInput` for another namespace or a missing
-    /// `token_base`, and those of [`move_namespace`](Self::move_namespace).
+    /// `token_base`, and those of [`move_namespace`](Self::move_namespace). `InUse` if the target has got
+    /// this backup before, and has changed since.
     pub async fn import(
         &self,
         file: impl BufRead + Seek + Send,
         target: &Endpoint,
         token_base: Option<u64>,
     ) -> Result<Summary, Error> {
+        self.import_with(file, target, &ImportOptions { token_base, ..ImportOptions::default() }).await
+    }
+
+    /// Like [`import`](Self::import), but it can also change the name of the namespace, or replace one.
+    ///
+    /// # Errors
+    /// As [`import`](Self::import).
+    pub async fn import_with(
+        &self,
+        file: impl BufRead + Seek + Send,
+        target: &Endpoint,
+        options: &ImportOptions,
+    ) -> Result<Summary, Error> {
         let run = Run::begin(self)?;
-        let import = export::Import::check(&run, file, token_base)?;
+        let import = import::Import::check(&run, file, options, target)?;
         run.retry(|| import.store(&run, target)).await
     }
 }
@@ -351,6 +433,7 @@ impl fmt::Display for Progress {
             }
             Self::Verifying => f.write_str("verifying the copy"),
             Self::Retrying { cause } => write!(f, "trying again: {cause}"),
+            Self::Caution { text } => f.write_str(text),
         }
     }
 }

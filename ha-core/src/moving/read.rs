@@ -1,32 +1,19 @@
-//! Reads the persistent entries of a namespace in a fixed order, and makes them portable.
-//!
-//! Collections come in the order of their segments. Their entries come by name, or by age where the
-//! [layout](super::layout) keeps that. The memory does not grow with the number of items.
+//! Makes the entries of a [scan](super::scan) portable: it frees them from the revisions and times of
+//! their store.
 
-use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use sha1_smol::Sha1;
 
-use super::Summary;
+use super::census::Census;
 use super::layout::{Content, Rule};
 use super::link::Link;
-use crate::defects::{Bug, planted};
+use super::scan::Scan;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::session::crashes::{CrashRecord, crashes};
-use crate::spi::{ClockReading, Entry, Order, Page, Revision};
-use crate::{election, job, partition, rate};
-
-/// The size of a batch, unless its values are much larger than those before.
-pub(super) const BATCH_BYTES: usize = 2 << 20;
-/// The limit of the first page of a collection, whose values have an unknown size.
-const FIRST_PAGE: usize = 64;
-/// The memory for sorting a collection by age. A larger one is read several times.
-const SORT_BYTES: usize = if cfg!(test) { 4 << 10 } else { 48 << 20 };
-/// The memory of an entry besides its name and its value.
-const ENTRY_BYTES: usize = 300;
+use crate::spi::{ClockReading, Entry, Revision};
+use crate::{election, job, partition, rate, work_set};
 
 /// Portable entries of one collection. It is never empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,138 +23,16 @@ pub(super) struct Batch {
     pub(super) entries: Vec<(Name, Bytes)>,
 }
 
-/// Walks through the stored entries that a copy consists of.
-pub(super) struct Scan<'a> {
-    link: &'a Link,
-    /// The names of the collections that are left, the next one last. Each may have longer ones below it.
-    paths: Vec<Vec<Name>>,
-    current: Option<Position>,
-}
-
-/// How far a collection is read.
-struct Position {
-    collection: Collection,
-    /// The latest entry that was returned.
-    after: Option<(Revision, Name)>,
-    limit: usize,
-}
-
-impl<'a> Scan<'a> {
-    pub(super) fn new(link: &'a Link) -> Self {
-        Self { link, paths: vec![Vec::new()], current: None }
-    }
-
-    /// Returns the next entries, all of one collection.
-    pub(super) async fn next(&mut self) -> Result<Option<Vec<Entry>>, Error> {
-        loop {
-            let Some(mut position) = self.current.take() else {
-                let Some(path) = self.paths.pop() else { return Ok(None) };
-                self.enter(path).await?;
-                continue;
-            };
-            let rule = Rule::of(&position.collection);
-            let (mut entries, has_more) = match rule {
-                Some(rule) if rule.is_whole() => (self.link.all(&position.collection).await?, false),
-                Some(rule) if rule.keeps_age && !planted(Bug::MoveForgetsAges) => {
-                    self.oldest(&position).await?
-                }
-                _ => self.page(&mut position).await?,
-            };
-            let last = entries.last().filter(|_| has_more).map(|it| (it.created(), it.key().name().clone()));
-            self.current = last.map(|last| Position { after: Some(last), ..position });
-            let local = rule.filter(|rule| rule.content == Content::Local);
-            entries
-                .retain(|it| it.owner().is_none() && !local.is_some_and(|rule| rule.knows(it.key().name())));
-            if !entries.is_empty() {
-                return Ok(Some(entries));
-            }
-        }
-    }
-
-    /// Counts the entries that are left, whether this release knows them or not.
-    pub(super) async fn count(mut self) -> Result<Summary, Error> {
-        let mut summary = Summary::default();
-        while let Some(entries) = self.next().await? {
-            summary.entries += entries.len() as u64;
-            summary.bytes += entries.iter().map(|entry| entry.value().len() as u64).sum::<u64>();
-        }
-        Ok(summary)
-    }
-
-    async fn enter(&mut self, path: Vec<Name>) -> Result<(), Error> {
-        let segments = Vec::from_iter(path.iter().map(Name::as_str));
-        if path.len() < Collection::MAX_SEGMENTS {
-            let below = self.link.segments(&segments).await?;
-            self.paths.extend(below.into_iter().rev().map(|next| [path.as_slice(), &[next]].concat()));
-        }
-        let collection = Collection::parse(&segments).ok();
-        self.current = collection.map(|collection| Position { collection, after: None, limit: FIRST_PAGE });
-        Ok(())
-    }
-
-    /// Reads the next page by name, and fits the limit of the one after it to the size of the values.
-    async fn page(&self, position: &mut Position) -> Result<(Vec<Entry>, bool), Error> {
-        let after = position.after.clone().map(|(_, name)| name);
-        let listing =
-            self.link.list(&position.collection, Page::new(Order::Name { after }, position.limit)).await?;
-        let largest = listing.entries().iter().map(|entry| entry.value().len()).max().unwrap_or(0);
-        position.limit = BATCH_BYTES / largest.max(1);
-        let has_more = listing.has_more();
-        Ok((listing.into_entries(), has_more))
-    }
-
-    /// Reads the whole collection, and returns the oldest entries behind the position that fit into memory.
-    async fn oldest(&self, position: &Position) -> Result<(Vec<Entry>, bool), Error> {
-        let mut by_name =
-            Position { collection: position.collection.clone(), after: None, limit: FIRST_PAGE };
-        let mut oldest = Oldest::default();
-        loop {
-            let (entries, has_more) = self.page(&mut by_name).await?;
-            for entry in entries {
-                let age = (entry.created(), entry.key().name().clone());
-                by_name.after = Some(age.clone());
-                if Some(&age) > position.after.as_ref() {
-                    oldest.offer(age, &entry);
-                }
-            }
-            if !has_more {
-                return Ok((oldest.entries.into_values().collect(), oldest.first_left_out.is_some()));
-            }
-        }
-    }
-}
-
-/// The oldest of the entries offered so far, as many as fit into [`SORT_BYTES`].
-#[derive(Default)]
-struct Oldest {
-    entries: BTreeMap<(Revision, Name), Entry>,
-    bytes: usize,
-    first_left_out: Option<(Revision, Name)>,
-}
-
-impl Oldest {
-    fn offer(&mut self, age: (Revision, Name), entry: &Entry) {
-        if self.first_left_out.as_ref().is_none_or(|first| age < *first) {
-            self.bytes += size_of(entry);
-            self.entries.insert(age, detached(entry));
-        }
-        while self.bytes > SORT_BYTES && self.entries.len() > 1 {
-            let Some((age, youngest)) = self.entries.pop_last() else { break };
-            self.bytes -= size_of(&youngest);
-            self.first_left_out = Some(age);
-        }
-    }
-}
-
 /// Reads a namespace as batches.
 pub(super) struct Reader<'a> {
     scan: Scan<'a>,
     /// `None` reads the entries as they are, to compare a copy with its original.
     source: Option<Source>,
     added: Added,
+    /// The numbers of partitions so far, by set.
+    numbers: BTreeMap<Collection, BTreeSet<u32>>,
     /// The largest number of a step of partitions so far. Like a revision, it was a token.
     pub(super) largest_step: u64,
-    stamps: DefaultHasher,
 }
 
 /// What the conversions need to know about their store.
@@ -178,56 +43,62 @@ struct Source {
 }
 
 impl<'a> Reader<'a> {
-    pub(super) async fn of_source(link: &'a Link, token_base: u64) -> Result<Self, Error> {
+    pub(super) async fn of_source(scan: Scan<'a>, token_base: u64) -> Result<Self, Error> {
+        let link = scan.link;
         let mut crashes = Vec::from_iter(link.all(&crashes()).await?.iter().filter_map(CrashRecord::of));
         crashes.sort_by_key(|record| record.revision);
         let source = Source { token_base, crashes, clock: link.clock().await? };
-        Ok(Self { source: Some(source), ..Self::of_copy(link) })
+        Ok(Self { scan, source: Some(source), ..Self::of_copy(link) })
     }
 
     pub(super) fn of_copy(link: &'a Link) -> Self {
-        let (scan, stamps) = (Scan::new(link), DefaultHasher::new());
-        Self { scan, source: None, added: Added::default(), largest_step: 0, stamps }
+        let scan = Scan::new(link);
+        Self { scan, source: None, added: Added::default(), numbers: BTreeMap::new(), largest_step: 0 }
     }
 
+    /// Continues with another scan of the same store.
+    pub(super) fn restart(&mut self, scan: Scan<'a>) {
+        self.scan = scan;
+    }
+
+    /// After an error about an [unknown] entry, it continues behind that batch.
     pub(super) async fn next(&mut self) -> Result<Option<Batch>, Error> {
-        let Some(stored) = self.scan.next().await? else { return Ok(None) };
-        let collection = stored[0].key().collection().clone();
-        let rule = Rule::of(&collection).ok_or_else(|| unknown(stored[0].key()))?;
-        if rule.content == Content::Numbers && self.source.is_some() {
-            self.added.load(self.scan.link, &collection).await?;
-        }
-        let mut entries = Vec::with_capacity(stored.len());
-        for entry in &stored {
-            if !rule.knows(entry.key().name()) {
+        while let Some(mut stored) = self.scan.next().await? {
+            let collection = stored[0].key().collection().clone();
+            let rule = Rule::of(&collection).ok_or_else(|| unknown(stored[0].key()))?;
+            if let Some(entry) = stored.iter().find(|entry| !rule.knows(entry.key().name())) {
                 return Err(unknown(entry.key()));
             }
-            (entry.key(), entry.created(), entry.stamp().modified()).hash(&mut self.stamps);
-            entries.push(self.convert(entry, &stored, rule)?);
+            if rule.content == Content::Numbers && self.source.is_some() {
+                self.added.load(self.scan.link, &collection).await?;
+                // A number can pass to another name between two pages of a backup. That name gets a new one.
+                let taken = self.numbers.entry(collection.clone()).or_default();
+                stored.retain(|entry| partition::moving::number_in(entry).is_none_or(|it| taken.insert(it)));
+            }
+            let entries = stored.iter().map(|entry| self.convert(entry, &stored, rule));
+            let entries = entries.collect::<Result<Vec<_>, _>>()?;
+            if !entries.is_empty() {
+                return Ok(Some(Batch { collection, rule, entries }));
+            }
         }
-        Ok(Some(Batch { collection, rule, entries }))
+        Ok(None)
     }
 
-    /// Reads to the end. It reports the number of entries so far after each batch.
-    pub(super) async fn count(&mut self, report: impl Fn(u64)) -> Result<Census, Error> {
+    /// Reads to the end.
+    pub(super) async fn count(&mut self) -> Result<Census, Error> {
         let mut census = Census::default();
         while let Some(batch) = self.next().await? {
             census.add(&batch);
-            report(census.summary.entries);
         }
         Ok(census)
-    }
-
-    /// A hash of the stamps so far. Two readings with equal ones have seen no entry change.
-    pub(super) fn stamps(&self) -> u64 {
-        self.stamps.finish()
     }
 
     fn convert(&mut self, entry: &Entry, batch: &[Entry], rule: Rule) -> Result<(Name, Bytes), Error> {
         let name = entry.key().name();
         let Some(source) = &self.source else { return Ok((name.clone(), entry.value().clone())) };
         let value = match rule.content {
-            Content::Portable | Content::Items | Content::Local => entry.value().clone(),
+            Content::Portable | Content::Local => entry.value().clone(),
+            Content::Items => work_set::moving::item(entry, source.token_base),
             Content::Election => election::moving::convert(entry, batch, &source.crashes, source.token_base),
             Content::JobHistory => job::record::History::for_move(entry).into(),
             Content::Assigned => partition::moving::assigned(entry),
@@ -241,50 +112,6 @@ impl<'a> Reader<'a> {
         };
         // No id of a session begins like this. The same prefix for all names keeps their order.
         Ok((if rule.names_sessions { Name::parse(&format!("_{name}"))? } else { name.clone() }, value))
-    }
-}
-
-/// Counts batches, and computes a digest of their content and order.
-#[derive(Default)]
-pub(super) struct Census {
-    pub(super) summary: Summary,
-    /// The longest value, with its key.
-    pub(super) largest: Option<(usize, Key)>,
-    collection: Option<Collection>,
-    digest: Sha1,
-}
-
-impl Census {
-    pub(super) fn add(&mut self, Batch { collection, rule, entries }: &Batch) {
-        if self.collection.replace(collection.clone()).as_ref() != Some(collection) {
-            self.hash(b"");
-            collection.segments().iter().for_each(|segment| self.hash(segment.as_str().as_bytes()));
-            self.hash(b"");
-        }
-        let segments: usize = collection.segments().iter().map(|segment| segment.as_str().len() + 1).sum();
-        for (name, value) in entries {
-            self.hash(name.as_str().as_bytes());
-            // The target rewrites these values with its own revisions or times.
-            let is_rewritten = rule.content == Content::Numbers
-                || (rule.content == Content::Rate
-                    && rate::moving::is_of_times(&collection.key(name.clone())));
-            self.hash(if is_rewritten { b"" } else { value });
-            self.summary.bytes += (segments + name.as_str().len() + value.len()) as u64;
-            if self.largest.as_ref().is_none_or(|(largest, _)| value.len() > *largest) {
-                self.largest = Some((value.len(), collection.key(name.clone())));
-            }
-        }
-        self.summary.entries += entries.len() as u64;
-        self.summary.items += if rule.content == Content::Items { entries.len() as u64 } else { 0 };
-    }
-
-    pub(super) fn digest(&self) -> [u8; 20] {
-        self.digest.digest().bytes()
-    }
-
-    fn hash(&mut self, bytes: &[u8]) {
-        self.digest.update(&u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_be_bytes());
-        self.digest.update(bytes);
     }
 }
 
@@ -315,13 +142,4 @@ pub(super) fn unknown(key: &Key) -> Error {
     Error::new(ErrorKind::Incompatible, "move the entry").on(key).because(
         "this release does not know what it holds; use the release of the service, or delete the entry",
     )
-}
-
-fn size_of(entry: &Entry) -> usize {
-    ENTRY_BYTES + entry.key().name().as_str().len() + entry.value().len()
-}
-
-/// Copies the value, which may be a slice of the whole answer of the store.
-fn detached(entry: &Entry) -> Entry {
-    Entry::new(entry.stamp().clone(), Bytes::copy_from_slice(entry.value()), entry.owner().cloned())
 }

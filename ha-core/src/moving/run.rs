@@ -3,6 +3,8 @@
 //! An *attempt* reads both stores, and does what is left. So a lost session, a rollback and a conflict
 //! all lead to the same place as a killed process does: to the next attempt.
 
+use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -24,6 +26,7 @@ pub(super) struct Run<'a> {
     /// Whether nodes may be waiting for this command, so that it must not give up.
     has_begun: AtomicBool,
     bad_copies: AtomicU32,
+    cautions: Mutex<BTreeSet<String>>,
     links: Mutex<Vec<Arc<Link>>>,
     _thread: Option<IoThread>,
 }
@@ -34,6 +37,8 @@ pub(super) struct Claim {
     pub(super) id: String,
     /// Whether the store has acknowledged that.
     pub(super) is_confirmed: bool,
+    /// Whether this command has tried to decide the move, so that the target may have opened.
+    pub(super) may_be_done: bool,
 }
 
 impl<'a> Run<'a> {
@@ -52,6 +57,7 @@ impl<'a> Run<'a> {
             claim: Mutex::default(),
             has_begun: AtomicBool::new(false),
             bad_copies: AtomicU32::new(0),
+            cautions: Mutex::default(),
             links: Mutex::default(),
             _thread: thread,
         })
@@ -62,6 +68,11 @@ impl<'a> Run<'a> {
         let link = Arc::new(Link::open(self.mover, &self.runtime, endpoint, access).await?);
         lock(&self.links).push(Arc::clone(&link));
         Ok(link)
+    }
+
+    /// Opens a session that can write the record of a source.
+    pub(super) async fn connect_source(&self, endpoint: &Endpoint) -> Result<Arc<Link>, Error> {
+        self.connect(endpoint, Access::Write).await.map_err(if_source_is_full)
     }
 
     /// Makes attempts until one succeeds, or fails for good.
@@ -102,12 +113,16 @@ impl<'a> Run<'a> {
         self.begin_changes();
         let mut claim = lock(&self.claim);
         if claim.as_ref().is_none_or(|claim| claim.id != id) {
-            *claim = Some(Claim { id: id.to_owned(), is_confirmed: false });
+            *claim = Some(Claim { id: id.to_owned(), is_confirmed: false, may_be_done: false });
         }
     }
 
     pub(super) fn confirm_claim(&self) {
         lock(&self.claim).iter_mut().for_each(|claim| claim.is_confirmed = true);
+    }
+
+    pub(super) fn begin_decision(&self) {
+        lock(&self.claim).iter_mut().for_each(|claim| claim.may_be_done = true);
     }
 
     pub(super) fn claim(&self) -> Option<Claim> {
@@ -125,6 +140,26 @@ impl<'a> Run<'a> {
     pub(super) fn report(&self, progress: &Progress) {
         (self.mover.on_progress)(progress);
     }
+
+    /// Reports something that the operator has to know, once.
+    pub(super) fn caution(&self, text: impl fmt::Display) {
+        let text = text.to_string();
+        if lock(&self.cautions).insert(text.clone()) {
+            self.report(&Progress::Caution { text });
+        }
+    }
+}
+
+/// Adds why the source of a move needs room.
+pub(super) fn if_source_is_full(error: Error) -> Error {
+    if !error.is_store_full() {
+        return error;
+    }
+    let reason = format!(
+        "{}; a source needs a few KiB to record its move, so make that much room first, or raise its limit",
+        error.reason()
+    );
+    error.because(reason)
 }
 
 /// Adds what to do about an error of a store. The errors of the protocol say that themselves.

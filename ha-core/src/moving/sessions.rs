@@ -4,6 +4,9 @@
 //! process that has passed the check has a session that is older than the closure. It is enough to
 //! wait for the sessions that exist once the namespace is closed: later ones are refused.
 //!
+//! A source admits [guests](crate::session::format::Guest) until its nodes have stopped. It then closes
+//! for them too, and the same argument holds for a second wait.
+//!
 //! The names of nodes would not be enough, because a process can register its name long after the
 //! check. They are all that a backend without hooks shows. There, the wait lasts until no node has
 //! been registered for a ttl.
@@ -18,6 +21,7 @@ use super::run::Run;
 use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::runtime::{Backoff, Instant};
+use crate::session::format::Closure;
 use crate::session::registration;
 use crate::spi::{OpenSession, SessionId};
 
@@ -26,9 +30,12 @@ type Sessions = BTreeMap<SessionId, String>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Side {
-    Source,
+    /// A source, or a namespace that is replaced.
+    InUse,
     /// Its hold does not count. A new namespace has one on some stores, and has had no grant.
-    Target,
+    Unused,
+    /// A target whose sessions the move has ended. Their processes need a ttl to notice that.
+    Evicted,
 }
 
 /// Waits for the sessions on `link`. It fails once the record `closed` or the `claim` on a target changes.
@@ -44,8 +51,8 @@ pub(super) async fn wait_out(
         closed.check_unchanged(link).await?;
         // No process can register its name during a hold, so the wait for names begins after it.
         let remaining = link.hold();
-        let progress = if side == Side::Target || remaining.is_zero() || planted(Bug::MoveIgnoresHold) {
-            wait.look(run, link).await?
+        let progress = if side != Side::InUse || remaining.is_zero() || planted(Bug::MoveIgnoresHold) {
+            wait.look(run, side, link).await?
         } else {
             Some(Progress::WaitingForHold { remaining })
         };
@@ -58,6 +65,23 @@ pub(super) async fn wait_out(
     }
 }
 
+/// Like [`wait_out`] for a namespace in use, which then admits no guest either.
+pub(super) async fn wait_out_with_guests(
+    run: &Run<'_>,
+    link: &Link,
+    closed: &mut Namespace,
+    claim: Option<(&Copying, &Link)>,
+) -> Result<(), Error> {
+    wait_out(run, Side::InUse, link, closed, claim).await?;
+    if !closed.closed.as_ref().is_some_and(Closure::admits_guests) || planted(Bug::MoveIgnoresChildren) {
+        return Ok(());
+    }
+    // Operators can still see the guests that have outlived their parents.
+    wait_out(run, Side::InUse, link, closed, claim).await?;
+    closed.set(link, closed.closed.clone().map(Closure::without_guests)).await?;
+    wait_out(run, Side::InUse, link, closed, claim).await
+}
+
 /// The state of a wait, between two looks at the store.
 #[derive(Default)]
 struct Wait {
@@ -68,18 +92,16 @@ struct Wait {
 
 impl Wait {
     /// Returns what there is to wait for, or `None` at the end.
-    async fn look(&mut self, run: &Run<'_>, link: &Link) -> Result<Option<Progress>, Error> {
+    async fn look(&mut self, run: &Run<'_>, side: Side, link: &Link) -> Result<Option<Progress>, Error> {
         let open = sessions(link).await?;
         let mut old = open.clone();
         old.retain(|id, _| self.awaited.as_ref().is_none_or(|awaited| awaited.contains_key(id)));
         let nodes = names(&old);
         // A refused process has its name for a moment. So a new name counts once it is seen again.
-        let (awaited, quiet_for) = if link.has_hooks() {
-            (old, Duration::ZERO)
-        } else {
-            (open, run.mover.ttl + link.capabilities.expiry_slack)
-        };
-        let awaited = self.awaited.insert(awaited);
+        let awaited = self.awaited.insert(if link.has_hooks() { old } else { open });
+        let shows_all = link.has_hooks() && side != Side::Evicted;
+        let quiet_for =
+            if shows_all { Duration::ZERO } else { run.mover.ttl + link.capabilities.expiry_slack };
         if !nodes.is_empty() {
             self.quiet_since = None;
             return Ok(Some(Progress::WaitingForNodes { nodes }));
@@ -88,6 +110,14 @@ impl Wait {
         let remaining = (*self.quiet_since.get_or_insert(now) + quiet_for).saturating_since(now);
         Ok((!awaited.is_empty() || !remaining.is_zero()).then_some(Progress::WaitingForHold { remaining }))
     }
+}
+
+/// Ends the sessions of all nodes. They connect again, and find the namespace closed.
+pub(super) async fn evict(link: &Link) -> Result<(), Error> {
+    for session in sessions(link).await?.keys() {
+        link.end(session).await?;
+    }
+    Ok(())
 }
 
 /// The nodes that have a session now.

@@ -1,11 +1,13 @@
 //! What the conformance suite leaves out: unusual backends, large collections, and unusual callers.
 
+use std::io::Cursor;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
 
-use super::{Endpoint, Mover, Progress};
+use super::{Endpoint, ImportOptions, Mover, Progress};
 use crate::memory::MemoryBackend;
 use crate::rate::Rate;
 use crate::runtime::{Runtime, TokioRuntime, within};
@@ -13,16 +15,31 @@ use crate::spi::{
     Backend, Capabilities, Collection, CollectionNames, CollectionPage, Listing, Name, Naming, Outcome, Page,
     Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
+use crate::work_set::{DeadLetterFilter, Item, OnDeadLetter};
 use crate::{Coordinator, Error, ErrorKind};
 
 const SECOND: Duration = Duration::from_secs(1);
 const HOUR: Duration = Duration::from_secs(3_600);
 
-/// A backend as a third party writes it: without hooks or a clock, and with room for `bytes_max`.
+/// A backend as a third party writes it: without hooks or a clock.
 #[derive(Debug)]
 struct Plain<T> {
     inner: T,
+    limits: Arc<Limits>,
+}
+
+#[derive(Debug)]
+struct Limits {
+    bytes: AtomicU64,
     bytes_max: u64,
+    /// A larger page takes too long.
+    page_bytes_max: usize,
+}
+
+impl Limits {
+    fn new(bytes_max: u64) -> Self {
+        Self { bytes: AtomicU64::new(0), bytes_max, page_bytes_max: usize::MAX }
+    }
 }
 
 #[async_trait]
@@ -32,7 +49,10 @@ impl Backend for Plain<MemoryBackend> {
     }
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        Ok(Arc::new(Plain { inner: self.inner.open_session(request).await?, bytes_max: self.bytes_max }))
+        Ok(Arc::new(Plain {
+            inner: self.inner.open_session(request).await?,
+            limits: Arc::clone(&self.limits),
+        }))
     }
 }
 
@@ -57,7 +77,11 @@ impl Session for Plain<Arc<dyn Session>> {
     }
 
     async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        self.inner.list(collection, page).await
+        let listing = self.inner.list(collection, page).await?;
+        if listing.entries().iter().map(|it| it.value().len()).sum::<usize>() > self.limits.page_bytes_max {
+            return Err(Error::new(ErrorKind::Unavailable, "list").because("no answer in time"));
+        }
+        Ok(listing)
     }
 
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
@@ -65,7 +89,7 @@ impl Session for Plain<Arc<dyn Session>> {
     }
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
-        Ok(Some(StoreCondition::new(0, self.bytes_max)))
+        Ok(Some(StoreCondition::new(self.limits.bytes.load(Ordering::Relaxed), self.limits.bytes_max)))
     }
 
     fn watch(&self, target: WatchTarget) -> WatchStream {
@@ -99,7 +123,11 @@ fn end(store: &MemoryBackend) -> Endpoint {
 }
 
 fn plain(store: &MemoryBackend, bytes_max: u64) -> Endpoint {
-    Endpoint::new(Arc::new(Plain { inner: store.clone(), bytes_max }))
+    limited(store, &Arc::new(Limits::new(bytes_max)))
+}
+
+fn limited(store: &MemoryBackend, limits: &Arc<Limits>) -> Endpoint {
+    Endpoint::new(Arc::new(Plain { inner: store.clone(), limits: Arc::clone(limits) }))
 }
 
 async fn node(store: &MemoryBackend) -> Coordinator {
@@ -115,18 +143,45 @@ async fn store_values(store: &MemoryBackend, names: impl IntoIterator<Item = u32
     node.shutdown(HOUR).await.unwrap();
 }
 
+/// Stores an entry of a recipe that this release does not have.
+async fn store_unknown(store: &MemoryBackend, recipe: &str) {
+    let name = |text| Name::parse(text).unwrap();
+    let request = SessionRequest::observer(name("default"), name("newer"), runtime()).with_ttl(HOUR);
+    let session = store.open_session(request).await.unwrap();
+    let key = Collection::parse(&[recipe, "a"]).unwrap().key(name("step"));
+    assert!(
+        session
+            .commit(Txn::new().create_persistent(key, "", Naming::Reusable))
+            .await
+            .unwrap()
+            .committed()
+            .is_some()
+    );
+}
+
+fn values() -> Collection {
+    Collection::parse(&["store", "values"]).unwrap()
+}
+
 fn by_age(store: &MemoryBackend) -> Vec<Name> {
-    let mut entries = store.entries("default", &Collection::parse(&["store", "values"]).unwrap());
+    let mut entries = store.entries("default", &values());
     entries.sort_by_key(|entry| (entry.created(), entry.key().name().clone()));
     entries.iter().map(|entry| entry.key().name().clone()).collect()
 }
 
 #[tokio::test]
-async fn values_keep_their_order_though_they_exceed_the_memory_for_sorting() {
+async fn values_with_random_names_take_few_commits_and_none_comes_after_a_younger_one() {
     let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
-    store_values(&old, (0..101).map(|at| at * 37 % 101)).await;
+    // They also exceed the memory for sorting.
+    store_values(&old, (0..401).map(|at| at * 137 % 401)).await;
     mover().move_namespace(&end(&old), &end(&new)).await.unwrap();
-    assert_eq!((by_age(&new).len(), by_age(&new)), (101, by_age(&old)));
+    let copies = new.entries("default", &values());
+    let created = |name: &Name| copies.iter().find(|it| it.key().name() == name).unwrap().created();
+    let mut ages = Vec::from_iter(by_age(&old).iter().map(created));
+    assert!(ages.is_sorted());
+    assert_eq!(by_age(&new)[..16], by_age(&old)[..16]);
+    ages.dedup();
+    assert!(ages.len() <= 16 + 401_usize.div_ceil(new.capabilities().operations_max - 1), "{}", ages.len());
 }
 
 #[tokio::test]
@@ -134,7 +189,7 @@ async fn a_target_that_is_too_small_is_refused_before_anything_changes() {
     let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
     store_values(&old, 0..20).await;
     let error = mover().move_namespace(&end(&old), &plain(&new, 1_024)).await.unwrap_err();
-    assert!(error.kind() == ErrorKind::TooLarge && error.to_string().contains("1 KiB are free"), "{error}");
+    assert!(error.kind() == ErrorKind::TooLarge && error.to_string().contains("0 KiB are free"), "{error}");
     for store in [&old, &new] {
         node(store).await;
     }
@@ -164,13 +219,7 @@ async fn without_hooks_a_move_waits_for_the_names_of_nodes() {
 async fn an_entry_of_an_unknown_recipe_is_refused_before_anything_changes() {
     let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
     store_values(&old, 0..1).await;
-    let name = |text| Name::parse(text).unwrap();
-    let request = SessionRequest::observer(name("default"), name("newer"), runtime()).with_ttl(HOUR);
-    let (session, key) =
-        (old.open_session(request).await.unwrap(), Collection::parse(&["saga", "a"]).unwrap());
-    let txn = Txn::new().create_persistent(key.key(name("step")), "", Naming::Reusable);
-    assert!(session.commit(txn).await.unwrap().committed().is_some());
-
+    store_unknown(&old, "saga").await;
     let error = mover().move_namespace(&end(&old), &end(&new)).await.unwrap_err();
     assert!(error.kind() == ErrorKind::Incompatible && error.to_string().contains("saga/a/step"), "{error}");
     node(&old).await;
@@ -198,15 +247,132 @@ async fn a_use_of_a_rate_keeps_its_age() {
 }
 
 #[tokio::test]
-async fn an_export_of_a_namespace_that_changes_is_refused() {
+async fn a_backup_shows_the_state_of_its_beginning() {
     let store = MemoryBackend::new();
-    store_values(&store, 0..3).await;
-    let (faults, key) =
-        (store.faults(), Collection::parse(&["store", "values"]).unwrap().key(by_age(&store).remove(0)));
-    let mover =
-        mover().on_progress(move |step| _ = *step == Progress::Verifying && faults.delete("default", &key));
-    assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap_err().kind(), ErrorKind::InUse);
-    assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap().entries, 2);
+    store_values(&store, 0..100).await;
+    let key = values().key(by_age(&store).remove(99));
+    let faults = store.faults();
+    let mover = mover().on_progress(move |_| _ = faults.delete("default", &key));
+    assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap().entries, 100);
+    assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap().entries, 99);
+}
+
+#[tokio::test]
+async fn one_error_lists_all_obstacles() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    store_values(&old, 0..20).await;
+    store_unknown(&old, "saga").await;
+    store_unknown(&old, "tale").await;
+    store_values(&new, 0..1).await;
+    let running = node(&new).await;
+    // Without hooks, two stores whose records have the same revisions look like one.
+    running.raise_token_base(1).await.unwrap();
+    let error = mover().dry_run(&end(&old), &plain(&new, 1_024)).await.unwrap_err().to_string();
+    for words in ["5 obstacles", "has data", "has the nodes n", "saga/a/step", "tale/a/step", "KiB are free"]
+    {
+        assert!(error.contains(words), "{words}: {error}");
+    }
+}
+
+#[tokio::test]
+async fn a_dry_run_estimates_the_pause_and_leaves_no_entry() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    store_values(&old, 0..20).await;
+    assert!(mover().dry_run(&end(&old), &end(&new)).await.unwrap().pause_ms.is_some());
+    assert_eq!(new.entries("default", &Collection::parse(&["_ha", "probe"]).unwrap()), []);
+    assert_eq!(mover().move_namespace(&end(&old), &end(&new)).await.unwrap().pause_ms, None);
+}
+
+/// The sizes are those that etcd 3.5 has shown for 6,000 items, with a tolerance of a twentieth.
+#[test]
+fn an_estimate_counts_whole_pages() {
+    let etcd = StoreCondition::new(0, 0).with_entry_overhead(160).with_page_bytes(4_096);
+    for (payload, percent) in [(1_000, 113), (1_400, 127), (2_100, 176), (4_200, 140)] {
+        let entry = payload + 50;
+        let estimate = 100 * etcd.size_of_entry(entry) / (entry + 160);
+        assert!(estimate.abs_diff(percent) <= percent / 20, "{payload}: {estimate}");
+    }
+}
+
+#[tokio::test]
+async fn a_copy_stops_before_other_clients_and_it_have_filled_the_target() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    store_values(&old, 0..20).await;
+    let limits = Arc::new(Limits::new(100_000));
+    let (target, used) = (limited(&new, &limits), Arc::clone(&limits));
+    let filling = mover().on_progress(move |step| {
+        if *step == Progress::Retired {
+            used.bytes.store(89_000, Ordering::Relaxed);
+        }
+    });
+    let error = filling.move_namespace(&end(&old), &target).await.unwrap_err();
+    assert!(
+        error.kind() == ErrorKind::TooLarge && error.to_string().contains("call the move off"),
+        "{error}"
+    );
+    assert_eq!(by_age(&new), []);
+    limits.bytes.store(0, Ordering::Relaxed);
+    assert_eq!(mover().move_namespace(&end(&old), &target).await.unwrap().entries, 20);
+}
+
+#[tokio::test]
+async fn pages_shrink_until_the_network_delivers_them() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    let items =
+        (0..500).map(|at| Item::new(format!("{at:03}"), "x".repeat(if at < 300 { 1 } else { 20_000 })));
+    let founder = node(&old).await;
+    founder.work_set("orders").unwrap().add_all(items).await.unwrap();
+    founder.shutdown(HOUR).await.unwrap();
+    let limits = Arc::new(Limits { page_bytes_max: 500_000, ..Limits::new(u64::MAX) });
+    let moved =
+        within(&*runtime(), SECOND * 60, mover().move_namespace(&end(&old), &limited(&new, &limits))).await;
+    assert_eq!(moved.expect("the move ends").unwrap().items, 500);
+}
+
+#[tokio::test]
+async fn dead_letters_of_one_key_are_redriven_in_order_after_a_move() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    let ids = Vec::from_iter((10..50).rev().map(|id: u32| id.to_string()));
+    let founder = node(&old).await;
+    let orders = founder.work_set::<u8>("orders").unwrap();
+    orders.enable_keys(OnDeadLetter::Skip).await.unwrap();
+    for id in &ids {
+        orders.add_all([Item::new(id, 0).key("k")]).await.unwrap();
+        assert!(orders.next(1).await.unwrap().remove(0).bury("no").await.unwrap().is_applied());
+        sleep(SECOND / 500).await;
+    }
+    founder.shutdown(HOUR).await.unwrap();
+    mover().move_namespace(&end(&old), &end(&new)).await.unwrap();
+
+    let heir = node(&new).await;
+    let orders = heir.work_set::<u8>("orders").unwrap();
+    assert_eq!(orders.redrive_dead_letters(&DeadLetterFilter::default()).await.unwrap(), 40);
+    for id in &ids {
+        let claim = orders.next(1).await.unwrap().remove(0);
+        assert!(claim.id() == id && claim.complete(&()).await.unwrap().is_applied(), "{}", claim.id());
+    }
+}
+
+#[tokio::test]
+async fn a_done_item_shows_its_token_after_each_move() {
+    let stores = [(); 3].map(|()| MemoryBackend::new());
+    let operator = node(&stores[0]).await;
+    operator.raise_token_base(1 << 40).await.unwrap();
+    operator.shutdown(HOUR).await.unwrap();
+    let worker = node(&stores[0]).await;
+    let orders = worker.work_set::<u8>("orders").unwrap();
+    _ = orders.add("first", &0).await.unwrap();
+    let claim = orders.next(1).await.unwrap().remove(0);
+    assert!(claim.complete(&()).await.unwrap().is_applied());
+    worker.shutdown(HOUR).await.unwrap();
+
+    for pair in stores.windows(2) {
+        mover().move_namespace(&end(&pair[0]), &end(&pair[1])).await.unwrap();
+        let heir = node(&pair[1]).await;
+        let item = heir.inspect().items("orders", None, None, 1).await.unwrap().found.items.remove(0);
+        assert_eq!(item.token, Some(claim.grant().token()));
+        heir.shutdown(HOUR).await.unwrap();
+    }
 }
 
 /// Begins a move whose callback panics before the verification.
@@ -225,6 +391,34 @@ async fn a_move_continues_after_its_callback_has_panicked() {
     move_and_panic(&old, &new).await;
     assert!(!mover().move_namespace(&end(&old), &end(&new)).await.unwrap().was_done);
     assert_eq!((by_age(&new).len(), by_age(&new)), (3, by_age(&old)));
+}
+
+#[tokio::test]
+async fn a_call_off_keeps_the_copy_of_a_source_that_has_lost_its_data() {
+    let (old, new) = (MemoryBackend::new(), MemoryBackend::new());
+    store_values(&old, 0..3).await;
+    move_and_panic(&old, &new).await;
+    let emptied = MemoryBackend::new();
+    let error = mover().move_namespace(&end(&emptied), &end(&new)).await.unwrap_err();
+    assert!(error.to_string().contains("call the move off"), "{error}");
+    assert!(mover().call_off(&end(&emptied), &end(&new)).await.unwrap());
+    assert_eq!(mover().export(&end(&new), Vec::new()).await.unwrap().entries, 3);
+}
+
+#[tokio::test]
+async fn a_backup_replaces_a_namespace_that_has_lost_its_tokens_only_with_a_base() {
+    let store = MemoryBackend::new();
+    store_values(&store, 0..3).await;
+    let mut file = Vec::new();
+    mover().export(&end(&store), &mut file).await.unwrap();
+    store.faults().lose("default", Duration::ZERO, |_| true);
+    store_values(&store, 0..9).await;
+    let mut options = ImportOptions { replace: true, ..ImportOptions::default() };
+    let error = mover().import_with(Cursor::new(&file), &end(&store), &options).await.unwrap_err();
+    assert!(error.to_string().contains("--token-base"), "{error}");
+    options.token_base = Some(1_000);
+    mover().import_with(Cursor::new(&file), &end(&store), &options).await.unwrap();
+    assert_eq!(by_age(&store).len(), 3);
 }
 
 #[tokio::test]

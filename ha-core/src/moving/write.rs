@@ -6,18 +6,24 @@
 use bytes::Bytes;
 
 use super::Progress;
-use super::layout::Content;
+use super::census::size_of;
+use super::layout::{Age, Content};
 use super::ledger::Copying;
 use super::link::Link;
-use super::read::{Added, Batch, Scan};
+use super::read::{Added, Batch};
+use super::room::Room;
+use super::scan::Scan;
 use super::target::Target;
 use crate::error::Error;
-use crate::names::{Key, Name};
+use crate::names::Key;
 use crate::spi::{Naming, Operation, Stamp, Txn};
 use crate::{partition, rate};
 
 /// The keys and values of one commit. That is well below the limits of the servers.
-const COMMIT_BYTES: usize = 512 * 1024;
+pub(super) const COMMIT_BYTES: usize = 512 * 1024;
+/// How often a copy ends a commit early to keep a [rough](Age::Rough) order exactly. Random names would
+/// need that at every second entry.
+const SPARE_COMMITS: u32 = 16;
 
 pub(super) struct Writer<'a, 'b> {
     target: &'a mut Target<'b>,
@@ -26,6 +32,8 @@ pub(super) struct Writer<'a, 'b> {
     operations: Vec<Operation>,
     bytes: usize,
     added: Added,
+    spare_commits: u32,
+    room: Room,
 }
 
 impl<'a, 'b> Writer<'a, 'b> {
@@ -40,7 +48,17 @@ impl<'a, 'b> Writer<'a, 'b> {
             target.copying.store(target.link).await?;
         }
         let stored = target.copying.copied;
-        Ok(Self { target, stored, operations: Vec::new(), bytes: 0, added: Added::default() })
+        let room = Room::measure(target).await?;
+        let added = Added::default();
+        Ok(Self {
+            target,
+            stored,
+            operations: Vec::new(),
+            bytes: 0,
+            added,
+            spare_commits: SPARE_COMMITS,
+            room,
+        })
     }
 
     pub(super) async fn write(&mut self, batch: Batch) -> Result<(), Error> {
@@ -56,7 +74,7 @@ impl<'a, 'b> Writer<'a, 'b> {
         for (name, value) in entries {
             let key = collection.key(name);
             let value = self.on_target(&key, value, rule.content).await?;
-            if self.is_full(value.len()) || (rule.keeps_age && self.would_come_earlier(&key)) {
+            if self.is_full(value.len()) || self.ends_commit_for_age(&key, rule.age) {
                 self.commit().await?;
             }
             self.add(key, value, rule.naming);
@@ -69,6 +87,7 @@ impl<'a, 'b> Writer<'a, 'b> {
         if self.operations.is_empty() {
             return Ok(());
         }
+        self.room.take(self.target).await?;
         let copied = self.target.copying.copied + self.operations.len() as u64;
         let mut copying = Copying { copied, ..self.target.copying.clone() };
         let txn = copying.write(self.operations.drain(..).fold(Txn::new(), Txn::operation));
@@ -99,14 +118,24 @@ impl<'a, 'b> Writer<'a, 'b> {
     }
 
     /// Entries of one commit have the same age, and then sort by name.
-    fn would_come_earlier(&self, key: &Key) -> bool {
+    fn ends_commit_for_age(&mut self, key: &Key, age: Age) -> bool {
         let last = self.operations.last().map(Operation::key);
-        last.is_some_and(|last| last.collection() == key.collection() && key.name() <= last.name())
+        let would_come_earlier =
+            last.is_some_and(|last| last.collection() == key.collection() && key.name() <= last.name());
+        match age {
+            Age::Exact => would_come_earlier,
+            Age::Rough if would_come_earlier && self.spare_commits > 0 => {
+                self.spare_commits -= 1;
+                true
+            }
+            Age::Rough | Age::Ignored => false,
+        }
     }
 
     fn add(&mut self, key: Key, value: Bytes, naming: Naming) {
-        let names = key.collection().segments().iter().chain([key.name()]).map(Name::as_str);
-        self.bytes += value.len() + names.map(str::len).sum::<usize>();
+        let bytes = size_of(key.collection(), key.name(), &value);
+        self.bytes += bytes;
+        self.room.add(bytes as u64);
         self.operations.push(Operation::Create { key, value, owned: false, naming });
     }
 }
@@ -125,6 +154,6 @@ pub(super) async fn clear(target: &Target<'_>, guard: &Stamp) -> Result<(), Erro
 }
 
 /// The entries of one commit, beside its guard.
-fn batch_size(target: &Link) -> usize {
+pub(super) fn batch_size(target: &Link) -> usize {
     target.capabilities.operations_max.saturating_sub(1).clamp(2, 1_000)
 }

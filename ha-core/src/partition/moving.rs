@@ -43,6 +43,11 @@ pub(crate) fn number(entry: &Entry, added: Option<Revision>) -> Bytes {
     encode_json(&Numbered { added: if is_listed { STILL_LISTED } else { 0 }, ..numbered })
 }
 
+/// The number in an entry of a name.
+pub(crate) fn number_in(entry: &Entry) -> Option<u32> {
+    decode_json::<Numbered>(entry).ok().map(|numbered| numbered.number)
+}
+
 /// Ties a converted number to its name, which the target has `added` at this revision.
 pub(crate) fn number_on_target(value: Bytes, added: Option<Revision>) -> Bytes {
     match (serde_json::from_slice(&value), added) {

@@ -9,6 +9,7 @@ use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::events::{ObservedBy, Reporter};
+use super::format::Guest;
 use super::health::Heartbeat;
 use super::overrun::OverrunPolicy;
 use super::registration::{Assertions, Identified};
@@ -100,6 +101,7 @@ pub(crate) struct Options {
     pub(crate) ttl: Duration,
     pub(crate) capabilities: Vec<String>,
     pub(crate) observer: bool,
+    pub(crate) guest: Option<Guest>,
     pub(crate) scope: Scope,
     pub(crate) connect_timeout: Duration,
     pub(crate) heartbeat: Option<Heartbeat>,
@@ -122,6 +124,7 @@ impl Options {
             ttl: Ttl::DEFAULT.as_duration(),
             capabilities: Vec::new(),
             observer: false,
+            guest: None,
             scope: Scope::Threads,
             connect_timeout: Duration::from_secs(10),
             heartbeat: None,
@@ -169,6 +172,7 @@ impl Options {
         let settings = Settings { connect_timeout, overrun, identified, detects_crashes, written };
         let writer = self.observer.then(|| Self {
             namespace: self.namespace,
+            guest: self.guest,
             ttl: self.ttl,
             connect_timeout: self.connect_timeout,
             runtime: Some(Arc::clone(&runtime)),
@@ -219,6 +223,7 @@ impl Options {
                 .map(|capability| Name::parse_user("capability", capability))
                 .collect::<Result<BTreeSet<_>, _>>()?,
             observer: self.observer,
+            guest: self.guest.clone(),
         })
     }
 

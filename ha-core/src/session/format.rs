@@ -5,11 +5,14 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::{Collection, Key, Name};
 use crate::runtime::{Backoff, within};
-use crate::spi::{Backend, Entry, Lineage, Naming, Page, Session, SessionRequest, Txn, WatchTarget};
+use crate::spi::{
+    Backend, Entry, Lineage, Naming, Page, Session, SessionId, SessionRequest, Txn, WatchTarget,
+};
 use crate::view::View;
 
 /// The format that this release writes. It reads `OLDEST_READ` up to this one.
@@ -17,6 +20,8 @@ const FORMAT: u32 = 1;
 const OLDEST_READ: u32 = 1;
 /// The format of a closed namespace. Earlier releases do not read it, and so refuse to connect.
 const CLOSED: u32 = 2;
+/// The format while an export admits guests. An export of an earlier release would not wait for them.
+const CLOSED_FOR_EXPORT: u32 = 3;
 /// The operation of the error that makes a node wait for a move.
 const AWAIT_MOVE: &str = "use the namespace yet";
 /// How often a node that waits for a move says so.
@@ -36,33 +41,118 @@ pub(crate) struct Record {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "state", rename_all = "kebab-case")]
 pub(crate) enum Closure {
-    /// It is the source of a move. An export has no `to`. Once it is sealed, nothing writes to it.
-    Retired { id: String, to: Option<String>, is_sealed: bool },
+    /// It is the source of a move.
+    Retired(Retirement),
     /// It is the target of a move. `origin` identifies the source, and `from` describes it.
-    Arriving { id: String, from: String, origin: String },
+    /// A namespace that is replaced admits a [`Guest`] while its nodes stop.
+    Arriving {
+        id: String,
+        from: String,
+        origin: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        admits_guests: bool,
+    },
     /// It was the target of a move that was called off. The nodes belong to the source again.
     CalledOff { from: String, origin: String },
 }
 
+/// The state of the source of a move.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Retirement {
+    pub(crate) id: String,
+    /// The name of the target. An export has none.
+    pub(crate) to: Option<String>,
+    /// Whether nothing writes to the namespace any more.
+    pub(crate) is_sealed: bool,
+    /// Whether a [`Guest`] may still connect.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) admits_guests: bool,
+    /// `None` for an export, or a move of an earlier release. Only their target knows whether it is open.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) stage: Option<Stage>,
+}
+
+/// Whether the target of a move may have opened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Stage {
+    /// It has not, so the source alone can call the move off.
+    Revocable,
+    /// It may have. `seal` is the revision that was copied, and the target's tokens begin at `first_token`.
+    HandedOver { seal: u64, first_token: u64 },
+}
+
+/// A process that a closed namespace admits while the move waits for its nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Guest {
+    /// It does a part of the work of this session.
+    Child(SessionId),
+    /// It shows or steers the nodes.
+    Operator,
+}
+
 impl Record {
     pub(crate) fn new(token_base: u64, closed: Option<Closure>) -> Self {
-        Self { format: if closed.is_some() { CLOSED } else { FORMAT }, token_base, closed }
+        let format = match &closed {
+            None => FORMAT,
+            Some(Closure::Retired(Retirement { to: None, admits_guests: true, .. })) => CLOSED_FOR_EXPORT,
+            Some(_) => CLOSED,
+        };
+        Self { format, token_base, closed }
     }
 }
 
 impl Closure {
+    pub(crate) fn admits_guests(&self) -> bool {
+        matches!(
+            self,
+            Self::Retired(Retirement { admits_guests: true, .. })
+                | Self::Arriving { admits_guests: true, .. }
+        )
+    }
+
+    pub(crate) fn without_guests(mut self) -> Self {
+        if let Self::Retired(Retirement { admits_guests, .. }) | Self::Arriving { admits_guests, .. } =
+            &mut self
+        {
+            *admits_guests = false;
+        }
+        self
+    }
+
+    /// Whether `session` may use the namespace although it is closed.
+    async fn admits(&self, session: &dyn Session, guest: Option<&Guest>) -> Result<bool, Error> {
+        let Some(guest) = guest else { return Ok(false) };
+        if !self.admits_guests() {
+            return Ok(false);
+        }
+        match (guest, session.move_hooks()) {
+            (Guest::Child(_), _) if planted(Bug::RetirementRefusesChildren) => Ok(false),
+            (Guest::Child(parent), Some(hooks)) => {
+                Ok(hooks.sessions().await?.iter().any(|open| open.id == *parent))
+            }
+            (Guest::Child(_), None) => Ok(false),
+            (Guest::Operator, _) => {
+                log::warn!(
+                    "the namespace is closed to new nodes; a move or an import waits for the others to stop"
+                );
+                Ok(true)
+            }
+        }
+    }
+
     /// The error of a process that tries to connect.
     fn refusal(&self) -> Error {
         let refusal = Error::new(ErrorKind::Incompatible, "use the namespace");
         match self {
-            Self::Retired { to: Some(to), .. } => {
+            Self::Retired(Retirement { to: Some(to), .. }) => {
                 refusal.because(format_args!("it is retired, for a move to {to}; use that url"))
             }
-            Self::Retired { to: None, .. } => {
+            Self::Retired(Retirement { to: None, .. }) => {
                 refusal.because("an export has retired it; use the url of the store that imports the file")
             }
             Self::Arriving { from, .. } => Error::new(ErrorKind::Unavailable, AWAIT_MOVE).because(
-                format_args!("it is being moved here from {from}; if that command has ended, run it again"),
+                format_args!("it is being moved here from {from}; if that command has ended, run it again, or call the move off"),
             ),
             Self::CalledOff { from, .. } => refusal
                 .because(format_args!("its move from {from} to this store was called off; use the old url")),
@@ -92,7 +182,7 @@ pub(crate) fn decode(entry: &Entry) -> Result<Record, Error> {
             .because("it is not a record of this toolkit; is the namespace used by something else?")
             .with_source(error)
     })?;
-    let is_closed = record.format == CLOSED && record.closed.is_some();
+    let is_closed = matches!(record.format, CLOSED | CLOSED_FOR_EXPORT) && record.closed.is_some();
     if !(OLDEST_READ..=FORMAT).contains(&record.format) && !is_closed {
         let error = Error::new(ErrorKind::Incompatible, "use the namespace").on(entry.key());
         return Err(error.because(format_args!(
@@ -114,14 +204,22 @@ async fn read(session: &dyn Session) -> Result<(Option<(Entry, Record)>, Lineage
     Ok((found.map(|entry| decode(&entry).map(|record| (entry, record))).transpose()?, lineage))
 }
 
-/// Checks that the namespace is open and has a known format. Writes the record if the namespace is new.
+/// Checks that the namespace has a known format, and is open or admits this `guest`. Writes the record if
+/// the namespace is new.
 ///
 /// `known_base` is the highest base that this process has seen. If the store has lost it, this writes
 /// it back, so that tokens keep growing.
-pub(crate) async fn check(session: &dyn Session, known_base: u64) -> Result<Format, Error> {
+pub(crate) async fn check(
+    session: &dyn Session,
+    known_base: u64,
+    guest: Option<&Guest>,
+) -> Result<Format, Error> {
     for _ in 0..ROUNDS {
         let (found, lineage) = read(session).await?;
-        if let Some(closure) = found.as_ref().and_then(|(_, record)| record.closed.as_ref()) {
+        if let Some((_, Record { closed: Some(closure), token_base, .. })) = &found {
+            if closure.admits(session, guest).await? {
+                return Ok(Format { token_base: *token_base, lineage });
+            }
             return Err(closure.refusal());
         }
         let stored = found.as_ref().map(|(_, record)| record.token_base);

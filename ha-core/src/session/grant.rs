@@ -14,7 +14,7 @@ use crate::error::{Error, ErrorKind};
 use crate::fence::Fence;
 use crate::names::{Collection, Name};
 use crate::runtime::{BoxFuture, Instant};
-use crate::spi::{Guard, Revision, Stamp, Txn};
+use crate::spi::{Guard, Revision, SessionId, Stamp, Txn};
 use crate::sync::lock;
 use crate::token::Token;
 
@@ -172,6 +172,13 @@ impl Grant {
     #[must_use]
     pub fn name(&self) -> &str {
         self.0.name.as_str()
+    }
+
+    /// The session that holds the grant. A child process passes it to
+    /// [`parent_session`](crate::CoordinatorBuilder::parent_session).
+    #[must_use]
+    pub fn session(&self) -> &SessionId {
+        self.0.life.session().id()
     }
 
     /// Whether the grant is valid right now, according to the local clock.

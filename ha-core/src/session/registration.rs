@@ -144,8 +144,9 @@ impl Registration {
 
     /// Writes the base of tokens back after a rollback that this session has outlived.
     async fn restore_token_base(&self) -> Result<(), Error> {
+        let guest = self.shared.identity().guest.as_ref();
         while self.shared.token_base() > 0 {
-            match format::check(&*self.session, self.shared.token_base()).await {
+            match format::check(&*self.session, self.shared.token_base(), guest).await {
                 Err(error) if error.is_transient() => self.pause(&error).await,
                 checked => return checked.map(drop),
             }

@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::commands::{Commands, OwnCommands, Successor};
 use super::events::{Event, Events, Reporter};
+use super::format::Guest;
 use super::grant::Grant;
 use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
@@ -95,6 +96,7 @@ pub(crate) struct Identity {
     pub(crate) node: Name,
     pub(crate) capabilities: BTreeSet<Name>,
     pub(crate) observer: bool,
+    pub(crate) guest: Option<Guest>,
     /// The configured ttl, also of an observer.
     pub(crate) ttl: Duration,
 }

@@ -719,8 +719,8 @@ async fn first_reads(
     let prove =
         |sent| prove_if_late(session, &**shared.runtime(), sent, shared.capabilities().validity_per_mille);
     // Renew while reading. On a slow network the validity may not last for one after the other.
-    let (sent, format, found) =
-        tokio::join!(biased; prove(sent), format::check(session, shared.token_base()), found);
+    let format = format::check(session, shared.token_base(), shared.identity().guest.as_ref());
+    let (sent, format, found) = tokio::join!(biased; prove(sent), format, found);
     let (sent, format, found) = (sent?, format?, found?);
     shared.saw_token_base(format.token_base);
     Ok((prove(sent).await?, format, found))

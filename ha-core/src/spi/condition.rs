@@ -26,6 +26,10 @@ pub struct StoreCondition {
     /// [move](crate::moving) uses it to tell whether a namespace fits.
     #[serde(skip)]
     pub entry_overhead: u64,
+    /// The size of the pages of a B-tree that holds the entries, with at least two in each leaf. It is 0
+    /// if the store wastes no space that way.
+    #[serde(skip)]
+    pub page_bytes: u64,
 }
 
 impl StoreCondition {
@@ -40,6 +44,7 @@ impl StoreCondition {
             silent_nodes: Vec::new(),
             advice: "",
             entry_overhead: 0,
+            page_bytes: 0,
         }
     }
 
@@ -53,5 +58,22 @@ impl StoreCondition {
     #[must_use]
     pub fn with_entry_overhead(self, entry_overhead: u64) -> Self {
         Self { entry_overhead, ..self }
+    }
+
+    /// Sets the [`page_bytes`](Self::page_bytes).
+    #[must_use]
+    pub fn with_page_bytes(self, page_bytes: u64) -> Self {
+        Self { page_bytes, ..self }
+    }
+
+    /// About how much the store grows for each of many entries with `bytes` of key and value.
+    pub(crate) fn size_of_entry(&self, bytes: u64) -> u64 {
+        let entry = bytes + self.entry_overhead;
+        if self.page_bytes == 0 {
+            return entry;
+        }
+        // A leaf is split when it is nine tenths full, and takes whole pages.
+        let per_leaf = (self.page_bytes * 9 / 10 / entry.max(1)).max(2);
+        (per_leaf * entry).next_multiple_of(self.page_bytes) / per_leaf
     }
 }

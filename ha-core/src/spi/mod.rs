@@ -39,7 +39,7 @@ pub use capabilities::{Capabilities, Scope};
 pub use clock::ClockReading;
 pub use condition::StoreCondition;
 pub use entry::{Entry, Naming, Revision, SessionId, Stamp};
-pub use moving::{MoveHooks, OpenSession};
+pub use moving::{Creations, MoveHooks, OpenSession, StoreSnapshot};
 pub use read::{CollectionNames, CollectionPage, Cursor, Listing, Order, Page};
 pub use session::{Renewal, Session};
 pub(crate) use take::Choice;

@@ -1,11 +1,13 @@
 //! What a backend can add to make a [move](crate::moving) to or from its store safer.
 
 use std::fmt;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 
 use crate::error::Error;
-use crate::spi::{SessionId, Stamp};
+use crate::names::Collection;
+use crate::spi::{CollectionNames, CollectionPage, Listing, Page, SessionId, Stamp};
 
 /// A session with a ttl, as another session sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,7 +30,7 @@ impl OpenSession {
 /// The parts of a namespace that its entries do not show: its sessions, and its *producers*.
 ///
 /// A producer writes without a session, as `ha.add` does on PostgreSQL. A store without producers
-/// implements only [`sessions`](Self::sessions).
+/// implements only [`sessions`](Self::sessions), and [`snapshot`](Self::snapshot) if it can.
 #[async_trait]
 pub trait MoveHooks: Send + Sync + fmt::Debug + 'static {
     /// Lists the sessions of the namespace that have a ttl.
@@ -56,6 +58,22 @@ pub trait MoveHooks: Send + Sync + fmt::Debug + 'static {
     /// # Cancel safety
     /// The call only reads, so dropping it has no effect.
     async fn check_rights(&self) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// Does all that refusing and admitting producers could otherwise wait for. A move calls it before
+    /// it closes a namespace.
+    ///
+    /// # Guarantees
+    /// It changes nothing that a producer or a node notices. After `Ok`, those two calls wait only for
+    /// the producers of this namespace.
+    ///
+    /// # Errors
+    /// `Unavailable` with what it waits for; try again. `Denied`.
+    ///
+    /// # Cancel safety
+    /// The next call continues.
+    async fn prepare(&self) -> Result<(), Error> {
         Ok(())
     }
 
@@ -96,12 +114,102 @@ pub trait MoveHooks: Send + Sync + fmt::Debug + 'static {
     /// After `Ok`, the entries show all that producers had committed before the call.
     ///
     /// # Errors
-    /// `InUse` if the namespace has data that no entry can show, or those of
-    /// [`Session::list`](super::Session::list).
+    /// As [`Session::list`](super::Session::list).
     ///
     /// # Cancel safety
     /// Nothing is lost, and the next call continues.
     async fn flush(&self) -> Result<(), Error> {
         Ok(())
     }
+
+    /// Describes the data of the namespace that no entry can show, and that a move would therefore lose.
+    ///
+    /// # Guarantees
+    /// Each sentence says what to do. It leaves out what a running node is about to remove.
+    ///
+    /// # Errors
+    /// As [`Session::list`](super::Session::list).
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    async fn obstacles(&self) -> Result<Vec<String>, Error> {
+        Ok(Vec::new())
+    }
+
+    /// Returns the present state of the namespace, for a backup. It is `None` if the store cannot keep
+    /// one. The backup then reads the changing entries, and [guarantees less](crate::moving::Mover::export).
+    ///
+    /// # Guarantees
+    /// The state is as fresh as the answer of [`Session::list`](super::Session::list). Keeping it holds
+    /// up no commit.
+    ///
+    /// # Errors
+    /// As [`Session::list`](super::Session::list).
+    ///
+    /// # Cancel safety
+    /// The call changes no entry, so dropping it has no effect.
+    async fn snapshot(&self) -> Result<Option<Arc<dyn StoreSnapshot>>, Error> {
+        Ok(None)
+    }
+
+    /// Follows the entries that are created in `collection` from now on. A store without snapshots
+    /// implements it if [`Page::newest`] is too slow for a large and busy collection.
+    ///
+    /// # Guarantees
+    /// It misses no entry that is created after it has returned.
+    ///
+    /// # Errors
+    /// As [`Session::list`](super::Session::list).
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    async fn creations(&self, collection: &Collection) -> Result<Option<Arc<dyn Creations>>, Error> {
+        let _ = collection;
+        Ok(None)
+    }
+}
+
+/// The entries of a namespace at one revision. The store keeps that state until this is dropped.
+#[async_trait]
+pub trait StoreSnapshot: Send + Sync + fmt::Debug + 'static {
+    /// Reads a page by name, or one entry.
+    ///
+    /// # Guarantees
+    /// All listings show the same state, and have its revision.
+    ///
+    /// # Errors
+    /// As [`Session::list`](super::Session::list). `SessionLost` once the store has given up the state.
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error>;
+
+    /// Lists collections, as [`Session::collections`](super::Session::collections) does.
+    ///
+    /// # Guarantees
+    /// It shows the same state as [`list`](Self::list).
+    ///
+    /// # Errors
+    /// As [`list`](Self::list).
+    ///
+    /// # Cancel safety
+    /// The call only reads, so dropping it has no effect.
+    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error>;
+}
+
+/// The new entries of one collection.
+#[async_trait]
+pub trait Creations: Send + Sync + fmt::Debug + 'static {
+    /// Reads at most `limit` of the new entries that no call has returned yet, in any order.
+    ///
+    /// # Guarantees
+    /// If the listing has no more, the calls so far have returned each new entry that exists at its
+    /// revision. No answer of the session so far has shown a later state than that.
+    ///
+    /// # Errors
+    /// As [`Session::list`](super::Session::list). `SessionLost` if it may have missed an entry.
+    ///
+    /// # Cancel safety
+    /// If the future is dropped, later calls may miss entries.
+    async fn next(&self, limit: usize) -> Result<Listing, Error>;
 }

@@ -209,7 +209,8 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// service could reach.
     ///
     /// # Guarantees
-    /// It is only shown to operators, and nothing else depends on it.
+    /// It is shown to operators, and a [move](crate::moving) stays below its limit. No guarantee of a
+    /// recipe depends on it.
     ///
     /// # Errors
     /// As [`list`](Self::list).

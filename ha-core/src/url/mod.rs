@@ -206,6 +206,12 @@ impl StoreUrl {
         &self.path
     }
 
+    /// The text with the user, and with the options that say where the data is. Show it only after a login
+    /// has succeeded, which proves that the user is no password.
+    pub(crate) fn location(&self) -> String {
+        Shown { url: self, is_located: true }.to_string()
+    }
+
     /// The value of the option `key`, decoded; never empty.
     #[must_use]
     pub fn option(&self, key: &str) -> Option<&str> {
@@ -264,28 +270,52 @@ impl FromStr for StoreUrl {
 /// password is hidden too, because it may be a password whose colon was forgotten.
 impl fmt::Display for StoreUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:", self.rule.name)?;
-        let has_authority = self.rule.authority != Authority::Absent;
+        Shown { url: self, is_located: false }.fmt(f)
+    }
+}
+
+/// The options that say where in a server the data is.
+const LOCATING: [&str; 7] = ["prefix", "schema", "host", "port", "dbname", "service", "context"];
+
+/// The text of a URL, without its secrets.
+struct Shown<'a> {
+    url: &'a StoreUrl,
+    /// Whether it shows the user, and the values of the [`LOCATING`] options.
+    is_located: bool,
+}
+
+impl fmt::Display for Shown<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let url = self.url;
+        write!(f, "{}:", url.rule.name)?;
+        let has_authority = url.rule.authority != Authority::Absent;
         if has_authority {
             f.write_str("//")?;
         }
-        match (&self.user, self.password_source()) {
+        match (&url.user, url.password_source()) {
+            (Some(user), _) if self.is_located => write!(f, "{}@", utf8_percent_encode(user, ESCAPED_USER))?,
+            (None, _) if self.is_located => {}
             (Some(user), Some(_)) => write!(f, "{}:***@", utf8_percent_encode(user, ESCAPED_USER))?,
             (None, Some(_)) => f.write_str(":***@")?,
             (Some(_), None) => f.write_str("***@")?,
             (None, None) => {}
         }
-        for (at, host) in self.hosts.iter().enumerate() {
+        for (at, host) in url.hosts.iter().enumerate() {
             write!(f, "{}{host}", if at > 0 { "," } else { "" })?;
         }
-        if !self.hosts.is_empty() && !self.path.is_empty() && !self.path.starts_with('/') {
+        if !url.hosts.is_empty() && !url.path.is_empty() && !url.path.starts_with('/') {
             f.write_str("/")?;
         }
         // Escape a slash in a name, or the parser would take it for the start of a path.
         let escaped = if has_authority { ESCAPED } else { ESCAPED_USER };
-        write!(f, "{}", utf8_percent_encode(&self.path, escaped))?;
-        for (at, (key, _)) in self.options.iter().enumerate() {
-            write!(f, "{}{key}=***", if at > 0 { "&" } else { "?" })?;
+        write!(f, "{}", utf8_percent_encode(&url.path, escaped))?;
+        for (at, (key, value)) in url.options.iter().enumerate() {
+            write!(f, "{}{key}=", if at > 0 { "&" } else { "?" })?;
+            if self.is_located && LOCATING.contains(&key.as_str()) {
+                write!(f, "{}", utf8_percent_encode(value, ESCAPED))?;
+            } else {
+                f.write_str("***")?;
+            }
         }
         Ok(())
     }

@@ -201,10 +201,12 @@ impl<T> WorkSet<T> {
         };
         if keys.has_keys() && matches!(edit, Edit::RedriveSelected(_)) {
             filter.ids.iter().flatten().try_for_each(|id| Name::parse(id).map(drop))?;
-            let mut by_age = BTreeSet::new();
+            let mut by_age = Vec::new();
             while !scan.is_done() {
                 by_age.extend(scan.next().await?);
             }
+            // A move copies many dead letters in one commit.
+            by_age.sort_by_key(|it| (it.created, it.died));
             return apply(by_age.into_iter().map(|it| it.id).collect()).await;
         }
         if let Some(ids) = &filter.ids {
@@ -250,11 +252,14 @@ pub(crate) async fn read(
 struct Position {
     created: u64,
     id: Name,
+    /// The time in the letter, if it has one.
+    died: Option<u64>,
 }
 
 impl Position {
     fn of(letter: &Entry) -> Self {
-        Self { created: letter.created().as_u64(), id: letter.key().name().clone() }
+        let died = Letter::decode(letter.value()).at;
+        Self { created: letter.created().as_u64(), id: letter.key().name().clone(), died }
     }
 
     fn cursor(&self) -> String {
@@ -263,7 +268,7 @@ impl Position {
 
     fn parse(cursor: &str) -> Result<Self, Error> {
         let parse = |(created, id): (&str, &str)| {
-            Some(Self { created: created.parse().ok()?, id: Name::parse(id).ok()? })
+            Some(Self { created: created.parse().ok()?, id: Name::parse(id).ok()?, died: None })
         };
         cursor.split_once('/').and_then(parse).ok_or_else(|| {
             Error::new(ErrorKind::InvalidInput, "list dead letters after")

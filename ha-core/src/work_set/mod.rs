@@ -22,6 +22,7 @@
 
 mod attempt;
 pub(crate) mod backlog;
+pub(crate) mod backup;
 mod changes;
 mod claim;
 pub(crate) mod dead_letters;
@@ -34,6 +35,7 @@ mod history;
 mod idle;
 mod item;
 mod lists;
+pub(crate) mod moving;
 mod options;
 mod polls;
 mod queues;

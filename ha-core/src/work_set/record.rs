@@ -203,7 +203,6 @@ impl Record {
         Self { stage, list, queue, priority, claims: 0, failures: 0, abandons: 0, reason, history, payload }
     }
 
-    #[cfg(test)]
     pub(super) fn decode(value: &Bytes) -> Option<Self> {
         Record::parse(value, |text| Name::parse(text).ok()).map(|record| record.own(value))
     }

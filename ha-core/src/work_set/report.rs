@@ -6,6 +6,7 @@ use std::ops::Bound;
 use serde::Serialize;
 
 use super::lists::{Bundle, worker_of};
+use super::moving::is_copied;
 use super::queues::Parked;
 use super::record::{self, Keeping, Keys, Record, Stage};
 use super::{OnDeadLetter, PastAttempt, Settings, Stats, settings};
@@ -315,7 +316,8 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
             ItemInfo { state: ItemState::Cancelled, ended: time(at), ..open }
         }
         Stage::Done { at, token, .. } => {
-            ItemInfo { state: ItemState::Done, token: Some(reading.token(token)), ended: time(at), ..open }
+            let token = if is_copied(entry) { Token::new(token) } else { reading.token(token) };
+            ItemInfo { state: ItemState::Done, token: Some(token), ended: time(at), ..open }
         }
         Stage::Dead { at } => ItemInfo { state: ItemState::Dead, ended: time(at), ..open },
     }

@@ -11,7 +11,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use ha_core::spi::Name;
+use ha_core::spi::{Name, SessionId};
 use ha_core::{Coordinator, Error, ErrorKind, setting};
 
 pub use ha_core::spi::Scope;
@@ -82,6 +82,8 @@ pub struct Config {
     pub crash_detection: bool,
     /// The namespace with what surrounds it in its setting, which a release may have taken for a part of it.
     namespace_as_written: Option<String>,
+    /// From [`PARENT_SESSION`].
+    parent_session: Option<SessionId>,
 }
 
 /// The settings, by their names in a file and in the environment.
@@ -99,6 +101,9 @@ const SETTINGS: [(&str, &str); 11] = [
     ("exclusive_identity", "HA_EXCLUSIVE_IDENTITY"),
     ("crash_detection", "HA_CRASH_DETECTION"),
 ];
+
+/// The variable in which `hactl` tells a command its session. No file can know that.
+const PARENT_SESSION: &str = "HA_PARENT_SESSION";
 
 /// The settings that are true or false.
 const SWITCHES: [&str; 2] = ["exclusive_identity", "crash_detection"];
@@ -149,6 +154,10 @@ impl Config {
                 return Err(unusable(variable, "it is set but empty; unset it, or give it a value"));
             }
             self.set(field, &value).map_err(|reason| unusable(variable, reason))?;
+        }
+        if let Some(id) = read(PARENT_SESSION)?.filter(|id| !setting::trimmed(id).is_empty()) {
+            let id = SessionId::parse(setting::trimmed(&id));
+            self.parent_session = Some(id.map_err(|error| unusable(PARENT_SESSION, error.reason()))?);
         }
         Ok(self)
     }
@@ -226,6 +235,9 @@ impl Config {
         }
         if let Some(scope) = self.require {
             builder = builder.require(scope);
+        }
+        if let Some(parent) = self.parent_session {
+            builder = builder.parent_session(parent);
         }
         if self.exclusive_identity {
             builder = builder.exclusive_identity();

@@ -20,10 +20,11 @@
 //! | `rate` | rate limits |
 //! | `operator` | probes, reports and commands |
 //! | `job` | scheduled jobs |
-//! | `moving` | moves, exports and imports |
+//! | `moving`, `backups` | moves; backups and restores |
 //!
 //! Helpers for the cases of one folder stand in its `mod.rs`, and those for several in `common`.
 
+mod backups;
 mod common;
 mod contract;
 mod election;
@@ -128,6 +129,7 @@ const RECIPES: &[&[Case]] = &[
     partition::deployments::CASES,
     session::stalls::CASES,
     moving::CASES,
+    backups::CASES,
 ];
 
 /// All cases, always in the same order.

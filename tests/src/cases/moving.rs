@@ -12,7 +12,7 @@ use ha_core::{Coordinator, ErrorKind, Token};
 use tokio::sync::watch;
 
 use crate::cases::common::COLLECTIONS;
-use crate::fixtures::{Context, HOUR, name};
+use crate::fixtures::{Context, Counting, HOUR, name};
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -20,6 +20,9 @@ crate::case::cases! {
     a_namespace_moves_away_and_back_with_its_data { guarantee: "G378", needs: [COLLECTIONS] }
     the_names_of_partitions_keep_running_after_a_move { guarantee: "G378", needs: [COLLECTIONS] }
     the_target_waits_until_the_nodes_of_the_source_have_stopped { guarantee: "G379", needs: [COLLECTIONS] }
+    a_retired_source_admits_children_and_operators_and_waits_for_them { guarantee: "G386", needs: [COLLECTIONS] }
+    a_move_is_called_off_while_its_target_is_full { guarantee: "G380", needs: [COLLECTIONS] }
+    a_source_reopens_only_above_the_tokens_of_its_target { guarantee: "G378", needs: [COLLECTIONS] }
     a_dropped_move_continues_and_cannot_be_called_off_once_done { guarantee: "G380", needs: [COLLECTIONS] }
     a_move_that_is_called_off_leaves_the_source_in_use { guarantee: "G380", needs: [COLLECTIONS] }
     a_target_in_use_and_the_source_itself_are_refused { guarantee: "G381", needs: [COLLECTIONS] }
@@ -176,6 +179,71 @@ async fn the_target_waits_until_the_nodes_of_the_source_have_stopped(cx: Context
         assert!(newcomer.work_set::<u8>("late").unwrap().get(&token.to_string()).await.unwrap().is_some());
         newcomer.shutdown(HOUR).await.unwrap();
     }
+}
+
+async fn a_retired_source_admits_children_and_operators_and_waits_for_them(cx: Context) {
+    let (here, elsewhere) = places(&cx);
+    if cx.observer().await.move_hooks().is_none() {
+        // Only the hooks show whether a parent lives.
+        return;
+    }
+    let holder = here.connect("holder").await.unwrap();
+    let parent = holder.mutex("deploy").unwrap().acquire().await.unwrap().grant().session().clone();
+    let child_of = async |name| cx.builder(name).ttl(cx.ttl()).parent_session(parent.clone()).connect().await;
+    let operator = async || cx.builder("operator").observer().operator().connect().await;
+
+    let (tell, told) = watch::channel(Progress::Verifying);
+    let mover = mover(&cx).on_progress(move |step| drop(tell.send_replace(step.clone())));
+    let waits_for = async |node: &str| {
+        let is_waiting =
+            |step: &Progress| matches!(step, Progress::WaitingForNodes { nodes } if nodes == &[node]);
+        told.clone().wait_for(is_waiting).await.map(drop).unwrap();
+    };
+    let meanwhile = async {
+        waits_for("holder").await;
+        let child = child_of("child").await.unwrap();
+        holder.shutdown(HOUR).await.unwrap();
+        waits_for("child").await;
+        refused(child_of("orphan").await, ErrorKind::Incompatible);
+        operator().await.unwrap().shutdown(HOUR).await.unwrap();
+        _ = child.work_set::<u8>("late").unwrap().add("receipt", &0).await.unwrap();
+        child.shutdown(HOUR).await.unwrap();
+    };
+    let (from, to) = (here.end(), elsewhere.end());
+    let (moved, ()) = tokio::join!(biased; mover.move_namespace(&from, &to), Box::pin(meanwhile));
+    assert_eq!(moved.unwrap().items, 1);
+    refused(operator().await, ErrorKind::Incompatible);
+}
+
+async fn a_move_is_called_off_while_its_target_is_full(cx: Context) {
+    let (here, elsewhere) = places(&cx);
+    let token = here.fill().await;
+    let (backend, counts) = Counting::wrap(elsewhere.backend("mover"));
+    let (from, to, fills) = (here.end(), Endpoint::new(backend), Arc::clone(&counts));
+    let filling = mover(&cx).on_progress(move |step| {
+        if matches!(step, Progress::Copying { .. }) {
+            fills.set_full(true);
+        }
+    });
+    assert!(filling.move_namespace(&from, &to).await.unwrap_err().is_store_full());
+    assert!(mover(&cx).call_off(&from, &to).await.unwrap());
+    here.check(token).await;
+
+    counts.set_full(false);
+    refused(mover(&cx).move_namespace(&from, &to).await, ErrorKind::InUse);
+    assert!(mover(&cx).call_off(&from, &to).await.unwrap());
+    elsewhere.assert_closed("was called off").await;
+}
+
+async fn a_source_reopens_only_above_the_tokens_of_its_target(cx: Context) {
+    let (here, elsewhere) = places(&cx);
+    let token = here.fill().await;
+    mover(&cx).move_namespace(&here.end(), &elsewhere.end()).await.unwrap();
+    let base = elsewhere.check(token).await.as_u64() + 1_000_000;
+    refused(mover(&cx).reopen(&here.end()).await, ErrorKind::InvalidInput);
+    refused(mover(&cx).reopen_above(&here.end(), token.as_u64()).await, ErrorKind::InvalidInput);
+    assert!(mover(&cx).reopen_above(&here.end(), base).await.unwrap());
+    here.check(Token::from(base)).await;
 }
 
 async fn a_dropped_move_continues_and_cannot_be_called_off_once_done(cx: Context) {

@@ -143,7 +143,17 @@ fn all_has_arrived(stored: &[Stored], found: &[Stored]) {
         // The target could give the id in such a name to a new session.
         assert!(!before.collection.ends_with("/claim") || now.name.starts_with('_'), "{}", now.line());
         if !before.collection.split('/').any(|segment| converted.contains(&segment)) {
-            assert_eq!(now.value, before.value, "the move has changed {}", before.line());
+            assert_eq!(without_token(now), without_token(before), "the move has changed {}", before.line());
         }
     }
+}
+
+/// The value of `entry`. The eighth number of a done item is its token, to which a move adds the base.
+fn without_token(entry: &Stored) -> Vec<u8> {
+    if !entry.collection.ends_with("/item") || !entry.value.starts_with(&[1, 1]) {
+        return entry.value.to_vec();
+    }
+    let mut numbers = Vec::from_iter(entry.value.split_inclusive(|byte| *byte < 0x80));
+    numbers.remove(7);
+    numbers.concat()
 }

@@ -212,6 +212,12 @@ counters! {
     MoveInterrupted = "moves interrupted",
     /// A node connected to a target after it had waited for the move.
     MoveAwaited = "moves awaited by a node",
+    /// A store filled up, lost data or became slow during a move.
+    MoveTroubled = "troubles of a store during a move",
+    /// The operator did what the error of a command had advised.
+    AdviceFollowed = "pieces of advice followed",
+    /// A retired source admitted the child of a running node.
+    ChildAdmitted = "children admitted by a retired source",
 }
 
 impl Counter {
@@ -249,6 +255,9 @@ impl Counter {
         Self::MoveCalledOff,
         Self::MoveInterrupted,
         Self::MoveAwaited,
+        Self::MoveTroubled,
+        Self::AdviceFollowed,
+        Self::ChildAdmitted,
     ];
 
     /// All events of the compare-and-swap workload, which has its own store.

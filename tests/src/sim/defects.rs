@@ -283,6 +283,12 @@ const OF_MOVES: &[Bug] = &[
     Bug::SourceReopenedFirst,
     Bug::CallOffIgnoresDecision,
     Bug::CalledOffTargetOpens,
+    Bug::EmptiedTargetStaysOpen,
+    Bug::ReopenLowersTokens,
+    Bug::CallOffNeedsTarget,
+    Bug::CallOffNeedsOrigin,
+    Bug::RetirementRefusesChildren,
+    Bug::MoveIgnoresChildren,
 ];
 
 /// Whether only the workload on the compare-and-swap backend reveals `bug`.

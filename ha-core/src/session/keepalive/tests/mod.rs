@@ -47,6 +47,7 @@ impl Client {
             node: name("a"),
             capabilities: [].into(),
             observer: false,
+            guest: None,
             ttl: TTL,
         };
         let (shared, _control) = Shared::new(identity, backend.capabilities().clone(), Arc::clone(&clock));

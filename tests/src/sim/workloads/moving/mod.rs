@@ -1,5 +1,5 @@
 //! The workload of a move: nodes come and go with the URL of any store, while an operator moves their
-//! namespace, calls the move off, and is interrupted at any step.
+//! namespace, calls the move off, and is interrupted at any step. In other runs, [a store fails](troubles).
 //!
 //! | id | invariant |
 //! |---|---|
@@ -10,12 +10,16 @@
 //! | U5 | after the faults the last command ends, one store admits nodes, and its items get done |
 //! | U6 | then no node still waits for a move |
 //! | U7 | in every workload, the recipes store only entries that a move knows |
+//! | U8 | after the trouble of a store, the advice of the errors opens one store, and leaves none waiting |
+//! | U9 | a move that has not handed over can be called off while its target is full |
+//! | U10 | a retired source admits the child of a node that still runs |
 //!
-//! A rollback of the source excuses U3 and U4. There is none once the source is sealed, because no
-//! protocol survives a store that forgets the retirement after the target has opened.
+//! A store that loses data excuses U3 and U4. The source does not forget its retirement after the
+//! hand-over, because no protocol survives that.
 
 mod operator;
 mod referee;
+mod troubles;
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
@@ -29,6 +33,7 @@ use crate::sim::counters::Counter;
 use crate::sim::plan::Plan;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, Program, nanos};
 use crate::sim::world::store::client::SimBackend;
+use crate::sim::world::store::limits::Service;
 use crate::sim::world::store::server::Server;
 use referee::Referee;
 
@@ -82,8 +87,25 @@ impl Stores {
         Some(String::from_utf8_lossy(record.value()).into_owned())
     }
 
+    /// The stores whose URLs the nodes have. That of a target is rolled out once a move to it has begun.
+    fn rolled_out(&self) -> Vec<usize> {
+        let mut referee = self.referee();
+        referee.rolled_out.extend((0..3).filter(|store| self.record(*store).is_some()));
+        let works = |store: &usize| self.servers()[*store].limits.service() != Service::Gone;
+        referee.rolled_out.iter().copied().filter(works).collect()
+    }
+
     fn open_stores(&self) -> Vec<usize> {
-        (0..3).filter(|store| self.record(*store).is_some_and(|it| !it.contains("closed"))).collect()
+        let is_open = |store: &usize| self.record(*store).is_none_or(|it| !it.contains("closed"));
+        self.rolled_out().into_iter().filter(is_open).collect()
+    }
+
+    fn is_retired(&self) -> bool {
+        self.record(SOURCE).is_some_and(|it| it.contains("retired"))
+    }
+
+    fn is_handed_over(&self) -> bool {
+        self.record(SOURCE).is_some_and(|it| it.contains("handed-over"))
     }
 
     fn is_sealed(&self) -> bool {
@@ -95,6 +117,7 @@ impl Stores {
     }
 }
 
+#[derive(Clone)]
 struct Node {
     stores: Arc<Stores>,
     cluster: Arc<Cluster>,
@@ -107,30 +130,63 @@ impl Node {
         while self.cluster.goes_on(self.cluster.recorder.start()) {
             if self.cluster.world.draw(|random| random.chance(100)) {
                 drop(self.write_without_name().await);
-            } else if let Some(node) = self.connect().await {
+            } else if let Some((store, node)) = self.connect().await {
                 let stay = up_to(&self.cluster, if self.process.index == 0 { ttl * 2 } else { ttl / 4 });
-                within(&*self.process.runtime, stay, Box::pin(self.work(&node))).await;
+                within(&*self.process.runtime, stay, Box::pin(self.work(store, &node))).await;
                 drop(node.shutdown(ttl).await);
             }
             self.cluster.world.sleep(up_to(&self.cluster, ttl / 4)).await;
         }
     }
 
-    /// Tries any store. The URL of a target is rolled out only once a move to it has begun.
-    async fn connect(&self) -> Option<Coordinator> {
-        let known = Vec::from_iter((0..3).filter(|store| self.stores.record(*store).is_some()));
+    /// Tries any store.
+    async fn connect(&self) -> Option<(usize, Coordinator)> {
+        let known = self.stores.rolled_out();
         let chosen = self.cluster.world.draw(|random| random.below(known.len() as u64));
         let store = known[usize::try_from(chosen).ok()?];
-        let must_wait = self.stores.record(store)?.contains("arriving");
+        let must_wait = self.stores.record(store).is_some_and(|it| it.contains("arriving"));
         let builder =
             self.cluster.builder(&self.process, self.stores.backend(&self.cluster, store, &self.process));
         self.stores.referee().connecting.insert(self.process.index, self.process.clone());
-        let node = builder.connect_timeout(self.cluster.plan.ttl).connect().await.ok();
+        let connecting = Box::pin(builder.connect_timeout(self.cluster.plan.ttl).connect());
+        let node = tokio::select! {
+            biased;
+            node = connecting => node.ok(),
+            () = self.until_gone(store) => None,
+        };
         self.stores.referee().connecting.remove(&self.process.index);
         if must_wait && node.is_some() {
             self.cluster.counters.add(Counter::MoveAwaited);
         }
-        node
+        node.map(|node| (store, node))
+    }
+
+    /// The operator stops the processes that wait for a store that is gone for good.
+    async fn until_gone(&self, store: usize) {
+        while self.stores.rolled_out().contains(&store) {
+            self.cluster.world.sleep(self.cluster.plan.ttl).await;
+        }
+    }
+
+    /// Runs a process that does a part of the work of the holder of `parent`, and may outlive it.
+    async fn run_child(self, parent: Grant) {
+        let ttl = self.cluster.plan.ttl;
+        let name = self.stores.referee().new_name();
+        let builder =
+            self.cluster.builder(&self.process, self.stores.backend(&self.cluster, SOURCE, &self.process));
+        let was_retired = self.stores.is_retired();
+        match builder.node(name).parent_session(parent.session().clone()).connect_timeout(ttl).connect().await
+        {
+            Ok(child) => {
+                if was_retired {
+                    self.cluster.counters.add(Counter::ChildAdmitted);
+                }
+                let work = async { while self.lock(&child).await.is_ok() {} };
+                within(&*self.process.runtime, up_to(&self.cluster, ttl * 2), Box::pin(work)).await;
+                drop(child.shutdown(ttl).await);
+            }
+            Err(error) => self.stores.referee().refused_child(&self.cluster, &parent, &error),
+        }
     }
 
     /// Acts as a process of an earlier release that is slow to register its name: it opens a session,
@@ -156,11 +212,11 @@ impl Node {
         session.close().await
     }
 
-    async fn work(&self, node: &Coordinator) {
+    async fn work(&self, store: usize, node: &Coordinator) {
         loop {
             let done = match self.cluster.world.draw(|random| random.below(5)) {
                 0 => self.lock(node).await,
-                1 => self.lead(node).await,
+                1 => self.lead(store, node).await,
                 2 => self.add_item(node).await,
                 3 => self.add_value(node).await,
                 _ => self.finish_item(node).await,
@@ -176,8 +232,12 @@ impl Node {
         guard.release().await
     }
 
-    async fn lead(&self, node: &Coordinator) -> Result<(), Error> {
+    async fn lead(&self, store: usize, node: &Coordinator) -> Result<(), Error> {
         let leadership = node.election(NAME)?.campaign().await?;
+        let per_mille = if self.stores.is_retired() { 700 } else { 50 };
+        if store == SOURCE && self.cluster.world.draw(|random| random.chance(per_mille)) {
+            self.cluster.spawn(&self.process, self.clone().run_child(leadership.grant()));
+        }
         self.hold("the lead", leadership.grant()).await;
         leadership.resign().await
     }

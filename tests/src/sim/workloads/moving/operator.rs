@@ -13,6 +13,7 @@ use ha_core::{Coordinator, Error};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use super::troubles::Trouble;
 use super::{NAME, NAMELESS, SOURCE, Stores, up_to};
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, nanos};
@@ -20,9 +21,9 @@ use crate::sim::world::store::limits::Limits;
 use crate::sim::world::store::server::{CommitObserver, Server};
 
 /// How long the last command may take, and then the items.
-const PATIENCE: Duration = Duration::from_secs(60);
+pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 /// The operator is no node, and the nemesis leaves it alone.
-const INDEX: usize = 99;
+pub(super) const INDEX: usize = 99;
 
 /// How the namespace travels in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,17 +32,19 @@ enum Route {
     /// The operator keeps changing the target.
     Undecided,
     ByFile,
+    /// One command moves it directly, and a store fails meanwhile.
+    Troubled(Trouble),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Command {
+pub(super) enum Command {
     Move,
     CallOff,
 }
 
 /// Counts the commits that record a step of a move, on all stores.
 #[derive(Clone, Debug)]
-struct Steps(watch::Sender<u64>);
+pub(super) struct Steps(pub(super) watch::Sender<u64>);
 
 impl CommitObserver for Steps {
     fn committed(&self, _: &SessionId, operations: &[Operation], _: Revision) {
@@ -52,11 +55,11 @@ impl CommitObserver for Steps {
 }
 
 #[derive(Clone)]
-struct Operator {
-    stores: Arc<Stores>,
-    cluster: Arc<Cluster>,
+pub(super) struct Operator {
+    pub(super) stores: Arc<Stores>,
+    pub(super) cluster: Arc<Cluster>,
     route: Route,
-    steps: Steps,
+    pub(super) steps: Steps,
 }
 
 impl Stores {
@@ -65,9 +68,14 @@ impl Stores {
         let servers = self.servers.get_or_init(|| [Arc::clone(&cluster.server), other(), other()]);
         let steps = Steps(watch::Sender::new(0));
         servers.iter().for_each(|server| server.watch_commits(steps.clone()));
-        cluster.server.memory().faults().record();
+        servers.iter().for_each(|server| server.memory().faults().record());
 
-        let route = [Route::Direct, Route::Undecided, Route::ByFile][usize::try_from(seed % 3).unwrap_or(0)];
+        let route = match seed % 5 {
+            0 => Route::Direct,
+            1 => Route::Undecided,
+            2 => Route::ByFile,
+            _ => Route::Troubled(Trouble::of(seed / 5)),
+        };
         let operator = Operator { stores: Arc::clone(self), cluster: Arc::clone(cluster), route, steps };
         let done = CancellationToken::new();
         let finished = done.clone().drop_guard();
@@ -89,11 +97,28 @@ impl Stores {
 
 impl Operator {
     async fn direct(&self) -> Result<(), String> {
-        let (cluster, ttl) = (&self.cluster, self.cluster.plan.ttl);
+        let cluster = &self.cluster;
         self.create_namespace().await.map_err(|error| error.to_string())?;
         cluster.start();
         cluster.start_nemesis();
-        cluster.world.sleep(up_to(cluster, ttl * 2)).await;
+        cluster.world.sleep(up_to(cluster, cluster.plan.ttl * 2)).await;
+        let process = cluster.new_process(INDEX, 1);
+        match self.route {
+            Route::Troubled(trouble) => Box::pin(self.move_through(trouble, &process)).await?,
+            _ => self.interrupt_commands(&process).await?,
+        }
+        cluster.world.sleep_until(cluster.end()).await;
+
+        let open = self.stores.open_stores();
+        let [home] = open[..] else { return Err(format!("the stores {open:?} admit nodes")) };
+        self.stores.check_data(cluster, home);
+        let working = within(&*process.runtime, PATIENCE, Box::pin(self.work_off(home, &process)));
+        working.await.ok_or("some items never get done")?.map_err(|error| error.to_string())
+    }
+
+    /// The last command runs in `process`.
+    async fn interrupt_commands(&self, process: &Process) -> Result<(), String> {
+        let (cluster, ttl) = (&self.cluster, self.cluster.plan.ttl);
         while !cluster.is_healed() {
             if self.chance(300) {
                 self.until_held().await;
@@ -104,24 +129,16 @@ impl Operator {
         }
         // Frozen commands continue meanwhile.
         cluster.world.sleep(ttl * 4).await;
-        let process = cluster.new_process(INDEX, 1);
-        let ending = within(&*process.runtime, PATIENCE, Box::pin(self.end(&process)));
-        ending.await.ok_or("the last command does not end")?;
-        cluster.world.sleep_until(cluster.end()).await;
-
-        let open = self.stores.open_stores();
-        let [home] = open[..] else { return Err(format!("the stores {open:?} admit nodes")) };
-        self.stores.check_data(cluster, home);
-        let working = within(&*process.runtime, PATIENCE, Box::pin(self.work_off(home, &process)));
-        working.await.ok_or("some items never get done")?.map_err(|error| error.to_string())
+        let ending = within(&*process.runtime, PATIENCE, Box::pin(self.end(process)));
+        ending.await.ok_or_else(|| "the last command does not end".to_owned())
     }
 
-    /// In half of the runs, the source has a token base.
+    /// In half of the runs, the source has a token base. A source that loses it needs `raise-tokens`.
     async fn create_namespace(&self) -> Result<(), Error> {
         let server = &self.cluster.server;
         let builder = Coordinator::builder(Arc::new(server.memory().clone())).namespace(NAMESPACE);
         let node = builder.node("founder").runtime(self.cluster.world.runtime(server.node)).connect().await?;
-        if self.chance(500) {
+        if self.chance(500) && !matches!(self.route, Route::Troubled(trouble) if trouble.loses_source()) {
             node.raise_token_base(1 << 40).await?;
         }
         node.shutdown(PATIENCE).await
@@ -168,7 +185,7 @@ impl Operator {
             drop(ends);
         });
 
-        let last = *self.steps.0.borrow() + cluster.world.draw(|random| random.between(1, 10));
+        let last = *self.steps.0.borrow() + cluster.world.draw(|random| random.between(1, 12));
         let mut steps = self.steps.0.subscribe();
         tokio::select! {
             biased;
@@ -197,13 +214,19 @@ impl Operator {
         }
     }
 
-    async fn run(&self, command: Command, target: usize, process: &Process) -> Result<(), Error> {
+    pub(super) fn mover(&self, process: &Process) -> Result<Mover, Error> {
         let mover = Mover::new(NAMESPACE)?.ttl(self.cluster.plan.ttl).runtime(process.runtime.clone());
         let (stores, cluster) = (Arc::clone(&self.stores), Arc::clone(&self.cluster));
-        let mover = mover.on_progress(move |_| stores.check_no_grant_while_sealed(&cluster));
-        let [from, to] = [SOURCE, target].map(|store| {
-            Endpoint::new(self.stores.backend(&self.cluster, store, process)).named(format!("store {store}"))
-        });
+        Ok(mover.on_progress(move |_| stores.check_no_grant_while_sealed(&cluster)))
+    }
+
+    pub(super) fn endpoint(&self, store: usize, process: &Process) -> Endpoint {
+        Endpoint::new(self.stores.backend(&self.cluster, store, process)).named(format!("store {store}"))
+    }
+
+    pub(super) async fn run(&self, command: Command, target: usize, process: &Process) -> Result<(), Error> {
+        let mover = self.mover(process)?;
+        let [from, to] = [SOURCE, target].map(|store| self.endpoint(store, process));
         if command == Command::CallOff {
             if mover.call_off(&from, &to).await? {
                 self.cluster.counters.add(Counter::MoveCalledOff);
@@ -264,7 +287,7 @@ impl Operator {
         }
     }
 
-    fn chance(&self, per_mille: u64) -> bool {
+    pub(super) fn chance(&self, per_mille: u64) -> bool {
         self.cluster.world.draw(|random| random.chance(per_mille))
     }
 }

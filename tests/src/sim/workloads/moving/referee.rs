@@ -1,13 +1,16 @@
-//! Checks U1 to U4 and U6.
+//! Checks U1 to U4, U6 and U10.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ha_core::Grant;
 use ha_core::spi::Entry;
+use ha_core::{Error, Grant};
 
 use super::{NAME, SOURCE, Stores};
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, Process};
+
+/// How many values keep their order exactly. Later ones may be copied in one commit.
+const EXACT_AGES: usize = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct Referee {
@@ -18,7 +21,9 @@ pub(super) struct Referee {
     pub(super) items: BTreeSet<String>,
     pub(super) completed: BTreeSet<String>,
     pub(super) values: BTreeSet<String>,
-    /// Whether the source has lost commits.
+    /// The stores whose URLs were given to the nodes.
+    pub(super) rolled_out: BTreeSet<usize>,
+    /// Whether a store has lost commits.
     pub(super) has_rolled_back: bool,
     /// The end of the latest hold. A holder that the source has forgotten keeps its grant so long.
     pub(super) forgotten_until: u64,
@@ -55,6 +60,19 @@ impl Referee {
         valid.map(|(what, (process, _))| (process, *what)).filter(|(it, _)| !cluster.has_crashed(it))
     }
 
+    /// The largest token so far.
+    pub(super) fn last_token(&self) -> u64 {
+        self.holders.values().map(|(_, grant)| grant.token().as_u64()).max().unwrap_or(0)
+    }
+
+    pub(super) fn refused_child(&self, cluster: &Cluster, parent: &Grant, error: &Error) {
+        // A holder can outlive a session that its store has forgotten.
+        let is_known = self.forgotten_until == 0 && !self.has_rolled_back;
+        if is_known && parent.is_valid() && error.to_string().contains("retired") {
+            cluster.recorder.violation(format!("U10: the child of a leader is refused: {error}"));
+        }
+    }
+
     pub(super) fn claimed(&self, cluster: &Cluster, id: &str, grant: &Grant) {
         if grant.is_valid() && self.completed.contains(id) && !self.has_rolled_back {
             cluster.recorder.violation(format!("U4: the item {id} is claimed after its completion"));
@@ -76,7 +94,12 @@ impl Stores {
                 cluster.recorder.violation(format!("U3: store {home} lacks {lost}"));
             }
         }
-        if !by_age(values).starts_with(&by_age(self.entries(SOURCE, &["store", NAME]))) {
+        let created: BTreeMap<_, _> =
+            values.iter().map(|it| (it.key().name().to_string(), it.created())).collect();
+        let originals = by_age(self.entries(SOURCE, &["store", NAME]));
+        let ages: Option<Vec<_>> = originals.iter().map(|name| created.get(name)).collect();
+        let oldest = &originals[..originals.len().min(EXACT_AGES)];
+        if !ages.is_some_and(|ages| ages.is_sorted()) || !by_age(values).starts_with(oldest) {
             cluster.recorder.violation(format!("U3: store {home} has other values, or in another order"));
         }
     }

@@ -18,7 +18,7 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
-use super::limits::TINY_OPERATIONS;
+use super::limits::{Service, TINY_OPERATIONS};
 use super::server::{Reply, Server, ServerSession};
 use super::{clock, watch};
 use crate::sim::counters::Counter;
@@ -120,7 +120,11 @@ impl Wire {
         let wire = self.clone();
         let lost = self.network.happens(self.network.conditions().lose_request, Counter::LostRequest);
         if !lost && self.link.requests_pass(channel) {
-            let there = self.network.delay();
+            let mut there = self.network.delay();
+            if self.server.limits.service() == Service::Slow {
+                there +=
+                    Duration::from_nanos(self.server.world.draw(|it| it.below(nanos(REPLY_TIMEOUT * 5 / 4))));
+            }
             let carried = async move {
                 wire.server.world.sleep(there).await;
                 if !wire.link.requests_pass(channel) {
@@ -471,8 +475,9 @@ impl Session for SimSession {
 
 #[async_trait]
 impl MoveHooks for SimSession {
-    // Not forwarded: `check_rights`, `refuse_producers`, `admit_producers` and `flush`, because the
-    // simulated store has no producers.
+    // Not forwarded: `check_rights`, `prepare`, `refuse_producers`, `admit_producers`, `flush`, `obstacles`,
+    // because the simulated store has no producers.
+    // Not forwarded: `snapshot` and `creations`, which only a backup uses.
 
     async fn sessions(&self) -> Result<Vec<OpenSession>, Error> {
         let hooks = self.0.at_server.inner.move_hooks().ok_or_else(|| unavailable("list the sessions"))?;

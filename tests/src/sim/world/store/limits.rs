@@ -21,10 +21,24 @@ pub(crate) enum Space {
     Clogged,
 }
 
+/// How the store treats its clients, beside refusing writes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Service {
+    #[default]
+    Normal,
+    /// Its replies take about as long as a client waits for them.
+    Slow,
+    /// It has no space for a session with a ttl, like etcd during its alarm.
+    ObserversOnly,
+    /// It opens no session.
+    Gone,
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Limits {
     has_tiny_entries: bool,
     space: Mutex<Space>,
+    service: Mutex<Service>,
 }
 
 impl Limits {
@@ -34,6 +48,23 @@ impl Limits {
 
     pub(crate) fn set_space(&self, space: Space) {
         *self.space.lock().unwrap_or_else(PoisonError::into_inner) = space;
+    }
+
+    pub(crate) fn set_service(&self, service: Service) {
+        *self.service.lock().unwrap_or_else(PoisonError::into_inner) = service;
+    }
+
+    pub(crate) fn service(&self) -> Service {
+        *self.service.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn admit_session(&self, has_ttl: bool) -> Result<(), Error> {
+        let refusal = Error::new(ErrorKind::Unavailable, "open a session");
+        match self.service() {
+            Service::ObserversOnly if has_ttl => Err(refusal.because("it is full").with_store_full(true)),
+            Service::Gone => Err(refusal.because("the connection is refused")),
+            _ => Ok(()),
+        }
     }
 
     /// Refuses a transaction for which there is no space, or that has too long a value.

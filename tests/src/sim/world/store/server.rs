@@ -109,6 +109,7 @@ impl Server {
     }
 
     pub(crate) async fn open(&self, request: SessionRequest) -> Result<Arc<ServerSession>, Error> {
+        self.limits.admit_session(request.ttl.is_some())?;
         let runtime: Arc<dyn Runtime> = self.runtime.clone();
         let mut here = SessionRequest::observer(request.namespace, request.node, runtime);
         here.ttl = request.ttl;
