@@ -74,6 +74,7 @@ mod files;
 mod gate;
 mod keys;
 mod liveness;
+mod moving;
 mod notify;
 mod queue;
 mod read;

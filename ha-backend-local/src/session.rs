@@ -8,14 +8,13 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 use std::{fs, io};
 
-use async_trait::async_trait;
 use futures_core::Stream;
 use ha_core::backend::{EndReason, Polled, SessionContext, SessionProtocol, lock};
 use ha_core::runtime::within;
 use ha_core::spi::{
     Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing, MoveHooks,
-    Name, OpenSession, Operation, Outcome, Page, Renewal, Revision, SessionId, Stamp, Txn, WatchEvent,
-    WatchStream, WatchTarget,
+    Name, Operation, Outcome, Page, Renewal, Revision, SessionId, Stamp, Txn, WatchEvent, WatchStream,
+    WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use rusqlite::Connection;
@@ -25,6 +24,7 @@ use crate::clock::Moment;
 use crate::error::{Failure, is_busy};
 use crate::keys::{self, Place, SessionNumber};
 use crate::liveness::deadline::{DeadlineFile, Renewed};
+use crate::moving::Hooks;
 use crate::queue::OnAbandoned;
 use crate::read::{self, ReadConnection};
 use crate::shared::{Shared, Store};
@@ -46,7 +46,7 @@ pub(crate) struct LocalSession {
     shared: Weak<Shared>,
     capabilities: &'static Capabilities,
     context: Arc<SessionContext>,
-    namespace: Name,
+    pub(crate) namespace: Name,
     session_key: SessionKey,
     lease: Option<Lease>,
 }
@@ -75,7 +75,7 @@ impl LocalSession {
         Self { store, shared, capabilities, context, namespace, session_key, lease }
     }
 
-    fn shared(&self, operation: &'static str) -> Result<Arc<Shared>, Error> {
+    pub(crate) fn shared(&self, operation: &'static str) -> Result<Arc<Shared>, Error> {
         self.shared.upgrade().ok_or_else(|| self.end_error(operation))
     }
 
@@ -127,7 +127,7 @@ impl LocalSession {
     }
 
     /// Runs a request on the reader thread.
-    async fn read<T: Send + 'static>(
+    pub(crate) async fn read<T: Send + 'static>(
         &self,
         operation: &'static str,
         read: impl FnOnce(&mut ReadConnection) -> Result<T, Failure> + Send + 'static,
@@ -150,7 +150,7 @@ impl LocalSession {
 
     /// Runs `query` on a state in which the session is alive, with that state's revision and
     /// lineage.
-    async fn read_alive<T: Send + 'static>(
+    pub(crate) async fn read_alive<T: Send + 'static>(
         &self,
         query: impl FnOnce(&Connection, Revision, Lineage) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Error> {
@@ -281,7 +281,7 @@ impl SessionProtocol for LocalSession {
     }
 
     fn move_hooks(self: &Arc<Self>) -> Option<Arc<dyn MoveHooks>> {
-        Some(Arc::<Self>::clone(self))
+        Some(Arc::new(Hooks(Arc::clone(self))))
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
@@ -320,14 +320,6 @@ impl SessionProtocol for LocalSession {
     /// The store keeps nothing of an observer, and ends a session by its ttl.
     fn dropped(self: &Arc<Self>) {
         self.unregister(EndReason::Closed);
-    }
-}
-
-#[async_trait]
-impl MoveHooks for LocalSession {
-    async fn sessions(&self) -> Result<Vec<OpenSession>, Error> {
-        let namespace = self.namespace.clone();
-        self.read_alive(move |connection, _, _| read::sessions(connection, &namespace)).await
     }
 }
 

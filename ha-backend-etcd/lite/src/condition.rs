@@ -100,8 +100,8 @@ fn judge(metrics: &str, variables: &str) -> Vec<String> {
 }
 
 fn condition(bytes: u64, bytes_max: u64, advice: &'static str) -> StoreCondition {
-    // The prefix of the key, the first line of the value, the revisions, and the slack of the pages.
-    StoreCondition::new(bytes, bytes_max).with_advice(advice).with_entry_overhead(160)
+    // The overhead is the prefix of the key, the first line of the value, and the revisions.
+    StoreCondition::new(bytes, bytes_max).with_advice(advice).with_entry_overhead(160).with_page_bytes(4_096)
 }
 
 #[cfg(test)]

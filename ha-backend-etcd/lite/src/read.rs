@@ -33,18 +33,21 @@ impl SessionInner {
     }
 
     /// Finds collections. The server cannot skip the keys below a name. So a page takes the names
-    /// among the keys of one answer, and the next page starts after them.
+    /// among the keys of one answer, and the next page starts after them. The `revision` 0 is the latest.
     pub(crate) async fn list_collections(
         self: &Arc<Self>,
         page: &CollectionPage,
+        revision: u64,
     ) -> Result<CollectionNames, Failure> {
         let range = self.layout.below(page);
-        let read = Read { range, sort: Sort::Name, limit: KEYS_READ, keys_only: true, ..Read::default() };
+        let read =
+            Read { range, sort: Sort::Name, limit: KEYS_READ, keys_only: true, revision, ..Read::default() };
         let (header, found) = self.read(read).await?;
         let keys = found.kvs.iter().map(|kv| kv.key.as_slice());
         let (names, next) = self.layout.segments(page, keys, found.more);
         let next = next.and_then(|next| Cursor::new(next).ok());
-        Ok(CollectionNames::new(names, next, Revision::new(header.revision), self.lineage()))
+        let revision = if revision == 0 { header.revision } else { revision };
+        Ok(CollectionNames::new(names, next, Revision::new(revision), self.lineage()))
     }
 
     /// Reads a page.

@@ -47,7 +47,7 @@ impl SessionProtocol for SessionInner {
     }
 
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
-        self.list_collections(&page).await.map_err(|failure| failure.into_error("list collections"))
+        self.list_collections(&page, 0).await.map_err(|failure| failure.into_error("list collections"))
     }
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
