@@ -151,7 +151,7 @@ impl SessionProtocol for PostgresSession {
     }
 
     fn move_hooks(self: &Arc<Self>) -> Option<Arc<dyn MoveHooks>> {
-        Some(Arc::new(Hooks(Arc::clone(self))))
+        Some(Arc::new(Hooks::new(Arc::clone(self))))
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {

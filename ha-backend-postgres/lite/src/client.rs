@@ -33,6 +33,10 @@ use crate::wire::Argument;
 
 const VERSION_MIN: i32 = 150_000;
 
+/// Begins a query that only reads, so that Pgpool-II does not send it to a standby. A call of a procedure
+/// needs no hint.
+pub(crate) const ON_PRIMARY: &str = "/*NO LOAD BALANCE*/";
+
 /// What the sessions of one backend know about their servers.
 #[derive(Debug)]
 pub(crate) struct Servers {
@@ -230,7 +234,8 @@ impl Dialer {
                              current_setting('server_version_num')::int as version, \
                              inet_client_addr(), inet_client_port(), inet_server_addr(), inet_server_port()";
         let (Target { operation, endpoint, .. }, mut connection) = (target, self.log_in(target).await?);
-        let check = connection.client.query_typed_one(CHECK, &[]);
+        let check = format!("{ON_PRIMARY} {CHECK}");
+        let check = connection.client.query_typed_one(&check, &[]);
         let row = check.await.map_err(|error| translate(operation, endpoint, error))?;
         let (Ok(is_read_only), Ok(version)) =
             (row.try_get::<_, bool>("is_read_only"), row.try_get::<_, i32>("version"))
@@ -377,7 +382,9 @@ impl Connection {
     ) -> Result<Row, tokio_postgres::Error> {
         let arguments = arguments.iter().copied().map(|argument| -> &(dyn ToSql + Sync) { argument });
         if self.needs_settings.swap(false, Ordering::Relaxed) {
-            self.client.batch_execute(&format!("select \"{schema}\".configure(is_local => false)")).await?;
+            self.client
+                .batch_execute(&format!("{ON_PRIMARY} select \"{schema}\".configure(is_local => false)"))
+                .await?;
         }
         let Some(prepared) = &self.prepared else {
             let typed: Vec<_> = arguments.map(|argument| (argument, Type::UNKNOWN)).collect();

@@ -7,10 +7,11 @@ use ha_core::Error;
 use ha_core::spi::ClockReading;
 
 use crate::error::malformed;
+use crate::schema::on_primary;
 use crate::session::SessionInner;
 
 const OPERATION: &str = "read the store's clock";
-const QUERY: &str = "/* read the clock */ select \
+const QUERY: &str = "select \
     (extract(epoch from pg_catalog.pg_postmaster_start_time()) * 1000000)::int8, \
     (extract(epoch from pg_catalog.clock_timestamp()) * 1000000)::int8";
 
@@ -20,7 +21,9 @@ pub(crate) async fn read(session: &SessionInner) -> Result<ClockReading, Error> 
 
 async fn attempt(session: &SessionInner) -> Result<ClockReading, Error> {
     let turn = session.turn(OPERATION).await?;
-    let query = turn.connection().client.query_typed_one(QUERY, &[]);
+    // A standby has another clock.
+    let query = format!("/* read the clock */ {}", session.in_schema(&on_primary(QUERY)));
+    let query = turn.connection().client.query_typed_one(&query, &[]);
     let row = turn.connection().answer(OPERATION, session.config().timeout, query).await?;
     turn.pass();
     let micros = |column: usize| u64::try_from(row.try_get::<_, i64>(column).ok()?).ok();

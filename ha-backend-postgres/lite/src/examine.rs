@@ -2,7 +2,7 @@
 
 use ha_core::Error;
 
-use crate::client::Dialer;
+use crate::client::{Dialer, ON_PRIMARY};
 use crate::config::{Endpoint, SslMode};
 use crate::error::malformed;
 use crate::schema;
@@ -40,7 +40,8 @@ pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
     let (config, connection) = (dialer.config(), dialer.dial(EXAMINE).await?);
     let formats =
         schema::formats(&connection, &schema::locate(&connection, config, EXAMINE).await?, EXAMINE).await?;
-    let asking = connection.client.query_typed_one(REPLICATION, &[]);
+    let query = format!("{ON_PRIMARY} {REPLICATION}");
+    let asking = connection.client.query_typed_one(&query, &[]);
     let row = connection.answer(EXAMINE, config.timeout, asking).await?;
     let (has_network, mode) = (config.endpoints.iter().any(Endpoint::is_tcp), config.tls.mode);
     let requires_tls = has_network && mode >= SslMode::Require;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ha_core::{Error, ErrorKind};
 use tokio_postgres::error::SqlState;
 
-use crate::client::Connection;
+use crate::client::{Connection, ON_PRIMARY};
 use crate::config::PostgresConfig;
 use crate::error::malformed;
 
@@ -24,6 +24,7 @@ const ROUTINES: &str = concat!(
     include_str!("sql/takes.sql"),
     include_str!("sql/items.sql"),
     include_str!("sql/outbox.sql"),
+    include_str!("sql/add.sql"),
     include_str!("sql/format_1.sql"),
 );
 
@@ -34,7 +35,7 @@ const HAS_STORE: &str = "exists (select from pg_proc p join pg_namespace n on n.
 /// Processes that start together wait for each other here.
 const INSTALL_WITHIN: Duration = Duration::from_secs(30);
 
-const ONE_AT_A_TIME: &str = "set transaction isolation level read committed;\n\
+pub(crate) const ONE_AT_A_TIME: &str = "set transaction isolation level read committed;\n\
                              select pg_advisory_xact_lock(hashtext('ha-toolkit'), -1);\n";
 
 impl PostgresConfig {
@@ -90,6 +91,12 @@ pub(crate) fn in_schema(schema: &str, sql: &str) -> String {
     sql.replace("'ha'", &format!("'{quoted}'")).replace("schema ha", &format!("schema {quoted}"))
 }
 
+/// Makes `query` count as a write, although it changes nothing. A pooler that splits reads then sends it to
+/// the primary, and a standby refuses it.
+pub(crate) fn on_primary(query: &str) -> String {
+    format!("with on_primary as (delete from ha.pending where false) {query}")
+}
+
 /// Makes sure that the database has the store, in a format that this release can use. Returns the
 /// name of its schema.
 pub(crate) async fn ensure(
@@ -143,7 +150,7 @@ pub(crate) async fn locate(
     let mut config = asked.clone();
     if asked.schema == "public" {
         let query = format!(
-            "select not {HAS_STORE} 'public') and ({HAS_STORE} 'ha') \
+            "{ON_PRIMARY} select not {HAS_STORE} 'public') and ({HAS_STORE} 'ha') \
              or exists (select from pg_class where relnamespace = to_regnamespace('public')) \
              or exists (select from pg_proc where pronamespace = to_regnamespace('public')))"
         );
@@ -168,7 +175,7 @@ pub(crate) async fn formats(
     config: &PostgresConfig,
     operation: &'static str,
 ) -> Result<Option<Vec<i32>>, Error> {
-    let query = format!("select \"{}\".formats()", config.schema);
+    let query = format!("{ON_PRIMARY} select \"{}\".formats()", config.schema);
     match connection.answer(operation, config.timeout, connection.client.query_typed_one(&query, &[])).await {
         Ok(row) => row.try_get(0).map_err(|error| malformed(operation, &error).with_source(error)),
         Err(error)

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use crate::gateway::Gateway;
 use crate::server::{client, config, connect, sql};
-use crate::site::{TTL, node, soon, through};
+use crate::site::{TTL, node, soon, start, through};
 use crate::transactions::{code, jobs, shop};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::moving", run:
@@ -24,6 +24,11 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::moving",
     lost_and_late_orders_to_refuse_or_admit_producers_change_nothing,
     a_role_that_cannot_refuse_producers_changes_nothing,
     an_item_whose_effects_are_committed_keeps_the_namespace_here,
+    a_move_waits_for_no_reader_no_vacuum_and_no_other_namespace,
+    a_transaction_with_an_old_snapshot_adds_nothing_to_a_closed_namespace,
+    a_namespace_that_an_earlier_release_has_reopened_admits_producers,
+    a_move_waits_for_the_transactions_of_an_earlier_function_before_it_retires,
+    a_standby_answers_no_query_of_a_move,
 );
 
 const ADD: &str = "select ha.add('faults', 'jobs', 'late', '0')";
@@ -129,10 +134,102 @@ async fn an_item_whose_effects_are_committed_keeps_the_namespace_here() {
     _ = jobs(&worker).add("invoice", &0).await.unwrap();
     let claim = jobs(&worker).next(1).await.unwrap().remove(0);
     sql(&server, &format!("select ha.complete('faults', '{}', '7')", claim.to_fence()));
-    drop(claim);
-    worker.shutdown(LONG).await.unwrap();
+    let (from, to) = ends(&server, &memory);
+    // Its worker is about to complete it.
+    mover().dry_run(&from, &to).await.unwrap();
+    assert!(claim.bury("the handler has failed").await.unwrap().is_applied());
+
+    for error in [mover().dry_run(&from, &to).await, mover().move_namespace(&from, &to).await] {
+        let error = error.unwrap_err();
+        let names_both = ["\"jobs\"", "\"invoice\""].iter().all(|name| error.to_string().contains(name));
+        assert!(error.kind() == ErrorKind::InUse && names_both, "{error}");
+    }
+    node(&server.url(), "heir", TTL).await;
+    assert_eq!(mover().export(&from, Vec::new()).await.unwrap().items, 1);
+}
+
+async fn a_move_waits_for_no_reader_no_vacuum_and_no_other_namespace() {
+    let (server, memory) = (shop(), MemoryBackend::new());
+    node(&server.url(), "founder", TTL).await.shutdown(LONG).await.unwrap();
+    sql(&server, "select count(ha.add('faults', 'jobs', 'a' || n, '0')) from generate_series(1, 12000) n");
+    let other = client(&server.url()).await;
+    // These are the locks of a dump, of a vacuum and of a producer.
+    let hold = "begin; lock table ha.outbox, ha.entry in access share mode; \
+                lock table ha.outbox in share update exclusive mode; select ha.add('faults2', 'jobs', 'other', '0')";
+    other.batch_execute(hold).await.unwrap();
 
     let (from, to) = ends(&server, &memory);
-    let error = mover().move_namespace(&from, &to).await.unwrap_err();
-    assert!(error.kind() == ErrorKind::InUse && error.to_string().contains("\"invoice\""), "{error}");
+    assert_eq!(mover().dry_run(&from, &to).await.unwrap().items, 12_000);
+    soon("the move away", mover().move_namespace(&from, &to)).await.unwrap();
+    soon("the move back", mover().move_namespace(&to, &from)).await.unwrap();
+    client(&server.url()).await.batch_execute(ADD).await.unwrap();
+    other.batch_execute("commit").await.unwrap();
+}
+
+async fn a_transaction_with_an_old_snapshot_adds_nothing_to_a_closed_namespace() {
+    let (server, memory) = (shop(), MemoryBackend::new());
+    node(&server.url(), "founder", TTL).await.shutdown(LONG).await.unwrap();
+    let mut producers = Vec::new();
+    for level in ["read committed", "repeatable read", "serializable"] {
+        let producer = client(&server.url()).await;
+        let begin = format!("begin isolation level {level}; select ha.add('faults2', 'jobs', 'other', '0')");
+        producer.batch_execute(&format!("{begin}; savepoint s; {ADD}; rollback to s")).await.unwrap();
+        producers.push(producer);
+    }
+    let (from, to) = ends(&server, &memory);
+    soon("the move", mover().move_namespace(&from, &to)).await.unwrap();
+    for producer in producers {
+        assert_eq!(code(producer.batch_execute(ADD).await), "HA004");
+    }
+}
+
+async fn a_namespace_that_an_earlier_release_has_reopened_admits_producers() {
+    let (server, memory) = (shop(), MemoryBackend::new());
+    node(&server.url(), "founder", TTL).await.shutdown(LONG).await.unwrap();
+    let source = ends(&server, &memory).0;
+    let producer = client(&server.url()).await;
+    for (items, level) in [(0, "read committed"), (1, "serializable")] {
+        assert_eq!(mover().retire_and_export(&source, Vec::new()).await.unwrap().items, items);
+        assert_eq!(code(producer.batch_execute(ADD).await), "HA004");
+        // That release writes the record, and knows nothing of the gate.
+        sql(&server, r#"update ha.entry set value = '{"format":1,"token_base":0}' where name = 'format'"#);
+        producer.batch_execute(&format!("begin isolation level {level}; {ADD}; commit")).await.unwrap();
+    }
+}
+
+async fn a_move_waits_for_the_transactions_of_an_earlier_function_before_it_retires() {
+    let (server, memory) = (shop(), MemoryBackend::new());
+    node(&server.url(), "founder", TTL).await.shutdown(LONG).await.unwrap();
+    let without_gate = "do $$ begin execute replace(pg_get_functiondef('ha.add'::regproc), \
+                        'current_setting(''toolkit.passed_gate'', true) is distinct from gate::text', 'false'); \
+                        execute replace(pg_get_functiondef('ha.add'::regproc), 'passed_gate', 'other'); end $$";
+    sql(&server, without_gate);
+    let producer = client(&server.url()).await;
+    producer.batch_execute(&format!("begin; {ADD}")).await.unwrap();
+
+    let (from, to) = ends(&server, &memory);
+    let error = mover().connect_timeout(TTL).move_namespace(&from, &to).await.unwrap_err();
+    assert!(error.to_string().contains("the function of an earlier release"), "{error}");
+    node(&server.url(), "heir", TTL).await.shutdown(LONG).await.unwrap();
+    producer.batch_execute("commit").await.unwrap();
+    assert_eq!(mover().move_namespace(&from, &to).await.unwrap().items, 1);
+    assert_eq!(code(producer.batch_execute(ADD).await), "HA004");
+}
+
+/// A pooler may send to a standby what that accepts, unless the statement asks for the primary.
+async fn a_standby_answers_no_query_of_a_move() {
+    let server = start(&["log_statement=all"]);
+    node(&server.url(), "founder", TTL).await.shutdown(LONG).await.unwrap();
+    sql(&server, &format!("do $$ begin {}; end $$", ADD.replace("select", "perform")));
+    let (from, to) = ends(&server, &MemoryBackend::new());
+    mover().export(&from, Vec::new()).await.unwrap();
+    mover().move_namespace(&from, &to).await.unwrap();
+
+    let log = std::fs::read_to_string(server.folder().path().join("log")).unwrap();
+    let statements = log.lines().filter_map(|line| line.split_once("LOG:  ")?.1.split_once(": "));
+    let statements = Vec::from_iter(statements.map(|(_, it)| it.trim_start_matches("/* read the clock */ ")));
+    assert!(
+        statements.iter().any(|it| it.starts_with("with on_primary as (delete") && it.contains(".session"))
+    );
+    assert_eq!(statements.iter().find(|it| it.starts_with("select")), None);
 }

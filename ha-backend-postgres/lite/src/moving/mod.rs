@@ -1,34 +1,61 @@
-//! The hooks of a move: the sessions of a namespace, and the producers that call `ha.add`.
+//! The hooks of a move: the sessions of a namespace, its outbox, and the marks of `ha.complete`.
+//!
+//! Each query decides something, so none may be answered by a standby.
 
-use std::sync::Arc;
+mod producers;
+mod snapshot;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use ha_core::backend::SessionProtocol;
-use ha_core::spi::{Collection, MoveHooks, Name, OpenSession, Page, Stamp};
+use ha_core::spi::{Collection, MoveHooks, Name, OpenSession, Page, Stamp, StoreSnapshot};
 use ha_core::{Error, ErrorKind};
 use tokio_postgres::Row;
-use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{FromSql, ToSql, Type};
 
 use crate::commit::PostgresSession;
 use crate::error::malformed;
-use crate::session::Lane;
-use crate::{keys, schema};
+use crate::keys;
+use crate::schema::on_primary;
+use producers::Action;
+use snapshot::Snapshot;
+
+const FLUSH: &str = "admit the rows of the outbox";
 
 const SESSIONS: &str = "select id, node from ha.session where space = $1";
-const MAY_REFUSE: &str = "select pg_has_role(relowner, 'usage') \
-    and (to_regproc('ha.refuse_addition') is not null or has_schema_privilege(relnamespace, 'create')) \
-    from pg_class where oid = 'ha.outbox'::regclass";
+const MAY_REFUSE: &str = "select pg_has_role(proowner, 'usage') \
+    and (prosrc like '%toolkit.passed_gate%' or has_schema_privilege(pronamespace, 'create')) \
+    from pg_proc where oid = 'ha.add'::regproc";
 /// The work-sets that have rows in the outbox, or still count some.
 const UNFLUSHED: &str = "select unnest(ha.work_sets_in_outbox($1)) union \
     select substr(place, 1, length(place) - 7) from ha.entry \
     where place > $1 and place < $1 || E'\\\\xff'::bytea and name = 'rows' \
     and substr(place, length(place) - 7) = E'\\\\377outbox\\\\377'::bytea";
-const HALF_COMPLETED: &str =
-    "select name from ha.completed where place > $1 and place < $1 || E'\\\\xff'::bytea limit 1";
+/// The first and the last position among the rows of a work-set.
+const POSITIONS: &str = "select min(position), max(position) from ha.outbox \
+    where work_set >= $1 and work_set < $1 || E'\\\\x03'::bytea and position > 0";
+/// The work-set and the id of each marked item that no living worker has claimed.
+const HALF_COMPLETED: &str = "select work_set, mark.name from ha.completed mark, \
+    lateral (select substr(mark.place, length($1) + 1)) places (rest), \
+    lateral (select substr(rest, 1, position(E'\\\\xff'::bytea in rest) - 1)) sets (work_set) \
+    where mark.place > $1 and mark.place < $1 || E'\\\\xff'::bytea and not exists ( \
+        select from ha.entry list, ha.entry worker \
+        where list.place = substr(mark.place, 1, length(mark.place) - 5) || ha.place('claim') \
+        and position(ha.number(length(mark.name)) || mark.name in list.value) > 0 \
+        and worker.place = $1 || work_set || E'\\\\xff'::bytea || ha.place('worker') \
+        and substr(list.name, 1, length(worker.name) + 1) = worker.name || '.'::bytea) \
+    order by 1, 2 limit 10000";
+/// An obstacle names at most this many items of a work-set.
+const ITEMS_NAMED: usize = 20;
 
 #[derive(Debug)]
-pub(crate) struct Hooks(pub(crate) Arc<PostgresSession>);
+pub(crate) struct Hooks {
+    session: Arc<PostgresSession>,
+    /// The transactions that may still run the `ha.add` of an earlier release, once they are known.
+    older: Mutex<Option<Vec<String>>>,
+}
 
 #[async_trait]
 impl MoveHooks for Hooks {
@@ -45,84 +72,99 @@ impl MoveHooks for Hooks {
         const CLOSE: &str = "close the namespace to SQL producers";
         match self.query(CLOSE, MAY_REFUSE, None).await?.first() {
             Some(row) if column(CLOSE, row, 0)? => Ok(()),
-            _ => Err(Error::new(ErrorKind::Denied, CLOSE).because(
-                "that needs a trigger; connect as the owner of the store, with CREATE on its schema",
-            )),
+            _ => Err(Error::new(ErrorKind::Denied, CLOSE)
+                .because("connect as the owner of the store, with CREATE on its schema")),
         }
     }
 
+    async fn prepare(&self) -> Result<(), Error> {
+        self.ensure_gate().await?;
+        self.change_producers(Action::ReplaceTrigger, None).await
+    }
+
     async fn refuse_producers(&self, record: &Stamp) -> Result<(), Error> {
-        self.set_refusal("refuse SQL producers", record, true).await
+        self.ensure_gate().await?;
+        self.change_producers(Action::Refuse, Some(record)).await?;
+        self.wait_for_producers().await
     }
 
     async fn admit_producers(&self, record: &Stamp) -> Result<(), Error> {
-        self.set_refusal("admit SQL producers", record, false).await
+        self.change_producers(Action::Admit, Some(record)).await
     }
 
     async fn flush(&self) -> Result<(), Error> {
-        const FLUSH: &str = "admit the rows of the outbox";
         let below = self.place(&["work"])?;
-        // Listing the items of a work-set admits rows for a while.
         for row in self.query(FLUSH, UNFLUSHED, Some(below.clone())).await? {
             let base: &[u8] = column(FLUSH, &row, 0)?;
             let name = base.strip_prefix(below.as_slice()).and_then(|rest| rest.split_last());
             let name = name.and_then(|(_, name)| str::from_utf8(name).ok());
             self.flush_work_set(name.ok_or_else(|| malformed(FLUSH, "a work-set has no name"))?).await?;
         }
-        let Some(row) = self.query(FLUSH, HALF_COMPLETED, Some(below)).await?.pop() else { return Ok(()) };
-        let id = String::from_utf8_lossy(column(FLUSH, &row, 0)?);
-        Err(Error::new(ErrorKind::InUse, "copy the namespace").because(format_args!(
-            "a transaction has committed the effects of the item {id:?}, which is still open, and would \
-             run again; call off a move that has begun, and let a worker finish the item"
-        )))
+        Ok(())
+    }
+
+    async fn obstacles(&self) -> Result<Vec<String>, Error> {
+        const FIND: &str = "find the marks of ha.complete";
+        let mut marked: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for row in self.query(FIND, HALF_COMPLETED, Some(self.place(&["work"])?)).await? {
+            let text = |index| column(FIND, &row, index).map(|it| String::from_utf8_lossy(it).into_owned());
+            marked.entry(text(0)?).or_default().push(text(1)?);
+        }
+        let describe = |(work_set, ids): (String, Vec<String>)| {
+            format!(
+                "transactions have committed the effects of {} items of the work-set {work_set:?}, such as {:?}, \
+                 which are not done and could run again; let a worker finish them, and redrive or remove those \
+                 that are dead letters",
+                ids.len(),
+                &ids[..ids.len().min(ITEMS_NAMED)]
+            )
+        };
+        Ok(marked.into_iter().map(describe).collect())
+    }
+
+    async fn snapshot(&self) -> Result<Option<Arc<dyn StoreSnapshot>>, Error> {
+        const ATTEMPTS: usize = 3;
+        for _ in 0..ATTEMPTS {
+            if let Some(snapshot) = Snapshot::begin(Arc::clone(&self.session.inner)).await? {
+                return Ok(Some(Arc::new(snapshot)));
+            }
+            self.flush().await?;
+        }
+        Ok(None)
     }
 }
 
 impl Hooks {
-    async fn flush_work_set(&self, name: &str) -> Result<(), Error> {
-        let (items, backlog) =
-            (Collection::parse(&["work", name, "item"])?, Collection::parse(&["work", name, "outbox"])?);
-        loop {
-            self.0.list(&items, Page::by_name(1)).await?;
-            if self.0.list(&backlog, Page::by_name(1)).await?.entries().is_empty() {
-                return Ok(());
-            }
-        }
+    pub(crate) fn new(session: Arc<PostgresSession>) -> Self {
+        Self { session, older: Mutex::default() }
     }
 
-    async fn set_refusal(&self, operation: &'static str, record: &Stamp, refuse: bool) -> Result<(), Error> {
-        let (session, key) = (&self.0.inner, record.key());
-        let [space, place, name] = [
-            &session.layout.place(&[]),
-            &session.layout.place(key.collection().segments()),
-            key.name().as_str().as_bytes(),
-        ]
-        .map(|bytes| String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))));
-        let modified = record.modified().as_u64();
-        let sql = format!(
-            "set transaction isolation level read committed;\n\
-             set local toolkit.move = '{{\"space\": \"{space}\", \"place\": \"{place}\", \"name\": \"{name}\", \
-             \"modified\": {modified}, \"refuse\": {refuse}}}';\n{}",
-            session.in_schema(include_str!("sql/producers.sql"))
-        );
-        let turn = session.turn_beside_requests(operation, Lane::Fences).await?;
-        let running = turn.connection().client.batch_execute(&sql);
-        match turn.connection().answer(operation, session.config().timeout, running).await {
-            Ok(()) => {
-                turn.pass();
-                Ok(())
+    /// Admits the rows that exist now. Producers may keep adding more.
+    async fn flush_work_set(&self, name: &str) -> Result<(), Error> {
+        let items = Collection::parse(&["work", name, "item"])?;
+        let backlog = Collection::parse(&["work", name, "outbox"])?;
+        let position = async |index| {
+            let rows = self.query(FLUSH, POSITIONS, Some(self.place(&["work", name])?)).await?;
+            rows.first().map_or(Ok(None), |row| column::<Option<i64>>(FLUSH, row, index))
+        };
+        let last = position(1).await?;
+        for round in 1_u32.. {
+            // Listing the items of a work-set admits rows for a while.
+            self.session.list(&items, Page::by_name(1)).await?;
+            if self.session.list(&backlog, Page::by_name(1)).await?.entries().is_empty() {
+                break;
             }
-            Err(error) if schema::code(&error) == Some(&SqlState::LOCK_NOT_AVAILABLE) => {
-                Err(error
-                    .because("a transaction that has used the outbox is still open; pg_locks shows which"))
+            // That query reads all rows, so it is rare.
+            if round.is_multiple_of(8) && position(0).await? > last {
+                break;
             }
-            Err(error) => Err(error),
         }
+        Ok(())
     }
 
     fn place(&self, segments: &[&str]) -> Result<Vec<u8>, Error> {
         let names: Result<Vec<_>, _> = segments.iter().map(|segment| Name::parse(segment)).collect();
-        Ok(self.0.inner.layout.place(&names?))
+        Ok(self.session.inner.layout.place(&names?))
     }
 
     async fn query(
@@ -131,8 +173,8 @@ impl Hooks {
         sql: &str,
         place: Option<Vec<u8>>,
     ) -> Result<Vec<Row>, Error> {
-        let session = &self.0.inner;
-        let sql = session.in_schema(sql);
+        let session = &self.session.inner;
+        let sql = session.in_schema(&on_primary(sql));
         let arguments = Vec::from_iter(place.iter().map(|place| (place as &(dyn ToSql + Sync), Type::BYTEA)));
         let attempt = || async {
             let turn = session.turn(operation).await?;

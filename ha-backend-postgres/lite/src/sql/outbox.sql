@@ -1,5 +1,5 @@
 
--- `ha.add` and its outbox: rows that wait until a call *admits* them to their work-set. This file
+-- The outbox of `ha.add`: rows that wait until a call *admits* them to their work-set. This file
 -- knows the stored form of items, lists, tallies and the queues of keys.
 --
 -- An upgrade cannot add a column or an index, because that would wait for each open transaction that
@@ -40,64 +40,6 @@ create or replace function ha.has_keys(base bytea) returns bool language plpgsql
 begin
     return exists (select from ha.entry where place = base || ha.place('control') and name = 'settings'
         and position('"keys":'::bytea in value) > 0);
-end $$;
-
--- Adds an item if the transaction commits. It writes only the outbox, so it locks no work-set.
-create or replace function ha.add(namespace text, work_set text, id text, payload jsonb,
-    priority int default 0, delay interval default null, headers jsonb default null,
-    not_before timestamptz default null, key text default null) returns void
-language plpgsql security definer set search_path = pg_catalog, pg_temp set enable_seqscan = off as $$
-declare
-    -- The text of a jsonb never ends in white space. The core reserves that part of a payload.
-    json bytea := convert_to(coalesce(payload, 'null')::text, 'UTF8');
-    start timestamptz := greatest(clock_timestamp() + delay, not_before);
-    due bigint := 0; name text; base bytea; by_rank bytea; by_key bytea;
-begin
-    foreach name in array array[namespace, work_set, id] loop
-        if (octet_length(convert_to(name, 'UTF8')) between 1 and 200) is not true then
-            raise invalid_parameter_value using
-                message = 'a namespace, the name of a work-set and an id have 1 to 200 bytes each';
-        end if;
-    end loop;
-    if starts_with(namespace, '_ha') or starts_with(work_set, '_ha') then
-        raise invalid_parameter_value using message = 'names that begin with "_ha" are kept for the toolkit',
-            hint = 'Choose another name.';
-    end if;
-    if length(json) > 32768 then
-        raise program_limit_exceeded using message = 'a payload has at most 32768 bytes of JSON',
-            hint = 'Keep the data in a table, and put its key into the payload.';
-    end if;
-    if priority not between -128 and 127 then
-        raise invalid_parameter_value using message = 'a priority is a number from -128 to 127';
-    end if;
-    base := ha.place(namespace, 'work', add.work_set);
-    if key is not null then
-        if octet_length(convert_to(key, 'UTF8')) not between 1 and 180 then
-            raise invalid_parameter_value using message = 'a key has 1 to 180 bytes';
-        end if;
-        if not ha.has_keys(base) then
-            raise object_not_in_prerequisite_state using
-                message = format('an item has a key, but the work-set %s of the namespace %s has no keys',
-                    to_json(work_set), to_json(namespace)),
-                hint = 'First call enable_keys, or run `hactl work-set configure` with `--keys block`.';
-        end if;
-        by_key := base || E'\\x01'::bytea || convert_to(key, 'UTF8');
-    end if;
-    if start > clock_timestamp() then
-        due := least(ceil(extract(epoch from start) * 1000), (1::bigint << 48) - 1);
-    end if;
-    -- These stand in front of the payload, behind a byte that begins no JSON.
-    if priority <> 0 or due <> 0 then
-        json := E'\\x00'::bytea || ha.number(coalesce(priority, 0) & 255) || ha.number(due) || json;
-    end if;
-    if priority <> 0 then
-        by_rank := base || set_byte(case when priority > 0 then E'\\x0000'::bytea else E'\\x0200' end, 1, 127 - priority);
-    end if;
-    insert into ha.outbox (work_set, id, payload)
-    values (coalesce(by_key, by_rank, base), convert_to(add.id, 'UTF8'), json || ha.encode_headers(headers));
-    if key is not null and priority > 0 then
-        insert into ha.outbox (work_set, id, payload) values (by_rank, E'\\xff'::bytea || convert_to(key, 'UTF8'), by_key);
-    end if;
 end $$;
 
 -- Choosing rows ------------------------------------------------------------------------------------
