@@ -129,7 +129,7 @@ impl Command {
             Self::Install(options) => rollout::install::run(Settings::load(flags)?, *options).await,
             Self::Serve(options) => serve::run(Settings::load(flags)?, options).await,
             Self::Console(options) => console::run(Settings::load(flags)?, options).await,
-            Self::Operate(command) => command.run(Settings::load(flags)?).await,
+            Self::Operate(command) => command.run(flags).await,
             Self::Completions { shell } => {
                 let mut script = Vec::new();
                 clap_complete::generate(shell, &mut Cli::command(), "hactl", &mut script);

@@ -231,6 +231,8 @@ pub(crate) struct Settings {
 pub(crate) enum Role {
     /// Only reads, and needs no write permission.
     Observer,
+    /// An observer that the source of a move admits, so that it can show and steer the remaining nodes.
+    Operator,
     /// A node named `<machine>/<task>`. Its grants outlive it until the process `guard` exits.
     Node { task: String, guard: Option<u32> },
     /// Holds nothing, and reports the crashes of other processes.
@@ -312,11 +314,11 @@ impl Settings {
         config.exclusive_identity &= has_guard;
         config.crash_detection &= has_guard;
         let (builder, url) = config.into_builder()?;
+        // Use a name outside the machine's prefix, so that a drain does not wait for it.
+        let observer = format!("hactl@{}/{}", self.machine(), std::process::id());
         let builder = match role {
-            // Use a name outside the machine's prefix, so that a drain does not wait for it.
-            Role::Observer => {
-                builder.observer().node(format!("hactl@{}/{}", self.machine(), std::process::id()))
-            }
+            Role::Observer => builder.observer().node(observer),
+            Role::Operator => builder.observer().operator().node(observer),
             Role::Node { task, guard } => {
                 let builder = builder.node(format!("{}/{task}", self.machine()));
                 guard.iter().fold(builder, |builder, pid| builder.on_behalf_of(*pid))

@@ -30,7 +30,7 @@ use serde_json::json;
 use crate::daemon::Exit;
 use crate::failure::{Cause, Failure, HELD_BACK, Result};
 use crate::output;
-use crate::settings::{self, Role, Settings};
+use crate::settings::{self, Flags, Role, Settings};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -89,14 +89,24 @@ impl Command {
         )
     }
 
-    pub(crate) async fn run(self, settings: Settings) -> Result<Exit> {
+    pub(crate) async fn run(self, flags: Flags) -> Result<Exit> {
+        if let Self::Moving(command) = &self
+            && let Some(file) = command.checked_file()
+        {
+            return moving::check(file, flags.json).map(|()| Exit::SUCCESS);
+        }
+        let settings = Settings::load(flags)?;
         let done = match self {
             Self::Status(options) => {
-                Operator::look(settings, async |it| status::run(it, &options).await).await
+                // A check fails on a retired namespace, so that monitoring does not stay there.
+                let role = if options.is_check() { Role::Observer } else { Role::Operator };
+                Operator::session(settings, role, async |it| status::run(it, &options).await).await
             }
             Self::Metrics => Operator::look(settings, print_gauges).await,
             Self::Watch(options) => watch::run(settings, options).await,
-            Self::Steer(command) => Operator::look(settings, async |it| command.run(it).await).await,
+            Self::Steer(command) => {
+                Operator::session(settings, Role::Operator, async |it| command.run(it).await).await
+            }
             Self::WorkSet(command) => return command.run(settings).await,
             Self::Job(command) => {
                 Operator::write_after_hold(settings, async |it| command.run(it).await).await

@@ -39,6 +39,12 @@ pub(crate) struct Options {
     check: Option<Threshold>,
 }
 
+impl Options {
+    pub(crate) fn is_check(&self) -> bool {
+        self.check.is_some()
+    }
+}
+
 /// The first argument.
 #[derive(Clone, Debug)]
 enum Subject {

@@ -13,7 +13,7 @@ use crate::command_line::CommandLine;
 use crate::daemon::{Control, Daemon};
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::{self, Reason, Start};
-use crate::run::{Supervision, Timing};
+use crate::run::{PARENT_SESSION, Supervision, Timing};
 use crate::setup::Setup;
 
 /// The pause between attempts of a check.
@@ -100,7 +100,7 @@ impl Target<'_> {
             return Err(interrupted("hactl stops"));
         }
         // Not every run has a turn, so for consistency none gets the grant variables.
-        supervision.environment.clear();
+        supervision.environment.retain(|(variable, _)| variable == PARENT_SESSION);
         supervision.set_env("HA_ROLLOUT", self.name);
         supervision.set_env("HA_ROLLOUT_VERSION", release.number);
         supervision.set_env("HA_ROLLOUT_VALUE", release.value.trim());

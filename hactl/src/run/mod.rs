@@ -19,7 +19,7 @@ use ha::spi::Scope;
 use tokio::sync::watch;
 
 pub(crate) use options::{Options, Stopping, signal};
-pub(crate) use supervision::{Supervision, Timing};
+pub(crate) use supervision::{PARENT_SESSION, Supervision, Timing};
 
 use crate::clock::{self, Backoff};
 use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};

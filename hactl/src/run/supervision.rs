@@ -68,6 +68,9 @@ impl fmt::Display for Timing {
     }
 }
 
+/// The variable that lets the source of a move admit the `hactl` calls of a command.
+pub(crate) const PARENT_SESSION: &str = "HA_PARENT_SESSION";
+
 /// Supervises commands under a set of grants. Without grants, there is no deadline.
 #[derive(Clone, Debug)]
 pub(crate) struct Supervision {
@@ -86,6 +89,7 @@ impl Supervision {
             supervision.set_env("HA_NAME", grant.name());
             supervision.set_env("HA_TOKEN", grant.token());
             supervision.set_env("HA_FENCE", fence);
+            supervision.set_env(PARENT_SESSION, grant.session());
         }
         supervision
     }

@@ -13,6 +13,10 @@ crate::scenarios! {
     a_move_wins_a_race_against_starting_processes on ETCD,
     an_export_is_imported_only_whole_and_with_growing_tokens on FILE,
     a_move_with_bad_input_changes_nothing on FILE,
+    the_commands_of_a_worker_and_of_an_operator_work_on_a_retired_source on ALL_AND_POSTGRES,
+    a_backup_is_checked_and_restored_in_each_form on FILE,
+    an_export_destroys_no_other_file on FILE,
+    a_source_reopens_only_with_a_token_base_and_names_its_target on ETCD,
     every_recipe_travels_through_five_stores_and_back on FILE,
 }
 
@@ -122,12 +126,98 @@ fn a_move_with_bad_input_changes_nothing(site: &Site) {
         ("move --to memory:".to_owned(), 2, "ends with this process"),
         ("move --to redis://user:s3cret@127.0.0.1:1".to_owned(), 2, "--to-password-file"),
         (format!("move --to {new} --to-password-file missing"), 2, "--to-password-file missing"),
-        ("import -".to_owned(), 2, "name a regular file"),
+        ("import missing".to_owned(), 2, "cannot read missing"),
+        ("import missing --replace other".to_owned(), 2, "would replace \"default\""),
+        (format!("move --to {new} --token-base 7"), 2, "--token-base"),
     ] {
         assert!(!site.fails(&format!("hactl {line}"), code, words).contains("s3cret"));
     }
     assert_eq!(site.json(&format!("move --to {new} --call-off"))["called_off"], false);
     site.ok("hactl store put settings colour green");
+}
+
+fn the_commands_of_a_worker_and_of_an_operator_work_on_a_retired_source(site: &Site) {
+    let new = file(site, "new.db");
+    site.write("handler", "touch begun; until [ -e go ]; do sleep 0.05; done; hactl store put receipts $HA_ITEM sent --fence $HA_FENCE");
+    site.ok("hactl work-set add orders first");
+    let mut worker =
+        site.start("worker", "hactl --node a work-set run orders --max-failures 1 -- sh handler");
+    site.wait("the handler", || site.path("begun").exists());
+    let mut mover = site.start("mover", &format!("hactl move --to {new}"));
+    site.wait_for_text("mover.log", "waiting for the nodes a/");
+
+    assert!(site.ok("hactl status").contains("orders"));
+    site.fails("hactl store put receipts other sent", 4, "it is retired");
+    site.fails("hactl status --check", 4, "it is retired");
+    site.write("go", "");
+    site.ok("hactl drain a");
+    site.ok("hactl undrain a");
+    worker.signal(Signal::TERM);
+    worker.code(site);
+    assert_eq!(mover.code(site), 0, "{}", site.read("mover.log"));
+    assert_eq!(site.ok(&format!("hactl --url {new} store get receipts first")).trim(), "sent");
+    site.fails("hactl status", 4, "it is retired");
+}
+
+fn a_backup_is_checked_and_restored_in_each_form(site: &Site) {
+    site.ok("hactl store put settings colour blue");
+    site.ok("sh -c 'hactl export /dev/stdout | gzip >backup.gz'");
+    assert!(
+        site.ok("env -u HA_URL hactl import --check backup.gz")
+            .contains("a backup of the namespace \"default\"")
+    );
+    assert_eq!(site.json("import --check backup.gz")["entries"], 1);
+    site.fails("sh -c 'gzip -dc backup.gz | head -n 3 | hactl import --check -'", 7, "truncated");
+
+    site.fails("sh -c 'head -c 40 backup.gz | hactl import --check -'", 7, "truncated");
+
+    let into_copy = "hactl --namespace copy import - --source-stopped --token-base 4000000000000000";
+    site.fails(&format!("sh -c '{into_copy} <backup.gz'"), 2, "--from-namespace");
+    site.ok(&format!("sh -c 'gzip -dc backup.gz | {into_copy} --from-namespace default'"));
+    assert_eq!(site.ok("hactl --namespace copy store get settings colour").trim(), "blue");
+
+    site.ok("hactl store put settings colour red");
+    let before = token(site, &site.url);
+    site.fails("hactl import backup.gz --source-stopped --token-base 4000000000000000", 1, "--replace");
+    site.ok("hactl import backup.gz --replace default");
+    assert_eq!(site.ok("hactl store get settings colour").trim(), "blue");
+    assert!(token(site, &site.url) > before);
+}
+
+fn an_export_destroys_no_other_file(site: &Site) {
+    site.ok("hactl store put settings colour blue");
+    for own in ["store.db", "store.db-wal"] {
+        site.fails(&format!("hactl export {own}"), 2, "a file of a store");
+    }
+    let mut a = site.candidate("a", "");
+    site.wait_for_start(0);
+    // A killed export has left it.
+    site.write("shop.partial", "rest");
+    let mut first = site.start("first", "hactl export --retire shop");
+    site.wait_for_text("first.log", "waiting for the nodes");
+    site.fails("hactl export --retire shop", 1, "another export is writing it");
+    a.signal(Signal::TERM);
+    a.code(site);
+    assert_eq!(first.code(site), 0, "{}", site.read("first.log"));
+    site.ok("hactl import --check shop");
+}
+
+fn a_source_reopens_only_with_a_token_base_and_names_its_target(site: &Site) {
+    let old = file(site, "old.db");
+    let separator = if site.url.contains('?') { '&' } else { '?' };
+    let new = if site.url.contains("prefix=") {
+        site.url.clone()
+    } else {
+        format!("{}{separator}prefix=/shop", site.url)
+    };
+    token(site, &old);
+    site.ok(&format!("hactl --url {old} move --to '{new}'"));
+    let refusal = site.fails(&format!("hactl --url {old} store list"), 4, "use that url");
+    assert!(refusal.contains("prefix=/"), "{refusal}");
+    let base = token(site, &format!("'{new}'")) + 1_000;
+    site.fails(&format!("hactl --url {old} move --reopen"), 2, "--token-base");
+    site.ok(&format!("hactl --url {old} move --reopen --token-base {base}"));
+    assert!(token(site, &old) > base);
 }
 
 fn every_recipe_travels_through_five_stores_and_back(site: &Site) {

@@ -1,21 +1,23 @@
-//! `hactl move`, `export` and `import`. See `docs/operating/moving.md`.
+//! `hactl move`, `export` and `import`. See `moving.md` and `restoring.md` in `docs/operating`.
 
-use std::fs::{self, File};
-use std::io::{self, BufReader, BufWriter};
+mod files;
+
+use std::fs::File;
+use std::io::BufWriter;
 use std::mem::discriminant;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use ha::moving::{Endpoint, Mover, Progress, Summary};
+use ha::moving::{Endpoint, ImportOptions, Mover, Progress, Summary, check_export};
 use ha::spi::Visible;
 use ha::{Scheme, StoreUrl};
 use serde_json::json;
 
 use crate::failure::{Failure, Result};
-use crate::settings::Settings;
+use crate::settings::{Settings, name};
 use crate::{clock, output};
+use files::Destination;
 
 /// How often a step that lasts is logged again.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
@@ -24,7 +26,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
 pub(crate) enum Command {
     /// Moves the namespace to another store; run it again to continue after an interruption
     Move(Move),
-    /// Writes the namespace to a file
+    /// Writes a backup of the namespace to a file, while its nodes keep working
     Export {
         /// The file to create or replace, or - for standard output
         file: PathBuf,
@@ -32,16 +34,29 @@ pub(crate) enum Command {
         #[arg(long)]
         retire: bool,
     },
-    /// Stores an export in an unused namespace
-    Import {
-        file: PathBuf,
-        /// For an export made without --retire: confirms that no process uses its source any more
-        #[arg(long, requires = "token_base")]
-        source_stopped: bool,
-        /// With --source-stopped: a number above every token that the source has issued
-        #[arg(long, value_name = "BASE", requires = "source_stopped")]
-        token_base: Option<u64>,
-    },
+    /// Stores an export in an unused namespace, replaces a namespace by it, or only checks it
+    Import(Import),
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Import {
+    /// The export, which may be compressed with gzip, or - for standard input
+    file: PathBuf,
+    /// Only checks that the file is whole, and shows what it has; needs no store
+    #[arg(long, conflicts_with_all = ["source_stopped", "from_namespace", "replace"])]
+    check: bool,
+    /// For an export made without --retire: confirms that no process uses its source any more
+    #[arg(long, requires = "token_base")]
+    source_stopped: bool,
+    /// With --source-stopped: a number above every token that the source has issued
+    #[arg(long, value_name = "BASE", requires = "source_stopped")]
+    token_base: Option<u64>,
+    /// The namespace that the file has, if it is not the one to import into
+    #[arg(long, value_name = "NAME", value_parser = name)]
+    from_namespace: Option<String>,
+    /// Closes the namespace, waits for its nodes and deletes its data first; repeat its name to confirm that
+    #[arg(long, value_name = "NAMESPACE", value_parser = name)]
+    replace: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
@@ -52,7 +67,7 @@ pub(crate) struct Move {
     /// A file with the password of the user in that URL
     #[arg(long, value_name = "FILE", requires = "to")]
     to_password_file: Option<PathBuf>,
-    /// Makes the checks and shows what would move, without changing any data
+    /// Makes the checks, and shows what would move and how long the pause would be, without changing any data
     #[arg(long, conflicts_with = "call_off")]
     dry_run: bool,
     /// Calls off an unfinished move, and reopens the source
@@ -62,29 +77,65 @@ pub(crate) struct Move {
     /// gone for good, both can then grant
     #[arg(long, conflicts_with_all = ["to", "dry_run", "call_off"])]
     reopen: bool,
+    /// With --reopen: a number above every token that the other store has issued
+    #[arg(long, value_name = "BASE", conflicts_with = "to")]
+    token_base: Option<u64>,
 }
 
 impl Command {
+    /// The file of `import --check`.
+    pub(super) fn checked_file(&self) -> Option<&Path> {
+        match self {
+            Self::Import(Import { check: true, file, .. }) => Some(file),
+            _ => None,
+        }
+    }
+
     pub(crate) async fn run(self, settings: Settings) -> Result<()> {
         let namespace = settings.config.namespace.as_deref().unwrap_or("default");
         let mover = Mover::new(namespace)?.ttl(settings.ttl()).connect_timeout(settings.patience());
-        let (mover, store) = (mover.on_progress(log_progress()), endpoint(settings.config.clone())?);
+        let mover = mover.on_progress(log_progress()).spill_to(tempfile::tempfile);
+        let store = endpoint(settings.config.clone())?;
         let as_json = settings.flags.json;
         match self {
             Self::Move(options) => options.run(&mover, &store, as_json).await,
-            Self::Export { file, retire } => export(&mover, &store, &file, retire, as_json).await,
-            Self::Import { file, token_base, .. } => {
-                let summary = mover.import(open_export(&file)?, &store, token_base).await?;
+            Self::Export { file, retire } => {
+                let destination = Destination::create(&file, settings.config.url.as_ref())?;
+                let is_standard_output = destination.is_standard_output();
+                let summary = export(&mover, &store, destination, retire).await?;
+                if is_standard_output { Ok(()) } else { show(as_json, "exported", &summary) }
+            }
+            Self::Import(import) => {
+                let options = import.options(namespace)?;
+                let summary = mover.import_with(files::open(&import.file)?, &store, &options).await?;
                 show(as_json, "imported", &summary)
             }
         }
     }
 }
 
+impl Import {
+    fn options(&self, namespace: &str) -> Result<ImportOptions> {
+        if let Some(confirmed) = self.replace.as_ref().filter(|confirmed| *confirmed != namespace) {
+            return Err(Failure::usage(format_args!(
+                "--replace names {confirmed:?}, but the import would replace {namespace:?}; check --namespace"
+            )));
+        }
+        let mut options = ImportOptions::default();
+        options.token_base = self.token_base;
+        options.from_namespace.clone_from(&self.from_namespace);
+        options.replace = self.replace.is_some();
+        Ok(options)
+    }
+}
+
 impl Move {
     async fn run(self, mover: &Mover, source: &Endpoint, as_json: bool) -> Result<()> {
         let Some(url) = &self.to else {
-            let was_closed = mover.reopen(source).await?;
+            let was_closed = match self.token_base {
+                Some(base) => mover.reopen_above(source, base).await?,
+                None => mover.reopen(source).await?,
+            };
             let text = if was_closed { "reopened the namespace" } else { "the namespace is open already" };
             return output::show(as_json, json!({ "reopened": was_closed }), text);
         };
@@ -129,78 +180,43 @@ impl Move {
 }
 
 fn endpoint(config: ha::Config) -> Result<Endpoint> {
-    // The text of a URL shows no secret.
-    let name = config.url.as_ref().map(StoreUrl::to_string).unwrap_or_default();
-    Ok(Endpoint::new(ha::config::open(&config.into_builder()?.1)?).named(name))
+    let (_, url) = config.into_builder()?;
+    Ok(Endpoint::new(ha::config::open(&url)?).at(&url))
 }
 
-async fn export(mover: &Mover, source: &Endpoint, path: &Path, retire: bool, as_json: bool) -> Result<()> {
-    let failure = || Failure::own(format!("write {}", path.display()));
-    let destination = Destination::create(path).map_err(failure())?;
-    let file = BufWriter::new(&destination.file);
+async fn export(mover: &Mover, source: &Endpoint, destination: Destination, retire: bool) -> Result<Summary> {
+    let file = BufWriter::new(destination.file());
     let exported =
         if retire { mover.retire_and_export(source, file).await } else { mover.export(source, file).await };
     let summary = exported.or_else(|error| output::check_reader().and(Err(error.into())))?;
-    destination.keep().map_err(failure())?;
-    if path == Path::new("-") { Ok(()) } else { show(as_json, "exported", &summary) }
+    destination.keep().map(|()| summary)
 }
 
-/// Where an export goes. A regular file appears only once it is whole.
-struct Destination {
-    file: File,
-    /// The names of such a file while it is written, and afterwards.
-    names: Option<(PathBuf, PathBuf)>,
-}
-
-impl Destination {
-    fn create(path: &Path) -> io::Result<Self> {
-        if path == Path::new("-") {
-            return Ok(Self { file: rustix::io::dup(io::stdout())?.into(), names: None });
-        }
-        if fs::metadata(path).is_ok_and(|it| !it.is_file()) {
-            return Ok(Self { file: File::options().write(true).open(path)?, names: None });
-        }
-        let whole = fs::canonicalize(path).or_else(|_| std::path::absolute(path))?;
-        let mut partial = whole.clone().into_os_string();
-        partial.push(".partial");
-        // A killed export has left it.
-        fs::remove_file(&partial).ok();
-        // Payloads and shared values can be secret.
-        let file = File::options().write(true).create_new(true).mode(0o600).open(&partial)?;
-        Ok(Self { file, names: Some((partial.into(), whole)) })
-    }
-
-    fn keep(mut self) -> io::Result<()> {
-        let Some((partial, whole)) = self.names.clone() else { return Ok(()) };
-        self.file.sync_all()?;
-        fs::rename(partial, &whole)?;
-        self.names = None;
-        whole.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
-    }
-}
-
-impl Drop for Destination {
-    fn drop(&mut self) {
-        if let Some((partial, _)) = &self.names {
-            fs::remove_file(partial).ok();
-        }
-    }
-}
-
-fn open_export(path: &Path) -> Result<BufReader<File>> {
-    let refuse = |reason: String| Failure::usage(format_args!("cannot read {}: {reason}", path.display()));
-    if path == Path::new("-") || fs::metadata(path).is_ok_and(|it| !it.is_file()) {
-        return Err(refuse(
-            "an import checks all of a file before it stores any; name a regular file".into(),
-        ));
-    }
-    File::open(path).map(BufReader::new).map_err(|error| refuse(error.to_string()))
+/// Runs `import --check`, which needs no store.
+pub(super) fn check(path: &Path, as_json: bool) -> Result<()> {
+    let export = check_export(files::open(path)?)?;
+    let kind = if export.has_retired { "an export that has retired" } else { "a backup of" };
+    let text = format!(
+        "the file is whole: {kind} the namespace {:?} on {}, at {}\n{} KiB; entries: {}, items among them: {}\n\
+         tokens had reached {}",
+        export.namespace,
+        Visible(&export.from),
+        output::time(export.time.as_millis()),
+        export.bytes.div_ceil(1_024),
+        export.entries,
+        export.items,
+        export.last_token
+    );
+    output::show(as_json, output::json(&export), text)
 }
 
 /// Logs each step when it begins, and from time to time while it lasts.
 fn log_progress() -> impl Fn(&Progress) + Send + Sync {
     let latest = Mutex::new(None);
     move |step| {
+        if let Progress::Caution { .. } = step {
+            return tracing::warn!("{}", Visible(step));
+        }
         let mut latest = latest.lock().unwrap_or_else(PoisonError::into_inner);
         let now = clock::now();
         if latest.is_some_and(|(kind, next)| kind == discriminant(step) && now < next) {
@@ -219,6 +235,8 @@ fn show(as_json: bool, verb: &str, summary: &Summary) -> Result<()> {
     let (entries, items, kib) = (summary.entries, summary.items, summary.bytes.div_ceil(1_024));
     let mut lines = vec![format!("{verb} {kib} KiB; entries: {entries}, items among them: {items}")];
     lines.extend(summary.last_token.map(|token| format!("tokens continue above {token}")));
+    let pause = summary.pause_ms.map(|millis| millis.div_ceil(1_000).max(1));
+    lines.extend(pause.map(|it| format!("would pause for about {it} s after the last node has stopped")));
     lines.extend(summary.nodes.iter().map(|node| format!("would wait for {}", Visible(node))));
     output::show(as_json, output::json(summary), lines.join("\n"))
 }
