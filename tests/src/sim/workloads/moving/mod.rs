@@ -90,7 +90,11 @@ impl Stores {
     /// The stores whose URLs the nodes have. That of a target is rolled out once a move to it has begun.
     fn rolled_out(&self) -> Vec<usize> {
         let mut referee = self.referee();
-        referee.rolled_out.extend((0..3).filter(|store| self.record(*store).is_some()));
+        let is_early = !referee.awaits_retirement;
+        let has_begun = |record: String| self.is_retired() || (is_early && record.contains("closed"));
+        referee
+            .rolled_out
+            .extend([SOURCE].into_iter().chain((1..3).filter(|it| self.record(*it).is_some_and(has_begun))));
         let works = |store: &usize| self.servers()[*store].limits.service() != Service::Gone;
         referee.rolled_out.iter().copied().filter(works).collect()
     }

@@ -13,7 +13,7 @@ use ha_core::{Coordinator, Error};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::troubles::Trouble;
+use super::troubles::{TARGET, Trouble};
 use super::{NAME, NAMELESS, SOURCE, Stores, up_to};
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, nanos};
@@ -135,12 +135,21 @@ impl Operator {
 
     /// In half of the runs, the source has a token base. A source that loses it needs `raise-tokens`.
     async fn create_namespace(&self) -> Result<(), Error> {
-        let server = &self.cluster.server;
+        let mut has_base = self.chance(500);
+        if let Route::Troubled(trouble) = self.route {
+            has_base &= !trouble.loses_source();
+            self.stores.referee().awaits_retirement = true;
+            // The tokens of the target are far ahead, like those of a store that counts from 1970.
+            self.found(TARGET, 1 << 42).await?;
+        }
+        self.found(SOURCE, if has_base { 1 << 40 } else { 0 }).await
+    }
+
+    async fn found(&self, store: usize, token_base: u64) -> Result<(), Error> {
+        let server = &self.stores.servers()[store];
         let builder = Coordinator::builder(Arc::new(server.memory().clone())).namespace(NAMESPACE);
         let node = builder.node("founder").runtime(self.cluster.world.runtime(server.node)).connect().await?;
-        if self.chance(500) && !matches!(self.route, Route::Troubled(trouble) if trouble.loses_source()) {
-            node.raise_token_base(1 << 40).await?;
-        }
+        node.raise_token_base(token_base).await?;
         node.shutdown(PATIENCE).await
     }
 

@@ -23,6 +23,8 @@ pub(super) struct Referee {
     pub(super) values: BTreeSet<String>,
     /// The stores whose URLs were given to the nodes.
     pub(super) rolled_out: BTreeSet<usize>,
+    /// Whether that waits for the retirement, as the manual says.
+    pub(super) awaits_retirement: bool,
     /// Whether a store has lost commits.
     pub(super) has_rolled_back: bool,
     /// The end of the latest hold. A holder that the source has forgotten keeps its grant so long.

@@ -14,7 +14,7 @@ use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{NAMESPACE, Process, nanos};
 use crate::sim::world::store::limits::{Service, Space};
 
-const TARGET: usize = 1;
+pub(super) const TARGET: usize = 1;
 /// How many pieces of advice may follow each other.
 const ADVICE_MAX: usize = 4;
 /// An emptied target holds back grants for this many ttls. The network can be slow to let the move notice.
@@ -109,10 +109,6 @@ impl Operator {
             faults.forget(NAMESPACE, 1, ttl);
             return Ok(());
         }
-        if store == TARGET && !self.stores.is_retired() {
-            // No process gets the new URL before the retirement.
-            self.stores.referee().rolled_out.remove(&TARGET);
-        }
         let hold = if store == TARGET { ttl * HOLD_TTLS } else { ttl };
         if kind == Kind::Restored && !is_handed_over {
             let commits = cluster.world.draw(|random| random.between(1, 6));
@@ -179,7 +175,7 @@ impl Operator {
         let store = if advice.contains("on the target") { TARGET } else { SOURCE };
         let (mover, store) = (self.mover(process)?, self.endpoint(store, process));
         if advice.contains("--token-base") {
-            let base = self.stores.referee().last_token() + (1 << 41);
+            let base = self.stores.referee().last_token() + (1 << 43);
             mover.reopen_above(&store, base).await?;
         } else {
             mover.reopen(&store).await?;
@@ -196,6 +192,7 @@ impl Operator {
     /// Whether one store is open, and no process can wait for the other.
     fn has_ended(&self) -> bool {
         let is_arriving = |store| self.stores.record(store).is_some_and(|it| it.contains("arriving"));
-        self.stores.open_stores().len() == 1 && !self.stores.rolled_out().into_iter().any(is_arriving)
+        let is_gone = self.stores.servers()[TARGET].limits.service() == Service::Gone;
+        self.stores.open_stores().len() == 1 && (is_gone || !is_arriving(TARGET))
     }
 }
