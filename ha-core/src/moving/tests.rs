@@ -179,9 +179,9 @@ async fn values_with_random_names_take_few_commits_and_none_comes_after_a_younge
     let created = |name: &Name| copies.iter().find(|it| it.key().name() == name).unwrap().created();
     let mut ages = Vec::from_iter(by_age(&old).iter().map(created));
     assert!(ages.is_sorted());
-    assert_eq!(by_age(&new)[..16], by_age(&old)[..16]);
+    assert_eq!(by_age(&new)[..8], by_age(&old)[..8]);
     ages.dedup();
-    assert!(ages.len() <= 16 + 401_usize.div_ceil(new.capabilities().operations_max - 1), "{}", ages.len());
+    assert!(ages.len() <= 8 + 401_usize.div_ceil(new.capabilities().operations_max - 1), "{}", ages.len());
 }
 
 #[tokio::test]

@@ -23,7 +23,7 @@ use crate::{partition, rate};
 pub(super) const COMMIT_BYTES: usize = 512 * 1024;
 /// How often a copy ends a commit early to keep a [rough](Age::Rough) order exactly. Random names would
 /// need that at every second entry.
-const SPARE_COMMITS: u32 = 16;
+const SPARE_COMMITS: u32 = 8;
 
 pub(super) struct Writer<'a, 'b> {
     target: &'a mut Target<'b>,

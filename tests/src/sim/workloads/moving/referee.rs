@@ -10,7 +10,7 @@ use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, Process};
 
 /// How many values keep their order exactly. Later ones may be copied in one commit.
-const EXACT_AGES: usize = 16;
+const EXACT_AGES: usize = 8;
 
 #[derive(Debug, Default)]
 pub(super) struct Referee {
