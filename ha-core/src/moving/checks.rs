@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::census::Census;
 use super::ledger::ancestors;
-use super::run::Run;
 use super::scan::Scan;
 use super::source::Source;
 use super::target::{MOVE_TO, Target};
@@ -125,9 +124,8 @@ async fn is_same_store(source: &Source<'_>, target: &Target<'_>) -> Result<bool,
 }
 
 impl Survey {
-    /// Estimates the pause: the commits of the copy, and two readings. It times one such commit, and
-    /// deletes its entries again.
-    pub(super) async fn pause(&self, run: &Run<'_>, target: &Target<'_>) -> Result<Duration, Error> {
+    /// Estimates the pause: the commits of the copy, and two readings. It times one such commit.
+    pub(super) async fn pause(&self, target: &Target<'_>) -> Result<Duration, Error> {
         /// The commits of a move beside its copy.
         const STEPS: u64 = 4;
         let Summary { entries, bytes, .. } = self.census.summary;
@@ -136,20 +134,24 @@ impl Survey {
         let per_commit =
             (batch_size(target.link).min(COMMIT_BYTES / average.max(1)) as u64).min(entries).max(1);
 
-        let probes = Collection::of("_ha", &[&Name::internal("probe")]);
-        // A dry run that was killed may have left some.
-        delete(target, target.link.all(&probes).await?.iter().map(|entry| entry.stamp().clone()).collect())
-            .await?;
-        let key = |number: u64| probes.key(Name::internal(number.to_string()));
-        let txn = (0..per_commit).fold(Txn::new(), |txn, number| txn.create(key(number), value.clone()));
-        let began = run.runtime.now();
-        let committed = target.link.commit(txn).await?;
-        let one_commit = run.runtime.now().saturating_since(began);
-        delete(target, committed.stamps.into_iter().flatten().collect()).await?;
-
+        let one_commit = probe(target, per_commit, value).await?;
         let commits = u32::try_from(entries.div_ceil(per_commit) + STEPS).unwrap_or(u32::MAX);
         Ok(one_commit.saturating_mul(commits) + self.took * 2)
     }
+}
+
+/// Writes `count` entries in one commit, and deletes them again. Returns the time of that commit.
+pub(super) async fn probe(target: &Target<'_>, count: u64, value: bytes::Bytes) -> Result<Duration, Error> {
+    let probes = Collection::of("_ha", &[&Name::internal("probe")]);
+    // A command that was killed may have left some.
+    delete(target, target.link.all(&probes).await?.iter().map(|entry| entry.stamp().clone()).collect())
+        .await?;
+    let key = |number: u64| probes.key(Name::internal(number.to_string()));
+    let txn = (0..count).fold(Txn::new(), |txn, number| txn.create(key(number), value.clone()));
+    let began = target.run.runtime.now();
+    let committed = target.link.commit(txn).await?;
+    let took = target.run.runtime.now().saturating_since(began);
+    delete(target, committed.stamps.into_iter().flatten().collect()).await.map(|()| took)
 }
 
 async fn delete(target: &Target<'_>, stamps: Vec<Stamp>) -> Result<(), Error> {

@@ -207,11 +207,8 @@ impl<R: BufRead + Seek> Import<R> {
         let Contents { header, census, last_token, .. } = &self.contents;
         let mut obstacles = Obstacles::default();
         if self.options.replace {
-            // A record that is younger than the backup, and that no import has written, follows a loss of data.
-            let is_continuous =
-                target.namespace.created() <= *last_token || Arrival::latest(target.link).await?.is_some();
-            let knows_tokens = has_record && is_continuous && target.last_token().await? >= *last_token;
-            if !knows_tokens && self.options.token_base.is_none() && header.retired_by.is_none() {
+            let has_bound = self.options.token_base.is_some() || header.retired_by.is_some();
+            if !(has_bound || (has_record && knows_tokens(target, *last_token).await?)) {
                 return Err(target.link.refusal(ErrorKind::InvalidInput, IMPORT_INTO).because(format_args!(
                     "it no longer knows how far its tokens had got; give a token base above all of them, which \
                      had reached {last_token} at the export (in hactl: --source-stopped --token-base BASE)"
@@ -279,6 +276,19 @@ impl<R: BufRead + Seek> Import<R> {
     fn next_batch(&self, reader: &mut FileReader) -> Result<Option<Batch>, Error> {
         reader.next(&mut *lock(&self.file))
     }
+}
+
+/// Whether the tokens of `target` have continued without a break since they were at `last_token`.
+async fn knows_tokens(target: &Target<'_>, last_token: u64) -> Result<bool, Error> {
+    // A record that is younger than the backup, and that no import has written, follows a loss of data.
+    if target.namespace.created() > last_token && Arrival::latest(target.link).await?.is_none() {
+        return Ok(false);
+    }
+    if target.last_token().await? < last_token {
+        // Some stores show their present revision only to a writer.
+        checks::probe(target, 1, bytes::Bytes::from_static(b"x")).await?;
+    }
+    Ok(target.last_token().await? >= last_token)
 }
 
 fn rewind(file: &mut impl Seek) -> Result<(), Error> {

@@ -205,6 +205,9 @@ impl Link {
             async move { session.commit(txn).await }
         });
         let outcome = outcome.await?;
+        if let Outcome::Committed(committed) = &outcome {
+            self.revision.fetch_max(committed.revision.as_u64(), Ordering::Relaxed);
+        }
         self.observe(outcome.lineage()).map(|()| outcome)
     }
 
@@ -216,7 +219,7 @@ impl Link {
         self.observe(self.request(|session| async move { session.renew().await }).await?.lineage)
     }
 
-    /// The newest revision that a listing has shown.
+    /// The newest revision that a listing or a commit has shown. A listing may lag behind the store.
     pub(super) fn revision(&self) -> u64 {
         self.revision.load(Ordering::Relaxed)
     }

@@ -109,7 +109,7 @@ pub(super) async fn dry_run(run: &Run<'_>, from: &Endpoint, to: &Endpoint) -> Re
         Status::Unknown | Status::CalledOff => {
             let survey = checks::of_move(&source, &target).await?;
             state_limits(run, &from, &to);
-            let pause = survey.pause(run, &target).await?;
+            let pause = survey.pause(&target).await?;
             Summary { pause_ms: u64::try_from(pause.as_millis()).ok(), ..survey.census.summary }
         }
     };
