@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -32,6 +33,9 @@ crate::case::cases! {
 const KEYS: u32 = 7;
 /// The producer stays this far ahead of the workers.
 const BACKLOG: usize = 12;
+/// A store of at most this size gets only few orders, because it may write its whole state each time.
+const SMALL_BYTES: u64 = 16 << 20;
+const FEW_ORDERS: u32 = 24;
 /// The time that a handler takes, and that a slow backup takes for each page.
 const MOMENT: Duration = Duration::from_millis(2);
 /// It is above the revisions of every store.
@@ -92,6 +96,8 @@ struct Acknowledged {
 /// A producer and three workers.
 struct Service {
     acknowledged: Mutex<Acknowledged>,
+    /// The producer stops at this number, so that a slow backup does not face more and more items.
+    orders: AtomicU32,
     /// `None` keeps each done item.
     retention: Option<Retention>,
 }
@@ -107,7 +113,9 @@ impl Service {
 
     async fn produce(&self, node: &Coordinator) {
         for number in 0.. {
-            while number as usize >= lock(&self.acknowledged).done.len() + BACKLOG {
+            while number >= self.orders.load(Ordering::Relaxed)
+                || number as usize >= lock(&self.acknowledged).done.len() + BACKLOG
+            {
                 sleep(MOMENT).await;
             }
             let item = Item::new(order(number), (number, false)).key(format!("key-{}", number % KEYS));
@@ -133,27 +141,34 @@ impl Service {
         }
     }
 
-    /// Makes and restores `count` backups while the service runs.
-    async fn back_up(&self, cx: &Context, count: usize, backend: impl Fn() -> Arc<dyn Backend>) {
+    /// Makes `count` backups while the service handles `orders`, and then restores each.
+    async fn back_up(&self, cx: &Context, count: u32, orders: u32, backend: impl Fn() -> Arc<dyn Backend>) {
+        let condition = cx.observer().await.condition().await.unwrap();
+        let is_small = condition.is_some_and(|it| it.bytes_max <= SMALL_BYTES);
+        let share = if is_small { orders.min(FEW_ORDERS) } else { orders } / count;
         let backups = async {
-            let mut before = Acknowledged::default();
+            let mut backups = Vec::new();
             for _ in 0..count {
-                // The workers do not stop.
-                while lock(&self.acknowledged).done.len() < before.done.len() + BACKLOG {
+                let done = lock(&self.acknowledged).done.len();
+                self.orders.fetch_add(share, Ordering::Relaxed);
+                while lock(&self.acknowledged).done.len() == done {
                     sleep(MOMENT).await;
                 }
-                before = lock(&self.acknowledged).clone();
+                let before = lock(&self.acknowledged).clone();
                 let file = back_up(cx, backend()).await;
-                let added = lock(&self.acknowledged).added + 1;
-                let heir = restore(cx, file).await;
-                self.judge(&heir, &before, added).await;
-                heir.shutdown(HOUR).await.unwrap();
+                backups.push((file, before, lock(&self.acknowledged).added + 1));
             }
+            backups
         };
-        tokio::select! {
+        let backups = tokio::select! {
             biased;
-            () = Box::pin(backups) => {}
-            () = Box::pin(self.run(cx)) => {}
+            backups = Box::pin(backups) => backups,
+            () = Box::pin(self.run(cx)) => unreachable!("the service has no end"),
+        };
+        for (file, before, added) in backups {
+            let heir = restore(cx, file).await;
+            self.judge(&heir, &before, added).await;
+            heir.shutdown(HOUR).await.unwrap();
         }
     }
 
@@ -204,25 +219,25 @@ impl Service {
 }
 
 fn service(retention: Option<Retention>) -> Service {
-    Service { acknowledged: Mutex::default(), retention }
+    Service { acknowledged: Mutex::default(), orders: AtomicU32::new(0), retention }
 }
 
 async fn a_busy_namespace_is_backed_up(cx: Context) {
-    service(None).back_up(&cx, 2, || cx.connect_as("mover")).await;
+    service(None).back_up(&cx, 2, 24, || cx.connect_as("mover")).await;
 }
 
 async fn twenty_backups_of_a_busy_namespace_all_succeed(cx: Context) {
-    service(None).back_up(&cx, 20, || cx.connect_as("mover")).await;
+    service(None).back_up(&cx, 20, 160, || cx.connect_as("mover")).await;
 }
 
 async fn a_backup_without_a_snapshot_follows_items_that_overtake_it(cx: Context) {
-    service(None).back_up(&cx, 5, || without_snapshots(&cx)).await;
+    service(None).back_up(&cx, 3, 180, || without_snapshots(&cx)).await;
 }
 
 async fn a_backup_without_a_snapshot_keeps_the_order_of_keys_under_a_short_retention(cx: Context) {
     let mut retention = Retention::default();
     retention.count = 4;
-    service(Some(retention)).back_up(&cx, 8, || without_snapshots(&cx)).await;
+    service(Some(retention)).back_up(&cx, 6, 240, || without_snapshots(&cx)).await;
 }
 
 async fn a_backup_without_a_snapshot_keeps_each_state_of_an_item(cx: Context) {
