@@ -22,6 +22,8 @@ use crate::sim::world::store::server::{CommitObserver, Server};
 
 /// How long the last command may take, and then the items.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
+/// A waiting node notices the end of a move within this time: one timeout, and its longest pause after it.
+const NOTICE: Duration = Duration::from_secs(12);
 /// The operator is no node, and the nemesis leaves it alone.
 pub(super) const INDEX: usize = 99;
 
@@ -90,6 +92,10 @@ impl Stores {
         while !done.is_cancelled() {
             now += nanos(Duration::from_secs(1));
             cluster.world.run_until(now);
+        }
+        // A slow move may have ended just now.
+        if !self.referee().connecting.is_empty() {
+            cluster.world.run_until(now + nanos(NOTICE + cluster.plan.ttl));
         }
         self.check_nobody_waits(cluster);
     }
