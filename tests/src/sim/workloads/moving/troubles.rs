@@ -139,6 +139,8 @@ impl Operator {
                 return Ok(());
             }
             self.cluster.counters.add(Counter::AdviceFollowed);
+            // Nodes have written to the target while it had forgotten the move, and the error says so.
+            self.stores.referee().has_rolled_back |= advice.contains("which deletes that data");
             let following = within(&*process.runtime, PATIENCE * 2, Box::pin(self.take(&advice, process)));
             match following.await.ok_or("U8: the last command does not end")? {
                 Some(Ok(())) if self.has_ended() => return Ok(()),
