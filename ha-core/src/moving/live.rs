@@ -165,7 +165,7 @@ impl<'b> Reading<'_, 'b> {
             Ok(())
         };
         self.each(&done, keep_list).await?;
-        self.each(&collection, |reading, entry| items.note_again(entry, cut, |it| reading.keep(it))).await?;
+        self.each(&collection, |reading, entry| items.note_again(entry, |it| reading.keep(it))).await?;
         if items.drop_vanished() {
             newest.catch_up(|entry| items.note_after_cut(entry, |it| self.keep(it))).await?;
         }

@@ -23,6 +23,9 @@
 //! ended before the cut or after it. Without a key, it stays in the backup. With a key, it could then run
 //! after a later item that is done. So it is left out, and the caller adds the open items that are newer
 //! than the cut, among which are its successors.
+//!
+//! Those were read at different times, and the positions of a key restart whenever its queue has ended. So
+//! positions order only the items of one queue: see [`Joined`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -64,11 +67,14 @@ pub(crate) struct Items<V> {
     keys: Keys,
     /// A revision before the first reading.
     start: Revision,
+    cut: Revision,
     items: BTreeMap<Name, Item<V>>,
     /// Those that were created after the cut.
     newer: BTreeMap<Name, Item<V>>,
     /// The dead letters that blocked their keys at the start.
     blocked: BTreeSet<Name>,
+    /// When the queue began that each key has after the last reading.
+    queues_begun: BTreeMap<Name, Revision>,
 }
 
 struct Item<V> {
@@ -104,6 +110,17 @@ enum Evidence {
     BothReadings,
     /// The item may have joined the end of its key after the cut.
     AfterCut,
+}
+
+/// When an open item has joined its key. Items that are equal in this are ordered by their positions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Joined {
+    /// Before the cut, in a queue that has ended since.
+    BeforeCut,
+    /// At this revision, in a queue that has ended since. It is an estimate if the item has joined twice.
+    At(Revision),
+    /// In the queue that the key has after the last reading.
+    LastQueue,
 }
 
 /// The value of an entry of the backup.
@@ -144,9 +161,11 @@ impl<V> Items<V> {
         [false, true].map(|has_keys| Self {
             keys: Keys::of(name, has_keys),
             start,
+            cut: start,
             items: BTreeMap::new(),
             newer: BTreeMap::new(),
             blocked: BTreeSet::new(),
+            queues_begun: BTreeMap::new(),
         })
     }
 
@@ -163,9 +182,10 @@ impl<V> Items<V> {
         self.blocked.insert(entry.key().name().clone());
     }
 
-    /// The collections to pass to [`note_order`](Self::note_order), after the second reading.
-    pub(crate) fn ordered(&self) -> [Collection; 3] {
-        [self.keys.ready.clone(), self.keys.later.clone(), self.keys.dead.clone()]
+    /// The collections to pass to [`note_order`](Self::note_order), after the last reading of items.
+    pub(crate) fn ordered(&self) -> Vec<Collection> {
+        let tails = self.keys.queues().map(|queues| &queues.tails);
+        [&self.keys.ready, &self.keys.later, &self.keys.dead].into_iter().chain(tails).cloned().collect()
     }
 
     /// The lists of done items, which the backup keeps. Read them between the cut and the second reading.
@@ -189,6 +209,7 @@ impl<V> Items<V> {
 
     /// Sets the items aside that were created after `cut`.
     pub(crate) fn cut_at(&mut self, cut: Revision) {
+        self.cut = cut;
         (self.items, self.newer) =
             std::mem::take(&mut self.items).into_iter().partition(|(_, item)| item.created <= cut);
     }
@@ -197,7 +218,6 @@ impl<V> Items<V> {
     pub(crate) fn note_again(
         &mut self,
         entry: &Entry,
-        cut: Revision,
         keep: impl FnOnce(&Entry) -> Result<V, Error>,
     ) -> Result<(), Error> {
         let Some(known) = self.items.get_mut(entry.key().name()) else { return Ok(()) };
@@ -209,7 +229,7 @@ impl<V> Items<V> {
         if modified == known.modified {
             return Ok(());
         }
-        if modified <= cut {
+        if modified <= self.cut {
             self.put(entry, keep(entry)?, Evidence::BothReadings);
         } else if known.has_restarted(&Record::view(entry)) {
             self.put(entry, keep(entry)?, Evidence::AfterCut);
@@ -247,8 +267,12 @@ impl<V> Items<V> {
         Ok(())
     }
 
-    /// Takes the order of items from a list or a dead letter.
+    /// Takes the order of items from a list, a dead letter or the tail of a queue.
     pub(crate) fn note_order(&mut self, entry: &Entry) {
+        if self.keys.is_tail(entry.key()) {
+            self.queues_begun.insert(entry.key().name().clone(), entry.created());
+            return;
+        }
         if *entry.key().collection() == self.keys.dead {
             let item = self.items.get_mut(entry.key().name());
             if let Some(item) = item.filter(|item| matches!(item.state, State::Dead { .. })) {
@@ -454,8 +478,8 @@ struct RankedList {
 struct Queue<'a> {
     /// The dead letter that keeps the turn, with the revision of its death.
     blocker: Option<(Revision, &'a Name)>,
-    /// Each open item, with whether it has joined after the cut and with its position.
-    open: Vec<((bool, u64), &'a Name)>,
+    /// Each open item, with its position.
+    open: Vec<((Joined, u64), &'a Name)>,
 }
 
 impl<V> Items<V> {
@@ -465,7 +489,7 @@ impl<V> Items<V> {
             let Some(queue) = &item.queue else { continue };
             match item.state {
                 State::Open(_) => {
-                    let order = (item.evidence == Evidence::AfterCut, queue.position());
+                    let order = (self.joined(item, &queue.key), queue.position());
                     queues.entry(&queue.key).or_default().open.push((order, id));
                 }
                 // An older one may be from a time when dead letters were skipped.
@@ -479,5 +503,92 @@ impl<V> Items<V> {
             }
         }
         queues
+    }
+
+    fn joined(&self, item: &Item<V>, key: &Name) -> Joined {
+        // A move can copy a tail after its items, so only a queue that is younger than the cut excludes any.
+        if self.queues_begun.get(key).is_some_and(|begun| *begun <= self.cut.max(item.modified)) {
+            Joined::LastQueue
+        } else if item.evidence != Evidence::AfterCut {
+            Joined::BeforeCut
+        } else if item.created > self.cut {
+            Joined::At(item.created)
+        } else {
+            Joined::At(item.modified)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::spi::Stamp;
+
+    const CUT: u64 = 20;
+
+    fn entry(collection: &Collection, name: &str, revisions: [u64; 2], value: Bytes) -> Entry {
+        let [created, modified] = revisions.map(Revision::new);
+        let key = collection.key(Name::internal(name));
+        Entry::new(Stamp::new(key, created, modified, Bytes::new()), value, None)
+    }
+
+    fn open(items: &Items<()>, id: &str, revisions: [u64; 2], position: u64) -> Entry {
+        let queue = Some(InQueue { key: Name::internal("k"), place: Place::Waiting(position) });
+        let record = Record { queue, ..Record::ready(0, 0, Bytes::new()) };
+        entry(items.collection(), id, revisions, record.encode(None))
+    }
+
+    fn keyed_items() -> Items<()> {
+        let [_, mut items] = Items::of(&Name::internal("jobs"), Revision::new(10));
+        items.cut_at(Revision::new(CUT));
+        items
+    }
+
+    /// Reads an item that is open at the cut, and is at `position` with the revisions `again` later.
+    fn read_twice(items: &mut Items<()>, id: &str, first_position: u64, again: [u64; 2], position: u64) {
+        items.note_before_cut(&open(items, id, [again[0]; 2], first_position), |_| Ok(())).unwrap();
+        items.note_again(&open(items, id, again, position), |_| Ok(())).unwrap();
+    }
+
+    fn read_after_cut(items: &mut Items<()>, id: &str, revisions: [u64; 2], position: u64) {
+        items.note_after_cut(&open(items, id, revisions, position), |_| Ok(())).unwrap();
+    }
+
+    fn order(mut items: Items<()>, tail_created: Option<u64>) -> Vec<String> {
+        if let Some(created) = tail_created {
+            let tails = items.keys.queues().unwrap().tails.clone();
+            items.note_order(&entry(&tails, "k", [created; 2], Tail::default().encode()));
+        }
+        let mut open = items.queues(true).pop_first().unwrap().1.open;
+        open.sort_unstable();
+        open.into_iter().map(|(_, id)| id.to_string()).collect()
+    }
+
+    #[test]
+    fn a_key_keeps_its_order_although_its_positions_restart_after_the_cut() {
+        for tail_created in [None, Some(40), Some(50)] {
+            let mut items = keyed_items();
+            read_twice(&mut items, "old", 7, [5, 5], 7);
+            read_after_cut(&mut items, "c", [21, 29], 8);
+            read_after_cut(&mut items, "b", [30, 30], 1);
+            read_after_cut(&mut items, "a", [40, 40], 0);
+            assert_eq!(order(items, tail_created), ["old", "c", "b", "a"]);
+        }
+    }
+
+    #[test]
+    fn an_item_that_has_rejoined_its_key_keeps_its_position() {
+        let mut items = keyed_items();
+        read_twice(&mut items, "rejoined", 0, [5, 30], 2);
+        read_twice(&mut items, "behind", 3, [15, 15], 3);
+        assert_eq!(order(items, Some(5)), ["rejoined", "behind"]);
+    }
+
+    #[test]
+    fn a_tail_that_was_copied_after_its_items_orders_them_all() {
+        let mut items = keyed_items();
+        read_twice(&mut items, "first", 0, [9, 9], 0);
+        read_twice(&mut items, "behind", 1, [2, 2], 1);
+        assert_eq!(order(items, Some(8)), ["first", "behind"]);
     }
 }
