@@ -29,7 +29,8 @@ pub(super) async fn call_off(run: &Run<'_>, from: &Endpoint, to: &Endpoint) -> R
     }
 }
 
-/// Calls off a move that has not handed over. The source decides that alone, so the target may be full or away.
+/// Calls off a move that has not handed over. The source decides that alone, so the target may be
+/// full or away.
 async fn revoke(source: &mut Source<'_>, retirement: &Retirement, to: &Endpoint) -> Result<(), Error> {
     let run = source.run;
     let asked = check_target(source, retirement, to).await;
@@ -55,7 +56,8 @@ async fn revoke(source: &mut Source<'_>, retirement: &Retirement, to: &Endpoint)
     Ok(())
 }
 
-/// Fails if the target is another store, or may be in use. It connects as an observer, which a full store allows.
+/// Fails if the target is another store, or may be in use. It connects as an observer, which a full
+/// store allows.
 async fn check_target(source: &Source<'_>, retirement: &Retirement, to: &Endpoint) -> Result<(), Error> {
     let mut link = source.run.connect(to, Access::Read).await?;
     if has_lost_race(source, retirement, &Target::read(source.run, &link).await?) {

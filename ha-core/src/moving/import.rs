@@ -190,7 +190,7 @@ impl<R: BufRead + Seek> Import<R> {
     /// Returns the id of this import. Each restore of a backup, and each replacement, is a move of its own.
     async fn find_move(&self, target: &Target<'_>) -> Result<String, Error> {
         let Contents { header, sha1, .. } = &self.contents;
-        let retired_by = header.retired_by.as_deref().filter(|_| !self.options.replace);
+        let retired_by = if self.options.replace { None } else { header.retired_by.as_deref() };
         if let Some(id) = retired_by.or_else(|| target.arriving_from(sha1)) {
             return Ok(id.to_owned());
         }

@@ -25,7 +25,7 @@ pub(super) enum Age {
     Ignored,
     /// An entry is never copied after a younger one, but it may be copied in the same commit.
     Rough,
-    /// That order stays, whatever it costs in commits. The collection is small.
+    /// That order stays, even if each entry needs a commit. The collection is small.
     Exact,
 }
 

@@ -276,7 +276,8 @@ impl Mover {
     /// * `Unsupported`, `Denied` or `Unavailable`.
     ///
     /// Later, `InUse` if another command has called the move off, or has taken it over, and `TooLarge` if
-    /// the target comes close to its limit. After that or an error of a store, both namespaces stay closed until the move is continued or called off.
+    /// the target comes close to its limit. After that or an error of a store, both namespaces stay closed
+    /// until the move is continued or called off.
     pub async fn move_namespace(&self, source: &Endpoint, target: &Endpoint) -> Result<Summary, Error> {
         let run = Run::begin(self)?;
         run.retry(|| protocol::move_namespace(&run, source, target)).await

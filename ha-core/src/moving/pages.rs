@@ -33,7 +33,7 @@ impl PageSize {
         self.largest_value.store(bytes, Ordering::Relaxed);
     }
 
-    /// The longest page that fits into memory, whatever its values.
+    /// The longest page that fits into memory, even if each value has the largest size.
     pub(super) fn longest(&self) -> usize {
         WORST_BYTES / self.largest_value.load(Ordering::Relaxed).max(1)
     }

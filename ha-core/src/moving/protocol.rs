@@ -145,7 +145,8 @@ fn state_limits(run: &Run<'_>, from: &Link, to: &Link) {
 
 /// Returns the move of this command if the target has lost it since the last attempt, and can continue.
 async fn lost_move(source: &Source<'_>, target: &mut Target<'_>) -> Result<Option<String>, Error> {
-    let (run, to) = (target.run, target.link);
+    let run = target.run;
+    let to = target.link;
     if let Some(claim) = run.claim()
         && source.has_called_off(&claim.id).await?
     {

@@ -151,9 +151,12 @@ impl Service {
             for _ in 0..count {
                 let done = lock(&self.acknowledged).done.len();
                 self.orders.fetch_add(share, Ordering::Relaxed);
-                while lock(&self.acknowledged).done.len() == done {
-                    sleep(MOMENT).await;
-                }
+                let progress = async {
+                    while lock(&self.acknowledged).done.len() == done {
+                        sleep(MOMENT).await;
+                    }
+                };
+                cx.within("an order is done", 30, progress).await;
                 let before = lock(&self.acknowledged).clone();
                 let file = back_up(cx, backend()).await;
                 backups.push((file, before, lock(&self.acknowledged).added + 1));

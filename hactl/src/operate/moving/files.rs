@@ -97,7 +97,7 @@ impl Drop for Destination {
     }
 }
 
-/// Creates the file of an unfinished export, and locks it. Only the holder of that lock deletes or renames it.
+/// Creates the file of an unfinished export, and locks it. Only its holder deletes or renames it.
 fn create_partial(path: &Path) -> std::result::Result<File, TryLockError> {
     // It is not reused, because another user may be able to read it.
     if let Ok(left) = File::open(path) {

@@ -1,8 +1,8 @@
 //! A store fills up, is emptied, is restored or is slow, after any step of a move. The operator then does
 //! only what the errors advise.
 //!
-//! The troubles stay within the limits of promise 18. After the hand-over, a source forgets at most that, and
-//! a target that loses its data is gone for good.
+//! The troubles stay within the limits of promise 18. After the hand-over, a source forgets at most that,
+//! and a target that loses its data is gone for good.
 
 use ha_core::Error;
 use ha_core::runtime::within;
