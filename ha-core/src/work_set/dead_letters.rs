@@ -13,7 +13,7 @@ use std::time::Duration;
 use serde::Serialize;
 use wildmatch::WildMatch;
 
-use super::record::{Keys, Letter, Record, Stage};
+use super::record::{Layout, Letter, Record, Stage};
 use super::report::{ItemInfo, by_id, dead_items};
 use super::state::Edit;
 use super::{WorkSet, settings};
@@ -190,8 +190,8 @@ impl<T> WorkSet<T> {
         edit: fn(Selection) -> Edit,
     ) -> Result<u64, Error> {
         self.refuse_observer(operation)?;
-        let (reading, keys) = (Reading::begin(self.engine.shared()), self.read_keys().await?);
-        let mut scan = Scan::new(&reading, &keys, filter);
+        let (reading, layout) = (Reading::begin(self.engine.shared()), self.read_layout().await?);
+        let mut scan = Scan::new(&reading, &layout, filter);
         let edit = edit(scan.selection.clone());
         let apply = async |ids: Vec<Name>| {
             // An edit makes this process join the work-set.
@@ -199,7 +199,7 @@ impl<T> WorkSet<T> {
                 if ids.is_empty() { Vec::new() } else { self.edit(operation, ids, edit.clone()).await? };
             Ok::<_, Error>(found.iter().flatten().count() as u64)
         };
-        if keys.has_keys() && matches!(edit, Edit::RedriveSelected(_)) {
+        if layout.has_keys() && matches!(edit, Edit::RedriveSelected(_)) {
             filter.ids.iter().flatten().try_for_each(|id| Name::parse(id).map(drop))?;
             let mut by_age = Vec::new();
             while !scan.is_done() {
@@ -230,8 +230,8 @@ pub(crate) async fn read(
     limit: usize,
 ) -> Result<DeadLetters, Error> {
     let (after, limit) = (after.map(Position::parse).transpose()?, limit.max(1));
-    let (_, keys) = settings::read(reading, name).await?;
-    let (mut scan, mut matching, mut newest) = (Scan::new(reading, &keys, filter), 0, BTreeSet::new());
+    let (_, layout) = settings::read(reading, name).await?;
+    let (mut scan, mut matching, mut newest) = (Scan::new(reading, &layout, filter), 0, BTreeSet::new());
     while !scan.is_done() {
         let found = scan.next().await?;
         matching += found.len() as u64;
@@ -243,7 +243,7 @@ pub(crate) async fn read(
     }
     let next = newest.iter().nth(1).filter(|_| newest.len() > limit).map(Position::cursor);
     let ids = newest.iter().rev().take(limit).map(|it| &it.id).collect();
-    let items = dead_items(reading, &keys, ids).await?;
+    let items = dead_items(reading, &layout, ids).await?;
     Ok(DeadLetters { matching, items, next })
 }
 
@@ -281,7 +281,7 @@ impl Position {
 /// One pass over the dead letters of a work-set.
 struct Scan<'a> {
     reading: &'a Reading,
-    keys: &'a Keys,
+    layout: &'a Layout,
     selection: Selection,
     ids: Option<&'a BTreeSet<String>>,
     /// `None` behind the last page.
@@ -289,11 +289,11 @@ struct Scan<'a> {
 }
 
 impl<'a> Scan<'a> {
-    fn new(reading: &'a Reading, keys: &'a Keys, filter: &'a DeadLetterFilter) -> Self {
+    fn new(reading: &'a Reading, layout: &'a Layout, filter: &'a DeadLetterFilter) -> Self {
         let selection = Selection { condition: filter.condition.clone(), now: reading.began() };
         Self {
             reading,
-            keys,
+            layout,
             selection,
             ids: filter.ids.as_ref(),
             page: Some(Page::by_name(Page::MAX_LIMIT)),
@@ -307,7 +307,7 @@ impl<'a> Scan<'a> {
     /// Returns the chosen dead letters of the next page.
     async fn next(&mut self) -> Result<Vec<Position>, Error> {
         let Some(page) = self.page.take() else { return Ok(Vec::new()) };
-        let Paged { items: letters, next } = self.reading.page(&self.keys.dead, page).await?;
+        let Paged { items: letters, next } = self.reading.page(&self.layout.dead, page).await?;
         self.page = next.map(|last| Page::after(Name::internal(last), Page::MAX_LIMIT));
         let (mut chosen, mut undated) = (Vec::new(), Vec::new());
         for entry in &letters {
@@ -323,7 +323,7 @@ impl<'a> Scan<'a> {
             }
         }
         // If an earlier release has buried an item, only the item itself has the time.
-        let items = by_id(self.reading, self.keys, undated.iter().map(|it| &it.id).collect()).await?;
+        let items = by_id(self.reading, self.layout, undated.iter().map(|it| &it.id).collect()).await?;
         let selected = items.iter().filter(|item| self.selection.has(&Record::view(item)));
         let selected: BTreeSet<&Name> = selected.map(|item| item.key().name()).collect();
         chosen.extend(undated.into_iter().filter(|it| selected.contains(&it.id)));

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use super::lists::{List, time_of};
 use super::queues::Queues;
-use super::record::{Keys, Record, Stage, Tally, Worker};
+use super::record::{Layout, Record, Stage, Tally, Worker};
 use super::state::{Edit, Request};
 use super::{Stats, WorkSet};
 use crate::defects::{Bug, planted};
@@ -83,20 +83,20 @@ impl<T> WorkSet<T> {
     /// Some of the items may be deleted.
     pub async fn remove_done(&self, age: Duration) -> Result<u64, Error> {
         self.refuse_observer(REMOVE)?;
-        let (reading, keys) = (Reading::begin(self.engine.shared()), self.read_keys().await?);
+        let (reading, layout) = (Reading::begin(self.engine.shared()), self.read_layout().await?);
         let time = reading.began().as_millis().saturating_sub(age.as_millis().try_into().unwrap_or(u64::MAX));
         let (mut page, mut count) = (Page::by_name(Page::MAX_LIMIT / 10), 0);
         loop {
             let lineage = self.engine.shared().lineage();
             // The lists are in the order of their times, and no item is younger than its list.
-            let mut lists = reading.page(&keys.done, page.clone()).await?.items;
+            let mut lists = reading.page(&layout.done, page.clone()).await?.items;
             lists.retain(|list| time_of(list.key().name()).is_some_and(|at| at <= time));
             let Some(last) = lists.last() else { return Ok(count) };
             page = Page::after(last.key().name().clone(), page.limit());
             let ids = lists.iter().filter_map(|list| List::decode(list.value())).flat_map(|list| list.ids);
             let found = self.edit(REMOVE, ids.collect(), Edit::RemoveDoneBy(time)).await?;
             count += found.iter().flatten().count() as u64;
-            self.delete_rest(Rest { lists, ..Rest::default() }, &keys, lineage).await?;
+            self.delete_rest(Rest { lists, ..Rest::default() }, &layout, lineage).await?;
         }
     }
 
@@ -105,17 +105,17 @@ impl<T> WorkSet<T> {
         let (shared, name) = (self.engine.shared(), self.engine.name());
         for round in 0..ROUNDS {
             let (reading, lineage) = (Reading::begin(shared), shared.lineage());
-            let keys = self.read_keys().await?;
-            let other = Keys::of(name, !keys.has_keys());
-            self.refuse_workers(&reading, &reading.all(&keys.workers).await?).await?;
+            let layout = self.read_layout().await?;
+            let other = Layout::of(name, !layout.has_keys());
+            self.refuse_workers(&reading, &reading.all(&layout.workers).await?).await?;
             if edit == Edit::RemoveDone {
                 self.refuse_items(self.stats().await?)?;
             }
-            self.remove_items(&reading, &keys, &edit).await?;
+            self.remove_items(&reading, &layout, &edit).await?;
             self.remove_strays(&reading, &other, &edit, lineage).await?;
-            let has_queues = self.end_queues(&reading, &keys).await?;
-            let mut rest = Rest::read(&reading, &keys, &other, name).await?;
-            if has_any(&reading, [&keys.items, &other.items]).await? && !planted(Bug::DeletedBesideItems) {
+            let has_queues = self.end_queues(&reading, &layout).await?;
+            let mut rest = Rest::read(&reading, &layout, &other, name).await?;
+            if has_any(&reading, [&layout.items, &other.items]).await? && !planted(Bug::DeletedBesideItems) {
                 continue;
             }
             if rest.is_empty() {
@@ -123,7 +123,7 @@ impl<T> WorkSet<T> {
             }
             self.refuse_workers(&reading, &rest.workers).await?;
             rest.settings.retain(|_| !has_queues);
-            self.delete_rest(rest, &keys, lineage).await?;
+            self.delete_rest(rest, &layout, lineage).await?;
         }
         Err(self.error(ErrorKind::InUse, DELETE, "other processes go on writing to it; stop them first"))
     }
@@ -164,10 +164,10 @@ impl<T> WorkSet<T> {
         Err(self.error(ErrorKind::InUse, DELETE, &reason))
     }
 
-    async fn remove_items(&self, reading: &Reading, keys: &Keys, edit: &Edit) -> Result<(), Error> {
+    async fn remove_items(&self, reading: &Reading, layout: &Layout, edit: &Edit) -> Result<(), Error> {
         let mut page = Page::by_name(Page::MAX_LIMIT / 10);
         loop {
-            let items = reading.page(&keys.items, page.clone()).await?;
+            let items = reading.page(&layout.items, page.clone()).await?;
             let ids: Vec<Name> = items.items.iter().map(|item| item.key().name().clone()).collect();
             let Some(last) = ids.last().cloned() else { return Ok(()) };
             self.edit(DELETE, ids, edit.clone()).await?;
@@ -180,7 +180,7 @@ impl<T> WorkSet<T> {
     async fn remove_strays(
         &self,
         reading: &Reading,
-        other: &Keys,
+        other: &Layout,
         edit: &Edit,
         lineage: Lineage,
     ) -> Result<(), Error> {
@@ -190,8 +190,8 @@ impl<T> WorkSet<T> {
     }
 
     /// Has the machine move all turns on. Returns whether there are queues after that.
-    async fn end_queues(&self, reading: &Reading, keys: &Keys) -> Result<bool, Error> {
-        let Some(queues) = keys.queues() else { return Ok(false) };
+    async fn end_queues(&self, reading: &Reading, layout: &Layout) -> Result<bool, Error> {
+        let Some(queues) = layout.queues() else { return Ok(false) };
         if has_any(reading, queues.all()).await? {
             self.engine
                 .call(DELETE, &self.engine.callers.settles, |caller| Request::Sweep { caller })
@@ -202,7 +202,7 @@ impl<T> WorkSet<T> {
 
     /// Stops at the first conflict. A rollback could restore items whose lists were read as spare,
     /// so each request is bound to `lineage`.
-    async fn delete_rest(&self, rest: Rest, keys: &Keys, lineage: Lineage) -> Result<(), Error> {
+    async fn delete_rest(&self, rest: Rest, layout: &Layout, lineage: Lineage) -> Result<(), Error> {
         let (shared, client) = (self.engine.shared(), Client::of(self.engine.shared()));
         let delete =
             |txn: Txn, entry: &Entry| txn.unchanged(entry.stamp().clone()).delete(entry.stamp().clone());
@@ -214,7 +214,7 @@ impl<T> WorkSet<T> {
             // Tallies that do not fit into one request are summed up first, so that the counts are
             // right in between. The next round deletes the sums.
             for tallies in rest.tallies.chunks(batch) {
-                let key = keys.tallies.key(Name::internal(format!("sum-{:x}", shared.runtime().random())));
+                let key = layout.tallies.key(Name::internal(format!("sum-{:x}", shared.runtime().random())));
                 let sum = Txn::new().create_persistent(key, Tally::sum(tallies).encode(), Naming::Unique);
                 txns.push(tallies.iter().fold(sum, delete));
             }
@@ -252,21 +252,21 @@ struct Rest {
 }
 
 impl Rest {
-    async fn read(reading: &Reading, keys: &Keys, other: &Keys, name: &Name) -> Result<Self, Error> {
+    async fn read(reading: &Reading, layout: &Layout, other: &Layout, name: &Name) -> Result<Self, Error> {
         let mut lists = Vec::new();
         let mut collections = Vec::from_iter(other.queues().into_iter().flat_map(Queues::all));
-        for it in [keys, other] {
+        for it in [layout, other] {
             collections.extend([&it.ready, &it.later, &it.claims, &it.done, &it.dead]);
         }
         for collection in collections {
             lists.extend(reading.all(collection).await?);
         }
         let mut settings = Vec::new();
-        for key in [&keys.settings, &keys.cancellations, &standing_key(Kind::WorkSet, name)] {
+        for key in [&layout.settings, &layout.cancellations, &standing_key(Kind::WorkSet, name)] {
             settings.extend(reading.one(key).await?);
         }
-        settings.extend(reading.all(keys.ledger.collection()).await?);
-        let (workers, tallies) = (reading.all(&keys.workers).await?, reading.all(&keys.tallies).await?);
+        settings.extend(reading.all(layout.ledger.collection()).await?);
+        let (workers, tallies) = (reading.all(&layout.workers).await?, reading.all(&layout.tallies).await?);
         Ok(Self { workers, lists, tallies, settings })
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::Settings;
 use super::backlog::Backlog;
 use super::lists::worker_of;
-use super::record::{Keys, Worker};
+use super::record::{Layout, Worker};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;
@@ -32,12 +32,12 @@ pub(super) fn should_claim(backlog: &Backlog, settings: Settings, now: Timestamp
 
 /// Returns the nodes of the idle workers, if no worker makes progress. It takes [`IDLE_FOR`] if
 /// some worker holds nothing.
-pub(super) async fn workers(reading: &Reading, keys: &Keys) -> Result<Vec<String>, Error> {
-    let before = tallies(reading, keys).await?;
-    let claims = reading.all(&keys.claims).await?;
+pub(super) async fn workers(reading: &Reading, layout: &Layout) -> Result<Vec<String>, Error> {
+    let before = tallies(reading, layout).await?;
+    let claims = reading.all(&layout.claims).await?;
     let busy: BTreeSet<Name> = claims.iter().filter_map(|list| worker_of(list.key().name())).collect();
     let mut idle = Vec::new();
-    for worker in reading.all(&keys.workers).await? {
+    for worker in reading.all(&layout.workers).await? {
         if Worker::decode(worker.value()).is_some_and(|it| it.claims)
             && !busy.contains(worker.key().name())
             && let Some(session) = worker.owner()
@@ -51,15 +51,15 @@ pub(super) async fn workers(reading: &Reading, keys: &Keys) -> Result<Vec<String
         return Ok(idle);
     }
     within(&**reading.shared().runtime(), IDLE_FOR, reading.shared().until_closed()).await;
-    Ok(if tallies(reading, keys).await? == before { idle } else { Vec::new() })
+    Ok(if tallies(reading, layout).await? == before { idle } else { Vec::new() })
 }
 
 /// When the tally of each worker was written. Processes that only add items are left out.
-async fn tallies(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Revision>, Error> {
-    let workers = reading.all(&keys.workers).await?;
+async fn tallies(reading: &Reading, layout: &Layout) -> Result<BTreeMap<Name, Revision>, Error> {
+    let workers = reading.all(&layout.workers).await?;
     let claimers = workers.iter().filter(|entry| Worker::decode(entry.value()).is_some_and(|it| it.claims));
     let claimers: BTreeSet<&Name> = claimers.map(|entry| entry.key().name()).collect();
     let tallies =
-        reading.all(&keys.tallies).await?.into_iter().filter(|it| claimers.contains(it.key().name()));
+        reading.all(&layout.tallies).await?.into_iter().filter(|it| claimers.contains(it.key().name()));
     Ok(tallies.map(|tally| (tally.key().name().clone(), tally.stamp().modified())).collect())
 }

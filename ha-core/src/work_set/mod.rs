@@ -90,7 +90,7 @@ use claim::Ticket;
 use driver::WorkSetCallers;
 use lists::List;
 use options::Policy;
-use record::{Keys, Record, Stage};
+use record::{Layout, Record, Stage};
 use state::{Ending, Limits, Request, State, Successors, Verdict, Want};
 
 /// A work queue with retries and dead letters. Each item is completed once, by the worker that
@@ -314,10 +314,10 @@ impl<T: Serialize> WorkSet<T> {
         let Some(first) = existing.iter().flatten().next() else {
             return Ok(vec![Added::New; existing.len()]);
         };
-        let keys = Keys::of(self.engine.name(), first.has_keys);
+        let layout = Layout::of(self.engine.name(), first.has_keys);
         // This call may have added even the known items, if the answer to a request was stale.
         let statuses =
-            self.statuses(&keys, &known).await.map_err(|error| error.with_effect(Effect::Unknown))?;
+            self.statuses(&layout, &known).await.map_err(|error| error.with_effect(Effect::Unknown))?;
         let mut statuses = statuses.into_iter();
         let added = |existing: &Option<_>| match existing {
             Some(_) => statuses.next().map_or(Added::New, Added::Known),
@@ -516,12 +516,12 @@ impl<T> WorkSet<T> {
     /// It only reads.
     pub async fn get(&self, id: &str) -> Result<Option<Seen<T>>, Error> {
         let id = Name::parse(id)?;
-        let (keys, mut entry) = self.find(&id).await?;
+        let (layout, mut entry) = self.find(&id).await?;
         while let Some(found) = entry {
             let record = Record::read(&found);
-            let is_claimed = self.statuses(&keys, &[(&id, &record)]).await?.contains(&Status::Claimed);
+            let is_claimed = self.statuses(&layout, &[(&id, &record)]).await?.contains(&Status::Claimed);
             // A removal also takes an id out of its list. Only an unchanged item proves a claim.
-            entry = if is_claimed { self.read(&keys.items, &id).await? } else { Some(found.clone()) };
+            entry = if is_claimed { self.read(&layout.items, &id).await? } else { Some(found.clone()) };
             if entry.as_ref().is_some_and(|now| now.stamp() == found.stamp()) {
                 return Ok(Some(Seen::new(id.as_str(), record, is_claimed)));
             }
@@ -540,10 +540,11 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn stats(&self) -> Result<Stats, Error> {
-        let (keys, mut tallies) = (self.keys(), Vec::<Entry>::new());
+        let (layout, mut tallies) = (self.layout(), Vec::<Entry>::new());
         loop {
             let after = tallies.last().map(|entry| entry.key().name().clone());
-            let listing = self.list(&keys.tallies, Page::new(Order::Name { after }, Page::MAX_LIMIT)).await?;
+            let listing =
+                self.list(&layout.tallies, Page::new(Order::Name { after }, Page::MAX_LIMIT)).await?;
             let has_more = listing.has_more();
             tallies.extend(listing.into_entries());
             if !has_more {
@@ -566,8 +567,8 @@ impl<T> WorkSet<T> {
     pub async fn wait_for(&self, id: &str) -> Result<Option<Status>, Error> {
         let name = Name::parse(id)?;
         let is_open = |entry: &Entry| matches!(Record::view(entry).stage, Stage::Open { .. });
-        let keys = self.likely_keys();
-        let (key, mut view) = (keys.items.key(name.clone()), View::default());
+        let layout = self.likely_layout();
+        let (key, mut view) = (layout.items.key(name.clone()), View::default());
         let mut watch = Watch::open(self.engine.shared(), WatchTarget::Entry(key.clone()));
         while let Some(event) = watch.next().await {
             let is_news = !matches!(event, WatchEvent::Interrupted);
@@ -578,7 +579,7 @@ impl<T> WorkSet<T> {
                 if !entry.as_ref().is_some_and(is_open) {
                     return Ok(entry.map(|entry| Status::of(&Record::read(&entry), false)));
                 }
-                if now.items != keys.items {
+                if now.items != layout.items {
                     // The item is in the other collection, or a worker has moved it there.
                     return Box::pin(self.wait_for(id)).await;
                 }
@@ -596,7 +597,7 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn wait_drained(&self) -> Result<Stats, Error> {
-        let target = WatchTarget::Collection(self.keys().tallies);
+        let target = WatchTarget::Collection(self.layout().tallies);
         let (mut watch, mut view) = (Watch::open(self.engine.shared(), target), View::default());
         while let Some(event) = watch.next().await {
             let is_news = !matches!(event, WatchEvent::Interrupted);
@@ -624,40 +625,40 @@ impl<T> WorkSet<T> {
     pub async fn dead_letters(&self, after: Option<&str>, limit: usize) -> Result<Vec<Seen<T>>, Error> {
         let page = Page::new(Order::Name { after: after.map(Name::parse).transpose()? }, limit);
         let mut letters = Vec::new();
-        for entry in self.list(&self.read_keys().await?.dead, page).await?.into_entries() {
+        for entry in self.list(&self.read_layout().await?.dead, page).await?.into_entries() {
             letters.extend(self.get(entry.key().name().as_str()).await?);
         }
         Ok(letters)
     }
 
     /// Reads an item, and returns it with the collections of the work-set.
-    async fn find(&self, id: &Name) -> Result<(Keys, Option<Entry>), Error> {
-        let guess = self.likely_keys();
+    async fn find(&self, id: &Name) -> Result<(Layout, Option<Entry>), Error> {
+        let guess = self.likely_layout();
         if let Some(entry) = self.read(&guess.items, id).await? {
             return Ok((guess, Some(entry)));
         }
-        let keys = self.read_keys().await?;
-        let entry = if keys.items == guess.items { None } else { self.read(&keys.items, id).await? };
-        Ok((keys, entry))
+        let layout = self.read_layout().await?;
+        let entry = if layout.items == guess.items { None } else { self.read(&layout.items, id).await? };
+        Ok((layout, entry))
     }
 
     /// The collections of the work-set as a reader has last seen them.
-    fn likely_keys(&self) -> Keys {
-        Keys::of(self.engine.name(), self.engine.callers.had_keys.load(Ordering::Relaxed))
+    fn likely_layout(&self) -> Layout {
+        Layout::of(self.engine.name(), self.engine.callers.had_keys.load(Ordering::Relaxed))
     }
 
     /// Reads whether the work-set has keys, and returns its collections.
-    async fn read_keys(&self) -> Result<Keys, Error> {
-        let key = self.keys().settings;
+    async fn read_layout(&self) -> Result<Layout, Error> {
+        let key = self.layout().settings;
         let has_keys = settings::has_keys(self.read(key.collection(), key.name()).await?.as_ref());
         self.engine.callers.had_keys.store(has_keys, Ordering::Relaxed);
-        Ok(Keys::of(self.engine.name(), has_keys))
+        Ok(Layout::of(self.engine.name(), has_keys))
     }
 
     /// Finds the status of items that were read. An open item is claimed if its list lacks its id.
-    async fn statuses(&self, keys: &Keys, items: &[(&Name, &Record)]) -> Result<Vec<Status>, Error> {
+    async fn statuses(&self, layout: &Layout, items: &[(&Name, &Record)]) -> Result<Vec<Status>, Error> {
         let list_of = |record: &Record| match record.stage {
-            Stage::Open { due } if !record.is_kept() => Some(keys.lists(due).key(record.list.clone()?)),
+            Stage::Open { due } if !record.is_kept() => Some(layout.lists(due).key(record.list.clone()?)),
             _ => None,
         };
         let wanted = BTreeSet::from_iter(items.iter().filter_map(|(_, record)| list_of(record)));
@@ -707,8 +708,8 @@ impl<T> WorkSet<T> {
     }
 
     /// The collections of a work-set without keys. Its settings and tallies are the same with keys.
-    fn keys(&self) -> Keys {
-        Keys::new(self.engine.name())
+    fn layout(&self) -> Layout {
+        Layout::new(self.engine.name())
     }
 
     async fn read(&self, collection: &Collection, name: &Name) -> Result<Option<Entry>, Error> {

@@ -34,7 +34,7 @@ const LETTER_MARK: u8 = 0xff;
 
 /// The collections of one work-set.
 #[derive(Clone, Debug)]
-pub(super) struct Keys {
+pub(super) struct Layout {
     /// The items, by id.
     pub(super) items: Collection,
     /// Lists of items that can be claimed, the most urgent first, then the oldest.
@@ -63,7 +63,7 @@ pub(super) struct Keys {
     queues: Option<Arc<Queues>>,
 }
 
-impl Keys {
+impl Layout {
     /// The collections of a work-set without keys.
     pub(super) fn new(name: &Name) -> Self {
         let of = |part: &str| Collection::of("work", &[name, &Name::internal(part)]);

@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::lists::{Bundle, worker_of};
 use super::moving::is_copied;
 use super::queues::Parked;
-use super::record::{self, Keeping, Keys, Record, Stage};
+use super::record::{self, Keeping, Layout, Record, Stage};
 use super::{OnDeadLetter, PastAttempt, Settings, Stats, settings};
 use crate::error::Error;
 use crate::names::Name;
@@ -148,22 +148,25 @@ struct Claimed {
 type Claims = BTreeMap<Name, Vec<Claimed>>;
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSetInfo>, Error> {
-    let (stored, keys) = settings::read(reading, name).await?;
-    let tallies = reading.all(&keys.tallies).await?;
-    let workers: Vec<Worker> = workers(reading, &keys).await?.into_values().collect();
+    let (stored, layout) = settings::read(reading, name).await?;
+    let tallies = reading.all(&layout.tallies).await?;
+    let workers: Vec<Worker> = workers(reading, &layout).await?.into_values().collect();
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
     let is_there = paused || stored.is_some() || !tallies.is_empty() || !workers.is_empty();
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
-    let blocked_keys = blocked_keys(reading, &keys, settings).await?;
-    let (counts, interrupted_keys) = (Stats::of(&tallies), interrupted_keys(reading, &keys).await?);
+    let blocked_keys = blocked_keys(reading, &layout, settings).await?;
+    let (counts, interrupted_keys) = (Stats::of(&tallies), interrupted_keys(reading, &layout).await?);
     Ok(is_there.then_some(WorkSetInfo { counts, paused, settings, workers, blocked_keys, interrupted_keys }))
 }
 
 /// A key whose handler has ended or died is left out, because the next worker frees it.
-pub(super) async fn interrupted_keys(reading: &Reading, keys: &Keys) -> Result<Vec<InterruptedKey>, Error> {
-    let Some(queues) = keys.queues() else { return Ok(Vec::new()) };
+pub(super) async fn interrupted_keys(
+    reading: &Reading,
+    layout: &Layout,
+) -> Result<Vec<InterruptedKey>, Error> {
+    let Some(queues) = layout.queues() else { return Ok(Vec::new()) };
     let entries = reading.page(&queues.interrupted, Page::by_name(BLOCKED_KEYS)).await?.items;
-    let claims = if entries.is_empty() { Claims::new() } else { Box::pin(claims(reading, keys)).await? };
+    let claims = if entries.is_empty() { Claims::new() } else { Box::pin(claims(reading, layout)).await? };
     let describe = |Parked { turn, id, list, at }| {
         let claim = claims.get(&id)?.iter().find(|claim| Some(&claim.list) == list.as_ref())?;
         let (worker, since) = (claim.worker.clone()?, at.map(Timestamp::from_millis));
@@ -175,19 +178,19 @@ pub(super) async fn interrupted_keys(reading: &Reading, keys: &Keys) -> Result<V
 /// If the settings skip dead letters, a key is blocked only until a worker notices.
 pub(super) async fn blocked_keys(
     reading: &Reading,
-    keys: &Keys,
+    layout: &Layout,
     settings: Option<Settings>,
 ) -> Result<Vec<BlockedKey>, Error> {
     let blocks = settings.is_some_and(|settings| settings.keys == Some(OnDeadLetter::Block));
-    let Some(queues) = keys.queues().filter(|_| blocks) else { return Ok(Vec::new()) };
+    let Some(queues) = layout.queues().filter(|_| blocks) else { return Ok(Vec::new()) };
     let entries = reading.page(&queues.blocked, Page::by_name(BLOCKED_KEYS)).await?.items;
     let parked = entries.iter().filter_map(|entry| Parked::decode(entry.value()));
     Ok(parked.map(|it| BlockedKey { key: it.turn.key.to_string(), id: it.id.to_string() }).collect())
 }
 
-async fn workers(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Worker>, Error> {
+async fn workers(reading: &Reading, layout: &Layout) -> Result<BTreeMap<Name, Worker>, Error> {
     let mut workers = BTreeMap::new();
-    for entry in reading.all(&keys.workers).await? {
+    for entry in reading.all(&layout.workers).await? {
         let Some(session) = entry.owner().map(ToString::to_string) else { continue };
         let node = reading.process_of(&session).await?.map(|process| process.node.clone());
         let Keeping { most, items, .. } = record::Worker::decode(entry.value()).unwrap_or_default().keeping;
@@ -197,12 +200,12 @@ async fn workers(reading: &Reading, keys: &Keys) -> Result<BTreeMap<Name, Worker
     Ok(workers)
 }
 
-async fn claims(reading: &Reading, keys: &Keys) -> Result<Claims, Error> {
-    let (bundles, mut claims) = (reading.all(&keys.claims).await?, Claims::new());
+async fn claims(reading: &Reading, layout: &Layout) -> Result<Claims, Error> {
+    let (bundles, mut claims) = (reading.all(&layout.claims).await?, Claims::new());
     if bundles.is_empty() {
         return Ok(claims);
     }
-    let workers = workers(reading, keys).await?;
+    let workers = workers(reading, layout).await?;
     for entry in bundles {
         let worker = worker_of(entry.key().name()).and_then(|worker| workers.get(&worker));
         let token = reading.token(entry.created().as_u64());
@@ -225,22 +228,22 @@ pub(crate) async fn items(
     after: Option<Name>,
     limit: usize,
 ) -> Result<Paged<ItemInfo>, Error> {
-    let (_, keys) = settings::read(reading, name).await?;
+    let (_, layout) = settings::read(reading, name).await?;
     let page = Page::new(Order::Name { after: after.clone() }, limit);
-    let claims = claims(reading, &keys).await?;
+    let claims = claims(reading, &layout).await?;
     let Paged { items: entries, next } = match state {
         Some(ItemState::Claimed) => {
             let mut rest = claims.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
             let ids: Vec<&Name> = rest.by_ref().take(page.limit()).map(|(id, _)| id).collect();
             let next = rest.next().and(ids.last()).map(ToString::to_string);
-            Paged { items: by_id(reading, &keys, ids).await?, next }
+            Paged { items: by_id(reading, &layout, ids).await?, next }
         }
         Some(ItemState::Dead) => {
-            let letters = reading.page(&keys.dead, page).await?;
+            let letters = reading.page(&layout.dead, page).await?;
             let ids = letters.items.iter().map(|letter| letter.key().name()).collect();
-            Paged { items: by_id(reading, &keys, ids).await?, next: letters.next }
+            Paged { items: by_id(reading, &layout, ids).await?, next: letters.next }
         }
-        _ => reading.page(&keys.items, page).await?,
+        _ => reading.page(&layout.items, page).await?,
     };
     let items = entries.iter().map(|entry| item(reading, entry, &claims));
     Ok(Paged { items: items.filter(|item| state.is_none_or(|state| state == item.state)).collect(), next })
@@ -252,15 +255,15 @@ pub(crate) async fn claimed_by(
     name: &Name,
     is_meant: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<Vec<ItemInfo>, Error> {
-    let (_, keys) = settings::read(reading, name).await?;
-    let mut claims = claims(reading, &keys).await?;
+    let (_, layout) = settings::read(reading, name).await?;
+    let mut claims = claims(reading, &layout).await?;
     claims.retain(|_, claims| {
         claims.retain(|claim| {
             claim.worker.as_ref().and_then(|worker| worker.node.as_deref()).is_some_and(is_meant)
         });
         !claims.is_empty()
     });
-    let entries = by_id(reading, &keys, claims.keys().collect()).await?;
+    let entries = by_id(reading, &layout, claims.keys().collect()).await?;
     Ok(entries
         .iter()
         .map(|entry| item(reading, entry, &claims))
@@ -271,16 +274,16 @@ pub(crate) async fn claimed_by(
 /// Those of these items that are dead letters, in the same order.
 pub(super) async fn dead_items(
     reading: &Reading,
-    keys: &Keys,
+    layout: &Layout,
     ids: Vec<&Name>,
 ) -> Result<Vec<ItemInfo>, Error> {
-    let entries = by_id(reading, keys, ids).await?;
+    let entries = by_id(reading, layout, ids).await?;
     let items = entries.iter().map(|entry| item(reading, entry, &Claims::new()));
     Ok(items.filter(|item| item.state == ItemState::Dead).collect())
 }
 
-pub(super) async fn by_id(reading: &Reading, keys: &Keys, ids: Vec<&Name>) -> Result<Vec<Entry>, Error> {
-    let keys: Vec<_> = ids.into_iter().map(|id| keys.items.key(id.clone())).collect();
+pub(super) async fn by_id(reading: &Reading, layout: &Layout, ids: Vec<&Name>) -> Result<Vec<Entry>, Error> {
+    let keys: Vec<_> = ids.into_iter().map(|id| layout.items.key(id.clone())).collect();
     Ok(each(&keys, |key| Box::pin(reading.one(key))).await?.into_iter().flatten().collect())
 }
 

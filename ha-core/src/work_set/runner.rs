@@ -249,7 +249,7 @@ impl<T: DeserializeOwned> Runner<T> {
         self.claiming = Some((ask, self.work.settle_for_tickets(Ticket::end_all(ended), ask)));
         self.poll_claims(cx);
         if self.claiming.is_none() {
-            // The store has answered at once. Other tasks get their turn before the next round.
+            // The store has answered at once. Other tasks run before the next round.
             cx.waker().wake_by_ref();
         }
     }
@@ -292,7 +292,7 @@ impl<T: DeserializeOwned> Runner<T> {
             && let Some(polls) = &mut self.polls
         {
             polls.ask(room);
-            // The next round makes the call. Other tasks get their turn first.
+            // The next round makes the call. Other tasks run first.
             cx.waker().wake_by_ref();
         }
     }

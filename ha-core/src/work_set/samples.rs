@@ -2,7 +2,7 @@
 
 use super::backlog::Backlog;
 use super::lists::List;
-use super::record::{Keys, Letter, Record, Stage};
+use super::record::{Layout, Letter, Record, Stage};
 use super::report::{BlockedKey, InterruptedKey, blocked_keys, by_id, interrupted_keys};
 use super::{Settings, idle, settings};
 use crate::error::Error;
@@ -46,27 +46,28 @@ pub(crate) struct Crowd {
 /// It takes one request, up to two more for dead letters, and up to five more for delayed items.
 /// Items that have waited long cause a [search for idle workers](idle).
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
-    let (stored, keys) = settings::read(reading, name).await?;
+    let (stored, layout) = settings::read(reading, name).await?;
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
     let mut samples = Samples { has_unreadable_settings: settings.is_none(), ..Samples::default() };
     if settings.is_some_and(|settings| idle::should_claim(backlog, settings, reading.began())) {
-        samples.idle_workers = Box::pin(idle::workers(reading, &keys)).await?;
+        samples.idle_workers = Box::pin(idle::workers(reading, &layout)).await?;
     }
     if backlog.queued + backlog.uncounted > 0 {
-        samples.interrupted_keys = interrupted_keys(reading, &keys).await?;
+        samples.interrupted_keys = interrupted_keys(reading, &layout).await?;
     }
-    samples.crowds = Box::pin(crowds(reading, &keys, backlog)).await?;
+    samples.crowds = Box::pin(crowds(reading, &layout, backlog)).await?;
     if backlog.dead > 0 {
-        samples.blocked_keys = blocked_keys(reading, &keys, settings).await?;
-        samples.dead = reading.page(&keys.dead, Page::by_name(1)).await?.items.pop().map(|letter| Sample {
+        samples.blocked_keys = blocked_keys(reading, &layout, settings).await?;
+        samples.dead = reading.page(&layout.dead, Page::by_name(1)).await?.items.pop().map(|letter| Sample {
             id: letter.key().name().clone(),
             reason: Letter::decode(letter.value()).reason.to_owned(),
         });
     }
     if backlog.delayed > 0 {
-        let lists = reading.page(&keys.later, Page::by_name(DELAYED)).await?.items;
+        let lists = reading.page(&layout.later, Page::by_name(DELAYED)).await?.items;
         let lists: Vec<List> = lists.iter().filter_map(|list| List::decode(list.value())).collect();
-        let items = by_id(reading, &keys, lists.iter().filter_map(|list| list.ids.first()).collect()).await?;
+        let items =
+            by_id(reading, &layout, lists.iter().filter_map(|list| list.ids.first()).collect()).await?;
         let records = items.iter().map(|item| (item.key().name(), Record::view(item)));
         let open = records.filter(|(_, record)| matches!(record.stage, Stage::Open { .. }));
         samples.delayed = open
@@ -77,19 +78,19 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
 }
 
 /// Estimates the number of lists from the first ones. It reads none while the items are few.
-async fn crowds(reading: &Reading, keys: &Keys, backlog: &Backlog) -> Result<Vec<Crowd>, Error> {
+async fn crowds(reading: &Reading, layout: &Layout, backlog: &Backlog) -> Result<Vec<Crowd>, Error> {
     let Some(most) = reading.shared().capabilities().entries_advised else { return Ok(Vec::new()) };
     let Backlog { ready, delayed, uncounted, done, .. } = *backlog;
     let mut crowds = Vec::new();
     for (state, collection, items, advice) in [
         (
             "delayed",
-            &keys.later,
+            &layout.later,
             delayed + uncounted,
             "round their due times, or let the workers `keep` them",
         ),
-        ("ready", &keys.ready, ready + uncounted, "add workers, or add the items in batches"),
-        ("done", &keys.done, done, "lower the time or the count of the retention"),
+        ("ready", &layout.ready, ready + uncounted, "add workers, or add the items in batches"),
+        ("done", &layout.done, done, "lower the time or the count of the retention"),
     ] {
         if items <= most {
             continue;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::WorkSet;
-use super::record::Keys;
+use super::record::Layout;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::rate::Rate;
@@ -90,10 +90,10 @@ pub(super) fn has_keys(settings: Option<&Entry>) -> bool {
 }
 
 /// Reads the settings of the work-set `name`, and returns them with its collections.
-pub(super) async fn read(reading: &Reading, name: &Name) -> Result<(Option<Entry>, Keys), Error> {
-    let entry = reading.one(&Keys::new(name).settings).await?;
-    let keys = Keys::of(name, has_keys(entry.as_ref()));
-    Ok((entry, keys))
+pub(super) async fn read(reading: &Reading, name: &Name) -> Result<(Option<Entry>, Layout), Error> {
+    let entry = reading.one(&Layout::new(name).settings).await?;
+    let layout = Layout::of(name, has_keys(entry.as_ref()));
+    Ok((entry, layout))
 }
 
 /// The error for an item with a key in a work-set without keys.
@@ -171,7 +171,7 @@ impl<T> WorkSet<T> {
         if !self.confirm_no_plain_items().await? {
             // A process that has added items before learns of the keys when the write of its tally fails.
             let shared = self.engine.shared();
-            for tally in Reading::begin(shared).all(&self.keys().tallies).await? {
+            for tally in Reading::begin(shared).all(&self.layout().tallies).await? {
                 let txn = Txn::new().update(tally.stamp().clone(), tally.value().clone());
                 drop(Client::of(shared).commit(txn).await?);
             }
@@ -190,15 +190,15 @@ impl<T> WorkSet<T> {
     /// The setting may or may not be changed.
     pub async fn ensure_keys(&self, on_dead_letter: OnDeadLetter) -> Result<(), Error> {
         self.refuse_observer(ENABLE)?;
-        if self.read_keys().await?.has_keys() { Ok(()) } else { self.enable_keys(on_dead_letter).await }
+        if self.read_layout().await?.has_keys() { Ok(()) } else { self.enable_keys(on_dead_letter).await }
     }
 
     /// Returns whether the work-set has keys. If not, it must have no items.
     async fn confirm_no_plain_items(&self) -> Result<bool, Error> {
         let (reading, name) = (Reading::begin(self.engine.shared()), self.engine.name());
         let mut has_items = false;
-        for keys in [false, true].map(|has_keys| Keys::of(name, has_keys)) {
-            has_items |= !reading.page(&keys.items, Page::by_name(1)).await?.items.is_empty();
+        for layout in [false, true].map(|has_keys| Layout::of(name, has_keys)) {
+            has_items |= !reading.page(&layout.items, Page::by_name(1)).await?.items.is_empty();
         }
         // The settings are read last, because another process may enable keys and add items.
         let has_keys = read(&reading, name).await?.1.has_keys();
@@ -270,14 +270,14 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn settings(&self) -> Result<Settings, Error> {
-        let entry = Reading::begin(self.engine.shared()).one(&self.keys().settings).await?;
+        let entry = Reading::begin(self.engine.shared()).one(&self.layout().settings).await?;
         entry.as_ref().map_or(Ok(Settings::default()), Settings::decode)
     }
 
     /// Changes one field. The others stay, also those that only a later release knows.
     async fn set(&self, operation: &'static str, field: &str, value: Option<Value>) -> Result<(), Error> {
         self.refuse_observer(operation)?;
-        let (shared, key) = (self.engine.shared(), self.keys().settings);
+        let (shared, key) = (self.engine.shared(), self.layout().settings);
         loop {
             let entry = Reading::begin(shared).one(&key).await?;
             let mut fields = entry.as_ref().and_then(|entry| Fields::decode(entry).ok()).unwrap_or_default();

@@ -94,9 +94,9 @@ impl Adder {
         self.answer_finished(out);
         let may_send = core.workers.me.is_some() && self.paused_until.is_none();
         let Some(first) = self.calls.front().filter(|_| may_send) else { return false };
-        let (step, txn) = if first.has_keys && !core.keys.has_keys() {
+        let (step, txn) = if first.has_keys && !core.layout.has_keys() {
             let callers = self.calls.iter().filter(|call| call.has_keys).map(|call| call.caller);
-            (Step::ReadSettings(callers.collect()), read_settings(Txn::new(), &core.keys))
+            (Step::ReadSettings(callers.collect()), read_settings(Txn::new(), &core.layout))
         } else if first.mode == Mode::Read {
             let count = first.open.len().min(core.limits.items);
             let ids = first.open.iter().take(count).map(|at| &first.items[*at].0);
@@ -104,13 +104,13 @@ impl Adder {
             (Step::Read { caller: first.caller, count }, txn)
         } else {
             let keys = self.next_keys(core);
-            let Some(reserved) = core.keys.queues().map(|it| &it.reservation).filter(|_| !keys.is_empty())
+            let Some(reserved) = core.layout.queues().map(|it| &it.reservation).filter(|_| !keys.is_empty())
             else {
                 return self.send_write(Tails::default(), core, context, out);
             };
             let txn =
                 Txn::new().read_back(reserved.collection().clone(), Page::only(reserved.name().clone()));
-            let txn = Tails::read(txn, &core.keys, &keys);
+            let txn = Tails::read(txn, &core.layout, &keys);
             (Step::ReadTails(keys), txn)
         };
         core.send(Purpose::Add(step), txn, out);
@@ -120,7 +120,7 @@ impl Adder {
     /// The items that the next write may take, in their order.
     fn next_items(&self, core: &Core) -> impl Iterator<Item = (&Call, usize)> {
         let is_alone = self.one_by_one > 0 || self.calls.front().is_some_and(|call| call.mode != Mode::Write);
-        let has_keys = core.keys.has_keys();
+        let has_keys = core.layout.has_keys();
         let together = if self.unhindered > 0 { self.unhindered } else { usize::MAX };
         let calls = self.calls.iter().take(if is_alone { 1 } else { together });
         let calls = calls.take_while(move |call| has_keys || !call.has_keys);
@@ -130,7 +130,7 @@ impl Adder {
     /// The keys of the next write. Each takes a step for its tail, and one for an item.
     fn next_keys(&self, core: &Core) -> Vec<Name> {
         let (mut keys, of_items) =
-            (BTreeSet::new(), self.next_items(core).take_while(|_| core.keys.has_keys()));
+            (BTreeSet::new(), self.next_items(core).take_while(|_| core.layout.has_keys()));
         for key in of_items.filter_map(|(call, at)| call.items[at].1.key()) {
             if keys.insert(key) && keys.len() >= core.limits.steps / 2 {
                 break;
@@ -247,7 +247,7 @@ impl Adder {
     fn on_written(&mut self, write: &Write, core: &Core, out: &mut Outputs) {
         for &(caller, at) in &write.items {
             if let Some(call) = self.calls.iter_mut().find(|call| call.caller == caller) {
-                call.on_added(at, core.keys.has_keys());
+                call.on_added(at, core.layout.has_keys());
             }
         }
         self.answer_finished(out);
@@ -255,9 +255,10 @@ impl Adder {
 
     /// Unless only a queue has changed, some id exists or an expired item has changed.
     fn on_conflict(&mut self, conflict: &Conflict, core: &Core) {
-        let is_queue = |key: &Key| core.keys.queues().is_some_and(|it| it.all().contains(&key.collection()));
+        let is_queue =
+            |key: &Key| core.layout.queues().is_some_and(|it| it.all().contains(&key.collection()));
         if conflict.keys.iter().all(is_queue) {
-            return self.put_last(|key| core.keys.is_tail_in(conflict, key), core);
+            return self.put_last(|key| core.layout.is_tail_in(conflict, key), core);
         }
         self.one_by_one = self.calls.len();
         if let Some(call) = self.calls.front_mut() {
@@ -407,7 +408,7 @@ impl Call {
             };
             missing.extend((!matches!(self.progress[at], Progress::Exists(_))).then_some(at));
         }
-        self.is_in_keyed_set = core.keys.has_keys();
+        self.is_in_keyed_set = core.layout.has_keys();
         self.mode = match missing.len() {
             _ if found.is_empty() => Mode::Write,
             0 => Mode::Read,

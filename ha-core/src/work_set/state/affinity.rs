@@ -20,8 +20,8 @@ use crate::work_set::options::hash;
 /// How long a waiting worker leaves a new list to the worker that prefers it.
 pub(super) const HEAD_START: Duration = Duration::from_millis(5);
 
-/// In a fleet of more workers than this, several have their turn at once.
-const TURNS: usize = 20;
+/// In a fleet of more workers than this, several have the same delay.
+const DELAYS: usize = 20;
 
 /// A worker adopts another worker's list when so many searches in a row have shown it. The other
 /// worker may be busy for hours, or may never claim again.
@@ -50,8 +50,8 @@ impl Affinity {
     }
 
     /// How long this worker leaves a task to those of lower rank.
-    pub(super) fn turn(&self) -> Duration {
-        HEAD_START * (1 + (self.rank % TURNS) as u32)
+    pub(super) fn delay(&self) -> Duration {
+        HEAD_START * (1 + (self.rank % DELAYS) as u32)
     }
 
     pub(super) fn contains(&self, list: &Name) -> bool {

@@ -30,7 +30,7 @@ const RECHECK: Duration = Duration::from_secs(10 * 60);
 pub(super) struct Canceller {
     /// The entry as it was last seen, with its count.
     seen: Option<(Stamp, u64)>,
-    /// The items that were named since the last turn.
+    /// The items that were named since the last request.
     named: BTreeSet<Name>,
     has_missed: bool,
     /// It needs no timer, because the keeper wakes the machine each second.
@@ -51,7 +51,7 @@ impl Canceller {
         if planted(Bug::CancellationUntold) {
             return;
         }
-        let Some(entry) = core.control.get(&core.keys.cancellations) else { return };
+        let Some(entry) = core.control.get(&core.layout.cancellations) else { return };
         if self.seen.as_ref().is_some_and(|(stamp, _)| stamp == entry.stamp()) {
             return;
         }
@@ -85,7 +85,7 @@ impl Canceller {
             return false;
         }
         let ids = claims.iter().filter_map(|claim| core.held.get(*claim)).map(|held| &held.id);
-        let txn = read_items(Txn::new(), &core.keys, ids);
+        let txn = read_items(Txn::new(), &core.layout, ids);
         core.send(Purpose::Cancel(Step(claims)), txn, out);
         true
     }

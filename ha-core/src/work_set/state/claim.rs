@@ -39,7 +39,7 @@ use crate::time::Instant;
 use crate::view::View;
 use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of};
 use crate::work_set::options::Policy;
-use crate::work_set::record::{Keys, Record};
+use crate::work_set::record::{Layout, Record};
 
 /// A search reads lists of about this many items at most. Each search reads them again, while other
 /// workers take them.
@@ -148,7 +148,7 @@ pub(super) struct Peers<'a> {
 }
 
 impl Claimer {
-    pub(super) fn new(keys: &Keys, capabilities: &Capabilities) -> Self {
+    pub(super) fn new(layout: &Layout, capabilities: &Capabilities) -> Self {
         Self {
             wants: VecDeque::new(),
             store_chooses: capabilities.takes,
@@ -156,7 +156,7 @@ impl Claimer {
             store_remembers: capabilities.remembers_names,
             search: Search::default(),
             sorter: Sorter::default(),
-            throttle: Throttle::new(keys.ledger.clone()),
+            throttle: Throttle::new(layout.ledger.clone()),
             planned_with: None,
             is_retired: false,
             has_survivors: false,
@@ -366,8 +366,11 @@ impl Claimer {
         if !chosen.is_empty() {
             let (mut txn, plan) = plan(core.draft(context)?, &chosen, allowed);
             let toll = self.throttle.charge(&mut txn, plan.bundle.len(), core, context.now);
-            let txn =
-                read_items(read_settings(txn, &core.keys), &core.keys, plan.bundle.items().map(|(_, id)| id));
+            let txn = read_items(
+                read_settings(txn, &core.layout),
+                &core.layout,
+                plan.bundle.items().map(|(_, id)| id),
+            );
             return Some((Step::Claim { plan, chosen, toll }, txn));
         }
         if let Some((step, txn)) = self.sorter.next_request(core, &self.search.window, context) {
@@ -420,8 +423,8 @@ impl Claimer {
             }
             (Step::Take, Reply::Committed(mut committed)) => {
                 let is_beyond_limit = self.misses_limit(&mut committed, core, out);
-                let plan = Plan { is_beyond_limit, ..take::followed_plan(&committed, &core.keys) };
-                if !take::into_plain_claim(&mut committed, &core.keys) {
+                let plan = Plan { is_beyond_limit, ..take::followed_plan(&committed, &core.layout) };
+                if !take::into_plain_claim(&mut committed, &core.layout) {
                     core.on_written(&plan.own, &committed);
                     return self.on_searched(&committed, core, peers.expects_items, context, out);
                 }
@@ -560,8 +563,8 @@ impl Claimer {
         let policies = policies.chain(std::iter::repeat(core.policy));
         let mut claims = VecDeque::with_capacity(items.len());
         for ((entry, record), policy) in items.into_iter().zip(policies) {
-            let held = Held::new(entry.stamp().named_in(&core.keys.items), record, list, policy);
-            let new = held.for_caller(0, list, core.keys.has_keys());
+            let held = Held::new(entry.stamp().named_in(&core.layout.items), record, list, policy);
+            let new = held.for_caller(0, list, core.layout.has_keys());
             let claim = core.held.add(Held { deadline: policy.deadline.map(|span| now + span), ..held }, now);
             claims.push_back(NewClaim { claim, ..new });
         }
@@ -635,7 +638,10 @@ impl Claimer {
         self.is_watching_ready = is_wanted;
         self.ready.reset();
         out.push(if is_wanted {
-            Output::Watch { watch_id: READY_WATCH, target: WatchTarget::Collection(core.keys.ready.clone()) }
+            Output::Watch {
+                watch_id: READY_WATCH,
+                target: WatchTarget::Collection(core.layout.ready.clone()),
+            }
         } else {
             Output::Unwatch { watch_id: READY_WATCH }
         });
@@ -759,8 +765,8 @@ impl Search {
         let enough = 2 + demand.items.div_ceil(self.density).saturating_mul(factor);
         let lists = enough.min(WINDOW_ITEMS / self.density).max(2);
         Txn::new()
-            .read_back(core.keys.ready.clone(), Page::by_name(lists + self.skipped))
-            .read_back(core.keys.later.clone(), self.window.page(None, lists.max(Wanted::LATER_LISTS), now))
+            .read_back(core.layout.ready.clone(), Page::by_name(lists + self.skipped))
+            .read_back(core.layout.later.clone(), self.window.page(None, lists.max(Wanted::LATER_LISTS), now))
     }
 
     fn on_answered(

@@ -11,7 +11,7 @@ use super::{Core, Outputs, Purpose, Reply};
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Page, Txn};
 use crate::time::Instant;
-use crate::work_set::record::{Keys, Stage};
+use crate::work_set::record::{Layout, Stage};
 
 /// The ids of the dead letters that were in the way of a commit.
 #[derive(Debug, Default)]
@@ -27,16 +27,16 @@ pub(super) enum Step {
 
 impl OrphanLetters {
     /// Notes the dead letters that the conflict of any part names.
-    pub(super) fn notice(&mut self, conflict: &Conflict, keys: &Keys) {
-        let letters = conflict.keys.iter().filter(|key| *key.collection() == keys.dead);
+    pub(super) fn notice(&mut self, conflict: &Conflict, layout: &Layout) {
+        let letters = conflict.keys.iter().filter(|key| *key.collection() == layout.dead);
         self.0.extend(letters.map(|key| key.name().clone()));
     }
 
     pub(super) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
         let Some(id) = self.0.pop_first() else { return false };
         let txn = Txn::new()
-            .read_back(core.keys.items.clone(), Page::only(id.clone()))
-            .read_back(core.keys.dead.clone(), Page::only(id.clone()));
+            .read_back(core.layout.items.clone(), Page::only(id.clone()))
+            .read_back(core.layout.dead.clone(), Page::only(id.clone()));
         core.send(Purpose::OrphanLetter(Step::Read(id)), txn, out);
         true
     }
@@ -57,7 +57,7 @@ impl OrphanLetters {
         let txn = match found_items(committed).remove(&id) {
             Some((_, record)) if matches!(record.stage, Stage::Dead { .. }) => return,
             Some((stamp, _)) => Txn::new().unchanged(stamp),
-            None => Txn::new().absent(core.keys.items.key(id)),
+            None => Txn::new().absent(core.layout.items.key(id)),
         };
         core.send(Purpose::OrphanLetter(Step::Delete), txn.delete(letter.stamp().clone()), out);
     }

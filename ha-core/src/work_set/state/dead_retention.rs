@@ -55,8 +55,8 @@ impl DeadRetention {
             return false;
         }
         // Each dead letter has two entries, and a third if it blocks a key.
-        let letters = core.limits.items / if core.keys.has_keys() { 3 } else { 2 };
-        let txn = Txn::new().read_back(core.keys.dead.clone(), Page::oldest(letters));
+        let letters = core.limits.items / if core.layout.has_keys() { 3 } else { 2 };
+        let txn = Txn::new().read_back(core.layout.dead.clone(), Page::oldest(letters));
         core.send(Purpose::DeadRetention(Step::ReadLetters), txn, out);
         true
     }
@@ -77,8 +77,8 @@ impl DeadRetention {
                     return self.rest(retention(core).unwrap_or_default(), core, context.now);
                 }
                 let ids = || letters.iter().map(|it| it.key().name());
-                let mut txn = read_items(Txn::new(), &core.keys, ids());
-                if let Some(Queues { blocked, .. }) = core.keys.queues() {
+                let mut txn = read_items(Txn::new(), &core.layout, ids());
+                if let Some(Queues { blocked, .. }) = core.layout.queues() {
                     txn = ids().fold(txn, |txn, id| txn.read_back(blocked.clone(), Page::only(id.clone())));
                 }
                 core.send(Purpose::DeadRetention(Step::ReadItems(letters)), txn, out);
@@ -140,7 +140,7 @@ impl DeadRetention {
     /// The workers wake one after the other, so that the first does the work for all.
     fn rest(&mut self, span: Duration, core: &Core, now: Instant) {
         self.rests_until =
-            Some(now + span.clamp(REST_MIN, REST_MAX) + Affinity::among_claimers(&core.workers).turn());
+            Some(now + span.clamp(REST_MIN, REST_MAX) + Affinity::among_claimers(&core.workers).delay());
     }
 }
 

@@ -9,8 +9,8 @@
 //! it by deleting the entry. A dispatcher does that also while it is busy with its own items.
 //!
 //! No wake-up is lost, because dispatchers act on a state and not on an event. While a list and an
-//! idle worker both exist, they take turns at waking workers, twice as many in each round. So a
-//! frozen dispatcher or idle worker delays an item by one turn.
+//! idle worker both exist, they wake workers one after the other, twice as many in each round. So a
+//! frozen dispatcher or idle worker delays an item by one [`CLAIM_TIME`].
 //!
 //! Nothing here decides which worker gets an item. If a rollback restores an entry in `idle`, that
 //! wastes one wake-up.
@@ -41,7 +41,7 @@ const DISPATCHERS_TO_SLEEP: usize = DISPATCHERS_MIN - 1;
 /// The mean time between two volunteers, so that one vacancy gets one volunteer.
 const VOLUNTEER_GAP: Duration = Duration::from_millis(20);
 /// How long a woken worker has for its claim, before the next dispatcher wakes another one.
-const TURN: Duration = Duration::from_millis(100);
+const CLAIM_TIME: Duration = Duration::from_millis(100);
 /// A dispatcher resigns after this long without a caller or a claim. Its handles may be gone.
 const RESIGN_AFTER: Duration = Duration::from_secs(30);
 /// A worker that could not sleep or volunteer watches `ready` by itself for this long.
@@ -138,8 +138,10 @@ impl Dispatch {
     }
 
     pub(super) fn next_wake(&self) -> Option<Instant> {
-        let of_duty =
-            self.duty.iter().flat_map(|duty| duty.lists.values().map(|turn| turn.at).chain(duty.later.at()));
+        let of_duty = self
+            .duty
+            .iter()
+            .flat_map(|duty| duty.lists.values().map(|wake_up| wake_up.at).chain(duty.later.at()));
         of_duty.chain([self.volunteer, self.resign, self.refused].into_iter().filter_map(Timer::at)).min()
     }
 
@@ -170,7 +172,8 @@ impl Dispatch {
     }
 
     fn note_worker(&mut self, entry: &Entry, core: &Core) {
-        let serves = |worker: Worker| worker.is_dispatcher && worker.dispatches_keys == core.keys.has_keys();
+        let serves =
+            |worker: Worker| worker.is_dispatcher && worker.dispatches_keys == core.layout.has_keys();
         if Worker::decode(entry.value()).is_some_and(serves) {
             self.dispatchers.insert(entry.key().name().clone());
         } else {
@@ -182,9 +185,9 @@ impl Dispatch {
     /// `later`.
     pub(super) fn on_fleet_changed(&mut self, announces_delay: bool, core: &Core, now: Instant) {
         self.is_large_fleet = core.workers.claimers().nth(SMALL_FLEET).is_some();
-        let own_turn = now + turns(self.rota(core).rank);
+        let own_time = now + claim_times(self.rota(core).rank);
         if announces_delay && let Some(duty) = &mut self.duty {
-            duty.later.not_after(own_turn);
+            duty.later.not_after(own_time);
         }
     }
 
@@ -234,12 +237,12 @@ impl Dispatch {
         let own_demand = if may_claim { claimer.demand(core).items } else { 0 };
         let rota = self.rota(core);
         let duty = self.duty.get_or_insert_with(|| {
-            let target = WatchTarget::Collection(core.keys.idle.clone());
+            let target = WatchTarget::Collection(core.layout.idle.clone());
             out.push(Output::Watch { watch_id: IDLE_WATCH, target });
             Duty { later: Timer::Due, ..Duty::default() }
         });
         duty.later.tick(now);
-        if duty.take_turns(own_demand, rota, now) {
+        if duty.run_wake_ups(own_demand, rota, now) {
             claimer.search_again();
         }
     }
@@ -271,7 +274,7 @@ impl Dispatch {
     pub(super) fn assign_ready_lists(&mut self, core: &Core, claimer: &mut Claimer, now: Instant) {
         let rota = self.rota(core);
         if let Some(duty) = &mut self.duty {
-            duty.plan_turns(claimer.ready_lists(), rota, now);
+            duty.plan_wake_ups(claimer.ready_lists(), rota, now);
         }
         if self.has_idle_workers() && !core.workers.lacks_items {
             claimer.ignore_ready_lists();
@@ -345,7 +348,7 @@ impl Dispatch {
         let is_open = !core.is_shutting_down();
         let claims = claimer.is_worker(core).filter(|_| is_open).unwrap_or(me.record.claims);
         let is_dispatcher = is_dispatcher && is_open && claims;
-        let dispatches_keys = is_dispatcher && core.keys.has_keys();
+        let dispatches_keys = is_dispatcher && core.layout.has_keys();
         let record =
             Worker { claims, is_dispatcher, dispatches_keys, keeping: core.workers.keeping, ..me.record };
         (record != me.record)
@@ -373,7 +376,7 @@ impl Dispatch {
             return (!may_sleep()).then(|| (Step::GetUp, Txn::new().delete(own.clone())));
         }
         let session = core.session.id().filter(|_| claimer.is_waiting() && may_sleep())?;
-        let key = core.keys.idle.key(unique_name(session, context));
+        let key = core.layout.idle.key(unique_name(session, context));
         let value = IdleWorker { wanted: claimer.demand(core).items }.encode();
         Some((Step::FallAsleep, Txn::new().create_owned(key, value, Naming::Unique)))
     }
@@ -404,7 +407,7 @@ impl Dispatch {
                     self.sleep = Sleep::Asleep(entry);
                 }
             }
-            // The store may be full. Waiting must not turn into polling then.
+            // The store may be full. Waiting must not wake_up into polling then.
             (Step::Announce(_) | Step::FallAsleep, Reply::Failed(_)) => {
                 self.refused = Timer::At(now + AFTER_REFUSAL);
             }
@@ -467,7 +470,7 @@ struct Duty {
     /// The entries of the idle workers.
     idle: View,
     /// The lists in `ready`, while there are idle workers.
-    lists: BTreeMap<Name, ListTurn>,
+    lists: BTreeMap<Name, WakeUp>,
     /// For how many items workers are to be woken.
     unassigned: usize,
     /// When to read `later`.
@@ -476,9 +479,9 @@ struct Duty {
     later_round: u32,
 }
 
-/// The next turn of this dispatcher on one list.
+/// When this dispatcher next wakes workers for one list.
 #[derive(Debug)]
-struct ListTurn {
+struct WakeUp {
     at: Instant,
     round: u32,
     items: usize,
@@ -487,7 +490,7 @@ struct ListTurn {
     is_own: bool,
 }
 
-/// The position of this process among the dispatchers, which take turns.
+/// The position of this process among the dispatchers, which act one after the other.
 #[derive(Clone, Copy)]
 struct Rota {
     rank: usize,
@@ -495,8 +498,8 @@ struct Rota {
 }
 
 impl Duty {
-    /// Gives each new list a turn. A hash of its name decides which dispatcher is first.
-    fn plan_turns<'a>(&mut self, ready: impl Iterator<Item = &'a Entry>, rota: Rota, now: Instant) {
+    /// Plans a wake-up for each new list. A hash of its name decides which dispatcher is first.
+    fn plan_wake_ups<'a>(&mut self, ready: impl Iterator<Item = &'a Entry>, rota: Rota, now: Instant) {
         let mut before = std::mem::take(&mut self.lists);
         let (rank, dispatchers, idle) = (rota.rank as u64, rota.of as u64, self.idle.len() as u64);
         if idle == 0 {
@@ -505,27 +508,28 @@ impl Duty {
         }
         for entry in ready {
             let name = entry.key().name();
-            let mut turn = before.remove(name).unwrap_or_else(|| {
+            let mut wake_up = before.remove(name).unwrap_or_else(|| {
                 let drawn = hash(name.as_str().as_bytes(), 0);
                 let ahead = (rank + drawn % dispatchers) % dispatchers;
                 let is_own = ahead == 0 && drawn / dispatchers % (dispatchers + idle) < dispatchers;
-                ListTurn { at: now + turns(ahead as usize), round: 0, items: 0, is_own }
+                WakeUp { at: now + claim_times(ahead as usize), round: 0, items: 0, is_own }
             });
             // An unreadable list needs a worker too, which deletes it.
-            turn.items = Candidate::ready(entry).items.max(1);
-            self.lists.insert(name.clone(), turn);
+            wake_up.items = Candidate::ready(entry).items.max(1);
+            self.lists.insert(name.clone(), wake_up);
         }
     }
 
-    /// Takes the turns that are due. Returns whether this process keeps some items for its own
+    /// Runs the wake-ups that are due. Returns whether this process keeps some items for its own
     /// callers, which want `own_demand` items.
-    fn take_turns(&mut self, own_demand: usize, rota: Rota, now: Instant) -> bool {
+    fn run_wake_ups(&mut self, own_demand: usize, rota: Rota, now: Instant) -> bool {
         let mut kept = 0;
-        for turn in self.lists.values_mut().filter(|turn| turn.at <= now) {
-            let own = if std::mem::take(&mut turn.is_own) { turn.items.min(own_demand - kept) } else { 0 };
+        for wake_up in self.lists.values_mut().filter(|wake_up| wake_up.at <= now) {
+            let own =
+                if std::mem::take(&mut wake_up.is_own) { wake_up.items.min(own_demand - kept) } else { 0 };
             kept += own;
-            self.unassigned = self.unassigned.saturating_add(doubled(turn.items - own, turn.round));
-            (turn.at, turn.round) = (now + turns(rota.of), turn.round.saturating_add(1));
+            self.unassigned = self.unassigned.saturating_add(doubled(wake_up.items - own, wake_up.round));
+            (wake_up.at, wake_up.round) = (now + claim_times(rota.of), wake_up.round.saturating_add(1));
         }
         kept > 0
     }
@@ -560,7 +564,7 @@ impl Duty {
             return None;
         }
         self.later = Timer::Off;
-        Some((Step::ReadLater, Txn::new().read_back(core.keys.later.clone(), Page::by_name(LATER_LISTS))))
+        Some((Step::ReadLater, Txn::new().read_back(core.layout.later.clone(), Page::by_name(LATER_LISTS))))
     }
 
     /// Has workers woken for the delayed items that are due, and sets the timer for the next one.
@@ -574,12 +578,12 @@ impl Duty {
             let items = due.iter().map(|list| list.items.max(1)).sum();
             self.unassigned = self.unassigned.saturating_add(doubled(items, self.later_round));
             self.later_round = self.later_round.saturating_add(1);
-            self.later.not_after(context.now + turns(rota.of));
+            self.later.not_after(context.now + claim_times(rota.of));
         }
         let times = waiting.iter().map(|list| list.due).chain(core.workers.next_announced(now));
         // A name without a time is never due.
         if let Some(first) = times.min().filter(|due| *due != u64::MAX) {
-            self.later.not_after(context.now + Duration::from_millis(first - now) + turns(rota.rank));
+            self.later.not_after(context.now + Duration::from_millis(first - now) + claim_times(rota.rank));
         }
     }
 }
@@ -629,8 +633,8 @@ fn dispatchers_wanted(core: &Core) -> usize {
     (core.workers.view().len().max(1).ilog2() as usize).max(DISPATCHERS_MIN)
 }
 
-fn turns(count: usize) -> Duration {
-    TURN.saturating_mul(u32::try_from(count).unwrap_or(u32::MAX))
+fn claim_times(count: usize) -> Duration {
+    CLAIM_TIME.saturating_mul(u32::try_from(count).unwrap_or(u32::MAX))
 }
 
 fn doubled(items: usize, rounds: u32) -> usize {

@@ -35,7 +35,7 @@ use crate::work_set::item::Status;
 use crate::work_set::lists::{Cancellations, List};
 use crate::work_set::options::Retention;
 use crate::work_set::queues::InQueue;
-use crate::work_set::record::{Counted, Keys, Record, Stage};
+use crate::work_set::record::{Counted, Layout, Record, Stage};
 use crate::work_set::settings::has_no_keys;
 
 /// The pause after the first recall of an item. It doubles each time.
@@ -216,13 +216,13 @@ impl Editor {
         }
         let call = &self.calls[0];
         let ids = call.next_ids(core);
-        let mut txn = read_items(Txn::new(), &core.keys, ids);
-        for collection in [&core.keys.dead].into_iter().chain(core.keys.queues().map(|it| &it.blocked)) {
+        let mut txn = read_items(Txn::new(), &core.layout, ids);
+        for collection in [&core.layout.dead].into_iter().chain(core.layout.queues().map(|it| &it.blocked)) {
             txn = ids.iter().fold(txn, |txn, id| txn.read_back(collection.clone(), Page::only(id.clone())));
         }
-        txn = read_settings(txn, &core.keys);
+        txn = read_settings(txn, &core.layout);
         if call.edit.concerns_open_items() {
-            let key = &core.keys.cancellations;
+            let key = &core.layout.cancellations;
             txn = txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
         }
         core.send(Purpose::Edit(Step::ReadItems), txn, out);
@@ -303,7 +303,7 @@ impl Editor {
         let batch =
             Batch { items: found_items(committed), letters, blocked, lists: Vec::new(), cancellations };
         let keys = call.edit.keys(&batch.items);
-        if !keys.is_empty() && !core.keys.has_keys() {
+        if !keys.is_empty() && !core.layout.has_keys() {
             return self.fail_first(&has_no_keys("replace an item of", &core.name), out);
         }
         if let Some(error) = call.edit.drops_key(&batch.items) {
@@ -311,7 +311,7 @@ impl Editor {
         }
         // Only its list shows whether an open item is claimed. An edit also takes the id out of it.
         let list_of = |(_, record): &(Stamp, Record)| match record.stage {
-            Stage::Open { due } => Some((core.keys.lists(due), record.list.clone()?)),
+            Stage::Open { due } => Some((core.layout.lists(due), record.list.clone()?)),
             _ => None,
         };
         let open = batch.items.values().filter(|_| call.edit.concerns_open_items());
@@ -323,7 +323,7 @@ impl Editor {
         for (collection, name) in lists {
             txn = txn.read_back(collection.clone(), Page::only(name));
         }
-        let txn = Tails::read(txn, &core.keys, &keys);
+        let txn = Tails::read(txn, &core.layout, &keys);
         core.send(Purpose::Edit(Step::ReadLists(batch, keys.into_iter().collect())), txn, out);
     }
 
@@ -339,7 +339,7 @@ impl Editor {
         let (Some(call), Some(mut draft)) = (self.calls.front_mut(), draft) else { return };
         let recalls = call.edit.recalls(&batch.items);
         let found =
-            batch.write(&call.edit, call.next_ids(core), &core.keys, millis(context.wall), &mut draft);
+            batch.write(&call.edit, call.next_ids(core), &core.layout, millis(context.wall), &mut draft);
         if draft.is_empty() {
             call.found.extend(found);
             return;
@@ -376,7 +376,7 @@ impl Batch {
         mut self,
         edit: &Edit,
         ids: &[Name],
-        keys: &Keys,
+        layout: &Layout,
         now: u64,
         draft: &mut Draft<'_>,
     ) -> Vec<Option<Status>> {
@@ -425,7 +425,7 @@ impl Batch {
         if let Edit::Cancel(retention) = edit {
             draft.keep_done_for(*retention);
         }
-        self.announce_cancellations(interrupted, keys, draft);
+        self.announce_cancellations(interrupted, layout, draft);
         found
     }
 
@@ -459,14 +459,14 @@ impl Batch {
     }
 
     /// Names claimed items to their workers: see [`cancel`](super::cancel).
-    fn announce_cancellations(&self, ids: Vec<Name>, keys: &Keys, draft: &mut Draft<'_>) {
+    fn announce_cancellations(&self, ids: Vec<Name>, layout: &Layout, draft: &mut Draft<'_>) {
         if ids.is_empty() {
             return;
         }
         let before = self.cancellations.as_ref();
         let count = before.and_then(|entry| Cancellations::decode(entry.value())).map_or(0, |it| it.count);
         let value = Cancellations { count: count.wrapping_add(1), ids }.encode();
-        draft.put(&keys.cancellations, before.map(Entry::stamp), value);
+        draft.put(&layout.cancellations, before.map(Entry::stamp), value);
     }
 }
 
@@ -488,7 +488,7 @@ impl Call {
     /// key it may need two more.
     fn next_ids(&self, core: &Core) -> &[Name] {
         let rest = self.ids.get(self.found.len()..).unwrap_or_default();
-        let entries = if core.keys.has_keys() { 5 } else { 3 };
+        let entries = if core.layout.has_keys() { 5 } else { 3 };
         &rest[..rest.len().min((core.limits.items / entries).max(1))]
     }
 

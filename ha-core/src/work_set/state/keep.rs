@@ -163,7 +163,7 @@ impl Keeper {
             && let Some(want) = self.wants.pop_front()
         {
             let (due, has_keys) =
-                (Vec::from_iter(core.held.due_by(now).take(want.limit)), core.keys.has_keys());
+                (Vec::from_iter(core.held.due_by(now).take(want.limit)), core.layout.has_keys());
             let claims =
                 due.into_iter().filter_map(|claim| core.held.begin_poll(claim, want.policy, has_keys));
             out.push(Output::Deliver(Delivery::Due { want, claims: claims.collect() }));

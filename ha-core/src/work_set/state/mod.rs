@@ -116,7 +116,7 @@ use workers::{Joining, OwnWrites, Workers};
 use super::claim::Settled;
 use super::item::Status;
 use super::options::{Policy, Retention};
-use super::record::{Keys, Record};
+use super::record::{Layout, Record};
 use super::settings::has_keys;
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
@@ -247,7 +247,7 @@ struct Core {
     name: Name,
     /// The node of this process.
     node: Name,
-    keys: Keys,
+    layout: Layout,
     limits: Limits,
     session: SessionState,
     /// Whether a shutdown has begun. The process claims nothing more, but can still add and edit.
@@ -444,7 +444,7 @@ impl State {
     pub(super) fn new(name: Name, node: Name, capabilities: &Capabilities) -> Self {
         let core = Core::new(name, node, capabilities);
         Self {
-            claimer: Claimer::new(&core.keys, capabilities),
+            claimer: Claimer::new(&core.layout, capabilities),
             core,
             turn: 0,
             adder: Adder::default(),
@@ -556,25 +556,25 @@ impl State {
     }
 
     fn on_conflict(&mut self, purpose: &Purpose, conflict: &Conflict) {
-        let Core { keys, workers, held, reserver, .. } = &mut self.core;
+        let Core { layout, workers, held, reserver, .. } = &mut self.core;
         // A claim that misses the worker's entry also ends all claims. The claimer does that.
         let is_claim = match purpose {
             Purpose::Claim(step) => step.is_claim(),
             other => matches!(other, Purpose::SettleAndTake(_)),
         };
-        let is_own_tally = workers.is_own_entry_in(conflict, &keys.tallies);
-        if is_own_tally || (!is_claim && workers.is_own_entry_in(conflict, &keys.workers)) {
+        let is_own_tally = workers.is_own_entry_in(conflict, &layout.tallies);
+        if is_own_tally || (!is_claim && workers.is_own_entry_in(conflict, &layout.workers)) {
             // Only this process may write those entries. It joins again under another name.
             workers.me = None;
             held.doubt_lists();
             self.rescuer.notice_doubts(held);
         }
         if matches!(purpose, Purpose::Add(_) | Purpose::Edit(_) | Purpose::Adopt(_) | Purpose::Settle(_)) {
-            reserver.on_conflict(conflict, keys);
+            reserver.on_conflict(conflict, layout);
             // Only a join reads again whether the work-set has keys.
-            workers.me.take_if(|_| conflict.keys.contains(&keys.settings));
+            workers.me.take_if(|_| conflict.keys.contains(&layout.settings));
         }
-        self.orphan_letters.notice(conflict, keys);
+        self.orphan_letters.notice(conflict, layout);
     }
 
     /// Passes a reply to the part that has sent the request.
@@ -663,10 +663,10 @@ impl State {
 
     /// Changes to the collections of a work-set with or without keys. That happens only at a join.
     fn use_keys(&mut self, has_keys: bool, out: &mut Outputs) {
-        if has_keys == self.core.keys.has_keys() {
+        if has_keys == self.core.layout.has_keys() {
             return;
         }
-        self.core.keys = Keys::of(&self.core.name, has_keys);
+        self.core.layout = Layout::of(&self.core.name, has_keys);
         // Keys are enabled only without items. A claim that has raced with that is of a stray.
         self.core.held.lose_all(LossReason::Removed, out);
         self.core.turns.clear();
@@ -790,7 +790,7 @@ impl State {
             self.core.workers.watch(out);
             self.core.control.watch(out);
         }
-        self.adopter.watch(self.core.keys.has_keys() && self.core.control.is_known(), &self.core, out);
+        self.adopter.watch(self.core.layout.has_keys() && self.core.control.is_known(), &self.core, out);
         self.dispatch.tick(&self.core, &mut self.claimer, now, out);
         self.watch_ready(out);
         let may_send = self.core.pending.is_empty() && !self.core.session.is_backing_off();
@@ -822,7 +822,7 @@ impl State {
                         _ => may_claim && settler.keeps_up() && claimer.send(core, context, out),
                     }
             }
-            Turn::Queues if !core.keys.has_keys() => false,
+            Turn::Queues if !core.layout.has_keys() => false,
             Turn::Queues => {
                 let is_asleep = dispatch.is_asleep(core, claimer);
                 let has_calls = !(self.adder.is_empty() && self.editor.is_empty() && settler.is_empty());
@@ -850,7 +850,7 @@ impl State {
             return false;
         }
         let (joining, txn) = self.core.workers.join(session, !self.claimer.is_empty(), context);
-        let txn = read_settings(txn, &self.core.keys);
+        let txn = read_settings(txn, &self.core.layout);
         self.core.send(Purpose::Join(joining), txn, out);
         true
     }
@@ -907,13 +907,13 @@ impl State {
 
 impl Core {
     fn new(name: Name, node: Name, capabilities: &Capabilities) -> Self {
-        let keys = Keys::new(&name);
+        let layout = Layout::new(&name);
         Self {
-            workers: Workers::new(keys.workers.clone()),
-            control: Control::new(keys.settings.clone()),
+            workers: Workers::new(layout.workers.clone()),
+            control: Control::new(layout.settings.clone()),
             name,
             node,
-            keys,
+            layout,
             limits: Limits::of(capabilities),
             session: SessionState::default(),
             is_finishing: false,
@@ -932,7 +932,7 @@ impl Core {
     /// Takes note of the entries that a commit has written for this process.
     fn on_written(&mut self, writes: &OwnWrites, committed: &Committed) {
         self.workers.on_written(writes, committed);
-        self.reserver.on_written(committed, &self.keys);
+        self.reserver.on_written(committed, &self.layout);
         self.must_sweep |= writes.has_parked;
         if let Some((at, turns)) = &writes.turns
             && let Some(Some(stamp)) = committed.stamps.get(*at)
@@ -944,20 +944,20 @@ impl Core {
     /// Blocked turns may be free now. If keys were enabled, the process joins again.
     fn on_settings_changed(&mut self) {
         self.must_sweep = true;
-        self.workers.me.take_if(|_| self.control.has_keys() != self.keys.has_keys());
+        self.workers.me.take_if(|_| self.control.has_keys() != self.layout.has_keys());
     }
 
     /// Whether the `settings` that were just read agree with this process on keys. If not, it joins
     /// again.
     fn confirm_keys(&mut self, settings: &Listing) -> bool {
-        let is_right = has_keys(settings.entries().first()) == self.keys.has_keys();
+        let is_right = has_keys(settings.entries().first()) == self.layout.has_keys();
         self.workers.me.take_if(|_| !is_right);
         is_right
     }
 
     /// Begins a transaction that writes items. Returns `None` until this process has joined.
     fn draft<'a>(&'a self, context: &'a Context<'_>) -> Option<Draft<'a>> {
-        Some(Draft::new(&self.keys, self.workers.me.as_ref()?, self.limits, context.into()))
+        Some(Draft::new(&self.layout, self.workers.me.as_ref()?, self.limits, context.into()))
     }
 
     fn is_shutting_down(&self) -> bool {

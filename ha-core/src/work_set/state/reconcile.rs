@@ -46,8 +46,8 @@ impl Recheck {
             (Self::Nothing, _) => return false,
             (Self::Worker, Some(name)) => {
                 let txn = Txn::new()
-                    .read_back(core.keys.workers.clone(), Page::only(name.clone()))
-                    .read_back(core.keys.tallies.clone(), Page::only(name.clone()));
+                    .read_back(core.layout.workers.clone(), Page::only(name.clone()))
+                    .read_back(core.layout.tallies.clone(), Page::only(name.clone()));
                 core.send(Purpose::Reconcile(Step::Worker), txn, out);
                 return true;
             }
@@ -125,7 +125,7 @@ fn check_claims(core: &Core, from: u64) -> Option<(Step, Txn)> {
         txn = txn.held(held.stamp.clone());
     }
     for list in &lists {
-        txn = txn.read_back(core.keys.claims.clone(), Page::only(list.clone()));
+        txn = txn.read_back(core.layout.claims.clone(), Page::only(list.clone()));
     }
     (!claims.is_empty()).then_some((Step::Claims { claims, lists }, txn))
 }

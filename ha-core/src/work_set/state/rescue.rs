@@ -172,20 +172,20 @@ impl Rescuer {
         if self.phase == Phase::Rest || !has_joined || (is_asleep && !has_own) {
             return false;
         }
-        let keys = &core.keys;
+        let layout = &core.layout;
         let page = |limit| Page::new(Order::Name { after: self.cursor.clone() }, limit);
         let (action, txn) = if self.phase == Phase::Tallies {
-            (Action::ReadTallies, Txn::new().read_back(keys.tallies.clone(), page(TALLIES)))
+            (Action::ReadTallies, Txn::new().read_back(layout.tallies.clone(), page(TALLIES)))
         } else if let Some(found) = self.found.pop_front() {
             let txn = match found.bundle.len().min(core.limits.items) {
                 // An empty list has no items to read, but the reply leads to its deletion.
-                0 => Txn::new().read_back(keys.claims.clone(), Page::by_name(1)),
-                count => read_items(Txn::new(), keys, found.bundle.items().take(count).map(|(_, id)| id)),
+                0 => Txn::new().read_back(layout.claims.clone(), Page::by_name(1)),
+                count => read_items(Txn::new(), layout, found.bundle.items().take(count).map(|(_, id)| id)),
             };
             (Action::ReadItems(found), txn)
         } else {
             let page = self.only.clone().map_or_else(|| page(LISTS), Page::only);
-            (Action::ReadLists, Txn::new().read_back(keys.claims.clone(), page))
+            (Action::ReadLists, Txn::new().read_back(layout.claims.clone(), page))
         };
         self.commit(action, txn, core, out);
         true
@@ -269,7 +269,7 @@ impl Rescuer {
     fn on_conflict(&mut self, action: Action, conflict: &Conflict, core: &Core, claimer: &mut Claimer) {
         match action {
             Action::TakeBack { worker, .. }
-                if conflict.keys.contains(&core.keys.workers.key(worker.clone())) =>
+                if conflict.keys.contains(&core.layout.workers.key(worker.clone())) =>
             {
                 self.found.retain(|found| found.worker != worker);
                 self.cursor = self.cursor.take().max(Some(behind(&worker)));
@@ -375,7 +375,7 @@ impl Rescuer {
                 continue;
             }
             draft.delete(entry.stamp());
-            draft.require_absent(core.keys.workers.key(name.clone()));
+            draft.require_absent(core.layout.workers.key(name.clone()));
             draft.inherit(Tally::decode(entry.value()).unwrap_or_default());
         }
         self.cursor = tallies.entries().last().map(|entry| entry.key().name().clone());
@@ -458,5 +458,5 @@ fn require_dead(draft: &mut Draft<'_>, worker: &Name, core: &Core) {
     if planted(Bug::TakenFromTheLiving) {
         return;
     }
-    draft.require_absent(core.keys.workers.key(worker.clone()));
+    draft.require_absent(core.layout.workers.key(worker.clone()));
 }

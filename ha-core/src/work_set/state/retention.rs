@@ -26,7 +26,7 @@ use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
 use crate::work_set::lists::{List, behind_time, retention_of, time_of};
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Keys, Record, Stage, Tally};
+use crate::work_set::record::{Layout, Record, Stage, Tally};
 
 /// The number of lists in a page.
 const LISTS: usize = 8;
@@ -110,23 +110,23 @@ impl Cleaner {
         if !self.is_running || core.workers.me.is_none() {
             return false;
         }
-        let keys = &core.keys;
+        let layout = &core.layout;
         if let Some((stamp, list)) = self.expired.pop_front() {
             self.is_urgent &= !self.expired.is_empty();
             let txn = match list.ids.as_slice() {
                 // An empty list has no items to read, but the reply leads to its deletion.
-                [] => Txn::new().read_back(keys.done.clone(), Page::by_name(1)),
-                ids => read_items(Txn::new(), keys, ids.iter().take(core.limits.items)),
+                [] => Txn::new().read_back(layout.done.clone(), Page::by_name(1)),
+                ids => read_items(Txn::new(), layout, ids.iter().take(core.limits.items)),
             };
             core.send(Purpose::Retention(Step::ReadItems { stamp, list }), txn, out);
             return true;
         }
         let txn = Txn::new()
-            .read_back(keys.done.clone(), Page::by_name(if self.is_behind { LONG_PAGE } else { LISTS }))
-            .read_back(keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
-        let mut txn = read_recent_lists(txn, keys, context);
+            .read_back(layout.done.clone(), Page::by_name(if self.is_behind { LONG_PAGE } else { LISTS }))
+            .read_back(layout.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
+        let mut txn = read_recent_lists(txn, layout, context);
         if let Some(skipped) = &self.skipped {
-            txn = txn.read_back(keys.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
+            txn = txn.read_back(layout.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
         }
         core.send(Purpose::Retention(Step::ReadLists), txn, out);
         true
@@ -288,8 +288,8 @@ impl Known {
         core: &Core,
         context: &Context<'_>,
     ) -> Txn {
-        let txn = read_items(Txn::new(), &core.keys, ids);
-        if core.has_undated { read_recent_lists(txn, &core.keys, context) } else { txn }
+        let txn = read_items(Txn::new(), &core.layout, ids);
+        if core.has_undated { read_recent_lists(txn, &core.layout, context) } else { txn }
     }
 
     /// Returns `None` if the request has to be repeated.
@@ -308,9 +308,9 @@ impl Known {
 }
 
 /// Adds a read of some done lists of the last day. They show the retention of today's workers.
-fn read_recent_lists(txn: Txn, keys: &Keys, context: &Context<'_>) -> Txn {
+fn read_recent_lists(txn: Txn, layout: &Layout, context: &Context<'_>) -> Txn {
     let day_ago = millis(context.wall).saturating_sub(Retention::default().end(0));
-    txn.read_back(keys.done.clone(), Page::after(behind_time(day_ago), LISTS))
+    txn.read_back(layout.done.clone(), Page::after(behind_time(day_ago), LISTS))
 }
 
 /// The longest retention in the names of these lists.

@@ -21,7 +21,7 @@ use crate::spi::{Committed, Listing, Page, Txn, Wanted};
 use crate::work_set::lists::{List, behind_time, time_of};
 use crate::work_set::record::{Counted, Record, Stage};
 
-/// A claim waits for at most this many requests. After that, claiming and sorting take turns.
+/// A claim waits for at most this many requests. After that, claiming and sorting alternate.
 const PATIENCE: u32 = 64;
 /// The number of lists in the first page. Each further page is four times as long.
 const FIRST_PAGE: usize = 16;
@@ -71,7 +71,7 @@ impl Sorter {
         self.has_backlog()
     }
 
-    /// Resumes sorting after a claim has had its turn. More lists may be due before the next claim.
+    /// Resumes sorting after a claim. More lists may be due before the next claim.
     pub(super) fn after_claim(&mut self) {
         self.backlog.take_if(|backlog| backlog.is_over);
         let Some(backlog) = &mut self.backlog else { return };
@@ -81,7 +81,7 @@ impl Sorter {
         (backlog.is_read, backlog.yields) = (false, false);
     }
 
-    /// Builds the next request. Returns `None` if it is the turn of a claim.
+    /// Builds the next request. Returns `None` if a claim comes next.
     pub(super) fn next_request(
         &mut self,
         core: &Core,
@@ -93,14 +93,14 @@ impl Sorter {
         backlog.rewind_if_due(millis(context.wall));
         backlog.requests = backlog.requests.saturating_add(1);
         backlog.yields = backlog.requests >= PATIENCE;
-        let (later, now) = (&core.keys.later, millis(context.wall));
+        let (later, now) = (&core.layout.later, millis(context.wall));
         let txn = Txn::new().read_back(later.clone(), window.page(None, Wanted::LATER_LISTS, now));
         if lists.is_empty() {
             let page = window.page(backlog.cursor.clone(), backlog.page, now);
             return Some((Step::ReadLists, txn.read_back(later.clone(), page)));
         }
         let ids = lists.iter().flat_map(|(_, list)| &list.ids).take(core.limits.items);
-        let txn = read_items(txn, &core.keys, ids);
+        let txn = read_items(txn, &core.layout, ids);
         Some((Step::ReadItems(lists), txn))
     }
 

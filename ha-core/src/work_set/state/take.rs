@@ -23,7 +23,7 @@ use crate::engine::Context;
 use crate::names::{Collection, Key};
 use crate::spi::{Choice, Committed, Operation, Order, Page, Reads, Take, Txn, Wanted};
 use crate::work_set::lists::{Bundle, claims_name};
-use crate::work_set::record::{Keys, Tally, Worker};
+use crate::work_set::record::{Layout, Tally, Worker};
 
 /// The settlements that share the transaction of a take.
 #[derive(Debug, Default)]
@@ -45,10 +45,10 @@ pub(super) fn request(
     settling: Settling,
     context: &Context<'_>,
 ) -> Option<Txn> {
-    let (keys, me) = (&core.keys, core.workers.me.as_ref()?);
+    let (layout, me) = (&core.layout, core.workers.me.as_ref()?);
     let number = context.numbers.fetch_add(1, Ordering::Relaxed);
     let choice = StoreChoice {
-        keys: keys.clone(),
+        layout: layout.clone(),
         me: me.clone(),
         limits: core.limits,
         now: millis(context.wall),
@@ -56,18 +56,18 @@ pub(super) fn request(
         is_sorted,
         change: settling.change,
         number,
-        claim_list: keys.claims.key(claims_name(&me.name, number, demand.terms)),
-        reads_from: [&keys.ready, &keys.later, &keys.items].map(Clone::clone),
+        claim_list: layout.claims.key(claims_name(&me.name, number, demand.terms)),
+        reads_from: [&layout.ready, &layout.later, &layout.items].map(Clone::clone),
     };
     let txn = settling.txn.held(me.stamp.clone()).take(Take::new(choice));
-    let txn = read_settings(txn, keys).read_back(keys.ready.clone(), Page::by_name(1));
-    Some(txn.read_back(keys.later.clone(), Page::by_name(1)))
+    let txn = read_settings(txn, layout).read_back(layout.ready.clone(), Page::by_name(1));
+    Some(txn.read_back(layout.later.clone(), Page::by_name(1)))
 }
 
 /// Turns the answer to [`request`], without the settings, into that of a plain claim. Returns
 /// false, and leaves it as that of a search, if the store has changed no list.
-pub(super) fn into_plain_claim(committed: &mut Committed, keys: &Keys) -> bool {
-    let has_taken = committed.taken.iter().any(|operation| *operation.key().collection() != keys.tallies);
+pub(super) fn into_plain_claim(committed: &mut Committed, layout: &Layout) -> bool {
+    let has_taken = committed.taken.iter().any(|operation| *operation.key().collection() != layout.tallies);
     if has_taken {
         // The reads of the items follow the two reads of lists.
         committed.reads.drain(..committed.reads.len().min(2));
@@ -76,19 +76,19 @@ pub(super) fn into_plain_claim(committed: &mut Committed, keys: &Keys) -> bool {
 }
 
 /// The plan that the store has followed.
-pub(super) fn followed_plan(committed: &Committed, keys: &Keys) -> Plan {
+pub(super) fn followed_plan(committed: &Committed, layout: &Layout) -> Plan {
     let mut plan = Plan::default();
     for (at, operation) in committed.taken.iter().enumerate() {
         let (Operation::Create { value, .. } | Operation::Update { value, .. }) = operation else {
             continue;
         };
         let (collection, name) = (operation.key().collection(), operation.key().name());
-        if *collection == keys.claims {
+        if *collection == layout.claims {
             plan.bundle = Bundle::decode(value).unwrap_or_default();
             plan.list = Some((name.clone(), at));
-        } else if *collection == keys.tallies {
+        } else if *collection == layout.tallies {
             plan.own.tally = Tally::decode(value).map(|tally| (at, tally));
-        } else if *collection == keys.workers {
+        } else if *collection == layout.workers {
             plan.own.worker = Worker::decode(value).map(|worker| (at, worker));
         }
     }
@@ -98,7 +98,7 @@ pub(super) fn followed_plan(committed: &Committed, keys: &Keys) -> Plan {
 /// Everything that the store needs to choose on behalf of this worker.
 #[derive(Debug)]
 struct StoreChoice {
-    keys: Keys,
+    layout: Layout,
     me: Me,
     limits: Limits,
     now: u64,
@@ -121,7 +121,7 @@ impl StoreChoice {
         let (mut lists, mut items, mut after) = (Vec::new(), 0, None);
         let mut takes_suspect = self.demand.takes_suspect;
         loop {
-            let page = reads.page(&self.keys.ready, &Page::new(Order::Name { after }, PAGE));
+            let page = reads.page(&self.layout.ready, &Page::new(Order::Name { after }, PAGE));
             let found = page.entries().iter().map(Candidate::ready);
             for list in found.filter(|list| admits(list, &mut takes_suspect)) {
                 items += list.offers();
@@ -141,7 +141,7 @@ impl StoreChoice {
     fn due(&self, reads: &dyn Reads) -> Option<Vec<Candidate>> {
         let most = self.demand.items.max(Wanted::LATER_LISTS);
         let due_among = |limit| {
-            let page = reads.page(&self.keys.later, &Page::by_name(limit));
+            let page = reads.page(&self.layout.later, &Page::by_name(limit));
             let lists = page.entries().iter().map(Candidate::later);
             lists.take_while(|list| list.is_due(self.now)).collect::<Vec<_>>()
         };
@@ -170,21 +170,21 @@ impl Choice for StoreChoice {
         let chosen = choose(&mut candidates.into(), self.demand.items, self.limits);
         let numbers = AtomicU64::new(self.number);
         let moment = Moment { now: self.now, numbers: &numbers };
-        let mut draft = Draft::new(&self.keys, &self.me, self.limits, moment);
+        let mut draft = Draft::new(&self.layout, &self.me, self.limits, moment);
         draft.inherit(self.change);
         let (txn, _) = plan(draft, &chosen, self.demand);
         txn.into_operations()
     }
 
     fn wanted(&self) -> Wanted {
-        let Self { keys, me, limits, .. } = self;
+        let Self { layout, me, limits, .. } = self;
         let record = Worker { claims: true, ..me.record };
         let mut tally = me.tally;
         tally.add(self.change);
         Wanted {
-            ready: keys.ready.clone(),
-            later: keys.later.clone(),
-            items: keys.items.clone(),
+            ready: layout.ready.clone(),
+            later: layout.later.clone(),
+            items: layout.items.clone(),
             items_max: self.demand.items,
             takes_suspect: self.demand.takes_suspect,
             is_sorted: self.is_sorted,
@@ -193,7 +193,7 @@ impl Choice for StoreChoice {
             now: self.now,
             entry: me.stamp.clone(),
             announcement: (record != me.record).then(|| record.encode()),
-            tally: keys.tallies.key(me.name.clone()),
+            tally: layout.tallies.key(me.name.clone()),
             tally_stamp: me.tally_stamp.clone(),
             counts: [tally.ready, tally.claimed, tally.done, tally.dead],
             is_tally_changed: self.change != Tally::default(),
@@ -202,6 +202,6 @@ impl Choice for StoreChoice {
 
     fn named(&self, record: &[u8]) -> Vec<Key> {
         let bundle = Bundle::decode(record).unwrap_or_default();
-        bundle.items().map(|(_, id)| self.keys.items.key(id.clone())).collect()
+        bundle.items().map(|(_, id)| self.layout.items.key(id.clone())).collect()
     }
 }

@@ -52,8 +52,8 @@ enum Wait {
     No,
     /// The rate has room again at this instant, or its ages are to be saved.
     ForRate(Instant),
-    /// Too many items are claimed. Once the watch shows room, `turn` is when to search again.
-    ForRoom { turn: Option<Instant> },
+    /// Too many items are claimed. Once the watch shows room, `search_at` is when to search again.
+    ForRoom { search_at: Option<Instant> },
 }
 
 /// The write of the ledger in a claim that is under way, and the index of its first operation.
@@ -110,7 +110,7 @@ impl Throttle {
         let ledger = self.ledger.key();
         self.has_news = false;
         txn.read_back(ledger.collection().clone(), Ledger::page())
-            .read_back(core.keys.tallies.clone(), Page::by_name(Page::MAX_LIMIT))
+            .read_back(core.layout.tallies.clone(), Page::by_name(Page::MAX_LIMIT))
     }
 
     pub(super) fn on_read(&mut self, ledger: &Listing, tallies: &Listing, core: &Core, now: Instant) {
@@ -148,12 +148,12 @@ impl Throttle {
                 self.wait = Wait::ForRate(self.ledger.room_at(rate, 1).min(self.ledger.save_at()));
             }
             None if self.tallies.is_some() => {
-                self.wait = Wait::ForRoom { turn: None };
-                self.plan_turn(core, now);
+                self.wait = Wait::ForRoom { search_at: None };
+                self.plan_search(core, now);
             }
             None => {
-                (self.wait, self.tallies) = (Wait::ForRoom { turn: None }, Some(View::default()));
-                let target = WatchTarget::Collection(core.keys.tallies.clone());
+                (self.wait, self.tallies) = (Wait::ForRoom { search_at: None }, Some(View::default()));
+                let target = WatchTarget::Collection(core.layout.tallies.clone());
                 out.push(Output::Watch { watch_id: TALLY_WATCH, target });
             }
         }
@@ -221,7 +221,7 @@ impl Throttle {
         match self.wait {
             Wait::No => None,
             Wait::ForRate(at) => Some(at),
-            Wait::ForRoom { turn } => turn,
+            Wait::ForRoom { search_at } => search_at,
         }
     }
 
@@ -242,17 +242,17 @@ impl Throttle {
         if let Some(tallies) = &mut self.tallies {
             tallies.apply(event);
             self.has_news = true;
-            self.plan_turn(core, now);
+            self.plan_search(core, now);
         }
     }
 
-    /// The workers take turns at free room. Most see it taken before their turn, and send nothing.
-    fn plan_turn(&mut self, core: &Core, now: Instant) {
-        let (Wait::ForRoom { turn }, Some(tallies)) = (&mut self.wait, &self.tallies) else { return };
+    /// Each worker looks at free room after its own delay. Most see it taken by then, and send nothing.
+    fn plan_search(&mut self, core: &Core, now: Instant) {
+        let (Wait::ForRoom { search_at }, Some(tallies)) = (&mut self.wait, &self.tallies) else { return };
         let most = core.control.settings().max_running.map_or(i64::MAX, i64::from);
         let has_room = self.has_news && Tally::sum(tallies.entries()).claimed < most;
-        *turn =
-            has_room.then(|| turn.unwrap_or_else(|| now + Affinity::among_claimers(&core.workers).turn()));
+        *search_at = has_room
+            .then(|| search_at.unwrap_or_else(|| now + Affinity::among_claimers(&core.workers).delay()));
     }
 
     /// Stops the watch on the tallies, because no item waits for room.

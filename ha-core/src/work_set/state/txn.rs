@@ -23,7 +23,7 @@ use crate::work_set::lists::{
 };
 use crate::work_set::options::Retention;
 use crate::work_set::queues::{InQueue, Place, Turn};
-use crate::work_set::record::{Counted, Keys, Letter, Record, Stage, Tally, Worker};
+use crate::work_set::record::{Counted, Layout, Letter, Record, Stage, Tally, Worker};
 
 /// How much fits into one request.
 #[derive(Clone, Copy, Debug)]
@@ -122,7 +122,7 @@ impl Group {
 /// A transaction that is being built. A method that takes a stamp requires the entry to be
 /// unchanged.
 pub(super) struct Draft<'a> {
-    keys: &'a Keys,
+    layout: &'a Layout,
     me: &'a Me,
     limits: Limits,
     moment: Moment<'a>,
@@ -146,9 +146,9 @@ pub(super) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    pub(super) fn new(keys: &'a Keys, me: &'a Me, limits: Limits, moment: Moment<'a>) -> Self {
+    pub(super) fn new(layout: &'a Layout, me: &'a Me, limits: Limits, moment: Moment<'a>) -> Self {
         Self {
-            keys,
+            layout,
             me,
             limits,
             moment,
@@ -218,7 +218,7 @@ impl<'a> Draft<'a> {
     // Items ---------------------------------------------------------------------------------------
 
     pub(super) fn create_item(&mut self, id: &Name, record: &Record) {
-        let (key, value) = (self.keys.items.key(id.clone()), self.encode(id, record, Position::Last, None));
+        let (key, value) = (self.layout.items.key(id.clone()), self.encode(id, record, Position::Last, None));
         self.txn.push(Operation::Create { key, value, owned: false, naming: Naming::Reusable });
         self.creates_items = true;
     }
@@ -263,7 +263,7 @@ impl<'a> Draft<'a> {
     /// An id may leave a list only under this guard. A rollback after the read can restore an item
     /// that belongs to the list.
     pub(super) fn skip_item(&mut self, id: &Name, stamp: Option<&Stamp>) {
-        let key = self.keys.items.key(id.clone());
+        let key = self.layout.items.key(id.clone());
         self.edit(|txn| match stamp {
             Some(stamp) => txn.unchanged(stamp.clone()),
             None => txn.absent(key),
@@ -324,7 +324,7 @@ impl<'a> Draft<'a> {
     }
 
     fn create_claim_list(&mut self, name: Name, bundle: &Bundle) -> usize {
-        let key = self.keys.claims.key(name);
+        let key = self.layout.claims.key(name);
         self.edit(|txn| {
             txn.held(self.me.stamp.clone()).granting().create_persistent(key, bundle.encode(), Naming::Unique)
         });
@@ -375,13 +375,13 @@ impl<'a> Draft<'a> {
             if planted(Bug::PutOffUnlisted) && due != 0 {
                 continue;
             }
-            let key = self.keys.lists(due).key(name);
+            let key = self.layout.lists(due).key(name);
             self.edit(|txn| txn.create_persistent(key, list.encode(), Naming::Unique));
         }
         if !self.done.ids.is_empty() {
             let name =
                 done_name(self.moment.now, self.retention.unwrap_or_default(), &self.me.name, self.number());
-            let (key, value) = (self.keys.done.key(name), self.done.encode());
+            let (key, value) = (self.layout.done.key(name), self.done.encode());
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
         let mut writes = OwnWrites { kept: self.finish_kept(), ..OwnWrites::default() };
@@ -391,14 +391,14 @@ impl<'a> Draft<'a> {
             // that fails instead: `enable_keys` changes all tallies, and a deletion removes them.
             match &self.me.settings {
                 Some(settings) => self.require_unchanged(settings.clone()),
-                None => self.require_absent(self.keys.settings.clone()),
+                None => self.require_absent(self.layout.settings.clone()),
             }
         }
         if self.change != Tally::default() {
             let mut tally = self.me.tally;
             tally.add(self.change);
             writes.tally = Some((self.txn.operations().len(), tally));
-            let key = self.keys.tallies.key(self.me.name.clone());
+            let key = self.layout.tallies.key(self.me.name.clone());
             self.edit(|txn| match &self.me.tally_stamp {
                 Some(stamp) => txn.update(stamp.clone(), tally.encode()),
                 None => txn.create_persistent(key, tally.encode(), Naming::Unique),
@@ -420,7 +420,7 @@ impl<'a> Draft<'a> {
     }
 
     fn finish_queues(&mut self, writes: &mut OwnWrites) {
-        let Some(queues) = self.keys.queues() else { return };
+        let Some(queues) = self.layout.queues() else { return };
         writes.has_parked = self.queues.has_parked();
         let turns = std::mem::take(&mut self.queues).finish(&mut self.txn, queues);
         if !turns.is_empty() {
@@ -496,7 +496,7 @@ impl<'a> Draft<'a> {
                 self.done.ids.push(id.clone());
             }
             Stage::Dead { at } => {
-                let (key, value) = (self.keys.dead.key(id.clone()), Letter::encode(*at, &record.reason));
+                let (key, value) = (self.layout.dead.key(id.clone()), Letter::encode(*at, &record.reason));
                 self.edit(|txn| txn.create_persistent(key, value, Naming::Reusable));
                 self.steps += 1;
             }
@@ -531,13 +531,13 @@ impl<'a> Draft<'a> {
 pub(super) type Items = BTreeMap<Name, (Stamp, Record)>;
 
 /// Adds a read of each of these items to `txn`.
-pub(super) fn read_items<'a>(txn: Txn, keys: &Keys, ids: impl IntoIterator<Item = &'a Name>) -> Txn {
-    ids.into_iter().fold(txn, |txn, id| txn.read_back(keys.items.clone(), Page::only(id.clone())))
+pub(super) fn read_items<'a>(txn: Txn, layout: &Layout, ids: impl IntoIterator<Item = &'a Name>) -> Txn {
+    ids.into_iter().fold(txn, |txn, id| txn.read_back(layout.items.clone(), Page::only(id.clone())))
 }
 
 /// Adds a read of the work-set's settings to `txn`.
-pub(super) fn read_settings(txn: Txn, keys: &Keys) -> Txn {
-    txn.read_back(keys.settings.collection().clone(), Page::only(keys.settings.name().clone()))
+pub(super) fn read_settings(txn: Txn, layout: &Layout) -> Txn {
+    txn.read_back(layout.settings.collection().clone(), Page::only(layout.settings.name().clone()))
 }
 
 /// The items that [`read_items`] has found. `committed` must have no other reads.

@@ -135,10 +135,10 @@ impl Sequencer {
             let width = core.limits.items >> self.conflicts;
             self.batch = Batch::take(&mut core.turns, width.max(1), core.limits.batch);
         }
-        let (batch, queues) = (self.batch.as_ref()?, core.keys.queues()?);
+        let (batch, queues) = (self.batch.as_ref()?, core.layout.queues()?);
         let Some(ahead) = &batch.ahead else {
             let keys = batch.turns().take(batch.width).map(|turn| &turn.key);
-            return Some((Step::ReadTails, Tails::read(Txn::new(), &core.keys, keys)));
+            return Some((Step::ReadTails, Tails::read(Txn::new(), &core.layout, keys)));
         };
         let mut pages = ahead.iter().filter_map(Ahead::unread_page).peekable();
         if pages.peek().is_some() {
@@ -149,7 +149,7 @@ impl Sequencer {
         if batch.items.is_none() && ahead.iter().any(|it| !it.ids().is_empty()) {
             return Some((
                 Step::ReadItems,
-                read_items(Txn::new(), &core.keys, ahead.iter().flat_map(Ahead::ids)),
+                read_items(Txn::new(), &core.layout, ahead.iter().flat_map(Ahead::ids)),
             ));
         }
         let mut draft = core.draft(context)?;
@@ -163,7 +163,7 @@ impl Sequencer {
         match (step, reply) {
             (Step::ReadTails | Step::ReadPages, Reply::Committed(committed)) => {
                 let depth = if self.has_skipped { (core.limits.items / batch.width).max(1) } else { 1 };
-                batch.ahead = core.keys.queues().map(|queues| batch.find_ahead(committed, queues, depth));
+                batch.ahead = core.layout.queues().map(|queues| batch.find_ahead(committed, queues, depth));
                 self.batch = Some(batch);
             }
             (Step::ReadItems, Reply::Committed(committed)) => {

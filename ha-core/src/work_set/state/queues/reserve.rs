@@ -12,7 +12,7 @@ use std::time::Duration;
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Entry, Naming, Stamp, Txn};
 use crate::time::Instant;
-use crate::work_set::record::Keys;
+use crate::work_set::record::Layout;
 use crate::work_set::state::{Core, Outputs, Purpose, Reply};
 
 /// A key is reserved after this many conflicts in a row.
@@ -45,18 +45,18 @@ pub(in crate::work_set::state) enum Step {
 }
 
 impl Reserver {
-    pub(in crate::work_set::state) fn on_conflict(&mut self, conflict: &Conflict, keys: &Keys) {
+    pub(in crate::work_set::state) fn on_conflict(&mut self, conflict: &Conflict, layout: &Layout) {
         if self.defeats.len() > KEYS_MAX {
             self.defeats.clear();
         }
-        for tail in conflict.keys.iter().filter(|key| keys.is_tail(key)) {
+        for tail in conflict.keys.iter().filter(|key| layout.is_tail(key)) {
             *self.defeats.entry(tail.name().clone()).or_default() += 1;
         }
     }
 
-    pub(in crate::work_set::state) fn on_written(&mut self, committed: &Committed, keys: &Keys) {
-        let written = committed.stamps.iter().take_while(|_| keys.has_keys()).flatten().map(Stamp::key);
-        for tail in written.filter(|key| keys.is_tail(key)) {
+    pub(in crate::work_set::state) fn on_written(&mut self, committed: &Committed, layout: &Layout) {
+        let written = committed.stamps.iter().take_while(|_| layout.has_keys()).flatten().map(Stamp::key);
+        for tail in written.filter(|key| layout.is_tail(key)) {
             self.defeats.remove(tail.name());
             self.end_if(|known| known.own.as_ref() == Some(tail.name()));
         }
@@ -88,7 +88,7 @@ impl Reserver {
         now: Instant,
         out: &mut Outputs,
     ) -> bool {
-        let (reserver, Some(queues)) = (&mut core.reserver, core.keys.queues()) else { return false };
+        let (reserver, Some(queues)) = (&mut core.reserver, core.layout.queues()) else { return false };
         reserver.end_if(|known| known.until <= now || (known.own.is_some() && !has_calls));
         let starved = reserver.defeats.iter().find(|(_, defeats)| **defeats >= DEFEATS);
         let (step, txn) = if let Some(stamp) = reserver.ended.take() {

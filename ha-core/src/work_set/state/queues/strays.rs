@@ -17,7 +17,7 @@ use crate::names::Name;
 use crate::spi::{Change, Committed, Entry, Listing, Page, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::work_set::lists::{Bundle, List, Part, worker_of};
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Counted, Keys, Record, Stage};
+use crate::work_set::record::{Counted, Layout, Record, Stage};
 
 /// The reason of the dead letter that a stray with a known id becomes.
 const REFUSED: &str = "a process of an earlier release has added or replaced an item whose id exists, \
@@ -58,7 +58,7 @@ impl Adopter {
         }
         *self = Self { is_watching: is_wanted, ..Self::default() };
         out.push(if is_wanted {
-            let target = WatchTarget::Collection(Keys::new(&core.name).items);
+            let target = WatchTarget::Collection(Layout::new(&core.name).items);
             Output::Watch { watch_id: STRAY_WATCH, target }
         } else {
             Output::Unwatch { watch_id: STRAY_WATCH }
@@ -83,7 +83,7 @@ impl Adopter {
         if core.workers.me.is_none() || !core.workers.is_known() || !std::mem::take(&mut self.is_due) {
             return false;
         }
-        let plain = Keys::new(&core.name);
+        let plain = Layout::new(&core.name);
         let txn = Txn::new()
             .read_back(plain.ready, Page::by_name(1))
             .read_back(plain.later, Page::by_name(1))
@@ -103,8 +103,8 @@ impl Adopter {
         let next = match (step, reply) {
             (Step::ReadLists, Reply::Committed(committed)) => {
                 let Some(source) = Source::first(&committed, core) else { return };
-                let txn = read_items(Txn::new(), &Keys::new(&core.name), source.next_ids(core));
-                let txn = read_items(txn, &core.keys, source.next_ids(core));
+                let txn = read_items(Txn::new(), &Layout::new(&core.name), source.next_ids(core));
+                let txn = read_items(txn, &core.layout, source.next_ids(core));
                 Some((Step::ReadItems(source), txn))
             }
             (Step::ReadItems(source), Reply::Committed(committed)) => source.write(committed, core, context),
@@ -153,7 +153,7 @@ impl Source {
         let known = committed.reads.split_off(count.min(committed.reads.len()));
         let strays = found_items(committed.clone());
         committed.reads = known;
-        let (known, plain, mut rest) = (found_items(committed), Keys::new(&core.name), Bundle::default());
+        let (known, plain, mut rest) = (found_items(committed), Layout::new(&core.name), Bundle::default());
         let from = if self.worker.is_some() { Counted::Claimed } else { Counted::Ready };
         for (at, (list, id)) in self.bundle.items().enumerate() {
             match strays.get(id) {
@@ -174,7 +174,7 @@ impl Source {
         };
         draft.shorten(&self.stamp, rest);
         if let Some(worker) = self.worker.as_ref().filter(|worker| !core.is_own_name(worker)) {
-            draft.require_absent(core.keys.workers.key(worker.clone()));
+            draft.require_absent(core.layout.workers.key(worker.clone()));
         }
         let (txn, own) = draft.finish();
         Some((Step::Move(own), txn))

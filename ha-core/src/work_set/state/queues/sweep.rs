@@ -61,7 +61,7 @@ impl Sweeper {
     /// Whether a sweep may still find turns. An idle worker does not count departures.
     pub(in crate::work_set::state) fn has_work(&self, core: &Core, is_asleep: bool) -> bool {
         let is_due = core.must_sweep || (self.has_departure && !is_asleep);
-        core.keys.has_keys() && (is_due || self.sweep.is_some())
+        core.layout.has_keys() && (is_due || self.sweep.is_some())
     }
 
     pub(in crate::work_set::state) fn send(
@@ -105,7 +105,7 @@ impl Sweep {
     fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         let page = |after: &Option<Name>, limit| Page::new(Order::Name { after: after.clone() }, limit);
         if !self.unchecked.is_empty() {
-            let txn = Txn::new().read_back(core.keys.claims.clone(), page(&self.last_claim, LISTS));
+            let txn = Txn::new().read_back(core.layout.claims.clone(), page(&self.last_claim, LISTS));
             return Some((Step::ReadClaims, txn));
         }
         self.free.retain(|(_, parked)| parked.list.is_some() || skips_dead_letters(core));
@@ -113,7 +113,7 @@ impl Sweep {
             return self.write(core, context);
         }
         let (Queues { turns, interrupted, blocked, .. }, parked) =
-            (core.keys.queues()?, core.limits.items / 2);
+            (core.layout.queues()?, core.limits.items / 2);
         let mut txn = Txn::new()
             .read_back(turns.clone(), page(&self.last_list, LISTS))
             .read_back(interrupted.clone(), page(&self.last_interrupted, parked));

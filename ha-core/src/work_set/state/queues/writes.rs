@@ -8,7 +8,7 @@ use crate::defects::{Bug, planted};
 use crate::names::Name;
 use crate::spi::{Entry, Listing, Naming, Operation, Page, Stamp, Txn};
 use crate::work_set::queues::{InQueue, PAGE, Parked, Place, Queues, Tail, Turn};
-use crate::work_set::record::Keys;
+use crate::work_set::record::Layout;
 
 /// The tails that a part has read before it adds items, by key. A key without a queue has `None`.
 ///
@@ -21,10 +21,10 @@ impl Tails {
     /// Adds a read of the tail of each of `keys` to `txn`.
     pub(in crate::work_set::state) fn read<'a>(
         txn: Txn,
-        of: &Keys,
+        layout: &Layout,
         keys: impl IntoIterator<Item = &'a Name>,
     ) -> Txn {
-        let Some(queues) = of.queues() else { return txn };
+        let Some(queues) = layout.queues() else { return txn };
         keys.into_iter().fold(txn, |txn, key| txn.read_back(queues.tails.clone(), Page::only(key.clone())))
     }
 

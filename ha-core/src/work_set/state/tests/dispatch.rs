@@ -14,7 +14,7 @@ use crate::work_set::record::{Record, Worker};
 const WORKERS: usize = 12;
 /// The process behind the workers.
 const ADDER: usize = WORKERS;
-const TURN: Duration = Duration::from_millis(100);
+const CLAIM_TIME: Duration = Duration::from_millis(100);
 
 /// Twelve workers that wait for one item each.
 fn idle_fleet() -> Scene<State> {
@@ -63,7 +63,7 @@ fn woken_by(scene: &mut Scene<State>, act: impl FnOnce(&mut Scene<State>)) -> us
     };
     let before = requests(scene);
     act(scene);
-    pass(scene, TURN * 5);
+    pass(scene, CLAIM_TIME * 5);
     requests(scene).into_iter().zip(before).filter(|(after, before)| after != before).count()
 }
 
@@ -92,7 +92,7 @@ fn items_wake_no_more_idle_workers_than_they_need() {
         assert_eq!(holders(&scene), held);
     }
     add(&mut scene, 6..20, 0);
-    pass(&mut scene, TURN);
+    pass(&mut scene, CLAIM_TIME);
     assert_eq!(holders(&scene), WORKERS, "the dispatchers take the rest");
 }
 
@@ -111,7 +111,7 @@ fn a_delayed_item_wakes_one_idle_worker_when_it_is_due() {
 fn a_producer_that_leaves_wakes_no_idle_worker() {
     let mut scene = idle_fleet();
     add(&mut scene, 0..1, 0);
-    pass(&mut scene, TURN);
+    pass(&mut scene, CLAIM_TIME);
     let leave = |scene: &mut Scene<State>| {
         let (session, _) = scene.lose(ADDER);
         scene.store.end(&session);
@@ -129,7 +129,7 @@ fn an_item_passes_frozen_dispatchers_and_idle_workers() {
     add(&mut scene, 0..1, 0);
     for _ in 0..15 {
         settle_without(&mut scene, &frozen);
-        scene.wait(TURN);
+        scene.wait(CLAIM_TIME);
     }
     assert!(scene.holds(idle_workers[0]), "the one idle worker that is not frozen has the item");
 }
@@ -201,7 +201,7 @@ fn an_earlier_name_does_not_stay_a_worker_after_the_runner_has_ended() {
     for caller in [1, 2] {
         scene.processes[0].machine.core.workers.me = None;
         scene.call(0, caller, claim(caller));
-        pass(&mut scene, TURN);
+        pass(&mut scene, CLAIM_TIME);
         scene.say(0, Request::Cancel { caller });
     }
     let claimers = |scene: &Scene<State>| {
@@ -210,7 +210,7 @@ fn an_earlier_name_does_not_stay_a_worker_after_the_runner_has_ended() {
     };
     assert_eq!(claimers(&scene), 2);
     scene.say(0, Request::Retire);
-    pass(&mut scene, TURN);
+    pass(&mut scene, CLAIM_TIME);
     assert_eq!(claimers(&scene), 0);
 }
 
