@@ -52,66 +52,50 @@
 //!
 //! A new part needs a field in [`State`], a variant of [`Purpose`] and a [`Turn`].
 
-mod add;
-mod affinity;
-mod balance;
-mod cancel;
-mod candidate;
 mod claim;
-mod control;
-mod dead_letters;
-mod dead_retention;
-mod defects;
-mod dispatch;
-mod edit;
-mod extend;
-mod held;
-mod keep;
-mod queues;
-mod reconcile;
-mod rescue;
-mod retention;
-mod settle;
-mod sort;
-mod successors;
-mod take;
+mod finish;
+mod keyed;
+mod produce;
+mod shared;
 #[cfg(test)]
 mod tests;
-mod throttle;
-mod txn;
-mod window;
-mod workers;
+mod upkeep;
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use add::Adder;
-pub(super) use add::Existing;
-use cancel::Canceller;
-pub(super) use claim::{Attempts, NewClaim, Want};
-use claim::{Claimer, Peers};
-use control::Control;
-use dead_letters::OrphanLetters;
-use dead_retention::DeadRetention;
-use dispatch::Dispatch;
-pub(super) use edit::Edit;
-use edit::Editor;
-use extend::Extender;
-use held::Holdings;
-use keep::Keeper;
-use queues::reserve::{self, Reserver};
-use queues::strays::{self, Adopter};
-use queues::sweep::{self, Sweeper};
-use queues::{Sequencer, TurnList};
-use reconcile::Recheck;
-use rescue::Rescuer;
-use retention::Cleaner;
-use settle::Settler;
-pub(super) use settle::{Ending, UNSTORED_MAX, Verdict};
-pub(super) use successors::Successors;
-pub(super) use txn::Limits;
-use txn::{Draft, read_settings};
-use workers::{Joining, OwnWrites, Workers};
+use claim::claimer::{self, Claimer, Peers};
+pub(super) use claim::claimer::{Attempts, NewClaim, Want};
+use claim::dispatch;
+use claim::dispatch::Dispatch;
+use finish::cancel::Canceller;
+use finish::extend::Extender;
+use finish::keep::Keeper;
+use finish::settle::Settler;
+pub(super) use finish::settle::{Ending, UNSTORED_MAX, Verdict};
+pub(super) use finish::successors::Successors;
+use finish::{cancel, extend, keep, settle};
+use keyed::reserve::{self, Reserver};
+use keyed::sequence::{self, Sequencer, TurnList};
+use keyed::strays::{self, Adopter};
+use keyed::sweep::{self, Sweeper};
+use produce::add::Adder;
+pub(super) use produce::add::Existing;
+pub(super) use produce::edit::Edit;
+use produce::edit::Editor;
+use produce::{add, edit};
+use shared::control::Control;
+use shared::held::Holdings;
+pub(super) use shared::txn::Limits;
+use shared::txn::{Draft, read_settings};
+use shared::workers;
+use shared::workers::{Joining, OwnWrites, Workers};
+use upkeep::dead_letters::OrphanLetters;
+use upkeep::dead_retention::DeadRetention;
+use upkeep::reconcile::Recheck;
+use upkeep::rescue::Rescuer;
+use upkeep::retention::Cleaner;
+use upkeep::{dead_letters, dead_retention, reconcile, rescue, retention};
 
 use super::claim::Settled;
 use super::item::Status;
@@ -276,7 +260,7 @@ struct Core {
 enum Purpose {
     Join(Joining),
     Add(add::Step),
-    Claim(claim::Step),
+    Claim(claimer::Step),
     Settle(settle::Step),
     /// One request for both the settler and the claimer.
     SettleAndTake(settle::Step),
@@ -289,7 +273,7 @@ enum Purpose {
     OrphanLetter(dead_letters::Step),
     Reconcile(reconcile::Step),
     Dispatch(dispatch::Step),
-    Sequence(queues::Step),
+    Sequence(sequence::Step),
     Sweep(sweep::Step),
     Adopt(strays::Step),
     Reserve(reserve::Step),
@@ -596,7 +580,7 @@ impl State {
             Purpose::SettleAndTake(step) => {
                 let (of_settler, of_claimer) = reply.split();
                 self.on_reply(Purpose::Settle(step), of_settler, context, out);
-                self.on_reply(Purpose::Claim(claim::Step::Take), of_claimer, context, out);
+                self.on_reply(Purpose::Claim(claimer::Step::Take), of_claimer, context, out);
             }
             Purpose::Rescue(step) => self.rescuer.on_reply(step, reply, core, claimer, context, out),
             Purpose::Retention(step) => cleaner.on_reply(step, reply, core, context, out),
@@ -608,7 +592,7 @@ impl State {
             Purpose::Reconcile(step) => self.recheck.on_reply(step, reply, core, context.now, out),
             Purpose::Dispatch(step) => self.dispatch.on_reply(step, reply, core, claimer, context, out),
             Purpose::Sequence(step) => {
-                let has_written = matches!((&step, &reply), (queues::Step::Write(_), Reply::Committed(_)));
+                let has_written = matches!((&step, &reply), (sequence::Step::Write(_), Reply::Committed(_)));
                 self.refuse_after_failure(&reply, out);
                 self.sequencer.on_reply(step, reply, &mut self.core);
                 self.search_for_turns(has_written);

@@ -1,0 +1,127 @@
+//! Ends the claims of items that a process has cancelled or removed.
+//!
+//! Either changes the item, so the claim can change nothing from then on. The same commit names the
+//! item in the entry `control/cancelled`, which all workers watch. A worker that holds a
+//! named item reads it, and ends the grant. Other workers send no request.
+//!
+//! The entry names only the items of the latest commit, and counts the commits. A worker that has
+//! missed one reads all items that it holds.
+//!
+//! A [kept](super::keep) item that is named but unchanged is *recalled*: an editor waits for it.
+//! Earlier releases remove an item without naming it. The polls of a kept item would never notice
+//! that, so a worker also reads those items now and then.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use crate::defects::{Bug, planted};
+use crate::names::Name;
+use crate::session::LossReason;
+use crate::spi::{Stamp, Txn};
+use crate::time::Instant;
+use crate::work_set::lists::Cancellations;
+use crate::work_set::state::shared::txn::{found_items, read_items};
+use crate::work_set::state::{Core, Outputs, Purpose, Reply, pop_if};
+
+/// How often a worker that keeps items reads all of them.
+const RECHECK: Duration = Duration::from_secs(10 * 60);
+
+#[derive(Debug, Default)]
+pub(crate) struct Canceller {
+    /// The entry as it was last seen, with its count.
+    seen: Option<(Stamp, u64)>,
+    /// The items that were named since the last request.
+    named: BTreeSet<Name>,
+    has_missed: bool,
+    /// It needs no timer, because the keeper wakes the machine each second.
+    recheck_at: Option<Instant>,
+    /// The claims of named items. They are read first.
+    urgent: BTreeSet<u64>,
+    /// The claims whose items are still to be read after a missed commit.
+    unchecked: VecDeque<u64>,
+}
+
+/// The claims whose items a request reads.
+#[derive(Debug)]
+pub(crate) struct Step(Vec<u64>);
+
+impl Canceller {
+    /// Notes the items that the watch on `control` shows as cancelled.
+    pub(crate) fn on_control_changed(&mut self, core: &Core) {
+        if planted(Bug::CancellationUntold) {
+            return;
+        }
+        let Some(entry) = core.control.get(&core.layout.cancellations) else { return };
+        if self.seen.as_ref().is_some_and(|(stamp, _)| stamp == entry.stamp()) {
+            return;
+        }
+        let Cancellations { count, ids } = Cancellations::decode(entry.value()).unwrap_or_default();
+        let before = self.seen.take().filter(|(stamp, _)| stamp.is_same_incarnation(entry.stamp()));
+        self.has_missed |= before.map(|(_, before)| before.wrapping_add(1)) != Some(count);
+        self.named.extend(ids);
+        self.seen = Some((entry.stamp().clone(), count));
+    }
+
+    /// No claim is under way during this call. So it also finds one that was cancelled before its
+    /// answer arrived.
+    pub(crate) fn send(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) -> bool {
+        if core.held.kept() > 0 && *self.recheck_at.get_or_insert(now + RECHECK) <= now {
+            (self.has_missed, self.recheck_at) = (true, None);
+        }
+        if !self.named.is_empty() {
+            let named = std::mem::take(&mut self.named);
+            self.urgent.extend(core.held.numbers_of(named.iter()));
+        }
+        self.urgent.retain(|claim| core.held.contains(*claim));
+        while pop_if(&mut self.unchecked, |claim| !core.held.contains(*claim)).is_some() {}
+        // One further pass covers all commits that are missed during a pass.
+        if self.unchecked.is_empty() && std::mem::take(&mut self.has_missed) {
+            self.unchecked.extend(core.held.numbers_where(|_| true));
+        }
+        let others = std::iter::from_fn(|| self.unchecked.pop_front())
+            .filter(|claim| core.held.contains(*claim) && !self.urgent.contains(claim));
+        let claims: Vec<u64> = self.urgent.iter().copied().chain(others).take(core.limits.items).collect();
+        if claims.is_empty() {
+            return false;
+        }
+        let ids = claims.iter().filter_map(|claim| core.held.get(*claim)).map(|held| &held.id);
+        let txn = read_items(Txn::new(), &core.layout, ids);
+        core.send(Purpose::Cancel(Step(claims)), txn, out);
+        true
+    }
+
+    pub(crate) fn on_reply(
+        &mut self,
+        Step(claims): Step,
+        reply: Reply,
+        core: &mut Core,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
+        let items = match reply {
+            Reply::Committed(committed) => found_items(committed),
+            Reply::SessionLost => return,
+            Reply::Conflict(_) | Reply::Failed(_) | Reply::Stale => {
+                core.back_off(now);
+                return self.unchecked.extend(claims.into_iter().filter(|it| !self.urgent.contains(it)));
+            }
+        };
+        for claim in claims {
+            let was_named = self.urgent.remove(&claim) && !planted(Bug::RecallIgnored);
+            let Some(held) = core.held.get(claim) else { continue };
+            let reason = match items.get(&held.id) {
+                Some((stamp, _)) if *stamp == held.stamp => {
+                    if was_named {
+                        core.held.recall(claim);
+                    }
+                    continue;
+                }
+                // Only a cancellation lets another process write a claimed item. It may have been
+                // replaced since.
+                Some((stamp, _)) if stamp.is_same_incarnation(&held.stamp) => LossReason::Cancelled,
+                _ => LossReason::Removed,
+            };
+            core.held.lose(claim, reason, out);
+        }
+    }
+}

@@ -1,0 +1,4 @@
+//! Adds and edits items.
+
+pub(super) mod add;
+pub(super) mod edit;

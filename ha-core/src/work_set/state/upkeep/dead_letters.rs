@@ -1,0 +1,64 @@
+//! Deletes the dead letters of items that are not dead.
+//!
+//! A dead item has a second entry in `dead`, its dead letter. If an operator deletes the item by
+//! hand and the id is added again, that entry is an orphan. It makes the commit fail in which the
+//! new item dies. The deletion requires the item to be as it was read, so a true dead letter stays.
+
+use std::collections::BTreeSet;
+
+use crate::names::Name;
+use crate::spi::{Committed, Conflict, Page, Txn};
+use crate::time::Instant;
+use crate::work_set::record::{Layout, Stage};
+use crate::work_set::state::shared::txn::found_items;
+use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+
+/// The ids of the dead letters that were in the way of a commit.
+#[derive(Debug, Default)]
+pub(crate) struct OrphanLetters(BTreeSet<Name>);
+
+#[derive(Debug)]
+pub(crate) enum Step {
+    /// Reads the item and the dead letter of this id.
+    Read(Name),
+    /// Deletes the dead letter.
+    Delete,
+}
+
+impl OrphanLetters {
+    /// Notes the dead letters that the conflict of any part names.
+    pub(crate) fn notice(&mut self, conflict: &Conflict, layout: &Layout) {
+        let letters = conflict.keys.iter().filter(|key| *key.collection() == layout.dead);
+        self.0.extend(letters.map(|key| key.name().clone()));
+    }
+
+    pub(crate) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+        let Some(id) = self.0.pop_first() else { return false };
+        let txn = Txn::new()
+            .read_back(core.layout.items.clone(), Page::only(id.clone()))
+            .read_back(core.layout.dead.clone(), Page::only(id.clone()));
+        core.send(Purpose::OrphanLetter(Step::Read(id)), txn, out);
+        true
+    }
+
+    pub(crate) fn on_reply(step: Step, reply: Reply, core: &mut Core, now: Instant, out: &mut Outputs) {
+        match (step, reply) {
+            (Step::Read(id), Reply::Committed(committed)) => Self::send_delete(id, committed, core, out),
+            (Step::Read(_), Reply::Conflict(_)) => core.back_off(now),
+            // Nothing is retried here. If the orphan stays, the next conflict names it again.
+            _ => {}
+        }
+    }
+
+    fn send_delete(id: Name, mut committed: Committed, core: &mut Core, out: &mut Outputs) {
+        let Some(letter) = committed.reads.pop().and_then(|listing| listing.into_entries().pop()) else {
+            return;
+        };
+        let txn = match found_items(committed).remove(&id) {
+            Some((_, record)) if matches!(record.stage, Stage::Dead { .. }) => return,
+            Some((stamp, _)) => Txn::new().unchanged(stamp),
+            None => Txn::new().absent(core.layout.items.key(id)),
+        };
+        core.send(Purpose::OrphanLetter(Step::Delete), txn.delete(letter.stamp().clone()), out);
+    }
+}

@@ -1,0 +1,156 @@
+//! Checks the claims of this process after a rollback (P6).
+//!
+//! A claim stands on three entries: the worker entry, the claim list and the item. If the rollback
+//! has lost one of them, another worker can get the item. So the process reads its worker entry,
+//! and then checks its claims in batches. No other part sends a request meanwhile.
+//!
+//! This is safe for the reason that [`Reconciler`](crate::engine::Reconciler) gives: no renewal
+//! extends a grant before the check has ended. The opposite case is a claim that the rollback has
+//! restored. [`rescue`](super::rescue) finds those.
+
+use std::collections::BTreeSet;
+
+use crate::defects::{Bug, planted};
+use crate::engine::Output;
+use crate::names::Name;
+use crate::session::LossReason;
+use crate::spi::{Committed, Conflict, Page, Txn};
+use crate::time::Instant;
+use crate::work_set::record::{Tally, Worker};
+use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+
+/// What has to be checked next.
+#[derive(Debug, Default)]
+pub(crate) enum Recheck {
+    /// No rollback is being handled.
+    #[default]
+    Nothing,
+    /// The worker entry and the tally.
+    Worker,
+    /// The claims from this number on.
+    Claims { from: u64 },
+}
+
+#[derive(Debug)]
+pub(crate) enum Step {
+    /// Reads the worker entry and the tally.
+    Worker,
+    /// Requires the items of these claims to exist, and reads their claim lists.
+    Claims { claims: Vec<u64>, lists: BTreeSet<Name> },
+}
+
+impl Recheck {
+    /// Sends the next check. After the last one, reports that the rollback is handled.
+    pub(crate) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+        let from = match (&*self, core.workers.own_name()) {
+            (Self::Nothing, _) => return false,
+            (Self::Worker, Some(name)) => {
+                let txn = Txn::new()
+                    .read_back(core.layout.workers.clone(), Page::only(name.clone()))
+                    .read_back(core.layout.tallies.clone(), Page::only(name.clone()));
+                core.send(Purpose::Reconcile(Step::Worker), txn, out);
+                return true;
+            }
+            // The process may still hold claims under an earlier name.
+            (Self::Worker, None) => 0,
+            (Self::Claims { from }, _) => *from,
+        };
+        let Some((step, txn)) = check_claims(core, from) else {
+            *self = Self::Nothing;
+            out.push(Output::Reconciled);
+            return false;
+        };
+        *self = Self::Claims { from };
+        core.send(Purpose::Reconcile(step), txn, out);
+        true
+    }
+
+    pub(crate) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
+        match (step, reply) {
+            (Step::Worker, Reply::Committed(committed)) => self.on_worker_read(&committed, core, out),
+            (Step::Worker, Reply::Conflict(_)) => core.back_off(now),
+            (Step::Claims { claims, lists }, Reply::Committed(committed)) => {
+                lose_missing_lists(&lists, &committed, core, out);
+                if let (Self::Claims { from }, Some(last)) = (self, claims.last()) {
+                    *from = last + 1;
+                }
+            }
+            (Step::Claims { claims, .. }, Reply::Conflict(conflict)) => {
+                lose_missing_items(&claims, &conflict, core, out);
+            }
+            (_, Reply::Failed(_)) => *self = Self::Worker,
+            (_, Reply::Stale | Reply::SessionLost) => {}
+        }
+    }
+
+    fn on_worker_read(&mut self, committed: &Committed, core: &mut Core, out: &mut Outputs) {
+        let mut entries = committed.reads.iter().map(|listing| listing.entries().first());
+        let (worker, tally) = (entries.next().flatten(), entries.next().flatten());
+        let Some(me) = &mut core.workers.me else { return };
+        if let Some(worker) = worker.filter(|entry| entry.stamp().is_same_incarnation(&me.stamp)) {
+            // Only this process writes these entries, so it resumes from their stored values.
+            me.stamp = worker.stamp().clone();
+            me.record = Worker::decode(worker.value()).unwrap_or_default();
+            let tally = tally.filter(|entry| *entry.key().name() == me.name);
+            me.tally = tally.and_then(|entry| Tally::decode(entry.value())).unwrap_or_default();
+            me.tally_stamp = tally.map(|entry| entry.stamp().clone());
+        } else {
+            // Other workers take this process for dead, and may rescue its items.
+            core.workers.me = None;
+            core.held.lose_all(LossReason::Forgotten, out);
+        }
+        *self = Self::Claims { from: 0 };
+    }
+}
+
+/// Builds the check of the next claims. Returns `None` if there are no more.
+fn check_claims(core: &Core, from: u64) -> Option<(Step, Txn)> {
+    // A conflict names only the item, so two claims of one id go into different requests.
+    let mut ids = BTreeSet::new();
+    let batch = core.held.iter_from(from).take(core.limits.items);
+    let (mut claims, mut lists, mut txn) = (Vec::new(), BTreeSet::new(), Txn::new());
+    for (claim, held) in batch.take_while(|(_, held)| ids.insert(&held.id)) {
+        claims.push(claim);
+        lists.insert(held.list.clone());
+        if planted(Bug::ForgottenClaimsKept) {
+            continue;
+        }
+        txn = txn.held(held.stamp.clone());
+    }
+    for list in &lists {
+        txn = txn.read_back(core.layout.claims.clone(), Page::only(list.clone()));
+    }
+    (!claims.is_empty()).then_some((Step::Claims { claims, lists }, txn))
+}
+
+/// Ends the claims whose items are gone, because their ids can be added and claimed again. The
+/// next request checks the other claims of the batch.
+fn lose_missing_items(claims: &[u64], conflict: &Conflict, core: &mut Core, out: &mut Outputs) {
+    for &claim in claims {
+        if core.held.get(claim).is_some_and(|held| conflict.keys.contains(held.stamp.key())) {
+            core.held.lose(claim, LossReason::Forgotten, out);
+        }
+    }
+}
+
+/// Ends the claims whose lists are gone. The item cannot show that, because a claim does not write
+/// it.
+fn lose_missing_lists(lists: &BTreeSet<Name>, committed: &Committed, core: &mut Core, out: &mut Outputs) {
+    let entries = committed.reads.iter().map(|listing| listing.entries().first());
+    for (name, entry) in lists.iter().zip(entries) {
+        match (core.held.list_mut(name), entry) {
+            (Some(list), Some(entry)) if entry.stamp().is_same_incarnation(&list.stamp) => {
+                list.stamp = entry.stamp().clone();
+            }
+            _ if planted(Bug::ForgottenClaimsKept) => {}
+            _ => core.held.lose_list(name, LossReason::Forgotten, out),
+        }
+    }
+}

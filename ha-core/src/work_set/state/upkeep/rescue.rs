@@ -1,0 +1,462 @@
+//! Takes back the items of dead workers.
+//!
+//! A *round* begins with each session, and whenever a worker may have left. It pages through the
+//! claim lists, whose names begin with that of their worker. So it skips all lists of a living
+//! worker at once. For a list of a dead worker it reads the items, and opens them in a new list.
+//!
+//! That commit requires the worker's entry to be absent, and the list and its items to be
+//! unchanged. A worker's name is never used again, so a living worker never loses a claim this way.
+//! The round ends by adding the tallies of dead workers to the own one, under the same guard.
+//!
+//! The rescuer also reads the own claim lists that are [in doubt](super::super::shared::held). It gives back the
+//! items in them that this process does not use, without counting an abandoned claim.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use crate::defects::{Bug, planted};
+use crate::engine::Context;
+use crate::names::Name;
+use crate::session::LossReason;
+use crate::spi::{Committed, Conflict, Listing, Order, Page, Stamp, Txn};
+use crate::work_set::history::{AttemptEnd, Occasion};
+use crate::work_set::lists::{Bundle, Terms, behind, is_prefetched, max_abandons_of, worker_of};
+use crate::work_set::record::{Counted, Record, Stage, Tally};
+use crate::work_set::state::claim::affinity::Affinity;
+use crate::work_set::state::claim::claimer::Claimer;
+use crate::work_set::state::shared::held::{ClaimList, Holdings};
+use crate::work_set::state::shared::txn::{Draft, Items, Position, found_items, millis, read_items};
+use crate::work_set::state::shared::workers::{OwnWrites, session_of};
+use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+
+/// The number of claim lists in a page.
+const LISTS: usize = 8;
+/// The number of tallies in a page.
+const TALLIES: usize = 16;
+/// The stored reason of an item that has lost too many workers.
+const DIED: &str = "the workers that had it died";
+
+#[derive(Debug, Default)]
+pub(crate) struct Rescuer {
+    /// The number of the round. A page from an earlier round must not move the cursor.
+    round: u64,
+    phase: Phase,
+    /// The last name that this phase has read.
+    cursor: Option<Name>,
+    /// The lists that are to be taken back.
+    found: VecDeque<Found>,
+    /// Whether this phase has left a list to another worker, or could not finish one.
+    is_incomplete: bool,
+    /// Whether the round includes the own claim lists.
+    includes_own: bool,
+    /// The kept list in doubt, if the round reads only that one.
+    only: Option<Name>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Phase {
+    /// No worker has left since the last round.
+    #[default]
+    Rest,
+    /// Takes back the preferred lists, so that the survivors do not all want the same list.
+    Preferred,
+    /// Takes back all lists that are still there. It repeats until it is complete.
+    All,
+    /// Takes over the tallies.
+    Tallies,
+}
+
+/// A claim list of a dead worker, or an own one that is in doubt.
+#[derive(Debug)]
+struct Found {
+    stamp: Stamp,
+    worker: Name,
+    bundle: Bundle,
+}
+
+#[derive(Debug)]
+pub(crate) struct Step {
+    round: u64,
+    action: Action,
+}
+
+#[derive(Debug)]
+enum Action {
+    /// Reads a page of claim lists.
+    ReadLists,
+    /// Reads as many items of this list as fit into a request.
+    ReadItems(Found),
+    /// Opens the items in a new list, and shortens or deletes the claim list of `worker`.
+    TakeBack {
+        own: OwnWrites,
+        worker: Name,
+        /// An own list that is then no longer in doubt, and the index of its operation.
+        cleared: Option<(Name, usize)>,
+    },
+    /// Reads a page of tallies.
+    ReadTallies,
+    /// Adds tallies to the own one, and deletes them.
+    InheritTallies(OwnWrites),
+}
+
+impl Rescuer {
+    // Rounds --------------------------------------------------------------------------------------
+
+    /// Begins a new round.
+    pub(crate) fn restart(&mut self) {
+        let (round, includes_own) = (self.round + 1, self.includes_own);
+        *self = Self { round, phase: Phase::Preferred, includes_own, ..Self::default() };
+    }
+
+    /// Begins a new round if an own claim list has come into doubt.
+    pub(crate) fn notice_doubts(&mut self, held: &mut Holdings) {
+        if held.take_new_doubts() {
+            self.includes_own = true;
+            self.restart();
+        }
+    }
+
+    /// Begins a new round, because a worker has left or may have.
+    pub(crate) fn on_departure(&mut self) {
+        if !planted(Bug::DeadWorkersKept) {
+            self.restart();
+        }
+    }
+
+    /// A round that reads only this own list.
+    fn round_for(&self, list: Name) -> Self {
+        Self {
+            round: self.round + 1,
+            phase: Phase::All,
+            includes_own: true,
+            only: Some(list),
+            ..Self::default()
+        }
+    }
+
+    /// Whether the round may still make items ready.
+    pub(crate) fn may_find_claims(&self) -> bool {
+        matches!(self.phase, Phase::Preferred | Phase::All)
+    }
+
+    fn next_phase(&mut self, claimer: &mut Claimer) {
+        if let Some(list) = self.only.take() {
+            let again = self.is_incomplete.then(|| self.round_for(list));
+            *self = again.unwrap_or(Self { round: self.round, ..Self::default() });
+            // Non-blocking callers have waited for this.
+            return claimer.search_again();
+        }
+        let phase = match self.phase {
+            Phase::Preferred | Phase::All if self.is_incomplete => Phase::All,
+            Phase::Preferred | Phase::All => {
+                // Non-blocking callers have waited for this.
+                claimer.search_again();
+                Phase::Tallies
+            }
+            Phase::Rest | Phase::Tallies => Phase::Rest,
+        };
+        let includes_own = self.includes_own && phase == Phase::All;
+        *self = Self { round: self.round, phase, includes_own, ..Self::default() };
+    }
+
+    // Requests and replies ------------------------------------------------------------------------
+
+    /// A worker that `is_asleep` leaves dead workers to the dispatchers, until it is woken.
+    pub(crate) fn send(&mut self, core: &mut Core, is_asleep: bool, out: &mut Outputs) -> bool {
+        let has_joined = core.workers.me.is_some() && core.workers.is_known();
+        if self.phase == Phase::Rest
+            && let Some(list) = core.held.pop_doubted()
+        {
+            *self = self.round_for(list);
+        }
+        let has_own = self.includes_own || !core.held.doubted().is_empty();
+        if self.phase == Phase::Rest || !has_joined || (is_asleep && !has_own) {
+            return false;
+        }
+        let layout = &core.layout;
+        let page = |limit| Page::new(Order::Name { after: self.cursor.clone() }, limit);
+        let (action, txn) = if self.phase == Phase::Tallies {
+            (Action::ReadTallies, Txn::new().read_back(layout.tallies.clone(), page(TALLIES)))
+        } else if let Some(found) = self.found.pop_front() {
+            let txn = match found.bundle.len().min(core.limits.items) {
+                // An empty list has no items to read, but the reply leads to its deletion.
+                0 => Txn::new().read_back(layout.claims.clone(), Page::by_name(1)),
+                count => read_items(Txn::new(), layout, found.bundle.items().take(count).map(|(_, id)| id)),
+            };
+            (Action::ReadItems(found), txn)
+        } else {
+            let page = self.only.clone().map_or_else(|| page(LISTS), Page::only);
+            (Action::ReadLists, Txn::new().read_back(layout.claims.clone(), page))
+        };
+        self.commit(action, txn, core, out);
+        true
+    }
+
+    fn commit(&self, action: Action, txn: Txn, core: &mut Core, out: &mut Outputs) {
+        core.send(Purpose::Rescue(Step { round: self.round, action }), txn, out);
+    }
+
+    pub(crate) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        claimer: &mut Claimer,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        match reply {
+            Reply::Committed(committed) => self.on_committed(step, committed, core, claimer, context, out),
+            Reply::Conflict(conflict) if step.round == self.round => {
+                self.on_conflict(step.action, &conflict, core, claimer);
+            }
+            Reply::Failed(error) => {
+                self.restart();
+                // Non-blocking claims wait for the round if there is nothing else, so fail them.
+                if !claimer.has_candidates() {
+                    claimer.refuse_non_blocking(&error, out);
+                }
+            }
+            Reply::Conflict(_) | Reply::Stale | Reply::SessionLost => {}
+        }
+    }
+
+    fn on_committed(
+        &mut self,
+        Step { round, action }: Step,
+        committed: Committed,
+        core: &mut Core,
+        claimer: &mut Claimer,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        match action {
+            Action::ReadLists | Action::ReadTallies if round != self.round => {}
+            Action::ReadLists => {
+                if let Some(lists) = committed.reads.first() {
+                    self.on_lists_read(lists, core, claimer);
+                }
+            }
+            Action::ReadItems(found) => {
+                let items = found_items(committed);
+                // Without their list, these claims would end as removed.
+                core.held.lose_cancelled(&items, out);
+                self.take_back(found, &items, round, core, context, out);
+            }
+            Action::TakeBack { own, cleared, .. } => {
+                core.on_written(&own, &committed);
+                if let Some((list, at)) = cleared {
+                    match committed.stamps.get(at).cloned().flatten() {
+                        Some(stamp) => self.clear_doubt(round, list, stamp, &mut core.held),
+                        // The list was deleted, because other processes have ended all of its
+                        // claims.
+                        None => core.held.lose_list(&list, LossReason::Removed, out),
+                    }
+                }
+                // An interrupted turn may have waited for that.
+                core.must_sweep = true;
+                claimer.search_again();
+            }
+            Action::ReadTallies => {
+                if let Some(tallies) = committed.reads.first() {
+                    self.inherit_tallies(tallies, core, claimer, context, out);
+                }
+            }
+            Action::InheritTallies(own) => core.on_written(&own, &committed),
+        }
+    }
+
+    /// Another worker was faster, or the worker that seemed dead exists.
+    fn on_conflict(&mut self, action: Action, conflict: &Conflict, core: &Core, claimer: &mut Claimer) {
+        match action {
+            Action::TakeBack { worker, .. }
+                if conflict.keys.contains(&core.layout.workers.key(worker.clone())) =>
+            {
+                self.found.retain(|found| found.worker != worker);
+                self.cursor = self.cursor.take().max(Some(behind(&worker)));
+            }
+            Action::TakeBack { .. } => self.is_incomplete = true,
+            Action::InheritTallies(_) => self.next_phase(claimer),
+            Action::ReadLists | Action::ReadItems(_) | Action::ReadTallies => {}
+        }
+    }
+
+    // Claim lists ---------------------------------------------------------------------------------
+
+    /// Notes the lists of a page that are to be taken back.
+    fn on_lists_read(&mut self, lists: &Listing, core: &Core, claimer: &mut Claimer) {
+        if self.only.is_some() && self.cursor.is_some() {
+            return self.next_phase(claimer);
+        }
+        for entry in lists.entries() {
+            let name = entry.key().name();
+            self.cursor = Some(name.clone());
+            let Some(worker) = worker_of(name) else { continue };
+            let is_own = core.is_own_name(&worker);
+            let is_skipped = if is_own { !self.includes_own } else { core.workers.contains(&worker) };
+            if is_skipped {
+                // The next page begins behind all lists of this worker.
+                self.cursor = Some(behind(&worker));
+                return;
+            }
+            if self.phase == Phase::Preferred && !is_own && !Affinity::among_all(&core.workers).contains(name)
+            {
+                self.is_incomplete = true;
+                continue;
+            }
+            if core.held.list(name).is_some_and(|list| list.open.is_some()) {
+                continue;
+            }
+            let bundle = Bundle::decode(entry.value()).unwrap_or_default();
+            self.found.push_back(Found { stamp: entry.stamp().clone(), worker, bundle });
+        }
+        if !lists.has_more() && self.found.is_empty() {
+            self.next_phase(claimer);
+        }
+    }
+
+    /// Sends the write that takes back a list whose `items` were read in `round`.
+    fn take_back(
+        &mut self,
+        found: Found,
+        items: &Items,
+        round: u64,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let Some(mut draft) = core.draft(context) else { return };
+        let (name, is_own) = (found.stamp.key().name().clone(), core.is_own_name(&found.worker));
+        let (rest, is_whole) = found.reopen_items(items, &mut draft, core, millis(context.wall));
+        let clears_doubt = is_own && is_whole;
+        if rest.len() == found.bundle.len() && rest.len() > 0 {
+            // The list stays as it is.
+            if clears_doubt {
+                self.clear_doubt(round, name, found.stamp, &mut core.held);
+            }
+            return;
+        }
+        self.is_incomplete |= !is_whole;
+        let at = draft.shorten(&found.stamp, rest.encode_unless_empty());
+        if !is_own {
+            require_dead(&mut draft, &found.worker, core);
+        }
+        let (txn, own) = draft.finish();
+        let cleared = clears_doubt.then_some((name, at));
+        self.commit(Action::TakeBack { own, worker: found.worker, cleared }, txn, core, out);
+    }
+
+    /// Records that an own list names exactly the claims that this process holds. The proof is
+    /// from `round`, and does not count once a new round has begun or is due.
+    fn clear_doubt(&self, round: u64, list: Name, stamp: Stamp, held: &mut Holdings) {
+        if round == self.round && !held.doubted().contains(&list) {
+            let open = Some(held.open_in(&list));
+            held.put_list(list, ClaimList { stamp, open });
+        }
+    }
+
+    // Tallies -------------------------------------------------------------------------------------
+
+    /// Takes over the tallies of dead workers, so that only living workers have one.
+    fn inherit_tallies(
+        &mut self,
+        tallies: &Listing,
+        core: &mut Core,
+        claimer: &mut Claimer,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let Some(mut draft) = core.draft(context) else { return };
+        for entry in tallies.entries() {
+            let name = entry.key().name();
+            let is_alive = core.workers.own_name() == Some(name)
+                || core.workers.contains(name)
+                || core.is_own_name(name);
+            if is_alive || draft.steps_left() < 4 {
+                continue;
+            }
+            draft.delete(entry.stamp());
+            draft.require_absent(core.layout.workers.key(name.clone()));
+            draft.inherit(Tally::decode(entry.value()).unwrap_or_default());
+        }
+        self.cursor = tallies.entries().last().map(|entry| entry.key().name().clone());
+        if !tallies.has_more() {
+            self.next_phase(claimer);
+        }
+        if !draft.is_empty() {
+            let (txn, own) = draft.finish();
+            self.commit(Action::InheritTallies(own), txn, core, out);
+        }
+    }
+}
+
+impl Found {
+    /// Adds the list's items to `draft`, except those that this process holds.
+    ///
+    /// Returns the ids that stay in the list, and whether all items were read and have fitted.
+    fn reopen_items(&self, items: &Items, draft: &mut Draft<'_>, core: &Core, now: u64) -> (Bundle, bool) {
+        let name = self.stamp.key().name();
+        let held: BTreeSet<&Name> = core.held.in_list(name).map(|held| &held.id).collect();
+        let in_use: BTreeSet<&Name> = core.held.in_use(name).collect();
+        // The dead worker's option applies. Earlier releases do not store it.
+        let terms = (!core.is_own_name(&self.worker)).then(|| Terms {
+            max_abandons: max_abandons_of(name).unwrap_or(core.policy.retry.max_abandons),
+            is_prefetched: is_prefetched(name) && !planted(Bug::PrefetchCounted),
+        });
+        let occasion = Occasion { node: None, session: session_of(&self.worker).unwrap_or_default(), now };
+        let (mut rest, mut is_whole) = (Bundle::default(), true);
+        for (at, (list, id)) in self.bundle.items().enumerate() {
+            let item = items.get(id);
+            let claimed = item.filter(|(_, record)| record.is_open_in(list));
+            if (claimed.is_some() && held.contains(id)) || in_use.contains(id) {
+                rest.add(list, id);
+                continue;
+            }
+            let change = claimed.map(|(stamp, record)| (stamp, reopened(record, terms, occasion)));
+            let was_read = at < core.limits.items;
+            match change {
+                Some((stamp, (record, position))) if was_read && draft.fits(&record, position, 1) => {
+                    draft.update_item(stamp.clone(), Counted::Claimed, &record, position);
+                }
+                None if was_read && draft.steps_left() > 1 => {
+                    draft.skip_item(id, item.map(|(stamp, _)| stamp))
+                }
+                _ => {
+                    rest.add(list, id);
+                    is_whole = false;
+                }
+            }
+        }
+        (rest, is_whole)
+    }
+}
+
+/// Returns a claimed item as it is after its rescue. `terms` is `None` if its worker lives.
+/// [`held`](super::super::shared::held) explains suspects.
+fn reopened(record: &Record, terms: Option<Terms>, occasion: Occasion<'_>) -> (Record, Position) {
+    let open = Record { stage: Stage::Open { due: 0 }, ..record.clone() };
+    let Some(Terms { max_abandons, is_prefetched }) = terms else {
+        return (open.claimed(), Position::after_release(record, occasion.now));
+    };
+    if is_prefetched && !record.is_suspect() {
+        // It may never have begun, so nothing counts. If it has killed the worker, it is counted
+        // from its next attempt on. Only a worker of an earlier release holds a survivor ahead.
+        return (
+            open,
+            if record.is_survivor() { Position::Suspect } else { Position::Survivor(occasion.now) },
+        );
+    }
+    let noted = open.claimed().noting(occasion, AttemptEnd::Abandoned, "the worker died");
+    let abandoned = noted.abandoned(max_abandons, occasion.now, DIED);
+    if abandoned.abandons >= max_abandons / 2 {
+        return (abandoned, Position::Suspect);
+    }
+    (abandoned, Position::after_release(record, occasion.now))
+}
+
+/// The view of the workers may lag, so the store has to confirm that `worker` is dead.
+fn require_dead(draft: &mut Draft<'_>, worker: &Name, core: &Core) {
+    if planted(Bug::TakenFromTheLiving) {
+        return;
+    }
+    draft.require_absent(core.layout.workers.key(worker.clone()));
+}

@@ -1,0 +1,324 @@
+//! Deletes done items at the end of their retention.
+//!
+//! Processes that add or settle items do this in small steps. No timer runs, so a quiet work-set
+//! deletes nothing. The cleaner reads the oldest lists in `done`, then their items. It deletes an
+//! item only if it is unchanged and was done no later than the list was written.
+//!
+//! A write that a full store refuses starts the cleaner too, because deletions may still succeed.
+//!
+//! The worker that completes an item decides its retention, and stores that in the item and in the
+//! name of the list. Earlier releases store none. Their items get the retention of recent lists, or
+//! that of this process if it is longer. A process that only adds, with the default, has no say.
+//!
+//! The lists are ordered by their completion. After a change of the option, the first ones may have
+//! a longer retention than this worker. The cleaner then skips them, and reads on behind them.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use crate::defects::{Bug, planted};
+use crate::engine::Context;
+use crate::names::Name;
+use crate::spi::{Committed, Listing, Page, Stamp, Txn};
+use crate::time::Instant;
+use crate::work_set::lists::{List, behind_time, retention_of, time_of};
+use crate::work_set::options::Retention;
+use crate::work_set::record::{Layout, Record, Stage, Tally};
+use crate::work_set::state::shared::txn::{Items, found_items, millis, read_items};
+use crate::work_set::state::shared::workers::OwnWrites;
+use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+
+/// The number of lists in a page.
+const LISTS: usize = 8;
+/// The cleaner rests for a sixteenth of the retention's time, within these bounds.
+const REST_MIN: Duration = Duration::from_secs(1);
+const REST_MAX: Duration = Duration::from_secs(60);
+/// It also starts after settling a sixteenth of the retention's count, within these bounds.
+const SETTLED_MIN: u64 = 16;
+const SETTLED_MAX: u64 = 10_000;
+/// The number of lists in a page behind the skipped ones, or after a page that had all expired.
+const LONG_PAGE: usize = 128;
+/// Skipped lists are read again after this time, because some may have expired by then.
+const SKIP_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+#[derive(Debug, Default)]
+pub(crate) struct Cleaner {
+    is_running: bool,
+    /// The store is full, so the next page of lists goes before all other requests. Each of those
+    /// may take seconds to fail.
+    is_urgent: bool,
+    /// Whether a whole page of this run had expired. Some stores walk over all lists for each page.
+    is_behind: bool,
+    /// The end of the rest. The first write after it starts the cleaner.
+    rests_until: Option<Instant>,
+    /// The number of claims that were settled since the last run.
+    settled: u64,
+    /// The lists that are to be deleted with their items.
+    expired: VecDeque<(Stamp, List)>,
+    skipped: Option<Skipped>,
+}
+
+/// The first lists, which have a longer retention than this worker.
+#[derive(Debug)]
+struct Skipped {
+    last: Name,
+    items: u64,
+    since: Instant,
+}
+
+#[derive(Debug)]
+pub(crate) enum Step {
+    /// Reads the first lists, the tallies, some recent lists, and the lists behind the skipped
+    /// ones.
+    ReadLists,
+    /// Reads the items of an expired list.
+    ReadItems { stamp: Stamp, list: List },
+    /// Deletes those items, and shortens or deletes the list.
+    Delete(OwnWrites),
+}
+
+impl Cleaner {
+    /// Starts a run if the rest is over. Call it after a write.
+    pub(crate) fn start_if_due(&mut self, now: Instant) {
+        self.is_running |= self.rests_until.is_none_or(|until| until <= now);
+    }
+
+    pub(crate) fn on_store_full(&mut self, now: Instant) {
+        if !planted(Bug::FullStoreKeepsExpired) {
+            self.start_if_due(now);
+            self.is_urgent = self.is_running;
+        }
+    }
+
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.is_urgent
+    }
+
+    /// Counts settled claims. `kept` is the smallest count among their retentions.
+    pub(crate) fn on_settled(&mut self, claims: usize, kept: u64, now: Instant) {
+        self.settled += claims as u64;
+        self.is_running |= self.settled > (kept / 16).clamp(SETTLED_MIN, SETTLED_MAX);
+        self.start_if_due(now);
+    }
+
+    fn rest(&mut self, until: Instant) {
+        let skipped = self.skipped.take().filter(|skipped| until < skipped.since + SKIP_FOR);
+        *self = Self { rests_until: Some(until), skipped, ..Self::default() };
+    }
+
+    pub(crate) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+        if !self.is_running || core.workers.me.is_none() {
+            return false;
+        }
+        let layout = &core.layout;
+        if let Some((stamp, list)) = self.expired.pop_front() {
+            self.is_urgent &= !self.expired.is_empty();
+            let txn = match list.ids.as_slice() {
+                // An empty list has no items to read, but the reply leads to its deletion.
+                [] => Txn::new().read_back(layout.done.clone(), Page::by_name(1)),
+                ids => read_items(Txn::new(), layout, ids.iter().take(core.limits.items)),
+            };
+            core.send(Purpose::Retention(Step::ReadItems { stamp, list }), txn, out);
+            return true;
+        }
+        let txn = Txn::new()
+            .read_back(layout.done.clone(), Page::by_name(if self.is_behind { LONG_PAGE } else { LISTS }))
+            .read_back(layout.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
+        let mut txn = read_recent_lists(txn, layout, context);
+        if let Some(skipped) = &self.skipped {
+            txn = txn.read_back(layout.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
+        }
+        core.send(Purpose::Retention(Step::ReadLists), txn, out);
+        true
+    }
+
+    pub(crate) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        match (step, reply) {
+            (Step::ReadLists, Reply::Committed(committed)) => self.on_lists_read(&committed, core, context),
+            (Step::ReadItems { stamp, list }, Reply::Committed(committed)) => {
+                send_delete(&stamp, &list, &found_items(committed), core, context, out);
+            }
+            (Step::Delete(own), Reply::Committed(committed)) => core.on_written(&own, &committed),
+            // Other processes clean too. A later run finds what they have left.
+            (_, Reply::Conflict(_) | Reply::Failed(_)) => self.rest(context.now + REST_MIN),
+            (_, Reply::Stale | Reply::SessionLost) => {}
+        }
+    }
+
+    fn on_lists_read(&mut self, committed: &Committed, core: &Core, context: &Context<'_>) {
+        let [first, tallies, recent, behind @ ..] = committed.reads.as_slice() else { return };
+        let rule = Rule::new(core, recent, millis(context.wall));
+        // A part of the tallies can add up to too much. Then only the age of a list counts.
+        let done = if tallies.has_more() { 0 } else { Tally::sum(tallies.entries()).done };
+        let done = u64::try_from(done).unwrap_or(0);
+        let skipped_first = self.find_expired(first, done, &rule, context.now);
+        if !self.expired.is_empty() {
+            self.is_behind = self.expired.len() >= LISTS;
+            return;
+        }
+        let goes_on = match (skipped_first, behind.first(), self.skipped.take()) {
+            (None, ..) => false,
+            (Some(_), Some(behind), Some(mut skipped)) => {
+                let further =
+                    self.find_expired(behind, done.saturating_sub(skipped.items), &rule, context.now);
+                let goes_on = further.is_some() || !self.expired.is_empty();
+                if let Some(further) = further {
+                    (skipped.last, skipped.items) = (further.last, skipped.items + further.items);
+                }
+                self.skipped = Some(skipped);
+                goes_on
+            }
+            (Some(skipped), ..) => {
+                self.skipped = Some(skipped);
+                true
+            }
+        };
+        if !goes_on {
+            self.rest(context.now + (core.policy.retention.time / 16).clamp(REST_MIN, REST_MAX));
+        }
+    }
+
+    /// Notes the expired lists at the head of a page. If there are none, returns the lists at its
+    /// head that can be skipped. `done` counts the done items from this page on.
+    fn find_expired(&mut self, page: &Listing, mut done: u64, rule: &Rule, now: Instant) -> Option<Skipped> {
+        let mut skipped: Option<Skipped> = None;
+        for entry in page.entries() {
+            let (name, list) = (entry.key().name(), List::decode(entry.value()).unwrap_or_default());
+            let items = list.ids.len() as u64;
+            match rule.fate(name, items, done) {
+                Fate::Delete if skipped.is_none() => self.expired.push_back((entry.stamp().clone(), list)),
+                Fate::Skip if self.expired.is_empty() => {
+                    let items = items + skipped.map_or(0, |skipped| skipped.items);
+                    skipped = Some(Skipped { last: name.clone(), items, since: now });
+                }
+                _ => break,
+            }
+            done = done.saturating_sub(items);
+        }
+        skipped
+    }
+}
+
+/// Decides which lists have expired.
+struct Rule {
+    /// The retention of this process, if it claims items.
+    of_worker: Option<Retention>,
+    /// The retention of a list that stores none; `None` if this process cannot know it.
+    assumed: Option<Retention>,
+    now: u64,
+}
+
+enum Fate {
+    /// The list has expired, by its age or by the number of younger items.
+    Delete,
+    /// The list stays, and so do all lists behind it.
+    Keep,
+    /// The list stays, but lists behind it may have expired by the retention of this worker.
+    Skip,
+}
+
+impl Rule {
+    fn new(core: &Core, recent: &Listing, now: u64) -> Self {
+        let (own, is_claimer) = (core.policy.retention, core.workers.is_claimer());
+        let chosen = (is_claimer || own != Retention::default()).then_some(own);
+        let assumed = longest_retention(recent).into_iter().chain(chosen).reduce(Retention::or_longer);
+        Self { of_worker: is_claimer.then_some(own), assumed, now }
+    }
+
+    /// Judges a list of `items` items. `done` counts them and all younger done items.
+    fn fate(&self, list: &Name, items: u64, done: u64) -> Fate {
+        let Some(retention) = retention_of(list).or(self.assumed) else { return Fate::Keep };
+        let is_old = retention.end(time_of(list).unwrap_or(0)) < self.now;
+        let outlasts = |own: Retention| retention.end(0) > own.end(0) || retention.count > own.count;
+        if is_old || done.saturating_sub(retention.count) >= items.max(1) {
+            Fate::Delete
+        } else if self.of_worker.is_some_and(outlasts) {
+            Fate::Skip
+        } else {
+            Fate::Keep
+        }
+    }
+}
+
+/// Deletes the `items` that were read of an expired list.
+fn send_delete(
+    stamp: &Stamp,
+    list: &List,
+    items: &Items,
+    core: &mut Core,
+    context: &Context<'_>,
+    out: &mut Outputs,
+) {
+    let Some(mut draft) = core.draft(context) else { return };
+    let listed_at = time_of(stamp.key().name()).unwrap_or(u64::MAX);
+    let (read, unread) = list.ids.split_at(list.ids.len().min(core.limits.items));
+    for id in read {
+        match items.get(id).map(|(stamp, record)| (stamp, &record.stage)) {
+            // An item that was added again and done later belongs to a younger list.
+            Some((stamp, stage @ Stage::Done { at, .. })) if *at <= listed_at => {
+                draft.delete_item(stamp, stage.counted());
+            }
+            Some((stamp, stage)) if planted(Bug::SweptUnseen) => draft.delete_item(stamp, stage.counted()),
+            item => draft.skip_item(id, item.map(|(stamp, _)| stamp)),
+        }
+    }
+    draft.shorten(stamp, List { bytes: 0, ids: unread.to_vec() }.encode_unless_empty());
+    let (txn, own) = draft.finish();
+    core.send(Purpose::Retention(Step::Delete(own)), txn, out);
+}
+
+/// The items whose ids an addition wants, and the retention of today's workers if that matters.
+pub(crate) struct Known {
+    pub(crate) items: Items,
+    of_workers: Option<Retention>,
+}
+
+impl Known {
+    /// A page of `done` costs etcd and ZooKeeper more for each list that it has. So the recent lists
+    /// are read only for items of an earlier release.
+    pub(crate) fn request<'a>(
+        ids: impl IntoIterator<Item = &'a Name>,
+        core: &Core,
+        context: &Context<'_>,
+    ) -> Txn {
+        let txn = read_items(Txn::new(), &core.layout, ids);
+        if core.has_undated { read_recent_lists(txn, &core.layout, context) } else { txn }
+    }
+
+    /// Returns `None` if the request has to be repeated.
+    pub(crate) fn of(mut committed: Committed, core: &mut Core) -> Option<Self> {
+        let recent = committed.reads.pop_if(|_| core.has_undated);
+        let items = found_items(committed);
+        core.has_undated |= items.values().any(|(_, it)| matches!(it.stage, Stage::Done { until: None, .. }));
+        let of_workers = recent.as_ref().and_then(longest_retention);
+        (recent.is_some() == core.has_undated).then_some(Self { items, of_workers })
+    }
+
+    /// The retention of an item that stores none, for a handle with the retention `own`.
+    pub(crate) fn retention(&self, own: Retention) -> Retention {
+        self.of_workers.map_or(own, |it| it.or_longer(own))
+    }
+}
+
+/// Adds a read of some done lists of the last day. They show the retention of today's workers.
+fn read_recent_lists(txn: Txn, layout: &Layout, context: &Context<'_>) -> Txn {
+    let day_ago = millis(context.wall).saturating_sub(Retention::default().end(0));
+    txn.read_back(layout.done.clone(), Page::after(behind_time(day_ago), LISTS))
+}
+
+/// The longest retention in the names of these lists.
+fn longest_retention(lists: &Listing) -> Option<Retention> {
+    lists.entries().iter().filter_map(|entry| retention_of(entry.key().name())).reduce(Retention::or_longer)
+}
+
+/// Whether the id of `record` may be added again. `retention` applies to an item that stores none.
+pub(crate) fn has_expired(record: &Record, retention: Retention, now: u64) -> bool {
+    matches!(record.stage, Stage::Done { at, until, .. } if until.unwrap_or(retention.end(at)) < now)
+}
