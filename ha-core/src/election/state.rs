@@ -989,10 +989,11 @@ impl State {
             _ => self.reject_waiters(|| error.duplicate(), out),
         }
         let creates = matches!(purpose, Purpose::Join | Purpose::JoinAndGrant(_) | Purpose::Grant(_));
-        match error.until().filter(|until| creates && *until > now) {
+        if creates {
+            self.session.hold_or_back_off(error, now, BACK_OFF);
+        } else {
             // A hold stops only the creation of entries. Deletions proceed.
-            Some(until) => self.session.extend_hold(until),
-            None => self.session.back_off_until(now + BACK_OFF),
+            self.session.back_off_until(now + BACK_OFF);
         }
     }
 

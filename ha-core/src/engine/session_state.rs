@@ -1,6 +1,9 @@
 //! A machine's copy of the session, and the two timers that keep it from sending.
 
+use std::time::Duration;
+
 use super::{Input, Pending, invariant};
+use crate::error::Error;
 use crate::spi::{Entry, SessionId};
 use crate::time::Instant;
 
@@ -88,11 +91,6 @@ impl SessionState {
         self.hold_until.is_some()
     }
 
-    /// Makes the hold last at least until `until`.
-    pub(crate) fn extend_hold(&mut self, until: Instant) {
-        self.hold_until = self.hold_until.max(Some(until));
-    }
-
     pub(crate) fn retry_at(&self) -> Option<Instant> {
         self.retry_at
     }
@@ -103,6 +101,20 @@ impl SessionState {
 
     pub(crate) fn back_off_until(&mut self, at: Instant) {
         self.retry_at = Some(at);
+    }
+
+    /// Waits after a failed request: until the end of the hold that `error` names, or else for `back_off`.
+    pub(crate) fn hold_or_back_off(&mut self, error: &Error, now: Instant, back_off: Duration) {
+        if !self.hold_for(error, now) {
+            self.back_off_until(now + back_off);
+        }
+    }
+
+    /// Extends the hold to the one that `error` names, unless that is over. Returns whether it has.
+    pub(crate) fn hold_for(&mut self, error: &Error, now: Instant) -> bool {
+        let Some(until) = error.until().filter(|until| *until > now) else { return false };
+        self.hold_until = self.hold_until.max(Some(until));
+        true
     }
 
     pub(crate) fn end_back_off(&mut self) {

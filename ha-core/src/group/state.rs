@@ -693,10 +693,12 @@ impl State {
             }
         }
         self.undo(purpose);
-        match error.until().filter(|until| is_join && *until > now) {
+        let back_off = if is_lasting { LONG_BACK_OFF } else { BACK_OFF };
+        if is_join {
+            self.session.hold_or_back_off(error, now, back_off);
+        } else {
             // A hold stops only the creation of entries. Updates and deletions proceed.
-            Some(until) => self.session.extend_hold(until),
-            None => self.session.back_off_until(now + if is_lasting { LONG_BACK_OFF } else { BACK_OFF }),
+            self.session.back_off_until(now + back_off);
         }
     }
 

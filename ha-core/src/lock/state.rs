@@ -521,8 +521,7 @@ impl State {
     }
 
     fn on_create_refused(&mut self, error: &Error, now: Instant, out: &mut Outputs) {
-        let hold_until = error.until().filter(|until| *until > now);
-        if error.lineage().is_some() && hold_until.is_none() {
+        if error.lineage().is_some() && error.until().is_none_or(|until| until <= now) {
             // The commit was from before a rollback whose hold is over. Retry at once.
             return;
         }
@@ -531,11 +530,8 @@ impl State {
             return;
         }
         self.waiters.reject_tries(error, out);
-        match hold_until {
-            // A hold stops only the creation of entries. Deletions proceed.
-            Some(until) => self.session.extend_hold(until),
-            None => self.session.back_off_until(now + BACK_OFF),
-        }
+        // A hold stops only the creation of entries. Deletions proceed.
+        self.session.hold_or_back_off(error, now, BACK_OFF);
     }
 
     // Step 2: admit -------------------------------------------------------------------------------

@@ -463,10 +463,7 @@ impl Assignor {
             Err(error) => {
                 self.forget();
                 log::debug!(%error, "cannot write the assignment of partitions; retrying");
-                match error.until().filter(|until| *until > now) {
-                    Some(until) => self.session.extend_hold(until),
-                    None => self.session.back_off_until(now + BACK_OFF),
-                }
+                self.session.hold_or_back_off(&error, now, BACK_OFF);
             }
         }
     }

@@ -653,9 +653,7 @@ impl OwnerState {
                     self.reconciler.request_scan();
                 }
                 self.ack = OwnAck::with_unknown_value(before);
-                if let Some(until) = error.until().filter(|until| *until > now) {
-                    self.session.extend_hold(until);
-                }
+                self.session.hold_for(&error, now);
             }
             (Purpose::DeleteAck(_), Ok(outcome)) => {
                 self.ack = OwnAck::Absent;

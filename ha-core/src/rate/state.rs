@@ -214,10 +214,7 @@ impl State {
 
     fn on_failed(&mut self, error: &Error, now: Instant, out: &mut Outputs) {
         self.must_read = true;
-        match error.until().filter(|until| *until > now) {
-            Some(until) => self.session.extend_hold(until),
-            None => self.session.back_off_until(now + BACK_OFF),
-        }
+        self.session.hold_or_back_off(error, now, BACK_OFF);
         let may_pass =
             error.is_transient() || matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Closed);
         self.answer(|want| !want.waits || !may_pass, || Err(error.duplicate()), out);

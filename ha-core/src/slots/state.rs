@@ -344,13 +344,13 @@ impl State {
             }
             (Purpose::Take { ordinal, .. }, Ok(Outcome::Conflict(_))) => self.contested.push(ordinal),
             (Purpose::Take { .. }, Err(error)) => {
-                self.back_off(&error, now);
+                self.session.hold_or_back_off(&error, now, BACK_OFF);
                 self.reject_non_waiting(&error, out);
             }
             // After a conflict the entry is gone too.
             (Purpose::Release(release), Ok(_)) => out.extend(release.caller.map(released)),
             (Purpose::Release(release), Err(error)) => {
-                self.back_off(&error, now);
+                self.session.hold_or_back_off(&error, now, BACK_OFF);
                 self.releases.push_front(release);
             }
         }
@@ -369,13 +369,6 @@ impl State {
         self.last_number += 1;
         self.held.insert(self.last_number, stamp.clone());
         out.push(Output::Deliver(Delivery::Taken { want, ordinal, number: self.last_number, stamp }));
-    }
-
-    fn back_off(&mut self, error: &Error, now: Instant) {
-        match error.until().filter(|until| *until > now) {
-            Some(until) => self.session.extend_hold(until),
-            None => self.session.back_off_until(now + BACK_OFF),
-        }
     }
 
     fn on_stale(&mut self, tag: u64, out: &mut Outputs) {

@@ -13,8 +13,6 @@ use std::collections::VecDeque;
 use std::iter::repeat_n;
 use std::time::Duration;
 
-use bytes::Bytes;
-
 use super::affinity::{Affinity, HEAD_START, Sightings};
 use super::candidate::{Candidate, Demand, Plan, admits, choose, plan};
 use super::sort::{self, Sorter, is_backlog};
@@ -34,13 +32,14 @@ use crate::spi::{
 use crate::time::Instant;
 use crate::view::View;
 use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of};
-use crate::work_set::options::Policy;
 use crate::work_set::record::{Layout, Record};
-use crate::work_set::state::finish::settle::Settler;
+use crate::work_set::state::finish::settle::{self, Settler};
 use crate::work_set::state::shared::control::may_limit;
-use crate::work_set::state::shared::held::{ClaimList, Held};
+use crate::work_set::state::shared::held::{ClaimList, Held, Holdings};
 use crate::work_set::state::shared::txn::{millis, read_items, read_settings};
-use crate::work_set::state::{Core, Delivery, Outputs, Purpose, READY_WATCH, Reply, pop_if};
+use crate::work_set::state::{
+    Core, Delivery, NewClaim, Outputs, READY_WATCH, Reply, Reset, Want, pop_if, wrap,
+};
 
 /// A search reads lists of about this many items at most. Each search reads them again, while other
 /// workers take them.
@@ -48,52 +47,6 @@ const WINDOW_ITEMS: usize = 12_800;
 /// Beside other workers, a new caller uses the lists of the last search for this long. That saves a
 /// busy worker a request. The trade-off: an urgent item can be overtaken for this long.
 const SEARCH_LASTS: Duration = Duration::from_millis(50);
-
-/// A caller that wants items.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Want {
-    pub(crate) caller: u64,
-    /// How many items can begin at once. It is 0 for a *refill*, which only prefetches.
-    pub(crate) limit: usize,
-    /// Whether it waits for an item. Otherwise it is *non-blocking*.
-    pub(crate) waits: bool,
-    pub(crate) policy: Policy,
-}
-
-impl Want {
-    fn is_refill(&self) -> bool {
-        self.limit == 0
-    }
-
-    /// The most items that it gets of one claim list.
-    fn most(&self, is_prefetched: bool) -> usize {
-        self.limit.saturating_add(if is_prefetched { self.policy.prefetch() } else { 0 })
-    }
-}
-
-/// A claim on its way to its caller.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct NewClaim {
-    pub(crate) claim: u64,
-    pub(crate) id: Name,
-    /// The item. It stays unchanged for as long as the claim lasts.
-    pub(crate) item: Stamp,
-    /// The claim list. The revision of its creation is the token.
-    pub(crate) list: Stamp,
-    pub(crate) key: Option<Name>,
-    /// Whether the work-set has keys.
-    pub(crate) has_keys: bool,
-    pub(crate) payload: Bytes,
-    pub(crate) attempts: Attempts,
-}
-
-/// The counters of an item. `claims` includes the present claim.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Attempts {
-    pub(crate) claims: u32,
-    pub(crate) failures: u32,
-    pub(crate) abandons: u32,
-}
 
 #[derive(Debug)]
 pub(crate) struct Claimer {
@@ -107,7 +60,7 @@ pub(crate) struct Claimer {
     store_remembers: bool,
     search: Search,
     sorter: Sorter,
-    pub(crate) throttle: Throttle,
+    pub(super) throttle: Throttle,
     /// The state of the settings when the last request was built. Equal values would prove nothing:
     /// while a limit is lifted for a moment, claims do not write the ledger.
     planned_with: Option<Stamp>,
@@ -166,16 +119,40 @@ impl Claimer {
         }
     }
 
-    pub(crate) fn on_session_down(&mut self) {
-        (self.search, self.sorter) = Default::default();
-        self.throttle.on_session_down();
-        self.is_watching_ready = false;
-        self.ready.reset();
-    }
-
-    pub(crate) fn on_rollback(&mut self) {
-        self.search.discard();
-        self.sorter = Sorter::default();
+    pub(crate) fn reset(&mut self, cause: Reset, core: &Core, out: &mut Outputs) {
+        let Self {
+            search,
+            sorter,
+            throttle,
+            is_watching_ready,
+            ready,
+            // The callers keep waiting.
+            wants: _,
+            is_retired: _,
+            // The next claim sets these.
+            planned_with: _,
+            has_survivors: _,
+            store_chooses: _,
+            store_combines: _,
+            store_remembers: _,
+        } = self;
+        *sorter = Sorter::default();
+        match cause {
+            Reset::Layout => {
+                search.discard();
+                self.watch_ready(false, core, out);
+            }
+            Reset::Rollback => {
+                search.discard();
+                throttle.on_rollback(out);
+            }
+            Reset::SessionDown => {
+                *search = Search::default();
+                throttle.on_session_down();
+                *is_watching_ready = false;
+                ready.reset();
+            }
+        }
     }
 
     pub(crate) fn on_settings_changed(&mut self, out: &mut Outputs) {
@@ -290,6 +267,13 @@ impl Claimer {
         self.answer_where(|want| !want.waits, |want| refusal(want, error), out);
     }
 
+    /// Non-blocking callers wait for a part that may make items ready. Without other items, they fail with it.
+    pub(crate) fn on_supplier_failed(&mut self, error: &Error, out: &mut Outputs) {
+        if !self.has_candidates() {
+            self.refuse_non_blocking(error, out);
+        }
+    }
+
     pub(crate) fn refuse_all(&mut self, error: &Error, out: &mut Outputs) {
         self.answer_where(|_| true, |want| refusal(want, error), out);
     }
@@ -307,48 +291,48 @@ impl Claimer {
 
     // Requests ------------------------------------------------------------------------------------
 
-    pub(crate) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if let Some((toll, txn)) = self.throttle.save(context.now) {
-            core.send(Purpose::Claim(Step::Save(toll)), txn, out);
-            return true;
-        }
-        if !self.is_ready_to_send(core) {
-            return false;
-        }
-        if self.has_candidates() && self.throttle.waits_for_clock(core, context.now, out) {
-            return false;
-        }
-        let Some((step, txn)) = self.next_request(core, context) else { return false };
-        core.send(Purpose::Claim(step), txn, out);
-        true
-    }
-
-    /// Sends a take together with the queued settlements, if both are due and the store allows it.
-    pub(crate) fn send_with_settlements(
+    pub(crate) fn next_request(
         &mut self,
-        settler: &mut Settler,
-        core: &mut Core,
+        core: &Core,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) -> bool {
+    ) -> Option<(Step, Txn)> {
+        if let Some((toll, txn)) = self.throttle.save(context.now) {
+            return Some((Step::Save(toll), txn));
+        }
+        if !self.is_ready_to_send(core) {
+            return None;
+        }
+        if self.has_candidates() && self.throttle.waits_for_clock(core, context.now, out) {
+            return None;
+        }
+        self.claim_or_search(core, context)
+    }
+
+    /// Builds a take together with the queued settlements, if both are due and the store allows it.
+    pub(crate) fn take_with_settlements(
+        &mut self,
+        settler: &mut Settler,
+        core: &Core,
+        context: &Context<'_>,
+    ) -> Option<(settle::Step, Txn)> {
         let is_take_next =
             !self.has_candidates() && !self.sorter.has_backlog() && !core.control.settings().has_limit();
         // The first take of a worker writes its entry, and a settlement may write that too.
         if !(self.store_combines && is_take_next && core.workers.is_claimer() && self.is_ready_to_send(core))
         {
-            return false;
+            return None;
         }
-        let Some((step, settling)) = settler.write_beside_take(core, context) else { return false };
+        let (step, settling) = settler.write_beside_take(core, context)?;
         self.planned_with = core.control.stamp().cloned();
         self.begin_search();
         let txn = take::request(core, self.demand(core), false, settling, context);
-        core.send(Purpose::SettleAndTake(step), txn.expect("a worker with settlements has joined"), out);
-        true
+        Some((step, txn.expect("a worker with settlements has joined")))
     }
 
     fn is_ready_to_send(&self, core: &Core) -> bool {
         let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
-        let has_joined = core.workers.me.is_some() && core.workers.is_known() && core.control.is_known();
+        let has_joined = core.workers.has_joined() && core.workers.is_known() && core.control.is_known();
         let has_nothing = self.search.supply == Supply::Exhausted || self.throttle.is_waiting();
         !self.is_empty() && !has_nothing && may_claim && has_joined
     }
@@ -358,7 +342,7 @@ impl Claimer {
         self.search.last_caller = self.wants.iter().map(|want| want.caller).max().unwrap_or(0);
     }
 
-    fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+    fn claim_or_search(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         self.planned_with = core.control.stamp().cloned();
         let demand = self.demand(core);
         let allowed =
@@ -400,13 +384,13 @@ impl Claimer {
         peers: Peers<'_>,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match (step, reply) {
             (Step::Sort(step), reply) => {
                 if let Reply::Failed(error) = &reply {
                     self.refuse_non_blocking(error, out);
                 }
-                self.sorter.on_reply(step, reply, core, context, out);
+                return wrap(self.sorter.on_reply(step, reply, core, context), Step::Sort);
             }
             (Step::Save(toll), Reply::Committed(committed)) => {
                 self.throttle.on_charged(toll, &committed, context.now);
@@ -427,7 +411,8 @@ impl Claimer {
                 let plan = Plan { is_beyond_limit, ..take::followed_plan(&committed, &core.layout) };
                 if !take::into_plain_claim(&mut committed, &core.layout) {
                     core.on_written(&plan.own, &committed);
-                    return self.on_searched(&committed, core, peers.expects_items, context, out);
+                    self.on_searched(&committed, core, peers.expects_items, context, out);
+                    return None;
                 }
                 self.sorter.after_claim();
                 self.on_claimed(plan, committed, core, peers.settler, context.now, out);
@@ -445,6 +430,7 @@ impl Claimer {
             // The rescuer finds a claim list that such a request may have created.
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+        None
     }
 
     /// Takes the settings out of the answer to a claim. Returns whether they have a limit that the
@@ -544,7 +530,7 @@ impl Claimer {
             self.hand_out(&mut claims, is_prefetched(&name), out);
         }
         settler.release(claims.into_iter().chain(survivors).map(|new| (new.claim, new.id)), core, out);
-        if may_hand_out && core.workers.me.is_none() {
+        if may_hand_out && !core.workers.has_joined() {
             // The worker entry was deleted before this reply arrived.
             core.notice_deleted_entries(out);
         }
@@ -595,7 +581,8 @@ impl Claimer {
         for list in chosen.into_iter().rev().filter(|list| list.is_mine && !has_changed(&list.stamp)) {
             self.search.candidates.push_front(list);
         }
-        if core.workers.me.take_if(|me| has_changed(&me.stamp)).is_some() {
+        if core.workers.me().is_some_and(|me| has_changed(&me.stamp)) {
+            core.workers.rejoin();
             core.held.lose_all(LossReason::Removed, out);
             core.held.doubt_lists();
         }
@@ -614,19 +601,22 @@ impl Claimer {
     }
 
     pub(crate) fn next_wake(&self) -> Option<Instant> {
+        if self.is_empty() {
+            return None;
+        }
         let timers = [self.search.next_due, self.search.head_start_ends, self.throttle.next_wake()];
-        timers.into_iter().flatten().min().filter(|_| !self.is_empty())
+        timers.into_iter().flatten().min()
     }
 
     /// Searches again if a timer has fired, or if the process may take the next suspect.
-    pub(crate) fn tick(&mut self, core: &mut Core, now: Instant) {
+    pub(crate) fn tick(&mut self, held: &mut Holdings, now: Instant) {
         for timer in [&mut self.search.next_due, &mut self.search.head_start_ends] {
             if timer.take_if(|at| *at <= now).is_some() {
                 self.search.supply = Supply::Changed;
             }
         }
         self.throttle.tick(now);
-        if core.held.end_trial(now) {
+        if held.end_trial(now) {
             self.search.discard();
         }
     }
@@ -804,8 +794,9 @@ impl Search {
         let due = later.entries().iter().map(|entry| affinity.mark(Candidate::later(entry)));
         let due: Vec<_> = due.filter(|list| list.is_due(now)).collect();
         // Unread lists behind one page may rank before the end of the other page.
-        let ends = [lists.last().filter(|_| ready.has_more()), due.last().filter(|_| is_backlog(later, now))];
-        let end = ends.into_iter().flatten().map(Candidate::rank).min();
+        let end_of_ready = if ready.has_more() { lists.last() } else { None };
+        let end_of_due = if is_backlog(later, now) { due.last() } else { None };
+        let end = [end_of_ready, end_of_due].into_iter().flatten().map(Candidate::rank).min();
         lists.retain(|list| admits(list, &mut takes_suspect));
         self.skipped = (2 * (ready.entries().len() - lists.len())).min(Page::MAX_LIMIT);
         if !lists.is_empty() {

@@ -30,7 +30,7 @@ use crate::work_set::options::hash;
 use crate::work_set::record::{IdleWorker, Worker};
 use crate::work_set::state::shared::txn::millis;
 use crate::work_set::state::shared::workers::unique_name;
-use crate::work_set::state::{Core, IDLE_WATCH, OWN_IDLE_WATCH, Outputs, Purpose, Reply};
+use crate::work_set::state::{Core, IDLE_WATCH, OWN_IDLE_WATCH, Outputs, Reply, Reset};
 
 /// A fleet of up to this many workers has no dispatchers. Waking all of them costs less than sleep.
 const SMALL_FLEET: usize = 4;
@@ -112,11 +112,11 @@ impl Dispatch {
         let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
         has_dispatchers
             && may_claim
-            && core.workers.me.as_ref().is_some_and(|me| !me.record.is_dispatcher)
+            && core.workers.me().is_some_and(|me| !me.record.is_dispatcher)
             && !matches!(self.sleep, Sleep::InDoubt(_))
             // Dispatchers would wake it again and again for suspects that it may not take.
             && core.held.admits_suspect()
-            && !core.workers.lacks_items
+            && !core.workers.lacks_items()
             && !self.refused.is_running()
             && !claimer.is_empty()
             && !claimer.has_non_blocking()
@@ -247,8 +247,12 @@ impl Dispatch {
         }
     }
 
-    /// A dispatcher watches again after a rollback, and an idle worker gets up.
-    pub(crate) fn on_rollback(&mut self, out: &mut Outputs) {
+    /// The roles end with the session. Otherwise a dispatcher watches again, and an idle worker gets up.
+    pub(crate) fn reset(&mut self, cause: Reset, out: &mut Outputs) {
+        if cause == Reset::SessionDown {
+            *self = Self::default();
+            return;
+        }
         if let Sleep::Asleep(entry) = &self.sleep {
             self.sleep = Sleep::InDoubt(entry.clone());
         }
@@ -276,7 +280,7 @@ impl Dispatch {
         if let Some(duty) = &mut self.duty {
             duty.plan_wake_ups(claimer.ready_lists(), rota, now);
         }
-        if self.has_idle_workers() && !core.workers.lacks_items {
+        if self.has_idle_workers() && !core.workers.lacks_items() {
             claimer.ignore_ready_lists();
         } else {
             claimer.pursue_ready_lists(core, now);
@@ -319,26 +323,24 @@ impl Dispatch {
 
     // Requests ------------------------------------------------------------------------------------
 
-    pub(crate) fn send(
+    pub(crate) fn next_request(
         &mut self,
-        core: &mut Core,
+        core: &Core,
         claimer: &Claimer,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) -> bool {
-        let next = self
-            .announce(core, claimer)
+    ) -> Option<(Step, Txn)> {
+        self.announce(core, claimer)
             .or_else(|| self.resign_earlier_name(core))
             .or_else(|| self.duty.as_mut()?.wake_workers(core))
             .or_else(|| self.duty.as_mut()?.read_later(core))
-            .or_else(|| self.sleep_or_get_up(core, claimer, context));
-        let Some((step, txn)) = next else { return false };
-        core.send(Purpose::Dispatch(step), txn, out);
-        true
+            .or_else(|| self.sleep_or_get_up(core, claimer, context))
     }
 
     fn announce(&self, core: &Core, claimer: &Claimer) -> Option<(Step, Txn)> {
-        let me = core.workers.me.as_ref().filter(|_| !self.refused.is_running())?;
+        if self.refused.is_running() {
+            return None;
+        }
+        let me = core.workers.me()?;
         let is_dispatcher = if me.record.is_dispatcher {
             // One dispatcher too many may stay, because the wanted number changes with the fleet.
             self.resign != Timer::Due && self.rota(core).rank <= dispatchers_wanted(core)
@@ -346,11 +348,12 @@ impl Dispatch {
             self.volunteer == Timer::Due
         };
         let is_open = !core.is_shutting_down();
-        let claims = claimer.is_worker(core).filter(|_| is_open).unwrap_or(me.record.claims);
+        let is_worker = if is_open { claimer.is_worker(core) } else { None };
+        let claims = is_worker.unwrap_or(me.record.claims);
         let is_dispatcher = is_dispatcher && is_open && claims;
         let dispatches_keys = is_dispatcher && core.layout.has_keys();
         let record =
-            Worker { claims, is_dispatcher, dispatches_keys, keeping: core.workers.keeping, ..me.record };
+            Worker { claims, is_dispatcher, dispatches_keys, keeping: core.workers.keeping(), ..me.record };
         (record != me.record)
             .then(|| (Step::Announce(record), Txn::new().update(me.stamp.clone(), record.encode())))
     }
@@ -375,7 +378,10 @@ impl Dispatch {
         if let Some(own) = self.sleep.entry() {
             return (!may_sleep()).then(|| (Step::GetUp, Txn::new().delete(own.clone())));
         }
-        let session = core.session.id().filter(|_| claimer.is_waiting() && may_sleep())?;
+        if !claimer.is_waiting() || !may_sleep() {
+            return None;
+        }
+        let session = core.session.id()?;
         let key = core.layout.idle.key(unique_name(session, context));
         let value = IdleWorker { wanted: claimer.demand(core).items }.encode();
         Some((Step::FallAsleep, Txn::new().create_owned(key, value, Naming::Unique)))
@@ -396,8 +402,8 @@ impl Dispatch {
         let first_stamp = |committed: Committed| committed.stamps.into_iter().next().flatten();
         match (step, reply) {
             (Step::Announce(record), Reply::Committed(committed)) => {
-                if let (Some(me), Some(stamp)) = (&mut core.workers.me, first_stamp(committed)) {
-                    (me.record, me.stamp) = (record, stamp);
+                if let Some(stamp) = first_stamp(committed) {
+                    core.workers.on_announced(record, stamp);
                 }
             }
             (Step::FallAsleep, Reply::Committed(committed)) => {
@@ -626,7 +632,7 @@ impl Timer {
 }
 
 fn is_dispatcher(core: &Core) -> bool {
-    core.workers.me.as_ref().is_some_and(|me| me.record.is_dispatcher)
+    core.workers.me().is_some_and(|me| me.record.is_dispatcher)
 }
 
 fn dispatchers_wanted(core: &Core) -> usize {

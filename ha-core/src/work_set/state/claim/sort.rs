@@ -11,7 +11,6 @@
 use std::collections::VecDeque;
 
 use super::candidate::Candidate;
-use super::claimer;
 use super::window::Window;
 use crate::engine::Context;
 use crate::names::Name;
@@ -20,7 +19,7 @@ use crate::work_set::lists::{List, behind_time, time_of};
 use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::state::shared::txn::{Draft, Items, Limits, Position, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply, pop_if};
+use crate::work_set::state::{Core, Reply, pop_if};
 
 /// A claim waits for at most this many requests. After that, claiming and sorting alternate.
 const PATIENCE: u32 = 64;
@@ -111,8 +110,7 @@ impl Sorter {
         reply: Reply,
         core: &mut Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         let now = millis(context.wall);
         match (step, reply) {
             (Step::ReadLists, Reply::Committed(mut committed)) => {
@@ -123,9 +121,8 @@ impl Sorter {
                 }
             }
             (Step::ReadItems(lists), Reply::Committed(mut committed)) => {
-                if let Some(backlog) = self.confirm_backlog(&mut committed, now) {
-                    backlog.send_move(&lists, &found_items(committed), core, context, out);
-                }
+                let backlog = self.confirm_backlog(&mut committed, now)?;
+                return backlog.move_lists(&lists, &found_items(committed), core, context);
             }
             (Step::Move { own, .. }, Reply::Committed(committed)) => core.on_written(&own, &committed),
             (step, Reply::Conflict(_) | Reply::Failed(_)) => {
@@ -135,6 +132,7 @@ impl Sorter {
             }
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+        None
     }
 
     /// Takes the first page of `later` out of `committed`. Returns the backlog if it still exists.
@@ -223,15 +221,14 @@ impl Backlog {
     }
 
     /// Files the items of `lists` in `ready`, as many as fit into the request.
-    fn send_move(
+    fn move_lists(
         &mut self,
         lists: &[(Candidate, List)],
         items: &Items,
-        core: &mut Core,
+        core: &Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
-        let Some(mut draft) = core.draft(context) else { return };
+    ) -> Option<(Step, Txn)> {
+        let mut draft = core.draft(context)?;
         let (mut seen, mut first_left) = (Vec::new(), None);
         for (list, List { bytes, ids }) in lists {
             let mut rest = List { bytes: *bytes, ids: Vec::new() };
@@ -253,7 +250,7 @@ impl Backlog {
             self.rewind(first_left);
         }
         let step = Step::Move { own, since: lists.first().map(|(list, _)| list.since) };
-        core.send(Purpose::Claim(claimer::Step::Sort(step)), txn, out);
+        Some((step, txn))
     }
 
     /// Goes back to the first list that was not moved. `since` is its time, if it was being moved.

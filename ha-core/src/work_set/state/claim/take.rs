@@ -45,7 +45,7 @@ pub(crate) fn request(
     settling: Settling,
     context: &Context<'_>,
 ) -> Option<Txn> {
-    let (layout, me) = (&core.layout, core.workers.me.as_ref()?);
+    let (layout, me) = (&core.layout, core.workers.me()?);
     let number = context.numbers.fetch_add(1, Ordering::Relaxed);
     let choice = StoreChoice {
         layout: layout.clone(),

@@ -16,6 +16,7 @@ use crate::time::Instant;
 use crate::work_set::record::Keeping;
 use crate::work_set::state::Core;
 use crate::work_set::state::claim::claimer::Claimer;
+use crate::work_set::state::shared::workers::Workers;
 
 /// How often a worker compares itself with the others. That sends no request.
 pub(crate) const REVIEW: Duration = Duration::from_secs(1);
@@ -92,9 +93,16 @@ impl Balance {
         };
     }
 
+    /// This process keeps no items any more.
+    pub(crate) fn stop(&mut self, workers: &mut Workers) {
+        *self = Self::default();
+        workers.announce_keeping(Keeping::default());
+        workers.note_lack(false);
+    }
+
     /// Announces `own` if that is due. Returns the resting claims that this worker gives back now.
     pub(crate) fn review(&mut self, own: Keeping, core: &mut Core, now: Instant) -> Vec<u64> {
-        self.announce(own, &mut core.workers.keeping, now);
+        self.announce(own, &mut core.workers, now);
         let others = core.workers.keepers().filter(|(name, it)| !core.is_own_name(name) && !it.is_busy);
         let mut all = BTreeMap::from_iter(others);
         let role = core.workers.own_name().and_then(|me| {
@@ -104,8 +112,10 @@ impl Balance {
         let share = if let Some(Role::Gives { share }) = role { Some(share) } else { None };
         let items = u64::from(own.items);
         let total = all.values().map(|worker| u64::from(worker.items)).sum();
-        core.workers.lacks_items = role == Some(Role::Gets);
-        let is_arriving = total > std::mem::replace(&mut self.total, total) + total / 32 + 1;
+        core.workers.note_lack(role == Some(Role::Gets));
+        let margin = total / 32 + 1;
+        let is_arriving = total > self.total + margin;
+        self.total = total;
         self.mode = match (self.mode, share) {
             (_, None) => Mode::Even,
             (Mode::Even, _) => Mode::Uneven(now),
@@ -134,7 +144,8 @@ impl Balance {
     }
 
     /// Each announcement is an event for all workers, so small changes wait.
-    fn announce(&mut self, mut own: Keeping, announced: &mut Keeping, now: Instant) {
+    fn announce(&mut self, mut own: Keeping, workers: &mut Workers, now: Instant) {
+        let announced = workers.keeping();
         if own.is_busy {
             self.busy_until = Some(now + BUSY_FOR);
         }
@@ -142,7 +153,8 @@ impl Balance {
         let is_large = (own.most, own.is_busy) != (announced.most, announced.is_busy)
             || own.items.abs_diff(announced.items) > announced.items / 32;
         if is_large || self.announced_at.is_none_or(|at| at + ANNOUNCE <= now) {
-            (*announced, self.announced_at) = (own, Some(now));
+            workers.announce_keeping(own);
+            self.announced_at = Some(now);
         }
     }
 }

@@ -21,7 +21,7 @@ use crate::spi::{Stamp, Txn};
 use crate::time::Instant;
 use crate::work_set::lists::Cancellations;
 use crate::work_set::state::shared::txn::{found_items, read_items};
-use crate::work_set::state::{Core, Outputs, Purpose, Reply, pop_if};
+use crate::work_set::state::{Core, Outputs, Reply, pop_if};
 
 /// How often a worker that keeps items reads all of them.
 const RECHECK: Duration = Duration::from_secs(10 * 60);
@@ -64,7 +64,7 @@ impl Canceller {
 
     /// No claim is under way during this call. So it also finds one that was cancelled before its
     /// answer arrived.
-    pub(crate) fn send(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) -> bool {
+    pub(crate) fn next_request(&mut self, core: &Core, now: Instant) -> Option<(Step, Txn)> {
         if core.held.kept() > 0 && *self.recheck_at.get_or_insert(now + RECHECK) <= now {
             (self.has_missed, self.recheck_at) = (true, None);
         }
@@ -82,12 +82,11 @@ impl Canceller {
             .filter(|claim| core.held.contains(*claim) && !self.urgent.contains(claim));
         let claims: Vec<u64> = self.urgent.iter().copied().chain(others).take(core.limits.items).collect();
         if claims.is_empty() {
-            return false;
+            return None;
         }
         let ids = claims.iter().filter_map(|claim| core.held.get(*claim)).map(|held| &held.id);
         let txn = read_items(Txn::new(), &core.layout, ids);
-        core.send(Purpose::Cancel(Step(claims)), txn, out);
-        true
+        Some((Step(claims), txn))
     }
 
     pub(crate) fn on_reply(

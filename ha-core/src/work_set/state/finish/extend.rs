@@ -14,7 +14,7 @@ use crate::session::LossReason;
 use crate::spi::{Conflict, Txn};
 use crate::time::Instant;
 use crate::work_set::claim::Settled;
-use crate::work_set::state::{Core, Delivery, Outputs, Purpose, Reply, pop_if};
+use crate::work_set::state::{Core, Delivery, Outputs, Reply, pop_if};
 
 #[derive(Debug, Default)]
 pub(crate) struct Extender {
@@ -49,16 +49,15 @@ impl Extender {
         }
     }
 
-    pub(crate) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+    pub(crate) fn next_request(&mut self, core: &Core, out: &mut Outputs) -> Option<(Call, Txn)> {
         self.answer_ended(core, out);
-        let Some(call) = self.calls.pop_front() else { return false };
+        let call = self.calls.pop_front()?;
         let held: Vec<_> = call.claims.iter().filter_map(|(claim, _)| core.held.get(*claim)).collect();
         let names: BTreeSet<&Name> = held.iter().map(|held| &held.list).collect();
         let lists = names.into_iter().filter_map(|name| core.held.list(name));
         let txn = lists.fold(Txn::new(), |txn, list| txn.held(list.stamp.clone()));
         let txn = held.into_iter().fold(txn, |txn, held| txn.unchanged(held.stamp.clone()));
-        core.send(Purpose::Extend(call), txn, out);
-        true
+        Some((call, txn))
     }
 
     pub(crate) fn on_reply(

@@ -29,10 +29,10 @@ use crate::session::commands::Restraint;
 use crate::time::Instant;
 use crate::visible::Visible;
 use crate::work_set::record::Keeping;
-use crate::work_set::state::claim::claimer::{Claimer, Want};
-use crate::work_set::state::shared::held::{Activity, Held};
+use crate::work_set::state::claim::claimer::Claimer;
+use crate::work_set::state::shared::held::{Held, Holdings};
 use crate::work_set::state::shared::txn::millis;
-use crate::work_set::state::{Core, Delivery, Outputs};
+use crate::work_set::state::{Core, Delivery, Outputs, Want};
 use crate::work_set::unstarted::PATIENCE;
 
 /// An item with a longer delay is not kept. One write costs little then, and a crash would make it
@@ -68,7 +68,10 @@ pub(crate) fn allowance(core: &Core) -> usize {
     if is_stopped || core.is_shutting_down() || core.control.settings().has_limit() {
         return 0;
     }
-    usize::try_from(core.keeps_most).ok().filter(|_| !planted(Bug::KeepsTooMany)).unwrap_or(usize::MAX)
+    if planted(Bug::KeepsTooMany) {
+        return usize::MAX;
+    }
+    usize::try_from(core.keeps_most).unwrap_or(usize::MAX)
 }
 
 /// When the item is polled next, if `verdict` lets this process keep it. `now` is in milliseconds.
@@ -85,18 +88,17 @@ pub(crate) fn instant_of(due: u64, context: &Context<'_>) -> Instant {
 /// Lets a kept item rest if `ending` postpones it. Returns false if the ending needs a write.
 pub(crate) fn rest(
     Ending { claim, verdict, .. }: &mut Ending,
-    core: &mut Core,
+    holdings: &mut Holdings,
     context: &Context<'_>,
 ) -> bool {
-    let Some(held) = core.held.get_kept_mut(*claim) else { return false };
+    let Some(held) = holdings.get_kept_mut(*claim) else { return false };
     let now = millis(context.wall);
-    let is_running = held.activity == Activity::Running || planted(Bug::OverdueItemKept);
+    let is_running = held.begin_ending() || planted(Bug::OverdueItemKept);
     // Work that outlives this poll reports its end by the claim's number, so that must change.
     let may_rest = is_running && !held.is_in_use && next_poll(held, verdict, now).is_some();
-    held.activity = Activity::Ending;
     let Verdict::Postpone { due, reason } = verdict else { return false };
     if may_rest {
-        core.held.on_polled(*claim, std::mem::take(reason), instant_of(*due, context));
+        holdings.on_polled(*claim, std::mem::take(reason), instant_of(*due, context));
     } else if held.is_recalled {
         *due = (now + millis(RECALLED_FOR)).max(*due);
     }
@@ -113,7 +115,8 @@ impl Keeper {
     }
 
     pub(crate) fn next_wake(&self, core: &Core) -> Option<Instant> {
-        let next_poll = core.held.resting().next().filter(|_| self.may_poll(core)).map(|(due, _)| due);
+        let next_due = core.held.resting().next().map(|(due, _)| due);
+        let next_poll = if self.may_poll(core) { next_due } else { None };
         [next_poll, self.next_review, self.balance.next_wake()].into_iter().flatten().min()
     }
 
@@ -132,8 +135,8 @@ impl Keeper {
     ) {
         let now = context.now;
         if core.keeps_most == 0 && core.held.kept() == 0 {
-            (self.next_review, self.balance, core.workers.keeping, core.workers.lacks_items) =
-                Default::default();
+            self.next_review = None;
+            self.balance.stop(&mut core.workers);
             return;
         }
         let recalled = core.held.take_recalled();

@@ -1,9 +1,187 @@
-//! Ends claims.
+//! Follows the claims of this process until they end.
+//!
+//! | file | its job |
+//! |---|---|
+//! | [`settle`] | completes, fails, buries and releases items |
+//! | [`extend`] | moves the deadlines of claims |
+//! | [`cancel`] | ends the claims of items that were cancelled or removed |
+//! | [`keep`], [`balance`] | keep postponed items in this process; spread them over the workers |
 
-pub(super) mod balance;
-pub(super) mod cancel;
-pub(super) mod defects;
-pub(super) mod extend;
-pub(super) mod keep;
+mod balance;
+mod cancel;
+mod defects;
+mod extend;
+mod keep;
 pub(super) mod settle;
-pub(super) mod successors;
+
+use std::time::Duration;
+
+use cancel::Canceller;
+use extend::Extender;
+use keep::Keeper;
+use settle::{Ending, Settler};
+
+use super::claim::Claiming;
+use super::upkeep::retention::Cleaner;
+use super::{Core, Delivery, Outputs, Part, Reply, Reset, Want, wrap};
+use crate::engine::{Context, Output, invariant};
+use crate::names::Name;
+use crate::spi::Txn;
+use crate::time::Instant;
+use crate::work_set::claim::Settled;
+use crate::work_set::options::Policy;
+
+#[derive(Debug, Default)]
+pub(super) struct Finishing {
+    pub(super) settler: Settler,
+    extender: Extender,
+    canceller: Canceller,
+    keeper: Keeper,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Task {
+    Settle,
+    Extend,
+    Cancel,
+}
+
+#[derive(Debug)]
+pub(crate) enum Step {
+    Settle(settle::Step),
+    Extend(extend::Call),
+    Cancel(cancel::Step),
+}
+
+impl Finishing {
+    /// Ends claims. A kept item that is postponed only rests, which needs no write.
+    pub(super) fn settle(
+        &mut self,
+        caller: Option<u64>,
+        policy: Policy,
+        mut endings: Vec<Ending>,
+        core: &mut Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        let count = endings.len();
+        endings.retain_mut(|ending| !keep::rest(ending, &mut core.held, context));
+        // A caller postpones one claim at a time.
+        if let Some(caller) = caller
+            && endings.len() < count
+        {
+            out.push(Output::Deliver(Delivery::Settled { caller, results: vec![Ok(Settled::Applied)] }));
+        } else {
+            self.settler.push(caller, policy, endings, core, out);
+        }
+    }
+
+    pub(super) fn extend(
+        &mut self,
+        caller: u64,
+        claims: Vec<(u64, Name)>,
+        span: Duration,
+        core: &Core,
+        out: &mut Outputs,
+    ) {
+        self.extender.push(extend::Call::new(caller, claims, span, core), core, out);
+    }
+
+    /// Queues a caller that waits until kept items are due.
+    pub(super) fn poll(&mut self, want: Want) {
+        self.keeper.push(want);
+    }
+
+    pub(super) fn cancel_poll(&mut self, caller: u64) {
+        self.keeper.cancel(caller);
+    }
+
+    /// Whether this process leaves new items to the workers that keep fewer, for the moment.
+    pub(super) fn gives_head_start(&self) -> bool {
+        !self.keeper.balance.may_claim()
+    }
+
+    pub(super) fn on_control_changed(&mut self, core: &Core) {
+        self.canceller.on_control_changed(core);
+    }
+
+    pub(super) fn tick(
+        &mut self,
+        core: &mut Core,
+        claiming: &Claiming,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        self.settler.expire_overdue(&mut core.held, context.now, out);
+        self.keeper.tick(core, &claiming.claimer, &mut self.settler, context, out);
+        self.keeper.balance.tick(&claiming.claimer, || claiming.is_asleep(core), context.now);
+    }
+
+    pub(super) fn next_request(
+        &mut self,
+        task: Task,
+        core: &Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) -> Option<(Step, Txn)> {
+        match task {
+            Task::Settle => wrap(self.settler.next_request(core, context), Step::Settle),
+            Task::Extend => wrap(self.extender.next_request(core, out), Step::Extend),
+            Task::Cancel => wrap(self.canceller.next_request(core, context.now), Step::Cancel),
+        }
+    }
+
+    pub(super) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        cleaner: &mut Cleaner,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) {
+        match step {
+            Step::Settle(step) => self.settler.on_reply(step, reply, core, cleaner, context, out),
+            Step::Extend(call) => self.extender.on_reply(call, reply, core, &self.settler, context.now, out),
+            Step::Cancel(step) => self.canceller.on_reply(step, reply, core, context.now, out),
+        }
+    }
+}
+
+impl Part for Finishing {
+    fn next_wake(&self, core: &Core) -> Option<Instant> {
+        self.keeper.next_wake(core)
+    }
+
+    fn is_idle(&self, _: &Core) -> bool {
+        self.settler.is_empty() && self.extender.is_empty()
+    }
+
+    fn has_to_write(&self, core: &Core) -> bool {
+        self.settler.ends_held_claims(&core.held)
+    }
+
+    fn reset(&mut self, cause: Reset, core: &Core, out: &mut Outputs) {
+        // The keeper has only callers and timers. The kept items are among the claims of the core.
+        let Self { settler, extender, canceller, keeper: _ } = self;
+        match cause {
+            // Both layouts share the entry of the cancellations.
+            Reset::Layout => {}
+            // That entry may be back at an earlier count.
+            Reset::Rollback => *canceller = Canceller::default(),
+            Reset::SessionDown => {
+                *canceller = Canceller::default();
+                settler.on_session_down(out);
+                extender.answer_ended(core, out);
+            }
+        }
+    }
+
+    fn check_invariants(&self, core: &Core) {
+        invariant(
+            !core.session.is_down() || self.settler.is_empty(),
+            "a worker has settlements only while it has a session",
+        );
+        self.settler.check_invariants();
+    }
+}

@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use super::successors::Successors;
 use super::{defects, keep};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, SAMPLE, invariant};
@@ -30,9 +29,11 @@ use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::state::claim::take::Settling;
 use crate::work_set::state::keyed::writes::Tails;
 use crate::work_set::state::shared::held::{Activity, ClaimList, Held, Holdings};
+use crate::work_set::state::shared::known::Known;
+use crate::work_set::state::shared::successors::Successors;
 use crate::work_set::state::shared::txn::{Draft, Items, Position, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::upkeep::retention::{Cleaner, Known};
+use crate::work_set::state::upkeep::retention::Cleaner;
 use crate::work_set::state::{Core, Delivery, Outputs, Purpose, Reply, session_lost};
 
 /// The stored reason of an item that has missed its deadline too often.
@@ -280,9 +281,9 @@ impl Settler {
     }
 
     /// Ends the claims whose deadline has passed. Each grant ends before its item is given back.
-    pub(crate) fn expire_overdue(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {
-        for claim in core.held.take_overdue(now) {
-            let Some(held) = core.held.get(claim) else { continue };
+    pub(crate) fn expire_overdue(&mut self, holdings: &mut Holdings, now: Instant, out: &mut Outputs) {
+        for claim in holdings.take_overdue(now) {
+            let Some(held) = holdings.get(claim) else { continue };
             let ending = Ending { claim, id: held.id.clone(), verdict: Verdict::at_deadline(&held.policy) };
             self.queue.push_back(Settlement::new(ending, held.policy, None));
             if planted(Bug::OverdueUntold) {
@@ -298,7 +299,7 @@ impl Settler {
 
     /// Whether no settlement is queued or under way.
     fn is_at_rest(&self, core: &Core) -> bool {
-        self.is_empty() && !matches!(core.under_way(), Some(Purpose::Settle(_) | Purpose::SettleAndTake(_)))
+        self.is_empty() && !core.under_way().is_some_and(Purpose::settles)
     }
 
     /// Whether the store refuses the queued settlements.
@@ -374,14 +375,11 @@ impl Settler {
 
     // Requests ------------------------------------------------------------------------------------
 
-    pub(crate) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+    pub(crate) fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         if self.is_empty() {
-            return false;
+            return None;
         }
-        let request = self.write(core, context).or_else(|| self.read_successors(core, context));
-        let Some((step, txn)) = request.or_else(|| self.read(core)) else { return false };
-        core.send(Purpose::Settle(step), txn, out);
-        true
+        self.write(core, context).or_else(|| self.read_successors(core, context)).or_else(|| self.read(core))
     }
 
     /// Builds the request that settles as many held claims as fit.
@@ -673,7 +671,11 @@ impl<'a> Batch<'a> {
         draft.reserve(count);
         let (claims, successors, ending) = Default::default();
         // During a hold, the store would refuse the whole request for its claim.
-        let room = keep::allowance(core).checked_sub(core.held.kept()).filter(|_| !core.session.is_on_hold());
+        let room = if core.session.is_on_hold() {
+            None
+        } else {
+            keep::allowance(core).checked_sub(core.held.kept())
+        };
         Self { draft, settlements: Vec::with_capacity(count), claims, successors, ending, room }
     }
 
@@ -770,7 +772,7 @@ fn hold_kept(
         });
     }
     core.held.put_list(list.key().name().clone(), ClaimList { stamp: list.clone(), open });
-    if core.workers.me.is_none() {
+    if !core.workers.has_joined() {
         // The worker entry was deleted before this reply arrived.
         core.notice_deleted_entries(out);
     }

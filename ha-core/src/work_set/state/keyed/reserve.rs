@@ -13,7 +13,7 @@ use crate::names::Name;
 use crate::spi::{Committed, Conflict, Entry, Naming, Stamp, Txn};
 use crate::time::Instant;
 use crate::work_set::record::Layout;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+use crate::work_set::state::Reply;
 
 /// A key is reserved after this many conflicts in a row.
 const DEFEATS: u32 = 4;
@@ -55,48 +55,70 @@ impl Reserver {
     }
 
     pub(crate) fn on_written(&mut self, committed: &Committed, layout: &Layout) {
-        let written = committed.stamps.iter().take_while(|_| layout.has_keys()).flatten().map(Stamp::key);
+        if !layout.has_keys() {
+            return;
+        }
+        let written = committed.stamps.iter().flatten().map(Stamp::key);
         for tail in written.filter(|key| layout.is_tail(key)) {
             self.defeats.remove(tail.name());
-            self.end_if(|known| known.own.as_ref() == Some(tail.name()));
+            if self.own_key() == Some(tail.name()) {
+                self.end();
+            }
         }
     }
 
     /// Takes the entry as an adder has read it. Returns the key that the adder has to leave alone.
     pub(crate) fn on_read(&mut self, entry: Option<&Entry>, now: Instant) -> Option<Name> {
-        self.known.take_if(|known| entry.is_none_or(|entry| *entry.stamp() != known.stamp));
-        let entry = entry.filter(|entry| self.ended.as_ref() != Some(entry.stamp()))?;
-        let new = || Reservation { stamp: entry.stamp().clone(), own: None, until: now + LIFETIME };
-        let is_foreign = self.known.get_or_insert_with(new).own.is_none();
-        Name::parse(str::from_utf8(entry.value()).ok()?).ok().filter(|_| is_foreign)
+        if self.known.as_ref().map(|known| &known.stamp) != entry.map(Entry::stamp) {
+            self.known = None;
+        }
+        let entry = entry?;
+        if self.ended.as_ref() == Some(entry.stamp()) {
+            return None;
+        }
+        if self.known.is_none() {
+            self.known = Some(Reservation { stamp: entry.stamp().clone(), own: None, until: now + LIFETIME });
+        }
+        if self.own_key().is_some() {
+            return None;
+        }
+        let key = str::from_utf8(entry.value()).ok()?;
+        Name::parse(key).ok()
     }
 
-    fn end_if(&mut self, is_over: impl FnOnce(&mut Reservation) -> bool) {
-        if let Some(known) = self.known.take_if(is_over) {
+    /// The key that this process has reserved.
+    fn own_key(&self) -> Option<&Name> {
+        self.known.as_ref()?.own.as_ref()
+    }
+
+    /// Has the known reservation deleted.
+    fn end(&mut self) {
+        if let Some(known) = self.known.take() {
             self.ended = Some(known.stamp);
         }
     }
 
     /// `has_calls` says whether this process may still want to add to a key.
-    pub(crate) fn send(core: &mut Core, has_calls: bool, now: Instant, out: &mut Outputs) -> bool {
-        let (reserver, Some(queues)) = (&mut core.reserver, core.layout.queues()) else { return false };
-        reserver.end_if(|known| known.until <= now || (known.own.is_some() && !has_calls));
-        let starved = reserver.defeats.iter().find(|(_, defeats)| **defeats >= DEFEATS);
-        let (step, txn) = if let Some(stamp) = reserver.ended.take() {
-            (Step::Delete, Txn::new().delete(stamp))
-        } else if let Some(key) = starved.map(|(key, _)| key.clone()) {
-            reserver.defeats.remove(&key);
-            let txn = Txn::new().create_owned(
-                queues.reservation.clone(),
-                key.as_str().to_owned(),
-                Naming::Reusable,
-            );
-            (Step::Reserve(key), txn)
-        } else {
-            return false;
-        };
-        core.send(Purpose::Reserve(step), txn, out);
-        true
+    pub(crate) fn next_request(
+        &mut self,
+        layout: &Layout,
+        has_calls: bool,
+        now: Instant,
+    ) -> Option<(Step, Txn)> {
+        let reservation = &layout.queues()?.reservation;
+        let has_expired = self.known.as_ref().is_some_and(|known| known.until <= now);
+        let is_unused = self.own_key().is_some() && !has_calls;
+        if has_expired || is_unused {
+            self.end();
+        }
+        if let Some(stamp) = self.ended.take() {
+            return Some((Step::Delete, Txn::new().delete(stamp)));
+        }
+        let (starved, _) = self.defeats.iter().find(|(_, defeats)| **defeats >= DEFEATS)?;
+        let key = starved.clone();
+        self.defeats.remove(&key);
+        let txn = Txn::new().create_owned(reservation.clone(), key.as_str().to_owned(), Naming::Reusable);
+        Some((Step::Reserve(key), txn))
     }
 
     pub(crate) fn on_reply(&mut self, step: Step, reply: Reply, now: Instant) {

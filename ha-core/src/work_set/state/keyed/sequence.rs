@@ -1,52 +1,8 @@
-//! Runs the items of each key one at a time, in the order of their additions.
-//!
-//! # The protocol
-//!
-//! Each key with open items has a *queue* of ids, and exactly one *turn*. Only the item that has
-//! the turn is in a list, so claims, retries, rescues and limits need not know about keys. The
-//! other items of the key are open and in no list. The turn is in one of four places:
-//!
-//! | the turn is | it leaves when | and goes |
-//! |---|---|---|
-//! | with an open item | the item is completed, or is cancelled or removed while it waits | into a list of turns |
-//! | | the item becomes a dead letter | to `blocked` |
-//! | | the item is cancelled or removed while it is claimed | to `interrupted` |
-//! | in `blocked` | the dead letter is redriven or replaced | back to its item |
-//! | | the dead letter is deleted, or the settings say to skip it | into a list of turns |
-//! | in `interrupted` | no claim list names the item any more | into a list of turns |
-//! | in a list of turns | the [`Sequencer`] finds the next waiting item | to that item |
-//! | | it finds the end of the queue | away, together with the queue |
-//!
-//! An addition appends the id to the queue's *tail*. If there is no tail, it creates the queue, and
-//! its item has the turn.
-//!
-//! # Why the order holds
-//!
-//! * **There is one turn.** Each move is one commit, which requires the old place to be unchanged.
-//!   A turn begins in the commit that creates the tail, and ends in the one that deletes it.
-//! * **Positions follow the commits.** An addition requires the tail to be unchanged.
-//! * **No item is passed over.** The sequencer gives the turn to the item that says it waits at the
-//!   turn's position. A cancellation leaves its id in the queue, so the sequencer skips positions,
-//!   but only on condition that the item and the ids are as it has read them.
-//! * **A cancelled handler ends first.** Its process keeps the id in its claim list until then: see
-//!   [`held`](super::super::shared::held). If the process dies, the list stays until its session has ended.
-//! * **A rollback** loses whole commits, so the kept state has one turn too.
-//!
-//! Workers never change a tail, and delete it only at the end of the queue. So they do not compete
-//! with producers, and no step costs more for a long queue.
-//!
-//! # The parts
-//!
-//! | | |
-//! |---|---|
-//! | [`writes`] | what a change of an item means for its queue; a part of each [`Draft`] |
-//! | this file | gives the turns that this process has passed on to the next items |
-//! | [`sweep`] | finds the turns of dead workers, and those that need not wait any longer |
-//! | [`reserve`] | keeps a busy producer from starving a slower one |
-//! | [`strays`] | takes over the items of processes that do not know that the work-set has keys |
+//! Gives the turns that this process has passed on to the next items of their keys.
 
 use std::collections::{BTreeSet, VecDeque};
 
+use super::turns::{TurnList, Turns};
 use super::writes::Tails;
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
@@ -56,16 +12,9 @@ use crate::work_set::queues::{InQueue, PAGE, Place, Queues, Tail, Turn};
 use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::state::shared::txn::{Draft, Items, Position, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply, pop_if};
+use crate::work_set::state::{Core, Reply, pop_if};
 
-/// A stored list of turns.
-#[derive(Debug)]
-pub(crate) struct TurnList {
-    pub(crate) stamp: Stamp,
-    pub(crate) turns: Vec<Turn>,
-}
-
-/// Moves the turns of [`Core::turns`] on. A batch reads the tails, then the pages if a queue is long,
+/// Moves the turns of [`Turns`] on. A batch reads the tails, then the pages if a queue is long,
 /// then the next items, and writes. Other parts send in between, so the next batch grows meanwhile.
 #[derive(Debug, Default)]
 pub(crate) struct Sequencer {
@@ -115,20 +64,14 @@ enum Ahead {
 
 impl Sequencer {
     /// Whether turns wait for this process.
-    pub(crate) fn has_work(&self, core: &Core) -> bool {
-        self.batch.is_some() || !core.turns.is_empty()
+    pub(crate) fn has_work(&self, turns: &Turns) -> bool {
+        self.batch.is_some() || !turns.lists.is_empty()
     }
 
-    pub(crate) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
-        let Some((step, txn)) = self.next_request(core, context) else { return false };
-        core.send(Purpose::Sequence(step), txn, out);
-        true
-    }
-
-    fn next_request(&mut self, core: &mut Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+    pub(crate) fn next_request(&mut self, core: &mut Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         if self.batch.is_none() {
             let width = core.limits.items >> self.conflicts;
-            self.batch = Batch::take(&mut core.turns, width.max(1), core.limits.batch);
+            self.batch = Batch::take(&mut core.turns.lists, width.max(1), core.limits.batch);
         }
         let (batch, queues) = (self.batch.as_ref()?, core.layout.queues()?);
         let Some(ahead) = &batch.ahead else {
@@ -167,24 +110,26 @@ impl Sequencer {
             }
             (Step::Write(own), Reply::Committed(committed)) => {
                 // A sweep may have found the lists of the batch again.
-                core.turns.retain(|list| !batch.lists.iter().any(|it| it.stamp.key() == list.stamp.key()));
+                core.turns
+                    .lists
+                    .retain(|list| !batch.lists.iter().any(|it| it.stamp.key() == list.stamp.key()));
                 core.on_written(&own, &committed);
                 self.conflicts = self.conflicts.saturating_sub(1);
             }
-            (_, Reply::Conflict(conflict)) => self.on_conflict(batch, &conflict, core),
+            (_, Reply::Conflict(conflict)) => self.on_conflict(batch, &conflict, &mut core.turns),
             // A sweep follows, and finds the lists that are still stored.
             (_, Reply::Failed(_) | Reply::Stale | Reply::SessionLost) => {}
         }
     }
 
     /// A producer or an edit was faster, or another worker has taken a list over.
-    fn on_conflict(&mut self, batch: Batch, conflict: &Conflict, core: &mut Core) {
+    fn on_conflict(&mut self, batch: Batch, conflict: &Conflict, turns: &mut Turns) {
         let is_gone = |list: &TurnList| conflict.keys.contains(list.stamp.key());
         if !batch.lists.iter().any(is_gone) {
             self.conflicts = (self.conflicts + 1).min(8);
         }
         for list in batch.lists.into_iter().rev().filter(|list| !is_gone(list)) {
-            core.turns.push_front(list);
+            turns.lists.push_front(list);
         }
     }
 }

@@ -14,10 +14,10 @@ use crate::spi::{Change, Committed, Entry, Listing, Page, Stamp, Txn, WatchEvent
 use crate::work_set::lists::{Bundle, List, Part, worker_of};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Layout, Record, Stage};
+use crate::work_set::state::shared::known::has_expired;
 use crate::work_set::state::shared::txn::{Draft, Items, Position, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::upkeep::retention::has_expired;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply, STRAY_WATCH};
+use crate::work_set::state::{Core, Outputs, Reply, STRAY_WATCH};
 
 /// The reason of the dead letter that a stray with a known id becomes.
 const REFUSED: &str = "a process of an earlier release has added or replaced an item whose id exists, \
@@ -79,17 +79,16 @@ impl Adopter {
         self.is_due |= self.has_seen;
     }
 
-    pub(crate) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
-        if core.workers.me.is_none() || !core.workers.is_known() || !std::mem::take(&mut self.is_due) {
-            return false;
+    pub(crate) fn next_request(&mut self, core: &Core) -> Option<(Step, Txn)> {
+        if !core.workers.has_joined() || !core.workers.is_known() || !std::mem::take(&mut self.is_due) {
+            return None;
         }
         let plain = Layout::new(&core.name);
         let txn = Txn::new()
             .read_back(plain.ready, Page::by_name(1))
             .read_back(plain.later, Page::by_name(1))
             .read_back(plain.claims, Page::by_name(core.limits.items));
-        core.send(Purpose::Adopt(Step::ReadLists), txn, out);
-        true
+        Some((Step::ReadLists, txn))
     }
 
     pub(crate) fn on_reply(
@@ -98,11 +97,10 @@ impl Adopter {
         reply: Reply,
         core: &mut Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         let next = match (step, reply) {
             (Step::ReadLists, Reply::Committed(committed)) => {
-                let Some(source) = Source::first(&committed, core) else { return };
+                let source = Source::first(&committed, core)?;
                 let txn = read_items(Txn::new(), &Layout::new(&core.name), source.next_ids(core));
                 let txn = read_items(txn, &core.layout, source.next_ids(core));
                 Some((Step::ReadItems(source), txn))
@@ -115,9 +113,7 @@ impl Adopter {
             _ => None,
         };
         self.is_due = self.is_watching;
-        if let Some((step, txn)) = next.filter(|_| self.is_watching) {
-            core.send(Purpose::Adopt(step), txn, out);
-        }
+        if self.is_watching { next } else { None }
     }
 }
 

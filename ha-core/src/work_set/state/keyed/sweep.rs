@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::sequence::TurnList;
+use super::turns::TurnList;
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
@@ -15,7 +15,7 @@ use crate::work_set::lists::{Bundle, worker_of};
 use crate::work_set::queues::{Parked, Queues, Turn};
 use crate::work_set::settings::OnDeadLetter;
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+use crate::work_set::state::{Core, Reply};
 
 /// The number of lists in a page, of turns or of claims.
 const LISTS: usize = 16;
@@ -60,27 +60,24 @@ impl Sweeper {
 
     /// Whether a sweep may still find turns. An idle worker does not count departures.
     pub(crate) fn has_work(&self, core: &Core, is_asleep: bool) -> bool {
-        let is_due = core.must_sweep || (self.has_departure && !is_asleep);
+        let is_due = core.turns.is_sweep_due() || (self.has_departure && !is_asleep);
         core.layout.has_keys() && (is_due || self.sweep.is_some())
     }
 
-    pub(crate) fn send(
+    pub(crate) fn next_request(
         &mut self,
         core: &mut Core,
         is_asleep: bool,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) -> bool {
-        if !self.has_work(core, is_asleep) || core.workers.me.is_none() {
-            return false;
+    ) -> Option<(Step, Txn)> {
+        if !self.has_work(core, is_asleep) || !core.workers.has_joined() {
+            return None;
         }
-        let sweep = self.sweep.get_or_insert_with(|| {
-            (core.must_sweep, self.has_departure) = (false, false);
-            Sweep::default()
-        });
-        let Some((step, txn)) = sweep.next_request(core, context) else { return false };
-        core.send(Purpose::Sweep(step), txn, out);
-        true
+        if self.sweep.is_none() {
+            core.turns.on_sweep_begun();
+            self.has_departure = false;
+        }
+        self.sweep.get_or_insert_default().next_request(core, context)
     }
 
     pub(crate) fn on_reply(&mut self, step: Step, reply: Reply, core: &mut Core) {
@@ -88,7 +85,7 @@ impl Sweeper {
             core.on_written(own, committed);
         }
         let (Some(mut sweep), Reply::Committed(committed)) = (self.sweep.take(), reply) else {
-            core.must_sweep = true;
+            core.turns.request_sweep();
             return;
         };
         match step {
@@ -130,7 +127,9 @@ impl Sweep {
             draft.pass_turn(parked.turn.clone());
         }
         // The watch may not yet show that dead letters block their keys again.
-        if let Some(settings) = core.control.stamp().filter(|_| skips_dead_letters(core)) {
+        if skips_dead_letters(core)
+            && let Some(settings) = core.control.stamp()
+        {
             draft.require_unchanged(settings.clone());
         }
         let (txn, own) = draft.finish();
@@ -145,10 +144,10 @@ impl Sweep {
             self.last_list = Some(name.clone());
             let is_alive = |worker: &Name| core.workers.contains(worker) || planted(Bug::TurnsOfTheDeadKept);
             let is_tended = |worker: Name| is_alive(&worker) && !core.is_own_name(&worker);
-            let is_known = core.turns.iter().any(|list| list.stamp.key() == entry.key());
+            let is_known = core.turns.lists.iter().any(|list| list.stamp.key() == entry.key());
             if !is_known && !worker_of(name).is_some_and(is_tended) {
                 let turns = Turn::decode_all(entry.value()).unwrap_or_default();
-                core.turns.push_back(TurnList { stamp: entry.stamp().clone(), turns });
+                core.turns.lists.push_back(TurnList { stamp: entry.stamp().clone(), turns });
             }
         }
         if let Some(last) = interrupted.entries().last() {

@@ -20,9 +20,10 @@ use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::settings::has_no_keys;
 use crate::work_set::state::keyed::writes::Tails;
+use crate::work_set::state::shared::known::{Known, has_expired};
 use crate::work_set::state::shared::txn::{Position, millis, read_settings};
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::upkeep::retention::{Cleaner, Known, has_expired};
+use crate::work_set::state::upkeep::retention::Cleaner;
 use crate::work_set::state::{Core, Delivery, Outputs, Purpose, Reply, pop_if, session_lost};
 
 /// The pause between two reads of a key that another process has reserved.
@@ -90,48 +91,68 @@ impl Adder {
         self.paused_until.take_if(|until| *until <= now);
     }
 
-    pub(crate) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
+    pub(crate) fn next_request(
+        &mut self,
+        core: &Core,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) -> Option<(Step, Txn)> {
         self.answer_finished(out);
-        let may_send = core.workers.me.is_some() && self.paused_until.is_none();
-        let Some(first) = self.calls.front().filter(|_| may_send) else { return false };
-        let (step, txn) = if first.has_keys && !core.layout.has_keys() {
+        if !core.workers.has_joined() || self.paused_until.is_some() {
+            return None;
+        }
+        let first = self.calls.front()?;
+        if first.has_keys && !core.layout.has_keys() {
             let callers = self.calls.iter().filter(|call| call.has_keys).map(|call| call.caller);
-            (Step::ReadSettings(callers.collect()), read_settings(Txn::new(), &core.layout))
-        } else if first.mode == Mode::Read {
+            return Some((Step::ReadSettings(callers.collect()), read_settings(Txn::new(), &core.layout)));
+        }
+        if first.mode == Mode::Read {
             let count = first.open.len().min(core.limits.items);
             let ids = first.open.iter().take(count).map(|at| &first.items[*at].0);
-            let txn = Known::request(ids, core, context);
-            (Step::Read { caller: first.caller, count }, txn)
-        } else {
-            let keys = self.next_keys(core);
-            let Some(reserved) = core.layout.queues().map(|it| &it.reservation).filter(|_| !keys.is_empty())
-            else {
-                return self.send_write(Tails::default(), core, context, out);
-            };
-            let txn =
-                Txn::new().read_back(reserved.collection().clone(), Page::only(reserved.name().clone()));
-            let txn = Tails::read(txn, &core.layout, &keys);
-            (Step::ReadTails(keys), txn)
-        };
-        core.send(Purpose::Add(step), txn, out);
-        true
+            return Some((Step::Read { caller: first.caller, count }, Known::request(ids, core, context)));
+        }
+        self.read_tails(core).or_else(|| self.write(Tails::default(), core, context))
+    }
+
+    /// Builds the read that comes before a write of items with keys.
+    fn read_tails(&self, core: &Core) -> Option<(Step, Txn)> {
+        let reservation = &core.layout.queues()?.reservation;
+        let keys = self.next_keys(core);
+        if keys.is_empty() {
+            return None;
+        }
+        let page = Page::only(reservation.name().clone());
+        let txn = Txn::new().read_back(reservation.collection().clone(), page);
+        let txn = Tails::read(txn, &core.layout, &keys);
+        Some((Step::ReadTails(keys), txn))
     }
 
     /// The items that the next write may take, in their order.
     fn next_items(&self, core: &Core) -> impl Iterator<Item = (&Call, usize)> {
-        let is_alone = self.one_by_one > 0 || self.calls.front().is_some_and(|call| call.mode != Mode::Write);
         let has_keys = core.layout.has_keys();
-        let together = if self.unhindered > 0 { self.unhindered } else { usize::MAX };
-        let calls = self.calls.iter().take(if is_alone { 1 } else { together });
+        let calls = self.calls.iter().take(self.calls_together());
+        // A call with keys waits until the work-set has keys, and so do the calls behind it.
         let calls = calls.take_while(move |call| has_keys || !call.has_keys);
-        calls.flat_map(|call| call.writable().map(move |at| (call, at))).take(core.limits.items)
+        let items = calls.flat_map(|call| call.writable().map(move |at| (call, at)));
+        items.take(core.limits.items)
+    }
+
+    /// How many calls may share the next write.
+    fn calls_together(&self) -> usize {
+        let first_reads = self.calls.front().is_some_and(|call| call.mode != Mode::Write);
+        if self.one_by_one > 0 || first_reads {
+            1
+        } else if self.unhindered > 0 {
+            self.unhindered
+        } else {
+            usize::MAX
+        }
     }
 
     /// The keys of the next write. Each takes a step for its tail, and one for an item.
     fn next_keys(&self, core: &Core) -> Vec<Name> {
-        let (mut keys, of_items) =
-            (BTreeSet::new(), self.next_items(core).take_while(|_| core.layout.has_keys()));
-        for key in of_items.filter_map(|(call, at)| call.items[at].1.key()) {
+        let mut keys = BTreeSet::new();
+        for key in self.next_items(core).filter_map(|(call, at)| call.key(at)) {
             if keys.insert(key) && keys.len() >= core.limits.steps / 2 {
                 break;
             }
@@ -139,9 +160,9 @@ impl Adder {
         keys.into_iter().cloned().collect()
     }
 
-    /// Sends as many items as fit into one request.
-    fn send_write(&self, tails: Tails, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
-        let Some(mut draft) = core.draft(context).map(|draft| draft.knowing(tails)) else { return false };
+    /// Builds the write of as many items as fit into one request.
+    fn write(&self, tails: Tails, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+        let mut draft = core.draft(context)?.knowing(tails);
         let (mut items, mut ids) = (Vec::new(), BTreeSet::new());
         for (call, at) in self.next_items(core) {
             let (id, record) = &call.items[at];
@@ -158,11 +179,10 @@ impl Adder {
             items.push((call.caller, at));
         }
         if items.is_empty() {
-            return false;
+            return None;
         }
         let (txn, own) = draft.finish();
-        core.send(Purpose::Add(Step::Write(Write { items, own })), txn, out);
-        true
+        Some((Step::Write(Write { items, own }), txn))
     }
 
     pub(crate) fn on_reply(
@@ -173,7 +193,7 @@ impl Adder {
         cleaner: &mut Cleaner,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match (step, reply) {
             (Step::Write(write), Reply::Committed(committed)) => {
                 core.on_written(&write.own, &committed);
@@ -201,17 +221,20 @@ impl Adder {
                 self.answer_finished(out);
             }
             (Step::ReadTails(keys), Reply::Committed(committed)) => {
-                self.on_tails_read(keys, committed, core, context, out);
+                return self.on_tails_read(keys, committed, core, context);
             }
             (Step::ReadSettings(callers), Reply::Committed(committed)) => {
-                if committed.reads.first().is_some_and(|settings| core.confirm_keys(settings)) {
-                    self.fail(&has_no_keys("add items to", &core.name), |it| callers.contains(&it), out);
+                let settings = committed.reads.first()?;
+                if core.confirm_keys(settings) {
+                    let error = has_no_keys("add items to", &core.name);
+                    self.fail(&error, |caller| callers.contains(&caller), out);
                 }
             }
             (_, Reply::Conflict(_)) => core.back_off(context.now),
             (_, Reply::Failed(error)) => self.fail_all(&error, out),
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+        None
     }
 
     fn on_tails_read(
@@ -220,24 +243,27 @@ impl Adder {
         mut committed: Committed,
         core: &mut Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         let reservation = committed.reads.first().and_then(|listing| listing.entries().first());
-        if let Some(reserved) = core.reserver.on_read(reservation, context.now).filter(|it| keys.contains(it))
+        if let Some(reserved) = core.reserver.on_read(reservation, context.now)
+            && keys.contains(&reserved)
         {
             self.put_last(|key| *key == reserved, core);
-            self.paused_until = (self.unhindered == 0).then(|| context.now + RESERVED_PAUSE);
-            return;
+            if self.unhindered == 0 {
+                self.paused_until = Some(context.now + RESERVED_PAUSE);
+            }
+            return None;
         }
         let mut tails = Tails::default();
         tails.learn(keys, &mut committed.reads);
-        self.send_write(tails, core, context, out);
+        self.write(tails, core, context)
     }
 
     /// Moves the calls with a busy key behind the others, which they must not hold up.
     fn put_last(&mut self, is_busy: impl Fn(&Name) -> bool, core: &Core) {
         let is_hindered = |call: &Call| {
-            call.writable().take(core.limits.items).filter_map(|at| call.items[at].1.key()).any(&is_busy)
+            let mut keys = call.writable().take(core.limits.items).filter_map(|at| call.key(at));
+            keys.any(&is_busy)
         };
         let (hindered, others): (VecDeque<_>, _) = self.calls.drain(..).partition(is_hindered);
         (self.unhindered, self.calls) = (others.len(), others);
@@ -255,8 +281,8 @@ impl Adder {
 
     /// Unless only a queue has changed, some id exists or an expired item has changed.
     fn on_conflict(&mut self, conflict: &Conflict, core: &Core) {
-        let is_queue =
-            |key: &Key| core.layout.queues().is_some_and(|it| it.all().contains(&key.collection()));
+        let queues = core.layout.queues();
+        let is_queue = |key: &Key| queues.is_some_and(|queues| queues.all().contains(&key.collection()));
         if conflict.keys.iter().all(is_queue) {
             return self.put_last(|key| core.layout.is_tail_in(conflict, key), core);
         }
@@ -282,7 +308,7 @@ impl Adder {
     /// Fails the calls that have no item in the write under way.
     pub(crate) fn fail_unsent(&mut self, error: &Error, core: &Core, out: &mut Outputs) {
         let sent = match core.under_way() {
-            Some(Purpose::Add(Step::Write(write))) => write.callers(),
+            Some(Purpose::Produce(super::Step::Add(Step::Write(write)))) => write.callers(),
             _ => BTreeSet::new(),
         };
         self.fail(error, |caller| !sent.contains(&caller), out);
@@ -363,8 +389,23 @@ impl Call {
         }
         let open = (0..items.len()).filter(|at| matches!(progress[*at], Progress::Unknown)).collect();
         let has_keys = items.iter().any(|(_, record)| record.queue.is_some());
-        let (mode, is_in_keyed_set, may_be_applied) = (Mode::Write, false, false);
-        Self { caller, items, progress, open, mode, has_keys, is_in_keyed_set, retention, may_be_applied }
+        Self {
+            caller,
+            items,
+            progress,
+            open,
+            mode: Mode::Write,
+            has_keys,
+            is_in_keyed_set: false,
+            retention,
+            may_be_applied: false,
+        }
+    }
+
+    /// The key of the item at index `at`.
+    fn key(&self, at: usize) -> Option<&Name> {
+        let (_, record) = &self.items[at];
+        record.key()
     }
 
     /// The indexes of the items that the next request may write.
@@ -406,7 +447,9 @@ impl Call {
                 }
                 Some((_, record)) => Progress::Exists(record.clone()),
             };
-            missing.extend((!matches!(self.progress[at], Progress::Exists(_))).then_some(at));
+            if !matches!(self.progress[at], Progress::Exists(_)) {
+                missing.push(at);
+            }
         }
         self.is_in_keyed_set = core.layout.has_keys();
         self.mode = match missing.len() {
@@ -414,7 +457,9 @@ impl Call {
             0 => Mode::Read,
             count => Mode::WriteMissing(count),
         };
-        missing.into_iter().rev().for_each(|at| self.open.push_front(at));
+        for at in missing.into_iter().rev() {
+            self.open.push_front(at);
+        }
     }
 
     fn answer(self) -> Output<Delivery> {

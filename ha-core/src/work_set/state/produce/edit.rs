@@ -206,15 +206,16 @@ impl Editor {
         );
     }
 
-    pub(crate) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+    pub(crate) fn next_request(&mut self, core: &Core, out: &mut Outputs) -> Option<(Step, Txn)> {
         self.answer_finished(out);
+        if !core.workers.has_joined() {
+            return None;
+        }
         let is_free = |call: &Call| !call.next_ids(core).iter().any(|id| self.paused.contains_key(id));
-        let Some(at) = self.calls.iter().position(is_free).filter(|_| core.workers.me.is_some()) else {
-            return false;
-        };
+        let at = self.calls.iter().position(is_free)?;
         if at > 0 {
             self.calls.make_contiguous()[..=at].rotate_right(1);
-            return self.send(core, out);
+            return self.next_request(core, out);
         }
         let call = &self.calls[0];
         let ids = call.next_ids(core);
@@ -227,8 +228,7 @@ impl Editor {
             let key = &core.layout.cancellations;
             txn = txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
         }
-        core.send(Purpose::Edit(Step::ReadItems), txn, out);
-        true
+        Some((Step::ReadItems, txn))
     }
 
     pub(crate) fn on_reply(
@@ -239,17 +239,17 @@ impl Editor {
         claimer: &mut Claimer,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match (step, reply) {
             (Step::ReadItems, Reply::Committed(committed)) => {
-                self.on_items_read(committed, core, context, out)
+                return self.on_items_read(committed, core, context, out);
             }
             (Step::ReadLists(batch, keys), Reply::Committed(mut committed)) => {
                 let mut tails = Tails::default();
                 tails.learn(keys, &mut committed.reads);
                 let decode = |entry: Entry| Some((entry.stamp().clone(), List::decode(entry.value())?));
                 let lists = committed.reads.into_iter().flat_map(Listing::into_entries).filter_map(decode);
-                self.send_write(Batch { lists: lists.collect(), ..batch }, tails, core, context, out);
+                return self.write(Batch { lists: lists.collect(), ..batch }, tails, core, context);
             }
             (Step::Write { found, own, recalls }, Reply::Committed(committed)) => {
                 core.on_written(&own, &committed);
@@ -280,6 +280,7 @@ impl Editor {
             (_, Reply::Conflict(_)) => core.back_off(context.now),
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+        None
     }
 
     fn on_items_read(
@@ -288,12 +289,12 @@ impl Editor {
         core: &mut Core,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) {
-        let Some(call) = self.calls.front() else { return };
+    ) -> Option<(Step, Txn)> {
+        let call = self.calls.front()?;
         let of_cancel = if call.edit.concerns_open_items() { committed.reads.pop() } else { None };
         let cancellations = of_cancel.and_then(|listing| listing.into_entries().pop());
-        if !committed.reads.pop().is_some_and(|settings| core.confirm_keys(&settings)) {
-            return;
+        if !core.confirm_keys(&committed.reads.pop()?) {
+            return None;
         }
         let count = call.next_ids(core).len();
         let mut stamps_from = |at: usize| {
@@ -306,48 +307,51 @@ impl Editor {
             Batch { items: found_items(committed), letters, blocked, lists: Vec::new(), cancellations };
         let keys = call.edit.keys(&batch.items);
         if !keys.is_empty() && !core.layout.has_keys() {
-            return self.fail_first(&has_no_keys("replace an item of", &core.name), out);
+            self.fail_first(&has_no_keys("replace an item of", &core.name), out);
+            return None;
         }
         if let Some(error) = call.edit.drops_key(&batch.items) {
-            return self.fail_first(&error, out);
+            self.fail_first(&error, out);
+            return None;
         }
         // Only its list shows whether an open item is claimed. An edit also takes the id out of it.
         let list_of = |(_, record): &(Stamp, Record)| match record.stage {
             Stage::Open { due } => Some((core.layout.lists(due), record.list.clone()?)),
             _ => None,
         };
-        let open = batch.items.values().filter(|_| call.edit.concerns_open_items());
-        let lists: BTreeSet<_> = open.filter_map(list_of).collect();
+        let mut lists = BTreeSet::new();
+        if call.edit.concerns_open_items() {
+            lists.extend(batch.items.values().filter_map(list_of));
+        }
         if lists.is_empty() && keys.is_empty() {
-            return self.send_write(batch, Tails::default(), core, context, out);
+            return self.write(batch, Tails::default(), core, context);
         }
         let mut txn = Txn::new();
         for (collection, name) in lists {
             txn = txn.read_back(collection.clone(), Page::only(name));
         }
         let txn = Tails::read(txn, &core.layout, &keys);
-        core.send(Purpose::Edit(Step::ReadLists(batch, keys.into_iter().collect())), txn, out);
+        Some((Step::ReadLists(batch, keys.into_iter().collect()), txn))
     }
 
-    fn send_write(
+    fn write(
         &mut self,
         batch: Batch,
         tails: Tails,
-        core: &mut Core,
+        core: &Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
-        let draft = core.draft(context).map(|draft| draft.knowing(tails));
-        let (Some(call), Some(mut draft)) = (self.calls.front_mut(), draft) else { return };
+    ) -> Option<(Step, Txn)> {
+        let mut draft = core.draft(context)?.knowing(tails);
+        let call = self.calls.front_mut()?;
         let recalls = call.edit.recalls(&batch.items);
         let found =
             batch.write(&call.edit, call.next_ids(core), &core.layout, millis(context.wall), &mut draft);
         if draft.is_empty() {
             call.found.extend(found);
-            return;
+            return None;
         }
         let (txn, own) = draft.finish();
-        core.send(Purpose::Edit(Step::Write { found, own, recalls }), txn, out);
+        Some((Step::Write { found, own, recalls }, txn))
     }
 
     /// Answers the finished calls at the head of the queue.
@@ -369,7 +373,7 @@ impl Editor {
 }
 
 fn is_writing(core: &Core) -> bool {
-    matches!(core.under_way(), Some(Purpose::Edit(Step::Write { .. })))
+    matches!(core.under_way(), Some(Purpose::Produce(super::Step::Edit(Step::Write { .. }))))
 }
 
 impl Batch {
@@ -442,10 +446,10 @@ impl Batch {
     ) -> Change {
         let blocked = self.blocked.get(id);
         let has_place = blocked.is_some() || matches!(before.stage, Stage::Open { .. });
-        let Some(queue) = before.queue.as_ref().filter(|_| has_place && !matches!(change, Change::Keep))
-        else {
+        if !has_place || matches!(change, Change::Keep) {
             return change;
-        };
+        }
+        let Some(queue) = &before.queue else { return change };
         if let Some(blocked) = blocked {
             draft.delete(blocked);
         }
@@ -454,7 +458,8 @@ impl Batch {
                 Change::Write(Record { queue: Some(queue.clone()), ..after })
             }
             _ => {
-                draft.leave_queue(id, queue, before.list.as_ref().filter(|_| is_claimed));
+                let claimed_from = if is_claimed { before.list.as_ref() } else { None };
+                draft.leave_queue(id, queue, claimed_from);
                 change
             }
         }

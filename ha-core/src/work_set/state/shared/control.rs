@@ -69,8 +69,10 @@ impl Control {
     }
 
     pub(crate) fn on_session_down(&mut self) {
-        self.is_watched = false;
-        self.view.reset();
+        // The settings stay in force until the next watch shows others.
+        let Self { view, is_watched, key: _, settings: _, stamp: _, has_keys: _ } = self;
+        *is_watched = false;
+        view.reset();
     }
 
     /// Replaces the watch, because the old one may still have events from before the rollback.

@@ -36,8 +36,7 @@ use crate::time::Instant;
 use crate::work_set::lists::{has_kept, worker_of};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Record, Stage};
-use crate::work_set::state::claim::claimer::{Attempts, NewClaim};
-use crate::work_set::state::{Delivery, Outputs};
+use crate::work_set::state::{Attempts, Delivery, NewClaim, Outputs};
 
 /// A suspect keeps other suspects out for at most this long. Otherwise an item that hangs, or is
 /// held for hours, would starve them.
@@ -117,6 +116,13 @@ impl Held {
             is_recalled: false,
             record,
         }
+    }
+
+    /// Notes that a verdict has arrived. Returns whether the claim was running.
+    pub(crate) fn begin_ending(&mut self) -> bool {
+        let was_running = self.activity == Activity::Running;
+        self.activity = Activity::Ending;
+        was_running
     }
 
     pub(crate) fn for_caller(&self, claim: u64, list: &Stamp, has_keys: bool) -> NewClaim {
@@ -371,10 +377,28 @@ impl Holdings {
 
     /// Removes all claims without a delivery. The end of a session ends their grants by itself.
     pub(crate) fn clear(&mut self) {
-        self.claims.clear();
-        self.stopping.clear();
-        self.lists.clear();
-        (self.kept, self.resting, self.recalled, self.doubted) = Default::default();
+        let Self {
+            claims,
+            kept,
+            resting,
+            recalled,
+            stopping,
+            lists,
+            doubted,
+            // A number is never used again, because a caller may still name it.
+            last_number: _,
+            // A tick ends these, and tells the parts that wait for that.
+            first_deadline: _,
+            trial: _,
+            has_new_doubts: _,
+        } = self;
+        claims.clear();
+        kept.clear();
+        resting.clear();
+        recalled.clear();
+        stopping.clear();
+        lists.clear();
+        doubted.clear();
     }
 
     // Kept items ----------------------------------------------------------------------------------

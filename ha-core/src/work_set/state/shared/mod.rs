@@ -1,6 +1,293 @@
 //! What all parts share.
+//!
+//! | file | its job |
+//! |---|---|
+//! | [`workers`] | the workers of the work-set, and this process among them |
+//! | [`held`] | the claims of this process |
+//! | [`control`] | the stored settings |
+//! | [`txn`] | builds a transaction from the changes of items |
+//! | [`known`], [`successors`] | finds ids that are taken; the items that a completion adds |
 
 pub(super) mod control;
 pub(super) mod held;
+pub(super) mod known;
+pub(super) mod successors;
 pub(super) mod txn;
 pub(super) mod workers;
+
+use std::time::Duration;
+
+use control::Control;
+use held::Holdings;
+use txn::{Draft, Limits, read_settings};
+use workers::{Joining, OwnWrites, Workers};
+
+use super::keyed::reserve::Reserver;
+use super::keyed::turns::Turns;
+use super::{Outputs, Purpose, Reset, claim};
+use crate::engine::{Context, Pending, SessionState, invariant};
+use crate::error::{Error, ErrorKind};
+use crate::log;
+use crate::names::Name;
+use crate::session::LossReason;
+use crate::session::commands::Restraint;
+use crate::spi::{Capabilities, Committed, Conflict, Entry, Listing, Txn};
+use crate::time::Instant;
+use crate::visible::Visible;
+use crate::work_set::options::{Policy, Retention};
+use crate::work_set::record::Layout;
+use crate::work_set::settings::has_keys;
+
+/// How long the machine sends nothing after a failed request. The back-off of a failed *item* is
+/// [`Retry::wait`](crate::work_set::Retry::wait).
+const REQUEST_BACK_OFF: Duration = Duration::from_millis(100);
+
+/// The state that all parts share.
+#[derive(Debug)]
+pub(crate) struct Core {
+    pub(super) name: Name,
+    /// The node of this process.
+    pub(super) node: Name,
+    pub(super) layout: Layout,
+    pub(super) limits: Limits,
+    pub(super) session: SessionState,
+    /// Whether a shutdown has begun. The process claims nothing more, but can still add and edit.
+    is_finishing: bool,
+    pub(super) restraint: Restraint,
+    pub(super) pending: Pending<Purpose>,
+    /// The options of the handle that was used last. They apply to work that no claim of this
+    /// process has options for.
+    pub(super) policy: Policy,
+    pub(super) workers: Workers,
+    pub(super) control: Control,
+    pub(super) held: Holdings,
+    /// How many items the runners of this process may keep together.
+    pub(super) keeps_most: u64,
+    pub(super) turns: Turns,
+    pub(super) reserver: Reserver,
+    /// Whether an addition has met a done item that stores no retention.
+    has_undated: bool,
+}
+
+impl Core {
+    pub(super) fn new(name: Name, node: Name, capabilities: &Capabilities) -> Self {
+        let layout = Layout::new(&name);
+        Self {
+            workers: Workers::new(layout.workers.clone()),
+            control: Control::new(layout.settings.clone()),
+            name,
+            node,
+            layout,
+            limits: Limits::of(capabilities),
+            session: SessionState::default(),
+            is_finishing: false,
+            restraint: Restraint::Free,
+            pending: Pending::default(),
+            policy: Policy::default(),
+            held: Holdings::default(),
+            keeps_most: 0,
+            turns: Turns::default(),
+            reserver: Reserver::default(),
+            has_undated: false,
+        }
+    }
+
+    /// Drops what `cause` has made invalid.
+    pub(super) fn reset(&mut self, cause: Reset, out: &mut Outputs) {
+        let Self {
+            workers,
+            control,
+            held,
+            turns,
+            reserver,
+            // These follow the inputs.
+            layout: _,
+            session: _,
+            pending: _,
+            restraint: _,
+            is_finishing: _,
+            // These describe the process and its handles.
+            name: _,
+            node: _,
+            limits: _,
+            policy: _,
+            keeps_most: _,
+            // It only causes a further read.
+            has_undated: _,
+        } = self;
+        turns.reset(cause);
+        match cause {
+            Reset::Layout => {
+                // Keys are enabled only without items. A claim that has raced with that is of a stray.
+                held.lose_all(LossReason::Removed, out);
+                workers.watch_anew(out);
+            }
+            Reset::Rollback => {
+                workers.watch_anew(out);
+                control.on_rollback(out);
+                // The rollback may have restored claims that had ended.
+                held.doubt_lists();
+            }
+            Reset::SessionDown => {
+                workers.on_session_down();
+                control.on_session_down();
+                held.clear();
+                // An own reservation has ended with the session.
+                *reserver = Reserver::default();
+            }
+        }
+    }
+
+    pub(super) fn check_invariants(&self) {
+        self.session.check_invariants(&self.pending);
+        invariant(self.pending.iter().count() <= 1, "a work-set has at most one request under way");
+        invariant(
+            !self.session.is_down() || (!self.workers.has_joined() && self.held.is_empty()),
+            "a worker has an entry and claims only while it has a session",
+        );
+        self.held.check_invariants();
+    }
+
+    pub(super) fn next_wake(&self) -> Option<Instant> {
+        [self.held.next_wake(), self.session.retry_at(), self.session.hold_until()]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+
+    /// Whether this process has no claim, no handler that is stopping, and no request to wait for.
+    pub(super) fn is_idle(&self) -> bool {
+        let is_awaited = match self.under_way() {
+            // The end of the session also ends the role that this request is about.
+            Some(Purpose::Claim(claim::Step::Dispatch(_))) => !self.session.is_closing(),
+            Some(_) => true,
+            None => false,
+        };
+        !is_awaited && self.held.is_empty() && !self.held.has_stopping()
+    }
+
+    /// Takes the retention of a handle that adds items, unless that is the default.
+    pub(super) fn adopt_retention(&mut self, retention: Retention) {
+        if retention != Retention::default() {
+            self.policy.retention = retention;
+        }
+    }
+
+    /// Whether the process could join the workers now. During a hold the parts can still read.
+    pub(super) fn may_join(&self) -> bool {
+        !self.workers.has_joined() && !self.session.is_on_hold()
+    }
+
+    /// Builds the request that joins the workers, and reads the settings.
+    pub(super) fn join(&self, claims: bool, context: &Context<'_>) -> Option<(Joining, Txn)> {
+        let (joining, txn) = self.workers.join(self.session.id()?, claims, context);
+        Some((joining, read_settings(txn, &self.layout)))
+    }
+
+    /// Changes to the layout that the `settings` of a join ask for. Returns whether that is another one.
+    pub(super) fn adopt_layout(&mut self, settings: Option<&Entry>) -> bool {
+        let has_keys = has_keys(settings);
+        if has_keys == self.layout.has_keys() {
+            return false;
+        }
+        self.layout = Layout::of(&self.name, has_keys);
+        true
+    }
+
+    pub(super) fn on_joined(&mut self, joining: Joining, committed: Committed, settings: Option<&Entry>) {
+        self.workers.on_joined(joining, committed, settings.map(|entry| entry.stamp().clone()));
+        if self.control.is_known() && self.control.has_keys() {
+            // The watch may have shown newer settings than the join has read.
+            self.on_settings_changed();
+        }
+    }
+
+    /// Handles the consequences of a conflict that are the same for all parts.
+    pub(super) fn on_conflict(&mut self, purpose: &Purpose, conflict: &Conflict) {
+        let names_tally = self.workers.is_own_entry_in(conflict, &self.layout.tallies);
+        let names_worker = self.workers.is_own_entry_in(conflict, &self.layout.workers);
+        // A claim that misses the worker's entry also ends all claims. The claimer does that.
+        if names_tally || (names_worker && !purpose.claims()) {
+            // Only this process may write those entries.
+            self.workers.rejoin();
+            self.held.doubt_lists();
+        }
+        if purpose.adds_items() {
+            self.reserver.on_conflict(conflict, &self.layout);
+            if conflict.keys.contains(&self.layout.settings) {
+                // Only a join reads again whether the work-set has keys.
+                self.workers.rejoin();
+            }
+        }
+    }
+
+    /// Takes note of the entries that a commit has written for this process.
+    pub(super) fn on_written(&mut self, writes: &OwnWrites, committed: &Committed) {
+        self.workers.on_written(writes, committed);
+        self.reserver.on_written(committed, &self.layout);
+        self.turns.on_written(writes, committed);
+    }
+
+    /// Blocked turns may be free now. If keys were enabled, the process joins again.
+    pub(super) fn on_settings_changed(&mut self) {
+        self.turns.request_sweep();
+        if self.control.has_keys() != self.layout.has_keys() {
+            self.workers.rejoin();
+        }
+    }
+
+    /// Whether the `settings` that were just read agree with this process on keys. If not, it joins
+    /// again.
+    pub(super) fn confirm_keys(&mut self, settings: &Listing) -> bool {
+        let is_right = has_keys(settings.entries().first()) == self.layout.has_keys();
+        if !is_right {
+            self.workers.rejoin();
+        }
+        is_right
+    }
+
+    /// Begins a transaction that writes items. Returns `None` until this process has joined.
+    pub(super) fn draft<'a>(&'a self, context: &'a Context<'_>) -> Option<Draft<'a>> {
+        Some(Draft::new(&self.layout, self.workers.me()?, self.limits, context.into()))
+    }
+
+    pub(super) fn begin_finishing(&mut self) {
+        self.is_finishing = true;
+    }
+
+    pub(super) fn is_shutting_down(&self) -> bool {
+        self.is_finishing || self.session.is_closing()
+    }
+
+    pub(super) fn under_way(&self) -> Option<&Purpose> {
+        self.pending.iter().next()
+    }
+
+    pub(super) fn back_off(&mut self, now: Instant) {
+        self.session.back_off_until(now + REQUEST_BACK_OFF);
+    }
+
+    pub(super) fn on_failed(&mut self, error: &Error, now: Instant) {
+        let work_set = Visible(&self.name);
+        log::debug!(%work_set, %error, "a request of a work-set failed; trying again");
+        self.session.hold_or_back_off(error, now, REQUEST_BACK_OFF);
+    }
+
+    /// Whether `worker` is a name that this process has, or had, in its present session.
+    pub(super) fn is_own_name(&self, worker: &Name) -> bool {
+        workers::session_of(worker) == self.session.id().map(|session| session.as_str())
+    }
+
+    /// Notices that an operator has deleted a worker entry of this process. The claims under that
+    /// name end at once, because other workers may now rescue them.
+    pub(super) fn notice_deleted_entries(&mut self, out: &mut Outputs) {
+        if self.workers.is_known() {
+            self.workers.notice_own_deletion();
+            self.held.lose_without_worker(&self.workers, out);
+        }
+    }
+
+    pub(super) fn error(&self, operation: &'static str, kind: ErrorKind, reason: &str) -> Error {
+        Error::new(kind, operation).on(format_args!("\"{}\"", self.name)).because(reason)
+    }
+}

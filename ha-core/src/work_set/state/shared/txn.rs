@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::successors::Successors;
 use super::workers::{Me, OwnWrites};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
@@ -22,7 +23,6 @@ use crate::work_set::lists::{
 use crate::work_set::options::Retention;
 use crate::work_set::queues::{InQueue, Place, Turn};
 use crate::work_set::record::{Counted, Layout, Letter, Record, Stage, Tally, Worker};
-use crate::work_set::state::finish::successors::Successors;
 use crate::work_set::state::keyed::writes::{QueueWrites, Tails};
 
 /// How much fits into one request.

@@ -19,11 +19,11 @@ use crate::work_set::state::{Outputs, WORKERS_WATCH};
 #[derive(Debug)]
 pub(crate) struct Workers {
     /// `None` until this process has joined in its present session.
-    pub(crate) me: Option<Me>,
+    me: Option<Me>,
     /// What the own entry should say about kept items.
-    pub(crate) keeping: Keeping,
+    keeping: Keeping,
     /// Whether the others leave kept items to this process. No dispatcher knows that.
-    pub(crate) lacks_items: bool,
+    lacks_items: bool,
     collection: Collection,
     view: View,
     is_watched: bool,
@@ -74,11 +74,27 @@ impl Workers {
     }
 
     pub(crate) fn on_session_down(&mut self) {
-        (self.me, self.is_watched) = (None, false);
-        self.view.reset();
+        let Self { me, view, is_watched, keeping: _, lacks_items: _, collection: _ } = self;
+        *me = None;
+        *is_watched = false;
+        view.reset();
     }
 
     // This process --------------------------------------------------------------------------------
+
+    pub(crate) fn me(&self) -> Option<&Me> {
+        self.me.as_ref()
+    }
+
+    /// Whether this process has a worker entry, which each write needs.
+    pub(crate) fn has_joined(&self) -> bool {
+        self.me.is_some()
+    }
+
+    /// Gives the own name up. The process joins again under another one before its next write.
+    pub(crate) fn rejoin(&mut self) {
+        self.me = None;
+    }
 
     /// Builds the request that creates the worker entry. `claims` says whether it claims items.
     pub(crate) fn join(&self, session: &SessionId, claims: bool, context: &Context<'_>) -> (Joining, Txn) {
@@ -110,6 +126,29 @@ impl Workers {
         }
     }
 
+    /// Updates the copy of the worker entry after a commit that has written only that.
+    pub(crate) fn on_announced(&mut self, record: Worker, stamp: Stamp) {
+        if let Some(me) = &mut self.me {
+            me.record = record;
+            me.stamp = stamp;
+        }
+    }
+
+    /// Takes the own entries as a rollback has left them. Only this process writes them, so it resumes from
+    /// their stored values. Returns false if the worker entry is lost.
+    pub(crate) fn resume_from(&mut self, worker: Option<&Entry>, tally: Option<&Entry>) -> bool {
+        let (Some(me), Some(worker)) = (&mut self.me, worker) else { return false };
+        if !worker.stamp().is_same_incarnation(&me.stamp) {
+            return false;
+        }
+        me.stamp = worker.stamp().clone();
+        me.record = Worker::decode(worker.value()).unwrap_or_default();
+        let tally = tally.filter(|entry| *entry.key().name() == me.name);
+        me.tally = tally.and_then(|entry| Tally::decode(entry.value())).unwrap_or_default();
+        me.tally_stamp = tally.map(|entry| entry.stamp().clone());
+        true
+    }
+
     /// Whether `conflict` names the entry of this process in `collection`.
     pub(crate) fn is_own_entry_in(&self, conflict: &Conflict, collection: &Collection) -> bool {
         let Some(me) = &self.me else { return false };
@@ -120,7 +159,7 @@ impl Workers {
     pub(crate) fn notice_own_deletion(&mut self) {
         let is_deleted = |me: &Me| self.view.revision() >= me.stamp.created() && !self.contains(&me.name);
         if self.me.as_ref().is_some_and(is_deleted) {
-            self.me = None;
+            self.rejoin();
         }
     }
 
@@ -131,6 +170,24 @@ impl Workers {
     /// Whether the entry of this process says that it claims items.
     pub(crate) fn is_claimer(&self) -> bool {
         self.me.as_ref().is_some_and(|me| me.record.claims)
+    }
+
+    pub(crate) fn keeping(&self) -> Keeping {
+        self.keeping
+    }
+
+    /// Has the next write of the worker entry tell the others about the kept items of this process.
+    pub(crate) fn announce_keeping(&mut self, keeping: Keeping) {
+        self.keeping = keeping;
+    }
+
+    pub(crate) fn lacks_items(&self) -> bool {
+        self.lacks_items
+    }
+
+    /// Notes whether this process has much less than its share of the kept items.
+    pub(crate) fn note_lack(&mut self, lacks_items: bool) {
+        self.lacks_items = lacks_items;
     }
 
     // All workers ---------------------------------------------------------------------------------
@@ -220,6 +277,15 @@ impl Workers {
             }),
             WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => false,
         }
+    }
+}
+
+/// Whether an event of the watch on the workers may mean that one of them has left.
+pub(crate) fn may_have_left(event: &WatchEvent) -> bool {
+    match event {
+        WatchEvent::Snapshot { .. } => true,
+        WatchEvent::Changed { changes, .. } => changes.iter().any(|it| matches!(it, Change::Removed(_))),
+        WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => false,
     }
 }
 

@@ -44,11 +44,11 @@ fn those(scene: &Scene<State>, are: impl Fn(&State) -> bool) -> Vec<usize> {
 }
 
 fn dispatchers(scene: &Scene<State>) -> Vec<usize> {
-    those(scene, |state| state.core.workers.me.as_ref().is_some_and(|me| me.record.is_dispatcher))
+    those(scene, |state| state.core.workers.me().is_some_and(|me| me.record.is_dispatcher))
 }
 
 fn is_asleep(state: &State) -> bool {
-    state.dispatch.is_asleep(&state.core, &state.claimer)
+    state.parts.claiming.is_asleep(&state.core)
 }
 
 fn holders(scene: &Scene<State>) -> usize {
@@ -174,7 +174,7 @@ fn a_worker_that_may_not_sleep_watches_by_itself_and_does_not_poll() {
     scene.refuse_as(worker, 0, ErrorKind::Unavailable);
     scene.wait(Duration::from_secs(2));
     assert_eq!(scene.in_flight(worker), 0);
-    assert!(scene.processes[worker].machine.claimer.is_watching_ready());
+    assert!(scene.processes[worker].machine.parts.claiming.claimer.is_watching_ready());
 }
 
 #[test]
@@ -188,7 +188,8 @@ fn a_shutdown_waits_neither_for_an_idle_worker_nor_for_a_dispatcher() {
 fn an_earlier_name_of_a_worker_does_not_stay_a_dispatcher() {
     let mut scene = idle_fleet();
     let dispatcher = dispatchers(&scene)[0];
-    let earlier = scene.processes[dispatcher].machine.core.workers.me.take().unwrap();
+    let earlier = scene.processes[dispatcher].machine.core.workers.me().cloned().unwrap();
+    scene.processes[dispatcher].machine.core.workers.rejoin();
     scene.call(dispatcher, 2, claim(2));
     scene.settle();
     let entry = scene.store.entries().find(|entry| entry.key() == earlier.stamp.key()).unwrap();
@@ -199,7 +200,7 @@ fn an_earlier_name_of_a_worker_does_not_stay_a_dispatcher() {
 fn an_earlier_name_does_not_stay_a_worker_after_the_runner_has_ended() {
     let mut scene: Scene<State> = Scene::of(1);
     for caller in [1, 2] {
-        scene.processes[0].machine.core.workers.me = None;
+        scene.processes[0].machine.core.workers.rejoin();
         scene.call(0, caller, claim(caller));
         pass(&mut scene, CLAIM_TIME);
         scene.say(0, Request::Cancel { caller });

@@ -11,7 +11,7 @@ use crate::spi::{Committed, Conflict, Page, Txn};
 use crate::time::Instant;
 use crate::work_set::record::{Layout, Stage};
 use crate::work_set::state::shared::txn::found_items;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+use crate::work_set::state::{Core, Reply};
 
 /// The ids of the dead letters that were in the way of a commit.
 #[derive(Debug, Default)]
@@ -32,33 +32,33 @@ impl OrphanLetters {
         self.0.extend(letters.map(|key| key.name().clone()));
     }
 
-    pub(crate) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
-        let Some(id) = self.0.pop_first() else { return false };
+    pub(crate) fn next_request(&mut self, layout: &Layout) -> Option<(Step, Txn)> {
+        let id = self.0.pop_first()?;
         let txn = Txn::new()
-            .read_back(core.layout.items.clone(), Page::only(id.clone()))
-            .read_back(core.layout.dead.clone(), Page::only(id.clone()));
-        core.send(Purpose::OrphanLetter(Step::Read(id)), txn, out);
-        true
+            .read_back(layout.items.clone(), Page::only(id.clone()))
+            .read_back(layout.dead.clone(), Page::only(id.clone()));
+        Some((Step::Read(id), txn))
     }
 
-    pub(crate) fn on_reply(step: Step, reply: Reply, core: &mut Core, now: Instant, out: &mut Outputs) {
+    pub(crate) fn on_reply(step: Step, reply: Reply, core: &mut Core, now: Instant) -> Option<(Step, Txn)> {
         match (step, reply) {
-            (Step::Read(id), Reply::Committed(committed)) => Self::send_delete(id, committed, core, out),
+            (Step::Read(id), Reply::Committed(committed)) => {
+                return Self::delete(id, committed, &core.layout);
+            }
             (Step::Read(_), Reply::Conflict(_)) => core.back_off(now),
             // Nothing is retried here. If the orphan stays, the next conflict names it again.
             _ => {}
         }
+        None
     }
 
-    fn send_delete(id: Name, mut committed: Committed, core: &mut Core, out: &mut Outputs) {
-        let Some(letter) = committed.reads.pop().and_then(|listing| listing.into_entries().pop()) else {
-            return;
-        };
+    fn delete(id: Name, mut committed: Committed, layout: &Layout) -> Option<(Step, Txn)> {
+        let letter = committed.reads.pop()?.into_entries().pop()?;
         let txn = match found_items(committed).remove(&id) {
-            Some((_, record)) if matches!(record.stage, Stage::Dead { .. }) => return,
+            Some((_, record)) if matches!(record.stage, Stage::Dead { .. }) => return None,
             Some((stamp, _)) => Txn::new().unchanged(stamp),
-            None => Txn::new().absent(core.layout.items.key(id)),
+            None => Txn::new().absent(layout.items.key(id)),
         };
-        core.send(Purpose::OrphanLetter(Step::Delete), txn.delete(letter.stamp().clone()), out);
+        Some((Step::Delete, txn.delete(letter.stamp().clone())))
     }
 }

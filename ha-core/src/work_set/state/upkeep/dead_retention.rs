@@ -15,7 +15,7 @@ use crate::work_set::record::{Counted, Stage};
 use crate::work_set::state::claim::affinity::Affinity;
 use crate::work_set::state::shared::txn::{found_items, millis, read_items};
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+use crate::work_set::state::{Core, Reply};
 
 /// The shortest time between two runs.
 const REST_MIN: Duration = Duration::from_secs(1);
@@ -46,19 +46,21 @@ impl DeadRetention {
     }
 
     pub(crate) fn tick(&mut self, core: &Core, now: Instant) {
-        let before = std::mem::replace(&mut self.retention, core.control.settings().dead_retention);
-        self.rests_until.take_if(|until| *until <= now || before != self.retention);
+        let retention = core.control.settings().dead_retention;
+        if retention != self.retention || self.rests_until.is_some_and(|until| until <= now) {
+            self.rests_until = None;
+        }
+        self.retention = retention;
     }
 
-    pub(crate) fn send(&self, core: &mut Core, out: &mut Outputs) -> bool {
+    pub(crate) fn next_request(&self, core: &Core) -> Option<(Step, Txn)> {
         if self.rests_until.is_some() || retention(core).is_none() {
-            return false;
+            return None;
         }
         // Each dead letter has two entries, and a third if it blocks a key.
         let letters = core.limits.items / if core.layout.has_keys() { 3 } else { 2 };
         let txn = Txn::new().read_back(core.layout.dead.clone(), Page::oldest(letters));
-        core.send(Purpose::DeadRetention(Step::ReadLetters), txn, out);
-        true
+        Some((Step::ReadLetters, txn))
     }
 
     pub(crate) fn on_reply(
@@ -67,41 +69,42 @@ impl DeadRetention {
         reply: Reply,
         core: &mut Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match (step, reply) {
             (Step::ReadLetters, Reply::Committed(committed)) => {
                 let letters = committed.reads.iter().flat_map(Listing::entries);
                 let letters: Vec<Stamp> = letters.map(|letter| letter.stamp().clone()).collect();
                 if letters.is_empty() {
-                    return self.rest(retention(core).unwrap_or_default(), core, context.now);
+                    self.rest(retention(core).unwrap_or_default(), core, context.now);
+                    return None;
                 }
                 let ids = || letters.iter().map(|it| it.key().name());
                 let mut txn = read_items(Txn::new(), &core.layout, ids());
                 if let Some(Queues { blocked, .. }) = core.layout.queues() {
                     txn = ids().fold(txn, |txn, id| txn.read_back(blocked.clone(), Page::only(id.clone())));
                 }
-                core.send(Purpose::DeadRetention(Step::ReadItems(letters)), txn, out);
+                return Some((Step::ReadItems(letters), txn));
             }
             (Step::ReadItems(letters), Reply::Committed(committed)) => {
-                self.delete_expired(&letters, committed, core, context, out);
+                return self.delete_expired(&letters, committed, core, context);
             }
             (Step::Delete(own), Reply::Committed(committed)) => core.on_written(&own, &committed),
             // Other workers delete too.
             (_, Reply::Conflict(_) | Reply::Failed(_)) => self.rest(REST_MIN, core, context.now),
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+        None
     }
 
     fn delete_expired(
         &mut self,
         letters: &[Stamp],
         mut committed: Committed,
-        core: &mut Core,
+        core: &Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
-        let (Some(mut draft), Some(retention)) = (core.draft(context), retention(core)) else { return };
+    ) -> Option<(Step, Txn)> {
+        let mut draft = core.draft(context)?;
+        let retention = retention(core)?;
         let blocked = committed.reads.split_off(letters.len().min(committed.reads.len()));
         let (items, now, mut next) = (found_items(committed), millis(context.wall), retention);
         for (at, letter) in letters.iter().enumerate() {
@@ -128,13 +131,14 @@ impl DeadRetention {
             }
         }
         if draft.is_empty() {
-            return self.rest(next, core, context.now);
+            self.rest(next, core, context.now);
+            return None;
         }
         if let Some(settings) = core.control.stamp() {
             draft.require_unchanged(settings.clone());
         }
         let (txn, own) = draft.finish();
-        core.send(Purpose::DeadRetention(Step::Delete(own)), txn, out);
+        Some((Step::Delete(own), txn))
     }
 
     /// The workers wake one after the other, so that the first does the work for all.
@@ -147,5 +151,5 @@ impl DeadRetention {
 /// The retention, if this process is to apply it now.
 fn retention(core: &Core) -> Option<Duration> {
     let is_worker = core.workers.is_claimer() && core.control.is_known() && !core.is_shutting_down();
-    core.control.settings().dead_retention.filter(|_| is_worker)
+    if is_worker { core.control.settings().dead_retention } else { None }
 }

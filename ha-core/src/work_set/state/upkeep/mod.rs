@@ -1,7 +1,167 @@
-//! Repairs and cleans.
+//! Repairs what failures leave behind, and deletes what has expired. No caller waits for it.
+//!
+//! | file | its job |
+//! |---|---|
+//! | [`rescue`] | takes back the items of dead workers |
+//! | [`reconcile`] | checks the own claims after a rollback |
+//! | [`retention`], [`dead_retention`] | delete done items and dead letters in the end |
+//! | [`dead_letters`] | deletes the dead letters of items that are not dead |
 
-pub(super) mod dead_letters;
-pub(super) mod dead_retention;
-pub(super) mod reconcile;
-pub(super) mod rescue;
+mod dead_letters;
+mod dead_retention;
+mod reconcile;
+mod rescue;
 pub(super) mod retention;
+
+use dead_letters::OrphanLetters;
+use dead_retention::DeadRetention;
+use reconcile::Recheck;
+use rescue::Rescuer;
+use retention::Cleaner;
+
+use super::claim::Claiming;
+use super::claim::claimer::Claimer;
+use super::{Core, Outputs, Part, Reply, Reset, wrap};
+use crate::defects::{Bug, planted};
+use crate::engine::Context;
+use crate::spi::{Conflict, Txn};
+use crate::time::Instant;
+
+#[derive(Debug, Default)]
+pub(super) struct Upkeep {
+    rescuer: Rescuer,
+    recheck: Recheck,
+    pub(super) cleaner: Cleaner,
+    dead_retention: DeadRetention,
+    orphan_letters: OrphanLetters,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Task {
+    Rescue,
+    Reconcile,
+    /// Like `DeleteDone`, while the store is full.
+    MakeRoom,
+    DeleteDone,
+    DeleteDead,
+    DeleteOrphan,
+}
+
+#[derive(Debug)]
+pub(crate) enum Step {
+    Rescue(rescue::Step),
+    Reconcile(reconcile::Step),
+    Done(retention::Step),
+    Dead(dead_retention::Step),
+    Orphan(dead_letters::Step),
+}
+
+impl Upkeep {
+    /// Whether a rescue may be about to make items ready.
+    pub(super) fn expects_items(&self) -> bool {
+        self.rescuer.may_find_claims()
+    }
+
+    pub(super) fn on_session_up(&mut self) {
+        if !planted(Bug::DeadWorkersKept) {
+            self.rescuer.restart();
+        }
+    }
+
+    /// A worker has left, or may have.
+    pub(super) fn on_departure(&mut self) {
+        self.rescuer.on_departure();
+    }
+
+    /// Looks at the conflict of any part for what has to be repaired.
+    pub(super) fn on_conflict(&mut self, conflict: &Conflict, core: &mut Core) {
+        self.rescuer.notice_doubts(&mut core.held);
+        self.orphan_letters.notice(conflict, &core.layout);
+    }
+
+    pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
+        self.dead_retention.tick(core, now);
+        self.rescuer.notice_doubts(&mut core.held);
+    }
+
+    pub(super) fn next_request(
+        &mut self,
+        task: Task,
+        core: &mut Core,
+        claiming: &Claiming,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) -> Option<(Step, Txn)> {
+        match task {
+            Task::Rescue => {
+                let is_asleep = claiming.is_asleep(core);
+                wrap(self.rescuer.next_request(core, is_asleep), Step::Rescue)
+            }
+            Task::Reconcile => wrap(self.recheck.next_request(core, out), Step::Reconcile),
+            Task::MakeRoom if !self.cleaner.is_urgent() => None,
+            Task::MakeRoom | Task::DeleteDone => wrap(self.cleaner.next_request(core, context), Step::Done),
+            Task::DeleteDead => wrap(self.dead_retention.next_request(core), Step::Dead),
+            Task::DeleteOrphan => wrap(self.orphan_letters.next_request(&core.layout), Step::Orphan),
+        }
+    }
+
+    pub(super) fn on_reply(
+        &mut self,
+        step: Step,
+        reply: Reply,
+        core: &mut Core,
+        claimer: &mut Claimer,
+        context: &Context<'_>,
+        out: &mut Outputs,
+    ) -> Option<(Step, Txn)> {
+        match step {
+            Step::Rescue(step) => {
+                wrap(self.rescuer.on_reply(step, reply, core, claimer, context, out), Step::Rescue)
+            }
+            Step::Reconcile(step) => {
+                self.recheck.on_reply(step, reply, core, context.now, out);
+                None
+            }
+            Step::Done(step) => wrap(self.cleaner.on_reply(step, reply, core, context), Step::Done),
+            Step::Dead(step) => wrap(self.dead_retention.on_reply(step, reply, core, context), Step::Dead),
+            Step::Orphan(step) => wrap(OrphanLetters::on_reply(step, reply, core, context.now), Step::Orphan),
+        }
+    }
+}
+
+impl Part for Upkeep {
+    fn next_wake(&self, _: &Core) -> Option<Instant> {
+        self.dead_retention.next_wake()
+    }
+
+    /// Other workers continue where this one stops.
+    fn is_idle(&self, _: &Core) -> bool {
+        true
+    }
+
+    fn has_to_write(&self, core: &Core) -> bool {
+        !core.held.doubted().is_empty()
+    }
+
+    fn reset(&mut self, cause: Reset, _: &Core, _: &mut Outputs) {
+        // The retention of dead letters has only a timer.
+        let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _ } = self;
+        match cause {
+            // Their cursors and lists are from the other collections.
+            Reset::Layout => {
+                *rescuer = Rescuer::default();
+                *cleaner = Cleaner::default();
+            }
+            // The rescuer restarts because all own lists are in doubt. The others guard what they delete.
+            Reset::Rollback => *recheck = Recheck::Worker,
+            Reset::SessionDown => {
+                *rescuer = Rescuer::default();
+                *recheck = Recheck::default();
+                *cleaner = Cleaner::default();
+                *orphan_letters = OrphanLetters::default();
+            }
+        }
+    }
+
+    fn check_invariants(&self, _: &Core) {}
+}

@@ -16,8 +16,8 @@ use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Page, Txn};
 use crate::time::Instant;
-use crate::work_set::record::{Tally, Worker};
-use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+
+use crate::work_set::state::{Core, Outputs, Reply};
 
 /// What has to be checked next.
 #[derive(Debug, Default)]
@@ -40,16 +40,15 @@ pub(crate) enum Step {
 }
 
 impl Recheck {
-    /// Sends the next check. After the last one, reports that the rollback is handled.
-    pub(crate) fn send(&mut self, core: &mut Core, out: &mut Outputs) -> bool {
+    /// Builds the next check. After the last one, reports that the rollback is handled.
+    pub(crate) fn next_request(&mut self, core: &Core, out: &mut Outputs) -> Option<(Step, Txn)> {
         let from = match (&*self, core.workers.own_name()) {
-            (Self::Nothing, _) => return false,
+            (Self::Nothing, _) => return None,
             (Self::Worker, Some(name)) => {
                 let txn = Txn::new()
                     .read_back(core.layout.workers.clone(), Page::only(name.clone()))
                     .read_back(core.layout.tallies.clone(), Page::only(name.clone()));
-                core.send(Purpose::Reconcile(Step::Worker), txn, out);
-                return true;
+                return Some((Step::Worker, txn));
             }
             // The process may still hold claims under an earlier name.
             (Self::Worker, None) => 0,
@@ -58,11 +57,10 @@ impl Recheck {
         let Some((step, txn)) = check_claims(core, from) else {
             *self = Self::Nothing;
             out.push(Output::Reconciled);
-            return false;
+            return None;
         };
         *self = Self::Claims { from };
-        core.send(Purpose::Reconcile(step), txn, out);
-        true
+        Some((step, txn))
     }
 
     pub(crate) fn on_reply(
@@ -91,19 +89,13 @@ impl Recheck {
     }
 
     fn on_worker_read(&mut self, committed: &Committed, core: &mut Core, out: &mut Outputs) {
-        let mut entries = committed.reads.iter().map(|listing| listing.entries().first());
-        let (worker, tally) = (entries.next().flatten(), entries.next().flatten());
-        let Some(me) = &mut core.workers.me else { return };
-        if let Some(worker) = worker.filter(|entry| entry.stamp().is_same_incarnation(&me.stamp)) {
-            // Only this process writes these entries, so it resumes from their stored values.
-            me.stamp = worker.stamp().clone();
-            me.record = Worker::decode(worker.value()).unwrap_or_default();
-            let tally = tally.filter(|entry| *entry.key().name() == me.name);
-            me.tally = tally.and_then(|entry| Tally::decode(entry.value())).unwrap_or_default();
-            me.tally_stamp = tally.map(|entry| entry.stamp().clone());
-        } else {
+        if !core.workers.has_joined() {
+            return;
+        }
+        let entry = |at: usize| committed.reads.get(at)?.entries().first();
+        if !core.workers.resume_from(entry(0), entry(1)) {
             // Other workers take this process for dead, and may rescue its items.
-            core.workers.me = None;
+            core.workers.rejoin();
             core.held.lose_all(LossReason::Forgotten, out);
         }
         *self = Self::Claims { from: 0 };

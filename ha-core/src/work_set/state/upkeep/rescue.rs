@@ -26,7 +26,7 @@ use crate::work_set::state::claim::claimer::Claimer;
 use crate::work_set::state::shared::held::{ClaimList, Holdings};
 use crate::work_set::state::shared::txn::{Draft, Items, Position, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::{OwnWrites, session_of};
-use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+use crate::work_set::state::{Core, Outputs, Reply};
 
 /// The number of claim lists in a page.
 const LISTS: usize = 8;
@@ -161,8 +161,8 @@ impl Rescuer {
     // Requests and replies ------------------------------------------------------------------------
 
     /// A worker that `is_asleep` leaves dead workers to the dispatchers, until it is woken.
-    pub(crate) fn send(&mut self, core: &mut Core, is_asleep: bool, out: &mut Outputs) -> bool {
-        let has_joined = core.workers.me.is_some() && core.workers.is_known();
+    pub(crate) fn next_request(&mut self, core: &mut Core, is_asleep: bool) -> Option<(Step, Txn)> {
+        let has_joined = core.workers.has_joined() && core.workers.is_known();
         if self.phase == Phase::Rest
             && let Some(list) = core.held.pop_doubted()
         {
@@ -170,7 +170,7 @@ impl Rescuer {
         }
         let has_own = self.includes_own || !core.held.doubted().is_empty();
         if self.phase == Phase::Rest || !has_joined || (is_asleep && !has_own) {
-            return false;
+            return None;
         }
         let layout = &core.layout;
         let page = |limit| Page::new(Order::Name { after: self.cursor.clone() }, limit);
@@ -187,12 +187,11 @@ impl Rescuer {
             let page = self.only.clone().map_or_else(|| page(LISTS), Page::only);
             (Action::ReadLists, Txn::new().read_back(layout.claims.clone(), page))
         };
-        self.commit(action, txn, core, out);
-        true
+        Some((self.step(action), txn))
     }
 
-    fn commit(&self, action: Action, txn: Txn, core: &mut Core, out: &mut Outputs) {
-        core.send(Purpose::Rescue(Step { round: self.round, action }), txn, out);
+    fn step(&self, action: Action) -> Step {
+        Step { round: self.round, action }
     }
 
     pub(crate) fn on_reply(
@@ -203,21 +202,21 @@ impl Rescuer {
         claimer: &mut Claimer,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match reply {
-            Reply::Committed(committed) => self.on_committed(step, committed, core, claimer, context, out),
+            Reply::Committed(committed) => {
+                return self.on_committed(step, committed, core, claimer, context, out);
+            }
             Reply::Conflict(conflict) if step.round == self.round => {
                 self.on_conflict(step.action, &conflict, core, claimer);
             }
             Reply::Failed(error) => {
                 self.restart();
-                // Non-blocking claims wait for the round if there is nothing else, so fail them.
-                if !claimer.has_candidates() {
-                    claimer.refuse_non_blocking(&error, out);
-                }
+                claimer.on_supplier_failed(&error, out);
             }
             Reply::Conflict(_) | Reply::Stale | Reply::SessionLost => {}
         }
+        None
     }
 
     fn on_committed(
@@ -228,7 +227,7 @@ impl Rescuer {
         claimer: &mut Claimer,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match action {
             Action::ReadLists | Action::ReadTallies if round != self.round => {}
             Action::ReadLists => {
@@ -240,7 +239,7 @@ impl Rescuer {
                 let items = found_items(committed);
                 // Without their list, these claims would end as removed.
                 core.held.lose_cancelled(&items, out);
-                self.take_back(found, &items, round, core, context, out);
+                return self.take_back(found, &items, round, core, context);
             }
             Action::TakeBack { own, cleared, .. } => {
                 core.on_written(&own, &committed);
@@ -253,16 +252,15 @@ impl Rescuer {
                     }
                 }
                 // An interrupted turn may have waited for that.
-                core.must_sweep = true;
+                core.turns.request_sweep();
                 claimer.search_again();
             }
             Action::ReadTallies => {
-                if let Some(tallies) = committed.reads.first() {
-                    self.inherit_tallies(tallies, core, claimer, context, out);
-                }
+                return self.inherit_tallies(committed.reads.first()?, core, claimer, context);
             }
             Action::InheritTallies(own) => core.on_written(&own, &committed),
         }
+        None
     }
 
     /// Another worker was faster, or the worker that seemed dead exists.
@@ -314,7 +312,7 @@ impl Rescuer {
         }
     }
 
-    /// Sends the write that takes back a list whose `items` were read in `round`.
+    /// Builds the write that takes back a list whose `items` were read in `round`.
     fn take_back(
         &mut self,
         found: Found,
@@ -322,9 +320,8 @@ impl Rescuer {
         round: u64,
         core: &mut Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
-        let Some(mut draft) = core.draft(context) else { return };
+    ) -> Option<(Step, Txn)> {
+        let mut draft = core.draft(context)?;
         let (name, is_own) = (found.stamp.key().name().clone(), core.is_own_name(&found.worker));
         let (rest, is_whole) = found.reopen_items(items, &mut draft, core, millis(context.wall));
         let clears_doubt = is_own && is_whole;
@@ -333,7 +330,7 @@ impl Rescuer {
             if clears_doubt {
                 self.clear_doubt(round, name, found.stamp, &mut core.held);
             }
-            return;
+            return None;
         }
         self.is_incomplete |= !is_whole;
         let at = draft.shorten(&found.stamp, rest.encode_unless_empty());
@@ -342,7 +339,7 @@ impl Rescuer {
         }
         let (txn, own) = draft.finish();
         let cleared = clears_doubt.then_some((name, at));
-        self.commit(Action::TakeBack { own, worker: found.worker, cleared }, txn, core, out);
+        Some((self.step(Action::TakeBack { own, worker: found.worker, cleared }), txn))
     }
 
     /// Records that an own list names exactly the claims that this process holds. The proof is
@@ -360,12 +357,11 @@ impl Rescuer {
     fn inherit_tallies(
         &mut self,
         tallies: &Listing,
-        core: &mut Core,
+        core: &Core,
         claimer: &mut Claimer,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
-        let Some(mut draft) = core.draft(context) else { return };
+    ) -> Option<(Step, Txn)> {
+        let mut draft = core.draft(context)?;
         for entry in tallies.entries() {
             let name = entry.key().name();
             let is_alive = core.workers.own_name() == Some(name)
@@ -382,10 +378,11 @@ impl Rescuer {
         if !tallies.has_more() {
             self.next_phase(claimer);
         }
-        if !draft.is_empty() {
-            let (txn, own) = draft.finish();
-            self.commit(Action::InheritTallies(own), txn, core, out);
+        if draft.is_empty() {
+            return None;
         }
+        let (txn, own) = draft.finish();
+        Some((self.step(Action::InheritTallies(own)), txn))
     }
 }
 

@@ -21,12 +21,13 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
-use crate::work_set::lists::{List, behind_time, retention_of, time_of};
+use crate::work_set::lists::{List, retention_of, time_of};
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Layout, Record, Stage, Tally};
+use crate::work_set::record::{Stage, Tally};
+use crate::work_set::state::shared::known::{longest_retention, read_recent_lists};
 use crate::work_set::state::shared::txn::{Items, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::OwnWrites;
-use crate::work_set::state::{Core, Outputs, Purpose, Reply};
+use crate::work_set::state::{Core, Reply};
 
 /// The number of lists in a page.
 const LISTS: usize = 8;
@@ -106,9 +107,9 @@ impl Cleaner {
         *self = Self { rests_until: Some(until), skipped, ..Self::default() };
     }
 
-    pub(crate) fn send(&mut self, core: &mut Core, context: &Context<'_>, out: &mut Outputs) -> bool {
-        if !self.is_running || core.workers.me.is_none() {
-            return false;
+    pub(crate) fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
+        if !self.is_running || !core.workers.has_joined() {
+            return None;
         }
         let layout = &core.layout;
         if let Some((stamp, list)) = self.expired.pop_front() {
@@ -118,8 +119,7 @@ impl Cleaner {
                 [] => Txn::new().read_back(layout.done.clone(), Page::by_name(1)),
                 ids => read_items(Txn::new(), layout, ids.iter().take(core.limits.items)),
             };
-            core.send(Purpose::Retention(Step::ReadItems { stamp, list }), txn, out);
-            return true;
+            return Some((Step::ReadItems { stamp, list }, txn));
         }
         let txn = Txn::new()
             .read_back(layout.done.clone(), Page::by_name(if self.is_behind { LONG_PAGE } else { LISTS }))
@@ -128,8 +128,7 @@ impl Cleaner {
         if let Some(skipped) = &self.skipped {
             txn = txn.read_back(layout.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
         }
-        core.send(Purpose::Retention(Step::ReadLists), txn, out);
-        true
+        Some((Step::ReadLists, txn))
     }
 
     pub(crate) fn on_reply(
@@ -138,18 +137,18 @@ impl Cleaner {
         reply: Reply,
         core: &mut Core,
         context: &Context<'_>,
-        out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match (step, reply) {
             (Step::ReadLists, Reply::Committed(committed)) => self.on_lists_read(&committed, core, context),
             (Step::ReadItems { stamp, list }, Reply::Committed(committed)) => {
-                send_delete(&stamp, &list, &found_items(committed), core, context, out);
+                return delete(&stamp, &list, &found_items(committed), core, context);
             }
             (Step::Delete(own), Reply::Committed(committed)) => core.on_written(&own, &committed),
             // Other processes clean too. A later run finds what they have left.
             (_, Reply::Conflict(_) | Reply::Failed(_)) => self.rest(context.now + REST_MIN),
             (_, Reply::Stale | Reply::SessionLost) => {}
         }
+        None
     }
 
     fn on_lists_read(&mut self, committed: &Committed, core: &Core, context: &Context<'_>) {
@@ -247,16 +246,15 @@ impl Rule {
     }
 }
 
-/// Deletes the `items` that were read of an expired list.
-fn send_delete(
+/// Builds the deletion of the `items` that were read of an expired list.
+fn delete(
     stamp: &Stamp,
     list: &List,
     items: &Items,
-    core: &mut Core,
+    core: &Core,
     context: &Context<'_>,
-    out: &mut Outputs,
-) {
-    let Some(mut draft) = core.draft(context) else { return };
+) -> Option<(Step, Txn)> {
+    let mut draft = core.draft(context)?;
     let listed_at = time_of(stamp.key().name()).unwrap_or(u64::MAX);
     let (read, unread) = list.ids.split_at(list.ids.len().min(core.limits.items));
     for id in read {
@@ -271,54 +269,5 @@ fn send_delete(
     }
     draft.shorten(stamp, List { bytes: 0, ids: unread.to_vec() }.encode_unless_empty());
     let (txn, own) = draft.finish();
-    core.send(Purpose::Retention(Step::Delete(own)), txn, out);
-}
-
-/// The items whose ids an addition wants, and the retention of today's workers if that matters.
-pub(crate) struct Known {
-    pub(crate) items: Items,
-    of_workers: Option<Retention>,
-}
-
-impl Known {
-    /// A page of `done` costs etcd and ZooKeeper more for each list that it has. So the recent lists
-    /// are read only for items of an earlier release.
-    pub(crate) fn request<'a>(
-        ids: impl IntoIterator<Item = &'a Name>,
-        core: &Core,
-        context: &Context<'_>,
-    ) -> Txn {
-        let txn = read_items(Txn::new(), &core.layout, ids);
-        if core.has_undated { read_recent_lists(txn, &core.layout, context) } else { txn }
-    }
-
-    /// Returns `None` if the request has to be repeated.
-    pub(crate) fn of(mut committed: Committed, core: &mut Core) -> Option<Self> {
-        let recent = committed.reads.pop_if(|_| core.has_undated);
-        let items = found_items(committed);
-        core.has_undated |= items.values().any(|(_, it)| matches!(it.stage, Stage::Done { until: None, .. }));
-        let of_workers = recent.as_ref().and_then(longest_retention);
-        (recent.is_some() == core.has_undated).then_some(Self { items, of_workers })
-    }
-
-    /// The retention of an item that stores none, for a handle with the retention `own`.
-    pub(crate) fn retention(&self, own: Retention) -> Retention {
-        self.of_workers.map_or(own, |it| it.or_longer(own))
-    }
-}
-
-/// Adds a read of some done lists of the last day. They show the retention of today's workers.
-fn read_recent_lists(txn: Txn, layout: &Layout, context: &Context<'_>) -> Txn {
-    let day_ago = millis(context.wall).saturating_sub(Retention::default().end(0));
-    txn.read_back(layout.done.clone(), Page::after(behind_time(day_ago), LISTS))
-}
-
-/// The longest retention in the names of these lists.
-fn longest_retention(lists: &Listing) -> Option<Retention> {
-    lists.entries().iter().filter_map(|entry| retention_of(entry.key().name())).reduce(Retention::or_longer)
-}
-
-/// Whether the id of `record` may be added again. `retention` applies to an item that stores none.
-pub(crate) fn has_expired(record: &Record, retention: Retention, now: u64) -> bool {
-    matches!(record.stage, Stage::Done { at, until, .. } if until.unwrap_or(retention.end(at)) < now)
+    Some((Step::Delete(own), txn))
 }

@@ -5,14 +5,14 @@
 //! settler reads them all. Its next request skips those that exist, on condition that they still do.
 //! Successors with keys are always read first, together with the tails of their queues.
 
+use super::known::has_expired;
+use super::txn::{Draft, Items, Limits, Position};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::spi::{Capabilities, Stamp};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Record};
-use crate::work_set::state::shared::txn::{Draft, Items, Limits, Position};
-use crate::work_set::state::upkeep::retention::has_expired;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Successors {
