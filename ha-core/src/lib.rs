@@ -63,56 +63,75 @@
 //! * `tower`: a service of `tower` as the handler of a work-set.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
-// `docs/architecture.md` draws the layers of these modules. A module imports only lower layers.
-pub mod backend;
-pub mod cas;
+// The modules by layer, from the bottom up. A module imports only lower layers: see `docs/architecture.md`.
+
+// Ground: errors, names, time, logging and the runtime.
 mod codec;
 mod contain;
-mod coordinator;
 #[doc(hidden)]
 pub mod defects;
-pub mod election;
-mod engine;
 mod error;
 mod failure;
-mod fence;
 mod gate;
-pub mod group;
-#[doc(hidden)]
-pub mod guide;
-pub mod inspect;
-pub mod job;
 mod json;
 mod lineage;
-pub mod lock;
 #[doc(hidden)]
 pub mod log;
-pub mod memory;
-pub mod metrics;
-pub mod moving;
 mod names;
 mod note;
-pub mod partition;
-pub mod probe;
-pub mod rate;
-mod report;
 pub mod runtime;
-mod session;
 pub mod setting;
-pub mod slots;
-pub mod spi;
-pub mod steer;
-pub mod store;
 mod sync;
-#[cfg(any(test, feature = "test-util"))]
-mod testing;
 mod time;
 pub mod tls;
 mod token;
 mod url;
-mod view;
 mod visible;
+
+// Contract: what a store has to provide, and how recipes declare what they store.
+mod fence;
+pub mod spi;
+mod stored;
+mod view;
+
+// Backend: the kit for backends, and the two that need no client.
+pub mod backend;
+pub mod cas;
+pub mod memory;
+
+// Session: opened, renewed and replaced, with its grants and events.
+pub mod metrics;
+mod session;
+
+// Engine: runs the state machine of a recipe.
+mod engine;
+mod report;
+
+// Recipes.
+pub mod election;
+pub mod group;
+pub mod job;
+pub mod lock;
+pub mod partition;
+pub mod rate;
+pub mod slots;
+pub mod store;
 pub mod work_set;
+
+// Operators: see, steer and move what the recipes store.
+pub mod inspect;
+pub mod moving;
+pub mod steer;
+
+// Coordinator: the handle that creates all recipes.
+mod coordinator;
+#[doc(hidden)]
+pub mod guide;
+pub mod probe;
+
+// Tests.
+#[cfg(any(test, feature = "test-util"))]
+mod testing;
 
 pub use coordinator::{Coordinator, CoordinatorBuilder, Health};
 #[doc(hidden)]

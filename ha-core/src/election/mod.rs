@@ -31,6 +31,7 @@ pub use leading::Leading;
 pub use observer::LeaderObserver as Observer;
 pub use observer::{Leader, LeaderObserver, Observation};
 pub use record::{Predecessor, TermEnd};
+pub(crate) use record::{RECORD, STORED};
 
 pub(crate) use record::Keys;
 

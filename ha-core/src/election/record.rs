@@ -17,7 +17,17 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::session::{Kind, LossReason};
 use crate::spi::{Entry, Revision};
+use crate::stored::{Content, Declaration, Rule, collections};
 use crate::time::Timestamp;
+
+pub(super) const TENURE: &str = "tenure";
+const HISTORY: &str = "history";
+
+collections! {
+    pub(crate) STORED:
+    pub(crate) RECORD =
+        Declaration::new("election", "record", Rule::new(Content::Election).only(&[TENURE, HISTORY]));
+}
 
 /// How much of the reason for the end of a term is stored.
 const REASON_CHARS: usize = 200;
@@ -42,12 +52,12 @@ impl Keys {
     /// The keys of a further election of one recipe.
     pub(crate) fn with_prefix(kind: &'static str, election: &Name, prefix: &str) -> Self {
         let of = |part: &str| Collection::of(kind, &[election, &Name::internal(format!("{prefix}{part}"))]);
-        let record = of("record");
+        let record = of(RECORD.part());
         Self {
             candidates: of("candidates"),
             leader: record.key(Name::internal("leader")),
-            tenure: record.key(Name::internal("tenure")),
-            history: (kind == Kind::Election.segment()).then(|| record.key(Name::internal("history"))),
+            tenure: record.key(Name::internal(TENURE)),
+            history: (kind == Kind::Election.segment()).then(|| record.key(Name::internal(HISTORY))),
             record,
         }
     }

@@ -30,6 +30,7 @@ pub use barrier::Barrier;
 pub use membership::Membership;
 pub use observer::Changes;
 pub use profile::Profile;
+pub(crate) use record::{STATUS, STORED};
 pub use view::{Change, Member, Status, View};
 
 pub(crate) use driver::Presence;

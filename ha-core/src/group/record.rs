@@ -17,6 +17,12 @@ use super::profile::Profile;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
+use crate::stored::{Declaration, Rule, collections};
+
+collections! {
+    pub(crate) STORED:
+    pub(crate) STATUS = Declaration::new("group", "status", Rule::PORTABLE);
+}
 
 /// The collections and keys of one group, as one node uses them.
 #[derive(Clone, Debug)]
@@ -39,7 +45,7 @@ impl Keys {
             members: Collection::of(kind, &[group, &Name::internal("members")]),
             id: ids.key(Name::internal("member")),
             ids,
-            status: Collection::of(kind, &[group, &Name::internal("status")]),
+            status: STATUS.inside(kind).of(group),
             acts: None,
         }
     }

@@ -13,13 +13,29 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::report::Reading;
 use crate::session::Kind;
 use crate::spi::Entry;
+use crate::stored::{Content, Declaration, Rule, collections};
 use crate::time::Timestamp;
 use crate::token::Token;
+
+const KIND: &str = Kind::Job.segment();
+const LAST: &str = "last";
+const RECENT: &str = "recent";
+const PAUSE: &str = "pause";
+const REQUEST: &str = "request";
+
+collections! {
+    pub(crate) STORED:
+    ELECTION = election::RECORD.inside(KIND);
+    RUNS = Declaration::new(KIND, "runs", Rule::PORTABLE.only(&[LAST]));
+    HISTORY = Declaration::new(KIND, "history", Rule::new(Content::JobHistory).only(&[RECENT]));
+    CONTROL = Declaration::new(KIND, "control", Rule::PORTABLE.only(&[PAUSE, REQUEST]));
+}
 
 /// How many runs the history keeps.
 const RUNS_KEPT: usize = 10;
@@ -172,15 +188,13 @@ pub(crate) struct Keys {
 
 impl Keys {
     pub(crate) fn new(job: &Name) -> Self {
-        let key = |collection: &'static str, entry: &'static str| {
-            Collection::of(Kind::Job.segment(), &[job, &Name::internal(collection)])
-                .key(Name::internal(entry))
-        };
+        let key =
+            |collection: Declaration, entry: &'static str| collection.of(job).key(Name::internal(entry));
         Self {
-            last: key("runs", "last"),
-            history: key("history", "recent"),
-            pause: key("control", "pause"),
-            request: key("control", "request"),
+            last: key(RUNS, LAST),
+            history: key(HISTORY, RECENT),
+            pause: key(CONTROL, PAUSE),
+            request: key(CONTROL, REQUEST),
         }
     }
 

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use super::Summary;
-use super::layout::Content;
 use super::read::Batch;
 use crate::names::{Collection, Key, Name};
 use crate::rate;
 use crate::spi::StoreCondition;
+use crate::stored::Content;
 
 /// Sizes are counted in steps of this many bytes.
 const SIZE_STEP: u64 = 8;

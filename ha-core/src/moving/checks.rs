@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::census::Census;
+use super::layout::PROBES;
 use super::ledger::ancestors;
 use super::scan::Scan;
 use super::source::Source;
@@ -11,7 +12,7 @@ use super::target::{MOVE_TO, Target};
 use super::write::{COMMIT_BYTES, batch_size};
 use super::{Progress, Summary, room};
 use crate::error::{Error, ErrorKind};
-use crate::names::{Collection, Name};
+use crate::names::Name;
 use crate::spi::{Stamp, Txn};
 
 /// An error lists at most this many obstacles.
@@ -142,7 +143,7 @@ impl Survey {
 
 /// Writes `count` entries in one commit, and deletes them again. Returns the time of that commit.
 pub(super) async fn probe(target: &Target<'_>, count: u64, value: bytes::Bytes) -> Result<Duration, Error> {
-    let probes = Collection::of("_ha", &[&Name::internal("probe")]);
+    let probes = PROBES.collection();
     // A command that was killed may have left some.
     delete(target, target.link.all(&probes).await?.iter().map(|entry| entry.stamp().clone()).collect())
         .await?;

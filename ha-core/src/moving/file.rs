@@ -15,12 +15,13 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::{Deserialize, Serialize};
 use sha1_smol::Sha1;
 
-use super::layout::{Content, Rule};
+use super::layout::rule_of;
 use super::pages::BATCH_BYTES;
 use super::read::{Batch, unknown};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::spi::Page;
+use crate::stored::Content;
 use crate::time::Timestamp;
 
 pub(super) const VERSION: u32 = 1;
@@ -175,7 +176,7 @@ impl FileReader {
         let Some(collection) = collection.filter(follows) else {
             return Err(self.lines.damaged("it is not a collection, or is out of order"));
         };
-        let Some(rule) = Rule::of(&collection).filter(|rule| rule.content != Content::Local) else {
+        let Some(rule) = rule_of(&collection).filter(|rule| rule.content != Content::Local) else {
             return Err(self.lines.damaged("this release does not know that collection"));
         };
         Ok(self.batch.replace(Batch { collection, rule, entries: Vec::new() }))

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::file::{End, FileReader, FileWriter, Header, VERSION};
-use super::layout::Rule;
+use super::layout::rule_of;
 use super::read::Batch;
 use crate::error::Error;
 use crate::fuzz::{self, Random};
@@ -17,7 +17,7 @@ fn batches(random: &mut Random) -> Vec<Batch> {
         let segments = [&["store", own.as_str()][..], &["work", own.as_str(), "keyed", "item"]];
         let collection = Collection::parse(random.pick(&segments)).unwrap();
         let entries = (0..=random.below(3)).map(|_| (name(random), random.bytes().into())).collect();
-        let rule = Rule::of(&collection).unwrap();
+        let rule = rule_of(&collection).unwrap();
         batches.insert(collection.clone(), Batch { collection, rule, entries });
     }
     batches.into_values().collect()

@@ -13,6 +13,7 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::layout::MOVES;
 use super::link::Link;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
@@ -275,7 +276,7 @@ pub(super) async fn ancestors(link: &Link) -> Result<Vec<String>, Error> {
 }
 
 fn moves() -> Collection {
-    Collection::of("_ha", &[&Name::internal("moves")])
+    MOVES.collection()
 }
 
 fn encode(value: &impl Serialize) -> Vec<u8> {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::Progress;
 use super::export::Output;
-use super::layout::Rule;
+use super::layout::rule_of;
 use super::link::Link;
 use super::pages::{BATCH_BYTES, Pages};
 use super::read::{Batch, Reader, unknown};
@@ -21,10 +21,11 @@ use crate::names::{Collection, Name};
 use crate::spi::{Creations, Entry, Order, Page, Revision};
 use crate::time::Timestamp;
 use crate::work_set;
-use crate::work_set::backup::{Items, Rebuilt, ends_after, is_derived};
+use crate::work_set::backup::{Items, Rebuilt, ends_after};
+use crate::work_set::layout::follows_items;
 
 /// The first segment of the collections of work-sets. It sorts behind those of all other recipes.
-const WORK: &str = "work";
+const WORK: &str = work_set::layout::KIND;
 /// How often the newest items are read before the backup gives up.
 const ROUNDS_MAX: usize = 10_000;
 /// How often all work-sets are read in search of a common cut.
@@ -53,7 +54,7 @@ pub(super) async fn write<'a>(
             reading.read_again(part, &mut rebuilt).await?;
         }
         let is_skipped =
-            |path: &[Name]| path.len() > 2 && path.last().is_some_and(|it| is_derived(it.as_str()));
+            |path: &[Name]| path.len() > 2 && path.last().is_some_and(|it| follows_items(it.as_str()));
         reader.restart(Scan::new(link).below(vec![Name::internal(WORK), name]).skipping(is_skipped));
         while let Some(Batch { collection, entries, .. }) = reader.next().await? {
             entries.into_iter().for_each(|(name, value)| rebuilt.push(&collection, name, value));
@@ -72,7 +73,7 @@ fn write_work_set(
     output: &mut Output<'_, impl Write>,
 ) -> Result<(), Error> {
     for (collection, entries) in rebuilt.finish() {
-        let rule = Rule::of(&collection).ok_or_else(|| unknown(&collection.key(entries[0].0.clone())))?;
+        let rule = rule_of(&collection).ok_or_else(|| unknown(&collection.key(entries[0].0.clone())))?;
         let mut batch = Batch { collection, rule, entries: Vec::new() };
         let mut bytes = 0;
         let mut entries = entries.into_iter().peekable();

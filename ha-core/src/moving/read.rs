@@ -6,13 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use super::census::Census;
-use super::layout::{Content, Rule};
+use super::layout::rule_of;
 use super::link::Link;
 use super::scan::Scan;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::session::crashes::{CrashRecord, crashes};
 use crate::spi::{ClockReading, Entry, Revision};
+use crate::stored::{Content, Rule};
 use crate::{election, job, partition, rate, work_set};
 
 /// Portable entries of one collection. It is never empty.
@@ -65,7 +66,7 @@ impl<'a> Reader<'a> {
     pub(super) async fn next(&mut self) -> Result<Option<Batch>, Error> {
         while let Some(mut stored) = self.scan.next().await? {
             let collection = stored[0].key().collection().clone();
-            let rule = Rule::of(&collection).ok_or_else(|| unknown(stored[0].key()))?;
+            let rule = rule_of(&collection).ok_or_else(|| unknown(stored[0].key()))?;
             if let Some(entry) = stored.iter().find(|entry| !rule.knows(entry.key().name())) {
                 return Err(unknown(entry.key()));
             }

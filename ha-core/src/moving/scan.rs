@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::layout::{Age, Content, Rule};
+use super::layout::rule_of;
 use super::link::Link;
 use super::pages::Pages;
 use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::spi::{Entry, Revision};
+use crate::stored::{Age, Content, Rule};
 
 /// The memory for sorting a collection by age. A larger one is read several times.
 const SORT_BYTES: usize = if cfg!(test) { 4 << 10 } else { 24 << 20 };
@@ -69,7 +70,7 @@ impl<'a> Scan<'a> {
                 continue;
             };
             let mut entries = self.read(position).await?;
-            let rule = entries.first().and_then(|entry| Rule::of(entry.key().collection()));
+            let rule = entries.first().and_then(|entry| rule_of(entry.key().collection()));
             entries.retain(|entry| is_copied(entry, rule));
             if !entries.is_empty() {
                 return Ok(Some(entries));
@@ -87,7 +88,7 @@ impl<'a> Scan<'a> {
             self.paths.extend(below.into_iter().rev().map(|next| [path.as_slice(), &[next]].concat()));
         }
         let Ok(collection) = Collection::parse(&segments) else { return Ok(()) };
-        self.current = Some(match Rule::of(&collection) {
+        self.current = Some(match rule_of(&collection) {
             Some(rule) if rule.is_whole() => Position::Whole(collection),
             Some(rule) if self.is_by_age && rule.age != Age::Ignored => Position::ByAge(collection, None),
             _ => Position::ByName(Pages::new(self.link, &collection)),

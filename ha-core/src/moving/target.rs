@@ -9,7 +9,7 @@ use super::sessions::{self, Side};
 use super::{Summary, write};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
-use crate::names::{Collection, Name};
+
 use crate::partition;
 use crate::session::format::Closure;
 use crate::spi::Txn;
@@ -171,8 +171,8 @@ impl<'a> Target<'a> {
     /// The bound of the tokens that the store has issued so far.
     pub(super) async fn last_token(&self) -> Result<u64, Error> {
         let mut largest = self.link.revision();
-        for set in self.link.segments(&["partition"]).await? {
-            for plan in self.link.all(&Collection::of("partition", &[&set, &Name::internal("plan")])).await? {
+        for set in self.link.segments(&[partition::KIND]).await? {
+            for plan in self.link.all(&partition::PLAN.of(&set)).await? {
                 largest = largest.max(partition::moving::plan(&plan).1);
             }
         }

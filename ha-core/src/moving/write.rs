@@ -7,7 +7,6 @@ use bytes::Bytes;
 
 use super::Progress;
 use super::census::size_of;
-use super::layout::{Age, Content};
 use super::ledger::Copying;
 use super::link::Link;
 use super::read::{Added, Batch};
@@ -17,6 +16,7 @@ use super::target::Target;
 use crate::error::Error;
 use crate::names::Key;
 use crate::spi::{Naming, Operation, Stamp, Txn};
+use crate::stored::{Age, Content};
 use crate::{partition, rate};
 
 /// The keys and values of one commit. That is well below the limits of the servers.

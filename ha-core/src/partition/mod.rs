@@ -9,7 +9,7 @@
 //
 // | file | its job |
 // |---|---|
-// | `assignor.rs` | decides that a partition moves, and when: see `Step::decide` |
+// | `assignor/` | decides that a partition moves, and when: see `Step::decide` |
 // | `planner/` | computes where each partition should be |
 // | `table.rs` | the assignor's copy of all records, and the transaction of a step |
 // | `names.rs`, `numbering.rs` | edit the list of names; give each name a number for the records |
@@ -49,6 +49,7 @@ use tokio_util::sync::CancellationToken;
 pub use layout::{Layout, Layouts, Owner};
 pub use names::{Names, SetOutcome};
 pub use ownership::{OwnedPartition, Ownership, Partition};
+pub(crate) use record::{KIND, PLAN, STORED};
 
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
@@ -154,7 +155,7 @@ impl Partitions {
         let acks = Some(keys.acks.clone());
         let engine =
             Engine::of(shared, "partition owner", &name, || (OwnerState::new(keys), OwnerCallers::default()));
-        let group = Group::of(Keys::KIND, "partition view", shared, name.clone(), acks);
+        let group = Group::of(KIND, "partition view", shared, name.clone(), acks);
         let policy = Policy {
             drain: Self::DRAIN,
             overdue: DrainPolicy::default(),

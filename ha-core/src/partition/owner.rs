@@ -132,7 +132,7 @@ pub(super) struct OwnerState {
     intent: Intent,
     /// The fields of the acknowledgement that answer no record. The others have their defaults.
     settings: Ack,
-    drains_at_shutdown: bool,
+    at_shutdown: AtShutdown,
     /// When this member stops being [new](Stage::New).
     settles_at: Option<Instant>,
     /// The callers of `Leave`.
@@ -163,6 +163,24 @@ enum Intent {
     Own,
     /// It has left. Its partitions are revoked, and may drain although the member entry is gone.
     Leave,
+    /// The same, because of a shutdown. The acknowledgement announces that, and the grants outlast the
+    /// closing of the session.
+    Drain,
+}
+
+impl Intent {
+    fn is_leaving(self) -> bool {
+        matches!(self, Self::Leave | Self::Drain)
+    }
+}
+
+/// What a shutdown does with the partitions that run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum AtShutdown {
+    /// It ends their grants at once.
+    Stop,
+    /// It revokes them, and gives them their drain time.
+    Drain,
 }
 
 /// A restart that the assignor has yet to store.
@@ -302,7 +320,7 @@ impl OwnerState {
             reconciler: Reconciler::default(),
             intent: Intent::None,
             settings: Ack::default(),
-            drains_at_shutdown: false,
+            at_shutdown: AtShutdown::Stop,
             settles_at: None,
             leavers: Vec::new(),
             announcement: None,
@@ -346,19 +364,21 @@ impl OwnerState {
             }
             Request::Stopped { partition, token } => {
                 if let Some(run) = self.runs.remove(partition, token)
-                    && self.intent != Intent::Leave
+                    && !self.intent.is_leaving()
                 {
                     self.record.on_stopped(partition, run);
                 }
             }
             Request::Restart { partition, token } => {
-                if self.runs.remove(partition, token).is_some() && self.intent != Intent::Leave {
+                if self.runs.remove(partition, token).is_some() && !self.intent.is_leaving() {
                     // The record still has a grant that has ended, so the owner declares it void.
                     self.record.on_stopped(partition, Run { token, phase: Phase::Ended });
                 }
             }
             Request::Leave { caller } => {
-                self.intent = Intent::Leave;
+                if !self.intent.is_leaving() {
+                    self.intent = Intent::Leave;
+                }
                 self.leavers.push(caller);
             }
             Request::Announce { caller, within } => {
@@ -382,14 +402,13 @@ impl OwnerState {
         self.settles_at = (!rebalance_after.is_zero()).then(|| now + rebalance_after);
         let stage = if self.settles_at.is_some() { Stage::New } else { Stage::Settled };
         self.settings = Ack { scheme, count, shrinks, replaces, stage, ..Ack::default() };
-        self.drains_at_shutdown = drains_at_shutdown;
+        self.at_shutdown = if drains_at_shutdown { AtShutdown::Drain } else { AtShutdown::Stop };
     }
 
-    /// A shutdown that drains is a leave, which the acknowledgement announces.
     fn on_shutdown(&mut self) {
         self.settles_at = None;
-        if self.drains_at_shutdown && !self.runs.is_empty() {
-            (self.intent, self.settings.stage) = (Intent::Leave, Stage::Leaving);
+        if self.at_shutdown == AtShutdown::Drain && !self.runs.is_empty() {
+            self.intent = Intent::Drain;
         } else if self.intent == Intent::Own {
             self.intent = Intent::None;
         }
@@ -427,8 +446,8 @@ impl OwnerState {
     /// eviction, or a loss of the member entry that the service did not ask for.
     fn must_stop(&self) -> bool {
         let is_gone = |member: &Stamp| self.entered.as_ref().is_none_or(|it| !it.is_same_incarnation(member));
-        let is_removed = self.member.as_ref().is_some_and(is_gone) && self.intent != Intent::Leave;
-        let is_closing = self.session.is_closing() && self.settings.stage != Stage::Leaving;
+        let is_removed = self.member.as_ref().is_some_and(is_gone) && !self.intent.is_leaving();
+        let is_closing = self.session.is_closing() && self.intent != Intent::Drain;
         is_closing || self.record.is_evicted() || is_removed
     }
 
@@ -442,7 +461,7 @@ impl OwnerState {
                     if self.session.is_closing() { LossReason::Shutdown } else { LossReason::Removed };
                 self.runs.end_all(reason, out);
             }
-            if is_done && (self.must_stop() || self.intent == Intent::Leave) {
+            if is_done && (self.must_stop() || self.intent.is_leaving()) {
                 self.member = None;
                 self.settings.has_rejoined |= self.record.seq() > 0;
                 self.record.forget(out);
@@ -482,7 +501,8 @@ impl OwnerState {
                 continue;
             }
             self.runs.0.insert(partition, Run { token, phase: Phase::Granted });
-            let (member, drains_at_shutdown) = (member.clone(), self.drains_at_shutdown);
+            let member = member.clone();
+            let drains_at_shutdown = self.at_shutdown == AtShutdown::Drain;
             out.push(Output::Deliver(Delivery::Start(Start {
                 partition,
                 name,
@@ -584,7 +604,8 @@ impl OwnerState {
     /// assignor waits for that, so the start of a numbered partition costs no write.
     fn next_ack(&self, stored: &Ack) -> Ack {
         let Ack { seq, except, void, .. } = self.answer_to_record(stored).unwrap_or_else(|| stored.clone());
-        Ack { seq, except, void, ..self.settings.clone() }
+        let stage = if self.intent == Intent::Drain { Stage::Leaving } else { self.settings.stage };
+        Ack { seq, except, void, stage, ..self.settings.clone() }
     }
 
     /// Lists the partitions that have yet to stop and the void grants. Returns `None` if the
@@ -614,7 +635,7 @@ impl OwnerState {
     /// for work that does not stop.
     fn send_ack_deletion(&mut self, out: &mut Outputs) {
         let OwnAck::Stored { stamp, .. } = &self.ack else { return };
-        let is_ending = self.must_stop() || self.intent == Intent::Leave;
+        let is_ending = self.must_stop() || self.intent.is_leaving();
         let is_done = self.runs.is_empty() || (self.record.is_evicted() && !self.runs.holds_a_grant());
         if is_ending && is_done && !self.reconciler.is_reconciling() {
             self.pending.commit(Purpose::DeleteAck(stamp.clone()), Txn::new().delete(stamp.clone()), out);
@@ -642,7 +663,7 @@ impl OwnerState {
                 self.reconciler.request_scan();
                 self.session.back_off_until(now + BACK_OFF);
                 let is_member_gone = self.member.as_ref().is_some_and(|it| conflict.keys.contains(it.key()));
-                if self.intent == Intent::Leave && is_member_gone {
+                if self.intent.is_leaving() && is_member_gone {
                     // Without either entry the assignor moves the partitions, so they cannot drain.
                     self.runs.end_all(LossReason::Removed, out);
                 }
@@ -760,7 +781,7 @@ impl OwnerState {
         // Only the acknowledgement keeps the partitions of a leaving member from moving. The owner
         // cannot write it again during the hold, and afterwards the assignor may be faster.
         let is_lost = found == OwnAck::Absent && count < SCAN_LIMIT && self.reconciler.is_reconciling();
-        if is_lost && self.intent == Intent::Leave {
+        if is_lost && self.intent.is_leaving() {
             self.runs.end_all(LossReason::Forgotten, out);
         }
         match &self.ack {
@@ -997,7 +1018,7 @@ impl Runs {
         let drain = Duration::from_millis(latest.drain_ms);
         for (&partition, run) in &mut self.0 {
             let granted = record.token_of(partition);
-            if run.phase == Phase::Ended || (granted == Some(run.token) && intent != Intent::Leave) {
+            if run.phase == Phase::Ended || (granted == Some(run.token) && !intent.is_leaving()) {
                 continue;
             }
             if granted.is_none() && !record.is_revoked(partition) {

@@ -22,8 +22,27 @@ use serde::{Deserialize, Serialize};
 use crate::codec::{Reader, Writer};
 use crate::election;
 use crate::error::{Error, ErrorKind};
+use crate::group;
 use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
+use crate::stored::{Content, Declaration, Rule, collections};
+
+/// The first segment of every collection.
+pub(crate) const KIND: &str = "partition";
+const PLAN_ENTRY: &str = "plan";
+const VERSION_ENTRY: &str = "version";
+
+collections! {
+    pub(crate) STORED:
+    STATUS = group::STATUS.inside(KIND);
+    ASSIGNOR = election::RECORD.inside(KIND);
+    NAMED_ASSIGNOR = Declaration::new(KIND, "named-record", election::RECORD.rule);
+    ASSIGNED = Declaration::new(KIND, "assigned", Rule::new(Content::Assigned).named_by_sessions());
+    pub(crate) PLAN = Declaration::new(KIND, "plan", Rule::new(Content::Plan).only(&[PLAN_ENTRY]));
+    NAMES = Declaration::new(KIND, "names", Rule::PORTABLE);
+    NUMBERS = Declaration::new(KIND, "numbers", Rule::new(Content::Numbers));
+    LIST = Declaration::new(KIND, "list", Rule::PORTABLE.only(&[VERSION_ENTRY]));
+}
 
 /// The first byte of a record and of an acknowledgement. A later format can have another one.
 const FORMAT: u64 = 1;
@@ -44,7 +63,7 @@ impl Scheme {
     /// Each scheme elects its own assignor, so a member of the other one cannot block that office.
     /// The plan entry says which of the two may write steps.
     pub(super) fn election(self, name: &Name) -> election::Keys {
-        election::Keys::with_prefix(Keys::KIND, name, if self == Self::Named { "named-" } else { "" })
+        election::Keys::with_prefix(KIND, name, if self == Self::Named { "named-" } else { "" })
     }
 }
 
@@ -62,20 +81,17 @@ pub(super) struct Keys {
 }
 
 impl Keys {
-    /// The first segment of every collection.
-    pub(super) const KIND: &'static str = "partition";
-
     pub(super) fn new(name: &Name) -> Self {
-        let of = |part: &'static str| Collection::of(Self::KIND, &[name, &Name::internal(part)]);
+        let of = |part: &'static str| Collection::of(KIND, &[name, &Name::internal(part)]);
         Self {
             members: of("members"),
-            status: of("status"),
-            assigned: of("assigned"),
+            status: STATUS.of(name),
+            assigned: ASSIGNED.of(name),
             acks: of("acks"),
-            plan: of("plan").key(Name::internal("plan")),
-            names: of("names"),
-            numbers: of("numbers"),
-            version: of("list").key(Name::internal("version")),
+            plan: PLAN.of(name).key(Name::internal(PLAN_ENTRY)),
+            names: NAMES.of(name),
+            numbers: NUMBERS.of(name),
+            version: LIST.of(name).key(Name::internal(VERSION_ENTRY)),
         }
     }
 }

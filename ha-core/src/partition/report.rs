@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use super::record::KIND;
 use super::record::{Ack, Assigned, Budget, Keys, ListVersion, Numbered, Scheme, decode_json, decode_plan};
 use crate::election;
 use crate::error::{Error, ErrorKind};
@@ -75,7 +76,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
     let keys = Keys::new(name);
     let read_plan = || async { reading.one(&keys.plan).await?.as_ref().map(decode_plan).transpose() };
     let plan = read_plan().await?;
-    let members = group::report::read(reading, Keys::KIND, name).await?.map(|group| group.members);
+    let members = group::report::read(reading, KIND, name).await?.map(|group| group.members);
     let has_count = plan.as_ref().is_some_and(|plan| plan.scheme == Scheme::Numbered);
     let list = if has_count { Vec::new() } else { reading.all(&keys.names).await? };
     if plan.is_none() && members.is_none() && list.is_empty() {

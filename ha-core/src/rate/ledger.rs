@@ -40,8 +40,14 @@ use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
 use crate::names::{Key, Name};
 use crate::spi::{ClockReading, Entry, Naming, Operation, Page, Stamp};
+use crate::stored::{Content, Rule};
 use crate::time::Instant;
 use crate::view::View;
+
+/// The names of the ledger and of its times. Their collection has no other entry.
+pub(crate) const USES: &str = "uses";
+const TIMES: &str = "times";
+pub(crate) const RULE: Rule = Rule::new(Content::Rate).only(&[USES, TIMES]);
 
 /// The first byte of the value: the version of its format.
 const FORMAT: u64 = 1;
@@ -446,7 +452,7 @@ impl Uses {
 
 /// The key of the times of the ledger at `ledger`.
 pub(super) fn times_key(ledger: &Key) -> Key {
-    ledger.collection().key(Name::internal("times"))
+    ledger.collection().key(Name::internal(TIMES))
 }
 
 /// Whether the `times` were written together with this incarnation of the `ledger`.

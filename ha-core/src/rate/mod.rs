@@ -25,13 +25,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::engine::{Callers, Driver, Engine};
 use crate::error::{Error, ErrorKind};
-use crate::names::{Collection, Key, Name};
+use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::session::{Client, Lifetime, Shared};
 use crate::setting;
 use crate::spi::Txn;
+use crate::stored::{Declaration, collections};
 use crate::sync::lock;
 use state::{ACQUIRE, Delivery, Full, Request, State, Want};
+
+collections! {
+    pub(crate) STORED:
+    LEDGER = Declaration::sole("rate", ledger::RULE);
+}
 
 /// Allows at most *n* uses to start in any sliding time window, across all nodes.
 ///
@@ -194,7 +200,7 @@ impl Driver for State {
 }
 
 fn key(name: &Name) -> Key {
-    Collection::of("rate", &[name]).key(Name::internal("uses"))
+    LEDGER.of(name).key(Name::internal(ledger::USES))
 }
 
 /// Why a [`RateLimit`] has no capacity left. `Display` writes a clause for an error message.

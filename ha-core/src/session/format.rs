@@ -13,7 +13,13 @@ use crate::runtime::{Backoff, within};
 use crate::spi::{
     Backend, Entry, Lineage, Naming, Page, Session, SessionId, SessionRequest, Txn, WatchTarget,
 };
+use crate::stored::{Content, Declaration, Rule, collections};
 use crate::view::View;
+
+collections! {
+    pub(crate) STORED:
+    ROOT = Declaration::of_namespace(None, Rule::new(Content::Local).only(&["format", "copy"]));
+}
 
 /// The format that this release writes. It reads `OLDEST_READ` up to this one.
 const FORMAT: u32 = 1;
@@ -168,7 +174,7 @@ pub(crate) struct Format {
 }
 
 fn collection() -> Collection {
-    Collection::of("_ha", &[])
+    ROOT.collection()
 }
 
 pub(crate) fn key() -> Key {

@@ -46,7 +46,7 @@ impl Kind {
     ];
 
     /// The first segment of its collections.
-    pub(crate) fn segment(self) -> &'static str {
+    pub(crate) const fn segment(self) -> &'static str {
         match self {
             Self::Election => "election",
             Self::Lock => "lock",

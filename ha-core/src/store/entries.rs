@@ -5,7 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 
 use super::watch::Watch;
-use super::{LAYOUT, Store};
+use super::{Store, VALUES};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Committed, Entry, Listing, Outcome, Page, Stamp, Txn, WatchTarget};
@@ -49,7 +49,7 @@ pub struct Entries {
 
 impl Entries {
     pub(super) fn new(store: Store, name: Name) -> Self {
-        Self { store, collection: Collection::of(LAYOUT, &[&name]) }
+        Self { store, collection: VALUES.of(&name) }
     }
 
     /// The collection, for the read-backs of a transaction.

@@ -79,6 +79,12 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::session::{Client, Shared};
 use crate::spi::Operation;
+use crate::stored::{Age, Declaration, Rule, collections};
+
+collections! {
+    pub(crate) STORED:
+    VALUES = Declaration::sole(LAYOUT, Rule::PORTABLE.by_age(Age::Rough));
+}
 
 /// The first segment of all collections of services. No recipe uses it.
 const LAYOUT: &str = "store";

@@ -7,8 +7,9 @@
 
 use serde::Serialize;
 
+use super::layout::Layout;
 use super::lists::{List, behind_time, priority_of, ready_since, time_of};
-use super::record::{Layout, Worker};
+use super::record::Worker;
 use super::{Stats, settings};
 use crate::error::Error;
 use crate::names::{Collection, Name};

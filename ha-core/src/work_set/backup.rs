@@ -31,9 +31,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
+use super::layout::Layout;
 use super::lists::{List, due_name, has_kept, ready_name};
 use super::queues::{InQueue, PAGE, Parked, Place, Tail, Turn};
-use super::record::{Layout, Letter, Record, Stage, Tally};
+use super::record::{Letter, Record, Stage, Tally};
 use super::settings::{OnDeadLetter, Settings};
 use crate::error::Error;
 use crate::names::{Collection, Key, Name};
@@ -43,13 +44,6 @@ use crate::spi::{Entry, Revision};
 const WORKER: &str = "_backup";
 /// The most ids in a new list.
 const LIST_IDS: usize = 100;
-
-/// Whether a backup derives the collection `part` of a work-set, or reads it with the items.
-pub(crate) fn is_derived(part: &str) -> bool {
-    const OF_ITEMS: [&str; 7] = ["item", "ready", "later", "claim", "done", "dead", "tally"];
-    const OF_KEYS: [&str; 5] = ["tail", "page", "turn", "blocked", "interrupted"];
-    OF_ITEMS.contains(&part) || OF_KEYS.contains(&part)
-}
 
 /// The entry to pass to [`Rebuilt::new`].
 pub(crate) fn settings_of(name: &Name) -> Key {

@@ -13,7 +13,8 @@ use std::time::Duration;
 use serde::Serialize;
 use wildmatch::WildMatch;
 
-use super::record::{Layout, Letter, Record, Stage};
+use super::layout::Layout;
+use super::record::{Letter, Record, Stage};
 use super::report::{ItemInfo, by_id, dead_items};
 use super::state::Edit;
 use super::{WorkSet, settings};

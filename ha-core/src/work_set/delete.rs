@@ -16,9 +16,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::layout::Layout;
 use super::lists::{List, time_of};
 use super::queues::Queues;
-use super::record::{Layout, Record, Stage, Tally, Worker};
+use super::record::{Record, Stage, Tally, Worker};
 use super::state::{Edit, Request};
 use super::{Stats, WorkSet};
 use crate::defects::{Bug, planted};

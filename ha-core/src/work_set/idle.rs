@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use super::Settings;
 use super::backlog::Backlog;
+use super::layout::Layout;
 use super::lists::worker_of;
-use super::record::{Layout, Worker};
+use super::record::Worker;
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;

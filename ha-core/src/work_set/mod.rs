@@ -16,6 +16,7 @@
 // `changes.rs`            replacing, postponing, cancelling, redriving and removing items
 // `dead_letters.rs`       finding, redriving and deleting dead letters by a filter
 // `delete.rs`             deleting the work-set
+// `layout.rs`             the collections
 // `record.rs`, `lists.rs` the stored format, with `queues.rs`, `headers.rs` and `history.rs`
 // `report.rs`             the view of operators
 // `backlog.rs`            how many items wait, and since when; `samples.rs` says why
@@ -34,6 +35,7 @@ mod headers;
 mod history;
 mod idle;
 mod item;
+pub(crate) mod layout;
 mod lists;
 pub(crate) mod moving;
 mod options;
@@ -88,9 +90,10 @@ use crate::store::Watch;
 use crate::view::View;
 use claim::Ticket;
 use driver::WorkSetCallers;
+use layout::Layout;
 use lists::List;
 use options::Policy;
-use record::{Layout, Record, Stage};
+use record::{Record, Stage};
 use state::{Ending, Limits, Request, State, Successors, Verdict, Want};
 
 /// A work queue with retries and dead letters. Each item is completed once, by the worker that

@@ -1,21 +1,20 @@
-//! The stored format of a work-set: its collections, items, workers and tallies.
+//! The stored format of a work-set: its items, workers and tallies.
 //!
 //! [`lists`](super::lists) has the lists, and [`queues`](super::queues) the queues of keys. All times
 //! are in milliseconds since 1970.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use bytes::Bytes;
 
 use super::history::{AttemptEnd, History, Occasion};
 use super::lists::{has_kept, has_survivors, has_suspects, ready_since, time_of};
 use super::options::Retry;
-use super::queues::{InQueue, Place, Queues, Turn};
+use super::queues::{InQueue, Place, Turn};
 use crate::codec::{Reader, Writer};
 use crate::defects::{Bug, planted};
-use crate::names::{Collection, Key, Name};
-use crate::spi::{Conflict, Entry};
+use crate::names::Name;
+use crate::spi::Entry;
 
 /// The first byte of every value: the version of its format.
 pub(super) const FORMAT: u8 = 1;
@@ -31,109 +30,6 @@ const HISTORY_MARK: char = '\u{1e}';
 
 /// The first byte of a [`Letter`] with a time. No UTF-8 text has it.
 const LETTER_MARK: u8 = 0xff;
-
-/// The collections of one work-set.
-#[derive(Clone, Debug)]
-pub(super) struct Layout {
-    /// The items, by id.
-    pub(super) items: Collection,
-    /// Lists of items that can be claimed, the most urgent first, then the oldest.
-    pub(super) ready: Collection,
-    /// Lists of delayed items, the earliest first.
-    pub(super) later: Collection,
-    /// The claim lists, by worker. Each names the items of one claim.
-    pub(super) claims: Collection,
-    /// One session-owned entry for each worker, under a name that is never used again.
-    pub(super) workers: Collection,
-    /// One session-owned entry for each idle worker. A dispatcher deletes it to wake the worker.
-    pub(super) idle: Collection,
-    /// Lists of items that were completed together, the earliest first.
-    pub(super) done: Collection,
-    /// The dead letters, by id.
-    pub(super) dead: Collection,
-    /// By how much each worker changed the number of items in each state.
-    pub(super) tallies: Collection,
-    /// The [`Settings`](super::Settings). Workers watch their collection, `control`.
-    pub(super) settings: Key,
-    /// The items that were last cancelled while they ran. It is in `control` too.
-    pub(super) cancellations: Key,
-    /// The record of recent claims. Each claim under a limit writes it.
-    pub(super) ledger: Key,
-    /// `Some` if the work-set has keys.
-    queues: Option<Arc<Queues>>,
-}
-
-impl Layout {
-    /// The collections of a work-set without keys.
-    pub(super) fn new(name: &Name) -> Self {
-        let of = |part: &str| Collection::of("work", &[name, &Name::internal(part)]);
-        Self {
-            items: of("item"),
-            ready: of("ready"),
-            later: of("later"),
-            claims: of("claim"),
-            workers: of("worker"),
-            idle: of("idle"),
-            done: of("done"),
-            dead: of("dead"),
-            tallies: of("tally"),
-            settings: of("control").key(Name::internal("settings")),
-            cancellations: of("control").key(Name::internal("cancelled")),
-            ledger: of("rate").key(Name::internal("uses")),
-            queues: None,
-        }
-    }
-
-    /// The collections of a work-set with or without keys. With keys, its items and lists are where
-    /// earlier releases do not look.
-    pub(super) fn of(name: &Name, has_keys: bool) -> Self {
-        if !has_keys {
-            return Self::new(name);
-        }
-        let of =
-            |part: &str| Collection::of("work", &[name, &Name::internal("keyed"), &Name::internal(part)]);
-        let queues = Queues {
-            tails: of("tail"),
-            pages: of("page"),
-            turns: of("turn"),
-            blocked: of("blocked"),
-            interrupted: of("interrupted"),
-            reservation: of("reserved").key(Name::internal("key")),
-        };
-        Self {
-            items: of("item"),
-            ready: of("ready"),
-            later: of("later"),
-            claims: of("claim"),
-            done: of("done"),
-            dead: of("dead"),
-            queues: Some(Arc::new(queues)),
-            ..Self::new(name)
-        }
-    }
-
-    pub(super) fn has_keys(&self) -> bool {
-        self.queues.is_some()
-    }
-
-    pub(super) fn queues(&self) -> Option<&Queues> {
-        self.queues.as_deref()
-    }
-
-    /// Whether `conflict` names the tail of `key`.
-    pub(super) fn is_tail_in(&self, conflict: &Conflict, key: &Name) -> bool {
-        conflict.keys.iter().any(|it| it.name() == key && self.is_tail(it))
-    }
-
-    pub(super) fn is_tail(&self, key: &Key) -> bool {
-        self.queues().is_some_and(|queues| *key.collection() == queues.tails)
-    }
-
-    /// The collection that lists an open item with this due time.
-    pub(super) fn lists(&self, due: u64) -> &Collection {
-        if due == 0 { &self.ready } else { &self.later }
-    }
-}
 
 /// The stored state of an item.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,10 +5,11 @@ use std::ops::Bound;
 
 use serde::Serialize;
 
+use super::layout::Layout;
 use super::lists::{Bundle, worker_of};
 use super::moving::is_copied;
 use super::queues::Parked;
-use super::record::{self, Keeping, Layout, Record, Stage};
+use super::record::{self, Keeping, Record, Stage};
 use super::{OnDeadLetter, PastAttempt, Settings, Stats, settings};
 use crate::error::Error;
 use crate::names::Name;

@@ -1,8 +1,9 @@
 //! Reads a few items and the settings, so that a problem of a work-set can name its cause.
 
 use super::backlog::Backlog;
+use super::layout::Layout;
 use super::lists::List;
-use super::record::{Layout, Letter, Record, Stage};
+use super::record::{Letter, Record, Stage};
 use super::report::{BlockedKey, InterruptedKey, blocked_keys, by_id, interrupted_keys};
 use super::{Settings, idle, settings};
 use crate::error::Error;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::WorkSet;
-use super::record::Layout;
+use super::layout::Layout;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::rate::Rate;

@@ -13,7 +13,7 @@ const CORE: &str = "ha-core/src/";
 const LAYERS: &[(&str, &str)] = &[
     ("ground", "sync contain log defects visible time lineage error setting token names note json codec"),
     ("ground", "failure gate runtime url tls"),
-    ("contract", "spi fence view"),
+    ("contract", "spi fence view stored"),
     ("backend", "backend memory cas"),
     ("session", "metrics session"),
     ("engine", "engine report"),

@@ -14,6 +14,7 @@ use crate::names::{Collection, Key, Name};
 use crate::partition::DrainPolicy;
 use crate::partition::assignor::{self, Assignor, Policy, Term};
 use crate::partition::owner::{self, OwnerState};
+use crate::partition::record::KIND;
 use crate::partition::record::Keys;
 use crate::spi::{Guard, Naming, Outcome, Stamp, Txn};
 use crate::testing::model_test::{Bounds, Model, Network, NetworkEvent, fingerprint};
@@ -263,5 +264,5 @@ fn keys() -> Keys {
 }
 
 fn leader_key() -> Key {
-    Collection::of(Keys::KIND, &[&Name::internal("leader")]).key(Name::internal("leader"))
+    Collection::of(KIND, &[&Name::internal("leader")]).key(Name::internal("leader"))
 }

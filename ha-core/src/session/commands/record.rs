@@ -9,7 +9,13 @@ use serde::{Deserialize, Serialize};
 use crate::names::{Collection, Key, Name};
 use crate::session::Kind;
 use crate::spi::{Entry, Stamp};
+use crate::stored::{Declaration, Rule, collections};
 use crate::time::Timestamp;
+
+collections! {
+    pub(crate) STORED:
+    WISHES = Declaration::of_namespace(Some("wishes"), Rule::PORTABLE);
+}
 
 /// The command of an operator.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,7 +125,7 @@ impl Record {
 }
 
 pub(crate) fn collection() -> Collection {
-    Collection::of("_ha", &[&Name::internal("wishes")])
+    WISHES.collection()
 }
 
 /// The entry of the drain or the pause of `name`.

@@ -25,6 +25,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_util::future::OptionFuture;
+pub(crate) use record::STORED;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::Span;
 

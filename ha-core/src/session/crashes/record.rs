@@ -10,7 +10,13 @@ use serde::{Deserialize, Serialize};
 use crate::names::{Collection, Name};
 use crate::runtime::Process;
 use crate::spi::{Entry, Revision, SessionId, Stamp};
+use crate::stored::{Age, Declaration, Rule, collections};
 use crate::time::Timestamp;
+
+collections! {
+    pub(crate) STORED:
+    CRASHES = Declaration::of_namespace(Some("crashes"), Rule::PORTABLE.by_age(Age::Exact).named_by_sessions());
+}
 
 /// A session with [crash detection](crate::CoordinatorBuilder::crash_detection), whose process ran
 /// in the boot and the pid namespace of this one.
@@ -89,7 +95,7 @@ pub(super) fn host(process: &Process) -> Option<Collection> {
 }
 
 pub(crate) fn crashes() -> Collection {
-    Collection::of("_ha", &[&Name::internal("crashes")])
+    CRASHES.collection()
 }
 
 pub(super) fn encode(value: &impl Serialize) -> Vec<u8> {

@@ -31,8 +31,9 @@ use crate::spi::{
 };
 use crate::time::Instant;
 use crate::view::View;
+use crate::work_set::layout::Layout;
 use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of};
-use crate::work_set::record::{Layout, Record};
+use crate::work_set::record::Record;
 use crate::work_set::state::finish::settle::{self, Settler};
 use crate::work_set::state::shared::control::may_limit;
 use crate::work_set::state::shared::held::{ClaimList, Held, Holdings};

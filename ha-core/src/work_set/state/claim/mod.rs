@@ -28,7 +28,7 @@ use crate::engine::Context;
 use crate::session::closed;
 use crate::spi::{Capabilities, ClockReading, Txn, WatchEvent};
 use crate::time::Instant;
-use crate::work_set::record::Layout;
+use crate::work_set::layout::Layout;
 
 #[derive(Debug)]
 pub(super) struct Claiming {

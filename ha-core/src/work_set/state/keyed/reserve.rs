@@ -12,7 +12,7 @@ use std::time::Duration;
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Entry, Naming, Stamp, Txn};
 use crate::time::Instant;
-use crate::work_set::record::Layout;
+use crate::work_set::layout::Layout;
 use crate::work_set::state::Reply;
 
 /// A key is reserved after this many conflicts in a row.

@@ -11,9 +11,10 @@
 use crate::engine::{Context, Output};
 use crate::names::Name;
 use crate::spi::{Change, Committed, Entry, Listing, Page, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::work_set::layout::Layout;
 use crate::work_set::lists::{Bundle, List, Part, worker_of};
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Counted, Layout, Record, Stage};
+use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::state::shared::known::has_expired;
 use crate::work_set::state::shared::txn::{Draft, Items, Position, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::OwnWrites;

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use crate::defects::{Bug, planted};
 use crate::names::Name;
 use crate::spi::{Entry, Listing, Naming, Operation, Page, Stamp, Txn};
+use crate::work_set::layout::Layout;
 use crate::work_set::queues::{InQueue, PAGE, Parked, Place, Queues, Tail, Turn};
-use crate::work_set::record::Layout;
 
 /// The tails that a part has read before it adds items, by key. A key without a queue has `None`.
 ///

@@ -5,9 +5,10 @@ use super::txn::{Items, found_items, millis, read_items};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Listing, Page, Txn};
+use crate::work_set::layout::Layout;
 use crate::work_set::lists::{behind_time, retention_of};
 use crate::work_set::options::Retention;
-use crate::work_set::record::{Layout, Record, Stage};
+use crate::work_set::record::{Record, Stage};
 
 /// How many done lists show the retention of today's workers.
 const RECENT_LISTS: usize = 8;

@@ -34,8 +34,8 @@ use crate::session::commands::Restraint;
 use crate::spi::{Capabilities, Committed, Conflict, Entry, Listing, Txn};
 use crate::time::Instant;
 use crate::visible::Visible;
+use crate::work_set::layout::Layout;
 use crate::work_set::options::{Policy, Retention};
-use crate::work_set::record::Layout;
 use crate::work_set::settings::has_keys;
 
 /// How long the machine sends nothing after a failed request. The back-off of a failed *item* is

@@ -16,13 +16,14 @@ use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Capabilities, Committed, Key, Listing, Naming, Operation, Page, Stamp, Txn};
+use crate::work_set::layout::Layout;
 use crate::work_set::lists::{
     Bundle, List, Part, Terms, claims_name, done_name, due_name, kept_name, ready_name, survivors_name,
     suspects_name, turns_name,
 };
 use crate::work_set::options::Retention;
 use crate::work_set::queues::{InQueue, Place, Turn};
-use crate::work_set::record::{Counted, Layout, Letter, Record, Stage, Tally, Worker};
+use crate::work_set::record::{Counted, Letter, Record, Stage, Tally, Worker};
 use crate::work_set::state::keyed::writes::{QueueWrites, Tails};
 
 /// How much fits into one request.

@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Page, Txn};
 use crate::time::Instant;
-use crate::work_set::record::{Layout, Stage};
+use crate::work_set::layout::Layout;
+use crate::work_set::record::Stage;
 use crate::work_set::state::shared::txn::found_items;
 use crate::work_set::state::{Core, Reply};
 

@@ -1,0 +1,361 @@
+//! Decides which partitions move in one step, and applies that to the table.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::members::{HolderState, Presence, Watches};
+use super::plan::{Candidate, Target};
+use super::room::Room;
+use super::waits::Waits;
+use super::{Delivery, Policy, earliest};
+use crate::defects::{Bug, planted};
+
+use crate::names::Name;
+use crate::partition::DrainPolicy;
+
+use crate::partition::record::{Keys, millis};
+use crate::partition::table::{Placement, Table};
+use crate::spi::{Stamp, Txn};
+use crate::time::Instant;
+
+/// How long the assignor waits beyond the drain time, so that an acknowledgement can arrive.
+const DRAIN_GRACE: Duration = Duration::from_millis(50);
+
+/// The next step, while the assignor applies it to the table.
+pub(super) struct Step<'a> {
+    pub(super) table: &'a mut Table,
+    pub(super) policy: &'a Policy,
+    pub(super) target: &'a Target,
+    pub(super) watches: &'a Watches,
+    pub(super) waits: &'a Waits,
+    pub(super) full: &'a [Name],
+    pub(super) room: Room,
+    /// False for each number whose name is removed, or that has none.
+    pub(super) is_wanted: Vec<bool>,
+    /// A member gets no further names while its record has this many bytes of them.
+    pub(super) name_bytes_max: usize,
+    /// The group starts cold, and has fewer members than its minimum.
+    pub(super) awaits_members: bool,
+    pub(super) now: Instant,
+    /// The state of each holder that the table had before this step.
+    pub(super) holders: Vec<HolderState>,
+    pub(super) wake_at: Option<Instant>,
+    pub(super) effects: Effects,
+}
+
+/// What a step does with one partition.
+enum Action {
+    /// Gives it to this member under a new token. The member may be its present holder.
+    Grant(Name),
+    /// Leaves it without an owner.
+    Free,
+    /// Asks its holder to stop it.
+    Revoke,
+    /// Ends all grants of the holder at this index, which has not stopped the partition in time.
+    Evict(usize),
+}
+
+impl Step<'_> {
+    /// Decides for one partition after the other, and applies each action that fits. A full step
+    /// still takes the actions that only concern records which it writes anyway.
+    pub(super) fn move_partitions(&mut self) {
+        for (index, state) in self.holders.iter().enumerate() {
+            self.table.forget_names(index, state.ack.as_ref().map_or(0, |ack| ack.seq));
+        }
+        for partition in 0..self.table.plan.count {
+            let Some(action) = self.decide(partition).and_then(|it| self.pace(partition, it)) else {
+                continue;
+            };
+            if self.room.has_space(self.effects.entries() + self.added_by(partition, &action), self.table) {
+                self.apply(partition, action);
+                self.room.count_action(partition, self.table);
+            }
+        }
+    }
+
+    /// Holds a grant back until its receiver has acknowledged earlier names, and is below its limit.
+    fn pace(&self, partition: u32, action: Action) -> Option<Action> {
+        let Action::Grant(member) = &action else { return Some(action) };
+        let Some(receiver) = self.table.index_of(member).map(|at| &self.table.holders[at]) else {
+            return Some(action);
+        };
+        if receiver.name_bytes >= self.name_bytes_max {
+            return None;
+        }
+        let has_room = self.target.owner_of(partition)?.seat.has_room(receiver.partitions.len());
+        if has_room || receiver.partitions.contains(&partition) || planted(Bug::LimitExceededInMove) {
+            return Some(action);
+        }
+        // Two full members that swap partitions would otherwise wait for each other.
+        let Placement { holder, revoked_in, .. } = self.table.placement(partition)?;
+        self.holders[holder].has_stopped(partition, revoked_in?).then_some(Action::Free)
+    }
+
+    /// How many further entries the transaction names if it includes `action`.
+    fn added_by(&self, partition: u32, action: &Action) -> usize {
+        let of_holder = self.table.placement(partition).map_or(0, |Placement { holder, .. }| {
+            let is_newly_dead = self.holders[holder].presence == Presence::Gone
+                && !self.effects.dead.contains(&self.table.holders[holder].member);
+            self.table.added_by(Some(holder)) + 2 * usize::from(is_newly_dead)
+        });
+        let of_action = match action {
+            Action::Grant(member) => {
+                let guard = usize::from(!self.effects.receivers.contains(member));
+                self.table.added_by(self.table.index_of(member)) + guard
+            }
+            Action::Evict(_) => 2,
+            Action::Free | Action::Revoke => 0,
+        };
+        of_holder + of_action
+    }
+
+    /// Decides whether `partition` moves now. `None` leaves it as it is.
+    fn decide(&mut self, partition: u32) -> Option<Action> {
+        if self.awaits_members {
+            return None;
+        }
+        let goal = self.goal(partition);
+        let Some(placement) = self.table.placement(partition) else {
+            let Goal::Member(member) = goal else { return None };
+            return Some(Action::Grant(member));
+        };
+        let (holder, state) = (&self.table.holders[placement.holder], &self.holders[placement.holder]);
+        let stays = matches!(&goal, Goal::Member(member) if *member == holder.member);
+        match (state.presence, placement.revoked_in) {
+            // The partitions of a dead member wait for its restart, unless a member is to get them.
+            (Presence::Gone, _) if goal == Goal::Unplaced && self.waits.is_kept(holder, self.now) => None,
+            (Presence::Gone, _) => goal.into_move(),
+
+            // The holder has the grant. If it refuses that as void, it gets a new one.
+            (_, None) if stays => {
+                state.refuses(partition, placement).then(|| Action::Grant(holder.member.clone()))
+            }
+            // The holder may be shutting down for a restart.
+            (Presence::Partial, None) if holder.keep_ms > 0 => None,
+            (_, None) if goal == Goal::Wait => None,
+            (_, None) => Some(Action::Revoke),
+
+            // The partition is revoked. A new grant follows once it stops or the plan changes back.
+            (Presence::Here, Some(_)) if stays && !holder.evicted => goal.into_move(),
+            (_, Some(step)) if state.has_stopped(partition, step) => goal.into_move(),
+            (_, Some(step)) => self.decide_unstopped(placement.holder, step, goal),
+        }
+    }
+
+    /// Decides for a partition that `step` has revoked and that its holder has not stopped.
+    fn decide_unstopped(&mut self, index: usize, step: u64, goal: Goal) -> Option<Action> {
+        let holder = &self.table.holders[index];
+        let since = self.waits.draining_since(holder, step).unwrap_or(self.now);
+        let overdue_at = since + Duration::from_millis(holder.drain_ms) + DRAIN_GRACE;
+        if self.now < overdue_at {
+            self.wake_at = earliest(self.wake_at, Some(overdue_at));
+            return None;
+        }
+        match (self.policy.overdue, goal) {
+            (DrainPolicy::Evict, _) if holder.evicted => None,
+            (DrainPolicy::Evict, _) if planted(Bug::EvictedUnheard) => Some(Action::Evict(index)),
+            // An eviction deletes the member entry. Without an acknowledgement, no entry would then
+            // show that the member may still work.
+            (DrainPolicy::Evict, _) => {
+                (self.holders[index].presence == Presence::Here).then_some(Action::Evict(index))
+            }
+            (DrainPolicy::Force, Goal::Member(member)) => Some(Action::Grant(member)),
+            (DrainPolicy::Force | DrainPolicy::Wait, _) => None,
+        }
+    }
+
+    /// Where the plan wants `partition`. A member with a full record gets no further partition.
+    fn goal(&self, partition: u32) -> Goal {
+        if !self.is_wanted[partition as usize] {
+            return Goal::Removed;
+        }
+        let Some(candidate) = self.target.owner_of(partition) else { return Goal::Unplaced };
+        let holder =
+            self.table.placement(partition).map(|placement| &self.table.holders[placement.holder].member);
+        match &candidate.member {
+            Some(member) if holder == Some(member) || !self.full.contains(member) => {
+                Goal::Member(member.clone())
+            }
+            _ => Goal::Wait,
+        }
+    }
+
+    fn apply(&mut self, partition: u32, action: Action) {
+        match action {
+            Action::Grant(member) => {
+                self.note_departure(partition, Some(&member));
+                let index = self.table.holder(&member);
+                let holder = &mut self.table.holders[index];
+                if let Some(entry) = self.watches.member(&member) {
+                    holder.set_profile(entry.value());
+                }
+                holder.drain_ms = millis(self.policy.drain);
+                holder.keep_ms = holder.keep_ms.max(millis(self.policy.keep_for));
+                self.table.grant(partition, index);
+                self.effects.receivers.insert(member);
+            }
+            Action::Free => {
+                self.note_departure(partition, None);
+                self.table.free(partition);
+            }
+            Action::Revoke => self.table.revoke(partition),
+            Action::Evict(index) => {
+                self.table.evict(index);
+                let member = self.table.holders[index].member.clone();
+                self.effects.evicted.extend(self.watches.member(&member).map(|entry| entry.stamp().clone()));
+                self.effects.warnings.push(Delivery::Forced { member, evicted: true });
+            }
+        }
+    }
+
+    /// Records that the step takes `partition` from a dead holder, or by force from a live one.
+    fn note_departure(&mut self, partition: u32, receiver: Option<&Name>) {
+        let Some(placement) = self.table.placement(partition) else { return };
+        let (member, state) = (&self.table.holders[placement.holder].member, &self.holders[placement.holder]);
+        let has_stopped = placement.revoked_in.is_some_and(|step| state.has_stopped(partition, step));
+        if state.presence == Presence::Gone {
+            self.effects.dead.insert(member.clone());
+        } else if !has_stopped && receiver != Some(member) {
+            self.effects.warnings.push(Delivery::Forced { member: member.clone(), evicted: false });
+        }
+    }
+
+    /// Stores the standbys and announced restarts of members, and deletes the empty records of dead
+    /// ones, as far as the transaction has room.
+    pub(super) fn update_records(&mut self) {
+        let mut standbys = self.standbys();
+        for index in 0..self.holders.len() {
+            if !self.has_space_for(Some(index)) {
+                continue;
+            }
+            let (holder, state) = (&mut self.table.holders[index], &self.holders[index]);
+            match state.presence {
+                Presence::Here => {
+                    let standby = standbys.remove(&holder.member).unwrap_or_default();
+                    let keep_ms = match &state.ack {
+                        Some(ack) if holder.is_stored() => ack.restart_ms.max(millis(self.policy.keep_for)),
+                        _ => holder.keep_ms,
+                    };
+                    if holder.standby != standby || holder.keep_ms != keep_ms {
+                        (holder.standby, holder.keep_ms) = (standby, keep_ms);
+                        self.table.touch(index);
+                        self.room.count_record(index, self.table);
+                    }
+                }
+                Presence::Gone if holder.partitions.is_empty() && holder.is_stored() => {
+                    self.table.touch(index)
+                }
+                Presence::Gone | Presence::Partial => {}
+            }
+        }
+        self.add_idle_members(standbys);
+    }
+
+    /// Creates the records of members without partitions. They need one to stand by, or to show
+    /// that the group [has started](Watches::has_started).
+    fn add_idle_members(&mut self, mut standbys: BTreeMap<Name, Vec<u32>>) {
+        for Candidate { member, profile, .. } in &self.target.inputs.candidates {
+            let Some(member) = member.as_ref().filter(|it| self.table.index_of(it).is_none()) else {
+                continue;
+            };
+            let standby = standbys.remove(member).unwrap_or_default();
+            let is_needed = !standby.is_empty() || self.policy.min_members > 1;
+            if is_needed && !self.awaits_members && self.has_space_for(None) {
+                let index = self.table.holder(member);
+                self.table.holders[index].set_profile(profile);
+                self.table.holders[index].standby = standby;
+                self.table.touch(index);
+                self.room.count_record(index, self.table);
+            }
+        }
+    }
+
+    fn has_space_for(&self, holder: Option<usize>) -> bool {
+        self.room.has_space(self.effects.entries() + self.table.added_by(holder), self.table)
+    }
+
+    /// The partitions for which each member should stand by. A partition keeps its standbys until
+    /// it has moved. Otherwise the next plan would send it to the standby of its successor.
+    fn standbys(&self) -> BTreeMap<Name, Vec<u32>> {
+        let has_arrived = |partition: u32| {
+            let placement = self.table.placements().get(partition as usize).copied().flatten();
+            let goal = self.target.owner_of(partition).and_then(|candidate| candidate.member.as_ref());
+            placement.map(|placement| &self.table.holders[placement.holder].member) == goal
+        };
+        let planned = self.target.standbys().filter(|(_, partition)| has_arrived(*partition));
+        let stored = self.table.holders.iter().flat_map(|it| it.standby.iter().map(|at| (&it.member, *at)));
+        let mut by_member: BTreeMap<Name, Vec<u32>> = BTreeMap::new();
+        for (member, partition) in planned.chain(stored.filter(|(_, partition)| !has_arrived(*partition))) {
+            by_member.entry(member.clone()).or_default().push(partition);
+        }
+        by_member.retain(|member, _| !self.full.contains(member));
+        by_member.values_mut().for_each(|partitions| partitions.sort_unstable());
+        by_member
+    }
+}
+
+/// Where the plan wants a partition.
+#[derive(Debug, PartialEq, Eq)]
+enum Goal {
+    /// On the member with this entry.
+    Member(Name),
+    /// On a node that cannot take it now, because it restarts or its record is full.
+    Wait,
+    /// On no member.
+    Unplaced,
+    /// Nowhere, not even on a node that is expected back: its name is no longer in the list.
+    Removed,
+}
+
+impl Goal {
+    /// The action for a partition that may leave its holder.
+    fn into_move(self) -> Option<Action> {
+        match self {
+            Self::Member(member) => Some(Action::Grant(member)),
+            Self::Wait => None,
+            Self::Unplaced | Self::Removed => Some(Action::Free),
+        }
+    }
+}
+
+/// What a step needs besides its writes of the plan entry and the records.
+#[derive(Default)]
+pub(super) struct Effects {
+    /// The members that get a partition.
+    receivers: BTreeSet<Name>,
+    /// The members that lose a partition because they are dead.
+    dead: BTreeSet<Name>,
+    /// The member entries that the step deletes.
+    evicted: Vec<Stamp>,
+    pub(super) warnings: Vec<Delivery>,
+}
+
+impl Effects {
+    /// How many entries [`add_to`](Self::add_to) names.
+    fn entries(&self) -> usize {
+        let dead = if planted(Bug::DeadMembersUncounted) { 0 } else { self.dead.len() };
+        self.receivers.len() + 2 * (dead + self.evicted.len())
+    }
+
+    /// Adds the evictions to `txn`, and guards that fail if the watches were out of date.
+    pub(super) fn add_to(&self, mut txn: Txn, keys: &Keys) -> Txn {
+        for member in &self.receivers {
+            txn = txn.present(keys.members.key(member.clone()));
+        }
+        for member in &self.evicted {
+            if planted(Bug::EvictedUnheard) {
+                continue;
+            }
+            // The acknowledgement has to outlast the member entry: without both, it counts as dead.
+            txn = txn.present(keys.acks.key(member.key().name().clone()));
+        }
+        for member in &self.dead {
+            txn = txn.absent(keys.members.key(member.clone()));
+            if planted(Bug::EvictedAtOnce) {
+                continue;
+            }
+            txn = txn.absent(keys.acks.key(member.clone()));
+        }
+        self.evicted.iter().cloned().fold(txn, Txn::delete)
+    }
+}

@@ -1,0 +1,58 @@
+//! The time that members get for a restart or for a drain.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::members::{Presence, Watches};
+
+use crate::names::Name;
+
+use crate::partition::table::{Holder, Table};
+
+use crate::time::Instant;
+
+/// Since when the assignor waits for restarts and for drains. The store holds no times, so each
+/// assignor counts from the moment at which it first sees a wait.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Waits {
+    /// Since when each member that has partitions is gone.
+    gone: BTreeMap<Name, Instant>,
+    /// Since when each member drains the partitions that one step has revoked.
+    draining: BTreeMap<(Name, u64), Instant>,
+}
+
+impl Waits {
+    /// Begins the waits that are new, and drops those that are over.
+    pub(super) fn update(&mut self, table: &Table, watches: &Watches, now: Instant) {
+        let before = std::mem::take(self);
+        for Holder { member, .. } in table.holders.iter().filter(|holder| !holder.partitions.is_empty()) {
+            if watches.presence(member) == Presence::Gone {
+                self.gone.insert(member.clone(), before.gone.get(member).copied().unwrap_or(now));
+            }
+        }
+        for placement in table.placements().iter().flatten() {
+            let Some(step) = placement.revoked_in else { continue };
+            let key = (table.holders[placement.holder].member.clone(), step);
+            let since = before.draining.get(&key).copied().unwrap_or(now);
+            self.draining.entry(key).or_insert(since);
+        }
+    }
+
+    pub(super) fn draining_since(&self, holder: &Holder, step: u64) -> Option<Instant> {
+        self.draining.get(&(holder.member.clone(), step)).copied()
+    }
+
+    /// Until when the partitions of a dead holder are kept for the restart of its node.
+    fn kept_until(&self, holder: &Holder) -> Option<Instant> {
+        let since = self.gone.get(&holder.member)?;
+        (holder.keep_ms > 0).then(|| *since + Duration::from_millis(holder.keep_ms))
+    }
+
+    pub(super) fn is_kept(&self, holder: &Holder, now: Instant) -> bool {
+        self.kept_until(holder).is_some_and(|until| now < until)
+    }
+
+    pub(super) fn next_end_of_keeping(&self, table: &Table, now: Instant) -> Option<Instant> {
+        table.holders.iter().filter_map(|holder| self.kept_until(holder)).filter(|until| now < *until).min()
+    }
+}
