@@ -89,7 +89,8 @@ fn runs(set: &[u32]) -> Writer {
 
 fn bitmap(set: &[u32]) -> Writer {
     let mut form = Writer::default();
-    let (Some(first), Some(last)) = (set.first(), set.last()) else { return form };
+    let Some(first) = set.first() else { return form };
+    let Some(last) = set.last() else { return form };
     form.number(u64::from(*first));
     let mut bits = vec![0_u8; ((last - first) / 8 + 1) as usize];
     for partition in set {

@@ -100,11 +100,13 @@ fn read(text: &str) -> Option<Fence> {
 }
 
 fn read_precondition(from: &mut Reader<'_>) -> Option<Guard> {
-    let (is_of_state, count) = (from.number()? != 0, from.number()?);
+    let is_of_state = from.number()? != 0;
+    let count = from.number()?;
     let mut text = || std::str::from_utf8(from.bytes()?).ok();
     let segments: Vec<&str> = (0..count).map(|_| text()).collect::<Option<_>>()?;
     let key = Collection::parse(&segments).ok()?.key(Name::parse(text()?).ok()?);
-    let (created, modified) = (Revision::new(from.number()?), Revision::new(from.number()?));
+    let created = Revision::new(from.number()?);
+    let modified = Revision::new(from.number()?);
     let stamp = Stamp::new(key, created, modified, Bytes::copy_from_slice(from.bytes()?));
     Some(if is_of_state { Guard::Unchanged(stamp) } else { Guard::Held(stamp) })
 }

@@ -29,7 +29,8 @@ pub(crate) fn in_span<F: Future, S: FnOnce() -> Span>(
     let span = ClosedQuietly(contain(span).ok());
     async move {
         // All of `span` moves here, not only its field.
-        let (span, mut future) = (span, pin!(future));
+        let span = span;
+        let mut future = pin!(future);
         poll_fn(|cx| {
             let entered = contain(|| span.0.as_ref().map(Span::enter));
             let poll = future.as_mut().poll(cx);
@@ -52,7 +53,9 @@ impl Drop for ClosedQuietly {
 /// Shortens the path of a module to `LENGTH` bytes, by cutting off the end of its crate's name.
 #[doc(hidden)]
 pub const fn shorten_crate<const LENGTH: usize>(path: &str) -> [u8; LENGTH] {
-    let (path, mut kept, mut at) = (path.as_bytes(), [0; LENGTH], 0);
+    let path = path.as_bytes();
+    let mut kept = [0; LENGTH];
+    let mut at = 0;
     let mut end_of_crate = 0;
     while end_of_crate < path.len() && path[end_of_crate] != b':' {
         end_of_crate += 1;

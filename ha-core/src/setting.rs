@@ -76,7 +76,9 @@ fn read_duration(text: &str) -> Result<Duration, &'static str> {
     if text.is_empty() {
         return Err("it is empty");
     }
-    let (mut rest, mut nanos, mut smallest) = (text, 0_u128, u128::MAX);
+    let mut rest = text;
+    let mut nanos = 0_u128;
+    let mut smallest = u128::MAX;
     while !rest.is_empty() {
         let (number, behind) = split(rest, |c| c.is_ascii_digit() || c == '.');
         let (unit, behind) = split(behind.trim_start(), char::is_alphabetic);

@@ -41,9 +41,12 @@ impl Timestamp {
 impl fmt::Display for Timestamp {
     /// Formats as RFC 3339, with milliseconds unless they are zero.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (seconds, millis) = (self.0 / 1_000, self.0 % 1_000);
+        let seconds = self.0 / 1_000;
+        let millis = self.0 % 1_000;
         let (year, month, day) = date(seconds / 86_400);
-        let (hour, minute, second) = (seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60);
+        let hour = seconds / 3_600 % 24;
+        let minute = seconds / 60 % 60;
+        let second = seconds % 60;
         let fraction = if millis == 0 { String::new() } else { format!(".{millis:03}") };
         f.pad(&format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}{fraction}Z"))
     }
@@ -54,7 +57,8 @@ impl fmt::Display for Timestamp {
 fn date(days: u64) -> (u64, u64, u64) {
     /// The calendar repeats after 400 years.
     const CYCLE_DAYS: u64 = 146_097;
-    let (mut year, mut day) = (1970 + days / CYCLE_DAYS * 400, days % CYCLE_DAYS);
+    let mut year = 1970 + days / CYCLE_DAYS * 400;
+    let mut day = days % CYCLE_DAYS;
     loop {
         let is_leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
         for (month, length) in

@@ -46,7 +46,8 @@ impl FromStr for Token {
     /// Reads a token as it is displayed: a decimal number without sign or blanks.
     fn from_str(text: &str) -> Result<Self, Error> {
         let is_plain = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        text.parse().ok().filter(|_| is_plain).map(Self).ok_or_else(|| {
+        let number = if is_plain { text.parse().ok() } else { None };
+        number.map(Self).ok_or_else(|| {
             Error::new(ErrorKind::InvalidInput, "read token")
                 .on(format_args!("{text:.40?}"))
                 .because(format_args!("a token is a number from 0 to {}", u64::MAX))

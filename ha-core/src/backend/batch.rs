@@ -176,7 +176,8 @@ impl<Q, A> Drop for Task<Q, A> {
 /// Takes the first transaction, and those that can share its request. The others keep their order.
 fn take_batch<Q, A>(waiting: &mut VecDeque<Part<Q, A>>, parts_max: usize) -> Vec<Part<Q, A>> {
     let mut touched: BTreeSet<Collection> = BTreeSet::new();
-    let (mut chosen, mut passed) = (Vec::new(), Vec::new());
+    let mut chosen = Vec::new();
+    let mut passed = Vec::new();
     while chosen.len() < parts_max
         && passed.len() < PASSED_MAX
         && let Some(part) = waiting.pop_front()

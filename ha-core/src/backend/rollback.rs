@@ -90,7 +90,7 @@ impl RollbackState {
         if generation < self.generation {
             return None;
         }
-        let known = self.hold_until.filter(|_| generation == self.generation);
+        let known = if generation == self.generation { self.hold_until } else { None };
         let reported = (!hold.is_zero()).then(|| now + hold);
         // A slow answer makes the same instant seem later.
         self.hold_until = reported.map(|until| known.map_or(until, |known| known.min(until)));

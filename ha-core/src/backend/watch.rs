@@ -81,7 +81,8 @@ impl WatchBuffer {
         lineage: Lineage,
     ) {
         let (View::Snapshot(_, at, of) | View::Changes(_, at, of)) = &mut self.view else { return };
-        (*at, *of) = (revision, lineage);
+        *at = revision;
+        *of = lineage;
         changes.into_iter().for_each(|change| self.note(change));
     }
 
@@ -217,7 +218,8 @@ impl WatchSender {
     /// Changes the buffer, and wakes the consumer.
     pub fn update<T>(&self, change: impl FnOnce(&mut WatchBuffer) -> T) -> T {
         let mut buffer = lock(&self.0);
-        let (result, waker) = (change(&mut buffer), buffer.take_waker());
+        let result = change(&mut buffer);
+        let waker = buffer.take_waker();
         drop(buffer);
         waker.into_iter().for_each(Waker::wake);
         result

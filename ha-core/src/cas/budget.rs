@@ -199,7 +199,8 @@ pub(super) fn is_take_over(txn: &Txn) -> bool {
 
 /// By how many bytes `operations` grow the state, at most.
 pub(super) fn growth(tables: &Tables, operations: &[&Operation]) -> usize {
-    let (mut added, mut removed) = (0, 0);
+    let mut added = 0;
+    let mut removed = 0;
     for operation in operations {
         let stored = tables.entry(operation.key()).map_or(0, |entry| entry.value().len());
         let (more, less) = match operation {
@@ -207,7 +208,8 @@ pub(super) fn growth(tables: &Tables, operations: &[&Operation]) -> usize {
             Operation::Update { value, .. } => (value.len(), stored),
             Operation::Delete { stamp } => (0, stored + stamp.key().name().as_str().len()),
         };
-        (added, removed) = (added + more, removed + less);
+        added += more;
+        removed += less;
     }
     added.saturating_sub(removed)
 }

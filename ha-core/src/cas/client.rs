@@ -116,12 +116,14 @@ impl Client {
         request: impl Fn() -> F,
     ) -> Result<T, Error> {
         let grace = lock(&self.retries).denial_grace;
-        let (give_up, mut backoff) = (self.runtime.now() + grace, Backoff::urgent());
+        let give_up = self.runtime.now() + grace;
+        let mut backoff = Backoff::urgent();
         let mut is_reporter = false;
         loop {
             match self.send(operation, request()).await {
                 Err(error) if error.kind() == ErrorKind::Denied && self.runtime.now() < give_up => {
-                    if !std::mem::replace(&mut lock(&self.retries).is_denied, true) {
+                    let was_denied = std::mem::replace(&mut lock(&self.retries).is_denied, true);
+                    if !was_denied {
                         is_reporter = true;
                         log::warn!(%error, ?grace, "the store denies a request; trying again");
                     }
@@ -151,7 +153,8 @@ impl Client {
         });
         if let Some(until) = answer.as_ref().err().and_then(Error::until) {
             // A longer pause could cost the session although the store has long recovered.
-            let (until, mut retries) = (until.min(self.runtime.now() + self.timeout), lock(&self.retries));
+            let until = until.min(self.runtime.now() + self.timeout);
+            let mut retries = lock(&self.retries);
             retries.not_before = retries.not_before.max(Some(until));
         }
         answer

@@ -88,7 +88,8 @@ impl Contention {
     /// Notes the answer to a swap that was `sent` then.
     pub(super) fn raced(&mut self, has_won: bool, sent: Instant, now: Instant, random: u64) {
         self.losses = if has_won { 0 } else { self.losses + 1 };
-        (self.round_trip, self.share) = (Some(now.saturating_since(sent)), (random % 1_000) as u32);
+        self.round_trip = Some(now.saturating_since(sent));
+        self.share = (random % 1_000) as u32;
         let was_contended = self.contended_until.is_some_and(|until| sent < until) || self.is_crowded();
         // A single loss is common, and is best followed by another try at once.
         let is_contended = !has_won && (was_contended || self.losses > 1);
@@ -102,7 +103,10 @@ impl Contention {
     pub(super) fn wait(&self, session: &SessionId, urgency: Urgency, now: Instant) -> Duration {
         let turn =
             if self.joining.contains(session) { self.turn_to_join(session) } else { self.turn(urgency) };
-        turn.filter(|_| !planted(Bug::LosersHurry)).map_or(Duration::ZERO, |turn| turn.saturating_since(now))
+        if planted(Bug::LosersHurry) {
+            return Duration::ZERO;
+        }
+        turn.map_or(Duration::ZERO, |turn| turn.saturating_since(now))
     }
 
     /// Each revision shuffles the order, so a dead process in it delays few others. The first turns are
@@ -117,7 +121,10 @@ impl Contention {
     fn turn(&self, urgency: Urgency) -> Option<Instant> {
         // The winner knows the new version first. Without a pause it would win every later race too.
         let has_to_wait = self.losses > 0 || urgency == Urgency::Ordinary || self.is_crowded();
-        self.paused_at.filter(|_| has_to_wait).map(|at| at + self.window(urgency) * self.share / 1_000)
+        if !has_to_wait {
+            return None;
+        }
+        Some(self.paused_at? + self.window(urgency) * self.share / 1_000)
     }
 
     pub(super) fn is_crowded(&self) -> bool {

@@ -96,9 +96,11 @@ impl Expiry {
         let mut suspects: Vec<SessionId> = replica.latest().state.sessions.keys().cloned().collect();
         suspects.retain(|id| id != replica.context.id() && !planted(Bug::DeadSessionsNotAwaited));
         loop {
-            let (state_changed, lease_changed) = (replica.changed(), self.changed.notified());
+            let state_changed = replica.changed();
+            let lease_changed = self.changed.notified();
             replica.context.end().check("wait for dead sessions to expire")?;
-            let (latest, wall_ms) = (replica.latest(), wall_ms(&*replica.client.runtime));
+            let latest = replica.latest();
+            let wall_ms = wall_ms(&*replica.client.runtime);
             let seems_alive = |id: &_| lock(&self.leases).get(id).is_some_and(|it| it.seems_alive(wall_ms));
             suspects.retain(|id| latest.state.sessions.contains_key(id) && !seems_alive(id));
             if suspects.is_empty() && latest.state.hold.is_zero() {
@@ -146,11 +148,14 @@ impl Expiry {
 
     /// Acts on each lease when it is due, for as long as it is polled.
     pub(super) async fn run(&self, replica: &Replica) {
-        let (runtime, mut backoff) = (&**replica.context.runtime(), Backoff::urgent());
+        let runtime = &**replica.context.runtime();
+        let mut backoff = Backoff::urgent();
         let share = (runtime.random() % 1_000) as u32;
         loop {
-            let (state_changed, lease_changed) = (replica.changed(), self.changed.notified());
-            let (latest, hold) = (replica.latest(), replica.lineage().hold_until());
+            let state_changed = replica.changed();
+            let lease_changed = self.changed.notified();
+            let latest = replica.latest();
+            let hold = replica.lineage().hold_until();
             let state = &latest.state;
             // A session that waits to join saves its requests for that, unless it has to make room.
             let is_in_charge = state.writes_of(replica.context.id()).is_some()
@@ -171,7 +176,7 @@ impl Expiry {
                 continue;
             }
             // No session expires during the hold.
-            let next = hold.or(next).filter(|_| is_in_charge);
+            let next = if is_in_charge { hold.or(next) } else { None };
             let timer = next.map_or_else(|| Box::pin(pending()) as _, |next| runtime.sleep_until(next));
             tokio::select! {
                 biased;
@@ -287,8 +292,8 @@ impl Expiry {
     fn note(&self, id: ObjectId, lease: Status, now: Instant) {
         let ObjectId::Lease(session) = id else { return };
         let mut leases = lock(&self.leases);
-        if let (Some(known @ Sighting { lease: Status::Expired, .. }), Status::Unread) =
-            (leases.get_mut(&session), &lease)
+        if matches!(lease, Status::Unread)
+            && let Some(known @ Sighting { lease: Status::Expired, .. }) = leases.get_mut(&session)
         {
             known.lease = Status::Deleted;
         }

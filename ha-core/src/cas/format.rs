@@ -119,7 +119,8 @@ fn decode_state(reader: &mut Reader<'_>) -> Option<State> {
         state.sessions.insert(id, Row { ttl: duration(reader)?, writes: number(reader)? });
     }
     for _ in 0..reader.number()? {
-        let (id, value) = (text(reader)?, number(reader)?);
+        let id = text(reader)?;
+        let value = number(reader)?;
         match id.strip_prefix(TIME_PREFIX) {
             Some(revision) => state.written_ms = (revision.parse() == Ok(state.revision)).then_some(value),
             None => state.ended.push_back((SessionId::parse(id).ok()?, value)),

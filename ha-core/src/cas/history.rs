@@ -82,7 +82,8 @@ impl History {
         let mut known = lock(&self.0);
         known.ended = known.ended.max(last.history);
         if known.generation == generation {
-            (known.generation, known.current) = (generation + 1, None);
+            known.generation = generation + 1;
+            known.current = None;
         }
         known.generation
     }
@@ -110,11 +111,13 @@ async fn begin(
         None => client.swap(&ObjectId::State, None, Bytes::new()).await?,
     };
     let Some(version) = version else { return Ok(None) };
-    let (leases, mut state) = (client.leases().await?, base.state);
+    let leases = client.leases().await?;
+    let mut state = base.state;
     let is_first_use = known.revision == 0 && state.revision == 0 && leases.is_empty();
     let known_ttls = [ttl, settings.hold, known.longest_ttl, state.longest_ttl(), state.hold];
     let ttls = leases.iter().map(|lease| LeaseRecord::of(lease).ttl()).chain(known_ttls);
-    state.hold = ttls.max().filter(|_| !(is_first_use && settings.trusts_first_use)).unwrap_or_default();
+    let is_trusted = is_first_use && settings.trusts_first_use;
+    state.hold = if is_trusted { Duration::ZERO } else { ttls.max().unwrap_or_default() };
     state.end_history();
     // A new process has seen no lost token. The clock is above them, unless it is far behind.
     let clock = u64::try_from(client.runtime.wall_clock().as_micros()).unwrap_or(0);

@@ -52,12 +52,14 @@ impl Lease {
     /// Any write that is sent after a call has begun proves life for that call. So a call that has
     /// lost a race against a later one is done too.
     pub(super) async fn write(&self, replica: &Replica) -> Result<(), Error> {
-        let (runtime, too_early) = (&*replica.client.runtime, lock(&self.record).renewal);
+        let runtime = &*replica.client.runtime;
+        let too_early = lock(&self.record).renewal;
         while self.confirmed.load(Ordering::SeqCst) <= too_early {
             let expected = lock(&self.version).clone();
             let (number, content) = {
                 let mut record = lock(&self.record);
-                (record.renewal, record.renewed_ms) = (record.renewal + 1, Some(wall_ms(runtime)));
+                record.renewal += 1;
+                record.renewed_ms = Some(wall_ms(runtime));
                 (record.renewal, record.encode())
             };
             if let Some(version) = replica.client.swap(&self.id, expected.as_ref(), content).await? {

@@ -103,7 +103,8 @@ impl CasSettings {
 
     /// The settings of a session with `ttl`.
     fn of_session(&self, ttl: Option<Duration>) -> Self {
-        let ttl = ttl.filter(|_| self.timeout_follows_ttl && !planted(Bug::TimeoutIgnoresTtl));
+        let follows_ttl = self.timeout_follows_ttl && !planted(Bug::TimeoutIgnoresTtl);
+        let ttl = if follows_ttl { ttl } else { None };
         let timeout = self.timeout.max((ttl.unwrap_or_default() / 3).min(Duration::from_secs(60)));
         Self { timeout, ..self.clone() }
     }

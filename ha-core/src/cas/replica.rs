@@ -86,11 +86,11 @@ impl Replica {
         history: History,
         (first, generation): (Snapshot, u64),
     ) -> Self {
-        let (entered_at, watchers) = (first.seen_at, Watchers::default());
+        let entered_at = first.seen_at;
+        let watchers = Watchers::default();
         let mut contention = Contention::default();
         contention.saw(&first.state, &first.state, entered_at);
         let view = Mutex::new(View { latest: Arc::new(first), watchers, entered_at, is_over: false });
-        let (changed, reads_begun, read_done, bytes_lost) = Default::default();
         Self {
             context,
             client,
@@ -98,10 +98,10 @@ impl Replica {
             history,
             generation,
             view,
-            changed,
-            reads_begun,
-            read_done,
-            bytes_lost,
+            changed: Notify::default(),
+            reads_begun: AtomicU64::default(),
+            read_done: tokio::sync::Mutex::default(),
+            bytes_lost: Mutex::default(),
             contention: Mutex::new(contention),
         }
     }
@@ -131,7 +131,8 @@ impl Replica {
     }
 
     fn lineage_of(&self, view: &View) -> Lineage {
-        let (lineage, until) = (Lineage::new(self.generation), view.entered_at + view.latest.state.hold);
+        let lineage = Lineage::new(self.generation);
+        let until = view.entered_at + view.latest.state.hold;
         let is_held = until > self.context.now() && !planted(Bug::NewHistoryGrantsAtOnce);
         if is_held { lineage.held_until(until) } else { lineage }
     }
@@ -205,10 +206,12 @@ impl Replica {
     pub(super) async fn swap(&self, base: &Snapshot, next: &State) -> Result<bool, Error> {
         let Some(expected) = &base.version else { return Ok(false) };
         let lost = *lock(&self.bytes_lost);
-        let (runtime, debt) = (&*self.client.runtime, self.settings.add_unpaced(next.debt, lost));
+        let runtime = &*self.client.runtime;
+        let debt = self.settings.add_unpaced(next.debt, lost);
         let state = State { debt, written_ms: Some(format::wall_ms(runtime)), ..next.clone() };
         let content = format::encode(&state, expected);
-        let (bytes, sent) = (content.len(), runtime.now());
+        let bytes = content.len();
+        let sent = runtime.now();
         let version = self.client.swap_state(expected, content, &layout::leaders(&state)).await?;
         self.contention().raced(version.is_some(), sent, runtime.now(), runtime.random());
         let mut bytes_lost = lock(&self.bytes_lost);
@@ -231,14 +234,18 @@ impl Replica {
         edit: impl Fn(&mut State) -> bool,
     ) -> Result<(), Error> {
         let deadline = self.context.give_up_at();
-        let (mut outdated, mut is_fresh) = (None, false);
+        let mut outdated = None;
+        let mut is_fresh = false;
         loop {
-            let (changed, base, now) = (self.changed(), self.latest(), self.context.now());
+            let changed = self.changed();
+            let base = self.latest();
+            let now = self.context.now();
             let mut next = base.state.clone();
             if !edit(&mut next) {
-                if std::mem::replace(&mut is_fresh, true) {
+                if is_fresh {
                     return Ok(());
                 }
+                is_fresh = true;
                 self.refresh().await?;
                 continue;
             }
@@ -352,13 +359,15 @@ impl Replica {
         check: impl Fn() -> F + Sync,
         handle: impl Fn(Update) -> bool + Sync,
     ) {
-        let (runtime, mut has_warned) = (&**self.context.runtime(), false);
+        let runtime = &**self.context.runtime();
+        let mut has_warned = false;
         let initial = Backoff::new(Duration::from_millis(20), Duration::from_secs(1));
         let mut backoff = initial;
         loop {
             let opened_at = runtime.now();
             let follow = async {
-                let (updates, is_checked) = (self.client.watch(watched).await, check().await);
+                let updates = self.client.watch(watched).await;
+                let is_checked = check().await;
                 let mut updates = updates?;
                 while is_checked
                     && let Some(Some(update)) =
@@ -369,8 +378,9 @@ impl Replica {
             };
             if let Err(error) = follow.await
                 && !error.is_transient()
-                && !std::mem::replace(&mut has_warned, true)
+                && !has_warned
             {
+                has_warned = true;
                 log::warn!(%error, "cannot watch the store; hand-overs are slow until that works");
             }
             if runtime.now() > opened_at + Duration::from_secs(5) {

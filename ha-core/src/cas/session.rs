@@ -43,7 +43,8 @@ struct CasSession {
 }
 
 pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Result<Arc<dyn Session>, Error> {
-    let (runtime, settings) = (&request.runtime, backend.settings.of_session(request.ttl));
+    let runtime = &request.runtime;
+    let settings = backend.settings.of_session(request.ttl);
     let id =
         SessionId::parse(&format!("{:016x}{:08x}", runtime.random(), runtime.wall_clock().subsec_nanos()))?;
     let ttl = request.ttl.map(|ttl| Duration::from_millis(millis(ttl)));
@@ -55,7 +56,8 @@ pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Resu
     settings.credit_idle_time(&mut first.0.state, wall_ms(&**runtime));
 
     let replica = Arc::new(Replica::new(context, client, settings, history, first));
-    let (expiry, dropped) = (Arc::new(Expiry::default()), CancellationToken::new());
+    let expiry = Arc::new(Expiry::default());
+    let dropped = CancellationToken::new();
     let session = Arc::new(CasSession {
         capabilities: backend.capabilities.clone(),
         lease: Lease::new(&replica, &request.node),
@@ -165,7 +167,8 @@ impl CasSession {
 
     /// The nodes in `state` whose leases are long overdue.
     async fn silent_nodes(&self, state: &State) -> Result<Vec<String>, Error> {
-        let (client, mut nodes) = (&self.replica.client, Vec::new());
+        let client = &self.replica.client;
+        let mut nodes = Vec::new();
         let leases = self.leases().await?;
         let wall_ms = wall_ms(&*client.runtime);
         for lease in leases {
@@ -195,7 +198,8 @@ impl CasSession {
         name: &'static str,
         task: impl FnOnce(Arc<Replica>) -> F,
     ) {
-        let (replica, dropped) = (Arc::clone(&self.replica), self.dropped.clone());
+        let replica = Arc::clone(&self.replica);
+        let dropped = self.dropped.clone();
         let task = task(Arc::clone(&replica));
         self.replica.context.spawn(name, async move {
             tokio::select! {
@@ -210,7 +214,8 @@ impl CasSession {
 
 /// Removes this session from the state, and deletes its lease.
 async fn leave(replica: &Replica) {
-    let (context, mut backoff) = (&replica.context, Backoff::urgent());
+    let context = &replica.context;
+    let mut backoff = Backoff::urgent();
     let end = |state: &mut State| state.end_session(context.id());
     while !replica.is_over() && replica.edit(END, end).await.is_err() {
         backoff.wait(&**context.runtime()).await;
@@ -248,7 +253,8 @@ impl SessionProtocol for CasSession {
     }
 
     async fn condition(self: &Arc<Self>) -> Result<Option<StoreCondition>, Error> {
-        let (latest, settings) = (self.replica.fresh("examine the store").await?, &self.replica.settings);
+        let latest = self.replica.fresh("examine the store").await?;
+        let settings = &self.replica.settings;
         let mut condition =
             StoreCondition::new(latest.bytes as u64, settings.limit(Purpose::Addition) as u64);
         condition.is_throttled = settings.is_throttled(&latest, self.context().now());

@@ -160,7 +160,8 @@ pub(super) mod tests {
 
     #[test]
     fn an_ended_session_loses_its_entries_and_its_writes_are_remembered() {
-        let (before, mut after) = (sample(), sample());
+        let before = sample();
+        let mut after = sample();
         assert!(after.end_session(&id("a")) && !after.end_session(&id("a")));
         let changes: Vec<Change> = after.changes_since(&before).collect();
         assert!(matches!(&changes[..], [Change::Removed(it)] if it.key().name().as_str() == "owned"));

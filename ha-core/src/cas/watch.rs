@@ -42,7 +42,8 @@ impl Watchers {
 
     /// The store cannot be read.
     pub(super) fn interrupt(&mut self) {
-        if !std::mem::replace(&mut self.is_interrupted, true) {
+        if !self.is_interrupted {
+            self.is_interrupted = true;
             self.each(|_, buffer| buffer.interrupt());
         }
     }

@@ -65,7 +65,8 @@ impl Queue {
     /// once the session is `dropped`.
     pub(super) fn start(replica: &Arc<Replica>, expiry: &Arc<Expiry>, dropped: CancellationToken) -> Self {
         let (jobs, queue) = mpsc::unbounded_channel();
-        let (shared, expiry) = (Arc::clone(replica), Arc::clone(expiry));
+        let shared = Arc::clone(replica);
+        let expiry = Arc::clone(expiry);
         let writer = Writer {
             replica: shared,
             expiry,
@@ -106,8 +107,11 @@ impl Queue {
     /// Deletes the session-owned entries of a commit whose caller has left.
     async fn undo(self, answer: oneshot::Receiver<Answer>, creates_owned: Vec<bool>) {
         let Ok(Ok(Outcome::Committed(committed))) = answer.await else { return };
-        let created =
-            committed.stamps.into_iter().zip(creates_owned).filter_map(|(it, owned)| it.filter(|_| owned));
+        let created = committed
+            .stamps
+            .into_iter()
+            .zip(creates_owned)
+            .filter_map(|(it, owned)| if owned { it } else { None });
         for stamp in created {
             let delete = || async {
                 self.submit(Txn::new().delete(stamp.clone())).await.map_or(Ok(()), |it| it.map(drop))
@@ -253,7 +257,8 @@ impl Writer {
         // `base` may be the state in which the session has ended.
         self.replica.context.end().check(COMMIT)?;
         let lineage = self.replica.lineage();
-        let (next, bytes) = (base.state.clone(), base.bytes);
+        let next = base.state.clone();
+        let bytes = base.bytes;
         let mut plan =
             Plan { base, next, bytes, answers: Vec::new(), has_take_over: false, has_addition: false };
         if lineage.hold_until().is_none() {
@@ -276,7 +281,8 @@ impl Writer {
     /// Returns whether the plan may be sent. If not, it has waited for a while, and the plan is stale.
     async fn wait_for_budget(&mut self, plan: &Plan) -> bool {
         let replica = Arc::clone(&self.replica);
-        let (settings, changed) = (&replica.settings, replica.changed());
+        let settings = &replica.settings;
+        let changed = replica.changed();
         let is_new = plan.base.state.writes_of(replica.context.id()).is_some_and(|it| it < FIRST_WRITES);
         let goes_first = plan.has_take_over || is_new && !plan.has_addition;
         let may_overdraw = goes_first && self.overdrafts < OVERDRAFTS_MAX;
@@ -311,10 +317,8 @@ impl Writer {
     /// Like [`wait_for_budget`](Self::wait_for_budget), for the pause between two races.
     async fn wait_for_turn(&mut self, plan: &Plan) -> bool {
         let replica = Arc::clone(&self.replica);
-        let (changed, wait) = (
-            replica.changed(),
-            replica.contention().wait(replica.context.id(), plan.urgency(), replica.context.now()),
-        );
+        let changed = replica.changed();
+        let wait = replica.contention().wait(replica.context.id(), plan.urgency(), replica.context.now());
         if !wait.is_zero() && Arc::ptr_eq(&replica.latest(), &plan.base) {
             // Another node may make the batch needless, as with the record of a new namespace.
             tokio::select! {
@@ -347,7 +351,9 @@ impl Writer {
         let Some(row) = next.sessions.get_mut(context.id()) else { return Fate::Superseded };
         row.writes += 1;
         let number = row.writes;
-        let (mut backoff, mut is_first, mut was_unanswered) = (Backoff::urgent(), true, false);
+        let mut backoff = Backoff::urgent();
+        let mut is_first = true;
+        let mut was_unanswered = false;
         while !self.dropped.is_cancelled() || is_first {
             match self.replica.swap(base, next).await {
                 Ok(true) => return self.resolved(Fate::Applied, was_unanswered),
@@ -367,7 +373,8 @@ impl Writer {
                 // After a failure the next copy and its read decide.
                 drop(self.replica.refresh().await);
             }
-            let (is_over, latest) = (self.replica.is_over(), self.replica.latest());
+            let is_over = self.replica.is_over();
+            let latest = self.replica.latest();
             if latest.version != base.version {
                 let fate = match latest.state.writes_of(context.id()) {
                     Some(_) if planted(Bug::LostAnswerMeansNotApplied) => Fate::Superseded,

@@ -304,7 +304,8 @@ impl Coordinator {
     /// # Cancel safety
     /// Each of those sessions may or may not be ended.
     pub async fn report_crashes(&self, is_dead: impl FnMut(&Neighbour) -> bool) -> Result<Vec<Crash>, Error> {
-        let Some(own) = self.0.connection.process().filter(|_| self.capabilities().ends_sessions) else {
+        let own = if self.capabilities().ends_sessions { self.0.connection.process() } else { None };
+        let Some(own) = own else {
             return Err(Error::new(ErrorKind::Unsupported, "report crashes")
                 .because("this coordinator is an observer, or its store cannot end sessions"));
         };
@@ -573,7 +574,8 @@ impl Coordinator {
         let life = self.shared().life().ok_or_else(|| {
             Error::new(ErrorKind::Unavailable, operation).because("there is no session now; try again later")
         })?;
-        let ((answer, result), shared) = (oneshot::channel(), Arc::clone(self.shared()));
+        let (answer, result) = oneshot::channel();
+        let shared = Arc::clone(self.shared());
         let task = async move {
             let raised = format::check(&**life.session(), base, None).await;
             let raised = raised.map(|format| shared.saw_token_base(format.token_base));

@@ -112,13 +112,17 @@ fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Ar
         Some(life) if planted(Bug::ExpiredGrantHandedOut) => life,
         _ => return engine.request(Request::Undelivered { leadership, caller, candidacy }),
     };
-    let (callers, shared, name) = (&engine.callers, engine.shared(), engine.name());
+    let callers = &engine.callers;
+    let shared = engine.shared();
+    let name = engine.name();
     let grant = Grant::new(callers.office, name.clone(), stamp, Arc::clone(life));
     let grant = if candidacy.drains_at_shutdown { grant.lasting().let_finish() } else { grant };
     let node = Visible(&shared.identity().node);
     log::info!(election = %Visible(name), %node, term = %grant.token(), ?predecessor, "elected");
     shared.granted(callers.office, &grant);
-    if let Some(since) = since.filter(|_| predecessor != Predecessor::First) {
+    if let Some(since) = since
+        && predecessor != Predecessor::First
+    {
         shared.meters().took_over(callers.office, &grant, shared.runtime().now().saturating_since(since));
     }
     lock(&callers.held).insert(leadership, Held { grant: grant.clone(), shelter: None });

@@ -60,7 +60,8 @@ impl Term {
     /// The term as a report shows it. `with_base` adds the token base to a revision.
     pub(super) fn into_info(self, with_base: impl Fn(u64) -> Token) -> TermInfo {
         let moved = self.moved_token.filter(|token| *token != NO_TOKEN);
-        TermInfo { token: self.info.token.map(|it| with_base(it.as_u64())).or(moved), ..self.info }
+        let own = self.info.token.map(|revision| with_base(revision.as_u64()));
+        TermInfo { token: own.or(moved), ..self.info }
     }
 }
 
@@ -98,14 +99,27 @@ pub(super) fn with_new_term(
     };
     let (latest, older) = split(history, tenure);
     let mut lines = Vec::with_capacity(BYTES_MAX);
-    for term in [new.into()].iter().chain(&latest) {
-        lines.extend_from_slice(&encode(term));
-        lines.push(b'\n');
+    push_line(&mut lines, &Term::from(new));
+    for term in &latest {
+        push_line(&mut lines, term);
     }
-    let fitting = &older[..older.len().min(BYTES_MAX.saturating_sub(lines.len()))];
-    let whole = fitting.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
-    lines.extend_from_slice(&fitting[..whole]);
+    let room = BYTES_MAX.saturating_sub(lines.len());
+    lines.extend_from_slice(whole_lines_within(older, room));
     lines.into()
+}
+
+fn push_line(lines: &mut Vec<u8>, term: &Term) {
+    lines.extend_from_slice(&encode(term));
+    lines.push(b'\n');
+}
+
+/// As many of the first `lines` as fit into `bytes`.
+fn whole_lines_within(lines: &[u8], bytes: usize) -> &[u8] {
+    let fitting = &lines[..lines.len().min(bytes)];
+    match fitting.iter().rposition(|byte| *byte == b'\n') {
+        Some(last) => &fitting[..=last],
+        None => &[],
+    }
 }
 
 /// Returns all terms, the newest first, as they are if no node leads. Tokens lack the token base.
@@ -113,7 +127,8 @@ pub(super) fn with_new_term(
 /// A line that cannot be read is left out, because no safety rests on the history.
 pub(super) fn terms(history: Option<&Entry>, tenure: Option<&Entry>) -> Vec<Term> {
     let (mut terms, older) = split(history, tenure);
-    terms.extend(older.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()));
+    let lines = older.split(|byte| *byte == b'\n');
+    terms.extend(lines.filter_map(|line| serde_json::from_slice(line).ok()));
     terms
 }
 
@@ -144,40 +159,52 @@ pub(super) fn for_move(
     crashes: &[CrashRecord],
     token_base: u64,
 ) -> Bytes {
-    let (mut terms, mut lines) = (terms(Some(history), tenure), Vec::new());
+    let mut terms = terms(Some(history), tenure);
+    let mut lines = Vec::new();
     add_crashes(&mut terms, crashes);
     for mut term in terms {
-        let whole = term.info.token.take().map(|it| Token::new(it.as_u64().saturating_add(token_base)));
+        let revision = term.info.token.take().map(Token::as_u64);
+        let whole = revision.map(|revision| Token::new(revision.saturating_add(token_base)));
         // Without any token, the first line would take the revision of its copy for one.
-        term.moved_token = term.moved_token.or(whole).or(Some(NO_TOKEN));
-        lines.extend_from_slice(&encode(&term));
-        lines.push(b'\n');
+        term.moved_token = Some(term.moved_token.or(whole).unwrap_or(NO_TOKEN));
+        push_line(&mut lines, &term);
     }
     lines.into()
 }
 
 /// Returns the terms that need the tenure to be complete, and the lines of the older ones.
 fn split<'a>(history: Option<&'a Entry>, tenure: Option<&Entry>) -> (Vec<Term>, &'a [u8]) {
-    let mut lines = history.map_or(&[][..], |entry| entry.value()).splitn(2, |byte| *byte == b'\n');
-    let begun: Option<Term> = lines.next().and_then(|line| serde_json::from_slice(line).ok());
-    let last = tenure.and_then(|entry| decode(entry).ok()).map(TermInfo::of_tenure);
-    let Some(Term { info: begun, moved_token }) = begun else {
-        return (last.into_iter().map(Term::from).collect(), lines.next().unwrap_or_default());
+    let value: &[u8] = history.map_or(&[], |entry| entry.value());
+    let mut lines = value.splitn(2, |byte| *byte == b'\n');
+    let first_line = lines.next().unwrap_or_default();
+    let older = lines.next().unwrap_or_default();
+    let of_tenure = tenure.and_then(|entry| decode(entry).ok()).map(TermInfo::of_tenure);
+    let Ok(mut begun) = serde_json::from_slice::<Term>(first_line) else {
+        return (Vec::from_iter(of_tenure.map(Term::from)), older);
     };
     // The commit that wrote the history has also created the leader entry, unless a move wrote it.
-    let written = history.filter(|_| moved_token.is_none());
-    let token = written.map(|entry| Token::new(entry.stamp().modified().as_u64()));
-    let latest = match last {
-        Some(last) if last.node == begun.node && last.since == begun.since => {
-            vec![Term { info: TermInfo { token, crash: begun.crash, ..last }, moved_token }]
+    let was_moved = begun.moved_token.is_some();
+    let written = history.map(|entry| Token::new(entry.stamp().modified().as_u64()));
+    begun.info.token = if was_moved { None } else { written };
+    (complete(begun, of_tenure), older)
+}
+
+/// Completes the term that the first line has `begun` from the tenure. If an earlier release has led since,
+/// the tenure is of a later term.
+fn complete(mut begun: Term, of_tenure: Option<TermInfo>) -> Vec<Term> {
+    let mut terms = Vec::new();
+    if let Some(last) = of_tenure {
+        if last.node == begun.info.node && last.since == begun.info.since {
+            begun.info = TermInfo { token: begun.info.token, crash: begun.info.crash, ..last };
+            return vec![begun];
         }
-        last => {
-            let end = if moved_token.is_some() { begun.end } else { TermEnd::Unknown };
-            let overwritten = Term { info: TermInfo { token, end, ..begun }, moved_token };
-            last.into_iter().map(Term::from).chain([overwritten]).collect()
-        }
-    };
-    (latest, lines.next().unwrap_or_default())
+        terms.push(Term::from(last));
+    }
+    if begun.moved_token.is_none() {
+        begun.info.end = TermEnd::Unknown;
+    }
+    terms.push(begun);
+    terms
 }
 
 #[cfg(test)]

@@ -165,7 +165,8 @@ struct State {
 
 impl State {
     fn new(key: Key) -> Self {
-        let (view, newest) = (View::default(), Revision::default());
+        let view = View::default();
+        let newest = Revision::default();
         Self { key, view, is_interrupted: false, newest, delivered: Seen::Unknown }
     }
 

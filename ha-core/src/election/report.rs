@@ -73,7 +73,8 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
 }
 
 pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<ElectionInfo>, Error> {
-    let (record, mut standing) = (reading.all(&keys.record).await?, reading.all(&keys.candidates).await?);
+    let record = reading.all(&keys.record).await?;
+    let mut standing = reading.all(&keys.candidates).await?;
     if record.is_empty() && standing.is_empty() {
         return Ok(None);
     }
@@ -94,10 +95,13 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
         info.leader_priority = standing.iter().find(|own| own.owner() == entry.owner()).map(priority_of);
         standing.retain(|candidate| candidate.owner() != entry.owner());
         info.leader = Some(reading.holder(entry.clone(), node, since, note));
-        (info.address, info.last_term) = (address, after);
+        info.address = address;
+        info.last_term = after;
         if let Some(history::Term { info: present, .. }) = terms.first_mut() {
             let token = Some(Token::new(entry.created().as_u64()));
-            (present.token, present.since, present.end) = (token, since, TermEnd::Ongoing);
+            present.token = token;
+            present.since = since;
+            present.end = TermEnd::Ongoing;
         }
     }
     if terms.iter().any(|term| term.info.end == TermEnd::Vanished && term.info.token.is_some()) {

@@ -274,7 +274,8 @@ struct Handover {
 
 impl Handover {
     fn to(candidate: &Entry, caller: Option<u64>, reason: &'static str) -> Self {
-        let (candidate, created) = (candidate.key().clone(), candidate.created());
+        let created = candidate.created();
+        let candidate = candidate.key().clone();
         Self { candidate, created, caller, is_in_doubt: false, reason }
     }
 
@@ -724,7 +725,8 @@ impl State {
         if !is_free || !is_known || !self.may_lead() {
             return;
         }
-        let (Some(session), Some(waiter)) = (self.session.id(), self.waiters.front()) else { return };
+        let Some(session) = self.session.id() else { return };
+        let Some(waiter) = self.waiters.front() else { return };
         let key = self.keys.candidates.key(context.unique_name(session));
         let candidacy = waiter.candidacy.clone();
         let value = encode(&CandidateRecord {
@@ -766,7 +768,8 @@ impl State {
     /// Adds the creation of the leader entry, the new tenure and the history to `txn`. The tenure is
     /// replaced by its stamp, so the predecessor is right if the commit succeeds.
     fn with_grant(&self, txn: Txn, candidacy: &Candidacy, context: &Context<'_>) -> (Txn, Vacancy) {
-        let (node, now) = (self.node.as_str(), Timestamp::of(context.wall));
+        let node = self.node.as_str();
+        let now = Timestamp::of(context.wall);
         let old_tenure = self.watches.record.get(&self.keys.tenure);
         let predecessor = old_tenure.map_or(Predecessor::First, predecessor);
         let leader = encode(&LeaderRecord {
@@ -830,9 +833,12 @@ impl State {
     /// Ends the grant in favour of a candidate of higher priority, after [`PREEMPT_AFTER`].
     fn yield_to_higher_priority(&mut self, now: Instant, out: &mut Outputs) {
         let since = self.outranked_since.take().unwrap_or(now);
-        let (Lead::Leading { term, preempt: true, priority, .. }, None) = (&self.lead, &self.handover) else {
+        let Lead::Leading { term, preempt: true, priority, .. } = &self.lead else {
             return;
         };
+        if self.handover.is_some() {
+            return;
+        }
         let higher = self.watches.candidates.entries().filter(|entry| priority_of(entry) > *priority);
         let Some(best) = higher.min_by_key(|entry| rank(entry, None)) else { return };
         if now < since + PREEMPT_AFTER {
@@ -861,7 +867,9 @@ impl State {
         }
         match purpose {
             Purpose::JoinAndGrant(vacancy) | Purpose::Grant(vacancy) => {
-                if let (Some(leader), Some(tenure)) = (stamps.next(), stamps.next()) {
+                if let Some(leader) = stamps.next()
+                    && let Some(tenure) = stamps.next()
+                {
                     let term = self.new_term(leader, tenure, Some(vacancy.until));
                     self.on_granted(term, committed.revision, vacancy, out);
                 }
@@ -875,7 +883,9 @@ impl State {
 
     fn on_joined(&mut self, stamp: Option<Stamp>) {
         let candidate = std::mem::replace(&mut self.candidate, Candidate::None);
-        if let (Candidate::Joining { candidacy, .. }, Some(stamp)) = (candidate, stamp) {
+        if let Candidate::Joining { candidacy, .. } = candidate
+            && let Some(stamp) = stamp
+        {
             self.candidate = Candidate::Standing { stamp, candidacy };
         }
     }
@@ -886,7 +896,8 @@ impl State {
     }
 
     fn on_granted(&mut self, term: Term, revision: Revision, vacancy: Vacancy, out: &mut Outputs) {
-        (self.joins_first, self.handover) = (false, None);
+        self.joins_first = false;
+        self.handover = None;
         // The caller may have left since the grant was sent, or the store may have rolled back.
         if self.may_lead() && self.stands_for_first_waiter() {
             return self.elect_first_waiter(term, revision, vacancy, out);
@@ -909,7 +920,8 @@ impl State {
         if planted(Bug::TermOfTenure) {
             term.leader = term.tenure.clone();
         }
-        let (leadership, stamp) = (term.leadership, term.leader.clone());
+        let leadership = term.leadership;
+        let stamp = term.leader.clone();
         self.lead =
             Lead::Leading { term, revision, preempt: candidacy.preempt, priority: candidacy.priority };
         out.push(Output::Deliver(Delivery::Elected(Elected {
@@ -1076,7 +1088,10 @@ impl State {
         let is_target =
             |entry: &&Entry| decode::<CandidateRecord>(entry).is_ok_and(|it| it.node == target.as_str());
         let found = listing.entries().iter().find(is_target);
-        if let Some(last) = listing.entries().last().filter(|_| found.is_none() && listing.has_more()) {
+        if let Some(last) = listing.entries().last()
+            && found.is_none()
+            && listing.has_more()
+        {
             let next = Page::after(last.key().name().clone(), Page::MAX_LIMIT);
             return self.find_successor_in(next, transfer.clone(), out);
         }
@@ -1112,8 +1127,10 @@ impl State {
         }
         self.pending.clear();
         self.orphans.clear();
-        (self.candidate, self.watches) = (Candidate::None, Watches::default());
-        (self.outranked_since, self.joins_first) = (None, false);
+        self.candidate = Candidate::None;
+        self.watches = Watches::default();
+        self.outranked_since = None;
+        self.joins_first = false;
         self.reconciler.on_session_down(out);
     }
 

@@ -97,7 +97,9 @@ struct CancelOnDrop<'a, D: Driver, T> {
 
 impl<D: Driver, T> Drop for CancelOnDrop<'_, D, T> {
     fn drop(&mut self) {
-        if let Some(caller) = self.caller.filter(|_| !self.engine.shared().is_forked()) {
+        if let Some(caller) = self.caller
+            && !self.engine.shared().is_forked()
+        {
             lock(&self.callers.waiting).remove(&caller);
             self.engine.request((self.cancel)(caller));
         }

@@ -33,7 +33,8 @@ where
     Acquire: Future<Output = Result<H, Error>>,
     Work: Future<Output = Result<(), Failure>>,
 {
-    let (runtime, first) = (&**shared.runtime(), Backoff::new(FIRST_PAUSE, LONGEST_PAUSE));
+    let runtime = &**shared.runtime();
+    let first = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
     let mut backoff = first;
     loop {
         let held = match acquire().await {
@@ -60,7 +61,9 @@ async fn hold(
 ) -> Result<(), Failure> {
     let ended = guarded(grant, Contained::new(work)).await.unwrap_or(Ok(Ok(())));
     if let Err(failure) = ended.unwrap_or_else(|panic| Err(Failure::panicked(panic))) {
-        let (kind, name, reason) = (grant.kind(), Visible(grant.name()), Visible(failure.reason()));
+        let kind = grant.kind();
+        let name = Visible(grant.name());
+        let reason = Visible(failure.reason());
         log::warn!(kind, %name, %reason, "the work has failed; this node releases, pauses and tries again");
         return Err(failure);
     }

@@ -99,7 +99,8 @@ impl<D: Driver> Engine<D> {
         machine: D,
         callers: D::Callers,
     ) -> Arc<Self> {
-        let (id, cell) = (shared.next_listener(), Cell::new(machine));
+        let id = shared.next_listener();
+        let cell = Cell::new(machine);
         let engine = Arc::new(Self {
             callers,
             shared: Arc::clone(shared),
@@ -205,7 +206,8 @@ impl<D: Driver> Engine<D> {
     }
 
     fn commit(self: &Arc<Self>, tag: u64, txn: Txn, life: &Arc<Lifetime>) {
-        let (life, engine) = (Arc::clone(life), Arc::clone(self));
+        let life = Arc::clone(life);
+        let engine = Arc::clone(self);
         let task = Box::pin(async move {
             // If the session ends first, `SessionDown` is the answer.
             let Some(permit) = life.throttle().pass(txn.only_asks()).await else { return };
@@ -229,7 +231,9 @@ impl<D: Driver> Engine<D> {
     }
 
     fn list(self: &Arc<Self>, tag: u64, collection: Collection, page: Page, life: &Arc<Lifetime>) {
-        let (epoch, life, engine) = (life.epoch(), Arc::clone(life), Arc::clone(self));
+        let epoch = life.epoch();
+        let life = Arc::clone(life);
+        let engine = Arc::clone(self);
         let task = async move {
             let Some(permit) = life.throttle().pass(false).await else { return };
             let listing = life.session().list(&collection, page).await;
@@ -256,7 +260,9 @@ impl<D: Driver> Engine<D> {
             }
             serial
         };
-        let (epoch, session, engine) = (life.epoch(), Arc::clone(life.session()), Arc::downgrade(self));
+        let epoch = life.epoch();
+        let session = Arc::clone(life.session());
+        let engine = Arc::downgrade(self);
         let task = async move {
             let mut events = session.watch(target);
             loop {
@@ -433,7 +439,9 @@ impl<D: Driver> Cell<D> {
         // session first, to delete the restored entries of engines that were dropped.
         let late = newer.filter(|lineage| item.session_is_older(*lineage));
         // Otherwise the machine learns of the rollback before any data of the new generation.
-        if let Some(lineage) = newer.filter(|_| late.is_none()) {
+        if let Some(lineage) = newer
+            && late.is_none()
+        {
             self.lineage = lineage;
             self.step(Input::Rollback { hold_until: lineage.hold_until() }, shared, out);
         }
@@ -452,7 +460,8 @@ impl<D: Driver> Cell<D> {
         let none = AtomicU64::new(0);
         let numbers = self.life.as_ref().map_or(&none, |life| life.numbers());
         let ttl = self.life.as_ref().and_then(|life| life.session().ttl());
-        let (now, wall) = (shared.runtime().now(), shared.runtime().wall_clock());
+        let now = shared.runtime().now();
+        let wall = shared.runtime().wall_clock();
         stalls::note_input(&self.progress, &input, now);
         let earlier = out.len();
         self.machine.step(input, &Context { now, wall, numbers, ttl }, out);

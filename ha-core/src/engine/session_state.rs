@@ -36,11 +36,15 @@ impl SessionState {
         match input {
             Input::SessionUp { session, hold_until } => {
                 self.phase = Phase::Open(session.clone());
-                (self.hold_until, self.retry_at) = (*hold_until, None);
+                self.hold_until = *hold_until;
+                self.retry_at = None;
             }
             Input::SessionDown => self.phase = Phase::Down,
             // Reconciling is urgent: no renewal counts before it is done.
-            Input::Rollback { hold_until } => (self.hold_until, self.retry_at) = (*hold_until, None),
+            Input::Rollback { hold_until } => {
+                self.hold_until = *hold_until;
+                self.retry_at = None;
+            }
             Input::Closing => self.is_closing = true,
             _ => {}
         }

@@ -122,7 +122,8 @@ impl Barrier {
     /// # Cancel safety
     /// Reads only.
     pub async fn wait_timeout(&self, version: u64, timeout: Duration) -> Result<View, Error> {
-        let (runtime, mut progress) = (self.group.engine.shared().runtime(), Progress::default());
+        let runtime = self.group.engine.shared().runtime();
+        let mut progress = Progress::default();
         let mut passed = within(&**runtime, timeout, self.pass(version, &mut progress)).await;
         if passed.is_none() && progress.missing.is_none() && timeout < FIRST_ANSWER {
             let read = within(&**runtime, FIRST_ANSWER - timeout, self.begin(&mut progress)).await;
@@ -165,7 +166,8 @@ impl Barrier {
 
     fn is_open(&self, view: &View, version: u64, progress: &mut Progress) -> bool {
         let version_of = |member: &Member| member.labels.get(self.label.as_str())?.trim().parse::<u64>().ok();
-        let (mut arrived, mut behind) = (0, Vec::new());
+        let mut arrived = 0;
+        let mut behind = Vec::new();
         for member in view.members().filter(|member| self.counts_drained || member.status == Status::Active) {
             if version_of(member) >= Some(version) {
                 arrived += 1;

@@ -72,7 +72,9 @@ impl Driver for State {
     type Callers = GroupCallers;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let (callers, shared, group) = (&engine.callers, engine.shared(), engine.name());
+        let callers = &engine.callers;
+        let shared = engine.shared();
+        let group = engine.name();
         match delivery {
             Delivery::Rejected { caller, error } => callers.joins.answer(caller, Err(error)),
             Delivery::Updated { caller, result } => callers.changes.answer(caller, result),

@@ -69,7 +69,8 @@ impl Membership {
     /// # Cancel safety
     /// The change is still made if the future is dropped.
     pub async fn update(&self, change: impl FnOnce(Profile) -> Profile) -> Result<(), Error> {
-        let (shared, operation) = (self.engine.shared(), "update membership");
+        let shared = self.engine.shared();
+        let operation = "update membership";
         shared.refuse_fork(operation, self.engine.name().as_str())?;
         let (profile, version) = {
             let mut wanted = lock(&self.wanted);
@@ -130,7 +131,8 @@ impl Membership {
     /// with [`Profile::ready`] set to false.
     pub fn ready_while(&self, heartbeat: &Heartbeat) {
         let engine = Arc::downgrade(&self.engine);
-        let (membership, stop) = (self.id, self.engine.callers.gone.clone());
+        let membership = self.id;
+        let stop = self.engine.callers.gone.clone();
         heartbeat.monitor(self.engine.shared().runtime(), stop, move |healthy| {
             engine.upgrade().map(|engine| engine.request(Request::Health { membership, healthy })).is_some()
         });

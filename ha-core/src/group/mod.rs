@@ -289,7 +289,8 @@ impl Group {
 
     fn observer(&self) -> &Arc<Engine<ViewState>> {
         self.observer.get_or_init(|| {
-            let (shared, name) = (self.engine.shared(), self.engine.name());
+            let shared = self.engine.shared();
+            let name = self.engine.name();
             Engine::of(shared, self.observer_kind, name, || {
                 let keys = Keys::of(self.kind, name, &shared.identity().node);
                 (ViewState::new(keys, Grace::new(shared)), Latest::default())

@@ -171,7 +171,8 @@ impl Machine for ViewState {
             }
             Input::Rollback { .. } => {
                 // Older incarnations may be back. The watches send snapshots of the new generation.
-                (self.members, self.status) = (Source::default(), Source::default());
+                self.members = Source::default();
+                self.status = Source::default();
                 self.newest.clear();
                 out.push(Output::Reconciled);
             }
@@ -201,7 +202,7 @@ impl Machine for ViewState {
     }
 
     fn next_wake(&self) -> Option<Instant> {
-        self.grace.until().filter(|_| !self.is_current)
+        if self.is_current { None } else { self.grace.until() }
     }
 
     fn is_idle(&self) -> bool {
@@ -227,7 +228,8 @@ impl ViewState {
     }
 
     fn deliver_changes(&mut self, context: &Context<'_>, out: &mut Vec<Output<Delivery>>) {
-        let (has_members, has_status) = (self.members.catch_up(), self.status.catch_up());
+        let has_members = self.members.catch_up();
+        let has_status = self.status.catch_up();
         if self.grace.advance(has_members && has_status, context) {
             self.awaited = self.delivered.values().map(|it| (it.node.clone(), it.incarnation)).collect();
             self.outages += 1;
@@ -263,7 +265,8 @@ impl ViewState {
     }
 
     fn set_current(&mut self, is_current: bool, out: &mut Vec<Output<Delivery>>) {
-        if std::mem::replace(&mut self.is_current, is_current) != is_current {
+        if self.is_current != is_current {
+            self.is_current = is_current;
             out.push(Output::Deliver(Delivery::Current(is_current)));
         }
     }
@@ -418,7 +421,7 @@ impl Log {
             return None;
         }
         let behind = usize::try_from(self.number - seen).unwrap_or(usize::MAX);
-        let at = self.changes.len().checked_sub(behind).filter(|_| seen > 0);
+        let at = if seen > 0 { self.changes.len().checked_sub(behind) } else { None };
         match at.and_then(|at| self.changes.get(at)) {
             Some(change) => Some((seen + 1, change.clone())),
             None => Some((self.number, Change::Resynced(self.view()?))),

@@ -29,7 +29,8 @@ pub(crate) async fn read(
     name: &Name,
 ) -> Result<Option<GroupInfo>, Error> {
     let keys = Keys::of(kind, name, &reading.shared().identity().node);
-    let (mut entries, status) = (reading.all(&keys.members).await?, reading.all(&keys.status).await?);
+    let mut entries = reading.all(&keys.members).await?;
+    let status = reading.all(&keys.status).await?;
     let drained = status.iter().filter(|entry| is_drained(entry));
     let drained: Vec<String> = drained.map(|entry| entry.key().name().to_string()).collect();
     // Of two incarnations of one node, the newer one counts.

@@ -302,7 +302,8 @@ impl State {
                     return;
                 };
                 if version > intent.version {
-                    (intent.version, intent.profile) = (version, profile);
+                    intent.version = version;
+                    intent.profile = profile;
                 }
                 self.updaters.push((caller, version));
             }
@@ -355,7 +356,8 @@ impl State {
     /// Drops the intent if it is that of `membership`. `advance` then deletes the entries.
     fn end(&mut self, membership: u64) {
         if self.is_wanted(membership) {
-            (self.intent, self.duplicate) = (None, Duplicate::None);
+            self.intent = None;
+            self.duplicate = Duplicate::None;
         }
     }
 
@@ -364,7 +366,8 @@ impl State {
         if let Some(caller) = self.joiner() {
             out.push(Output::Deliver(Delivery::Rejected { caller, error: error() }));
         }
-        (self.intent, self.duplicate) = (None, Duplicate::None);
+        self.intent = None;
+        self.duplicate = Duplicate::None;
     }
 
     // Decisions, after each input -----------------------------------------------------------------
@@ -514,7 +517,8 @@ impl State {
     /// member, its own entry has to exist. Otherwise other nodes would take its work at once.
     fn begin_deletion(&self, member: &Stamp) -> Txn {
         let is_acting = self.acting.iter().any(|acting| acting.is_same_incarnation(member));
-        match self.keys.acts.as_ref().filter(|_| is_acting) {
+        let acts = if is_acting { self.keys.acts.as_ref() } else { None };
+        match acts {
             Some(acts) => Txn::new().present(acts.key(member.key().name().clone())),
             None => Txn::new(),
         }
@@ -526,7 +530,8 @@ impl State {
             return;
         }
         *is_sent = true;
-        let (member, id) = (member.clone(), id.clone());
+        let member = member.clone();
+        let id = id.clone();
         let txn = self.begin_deletion(&member).delete(member).delete(id);
         self.pending.commit(Purpose::Leave, txn, out);
     }
@@ -570,9 +575,13 @@ impl State {
         if !is_free || !self.may_enter() {
             return;
         }
-        let (Some(session), Some(intent), Some(record)) =
-            (self.session.id(), &self.intent, self.wanted_record())
-        else {
+        let Some(session) = self.session.id() else {
+            return;
+        };
+        let Some(intent) = &self.intent else {
+            return;
+        };
+        let Some(record) = self.wanted_record() else {
             return;
         };
         let key = self.keys.members.key(context.unique_name(session));
@@ -602,14 +611,15 @@ impl State {
 
     fn on_joined(&mut self, committed: Committed, out: &mut Outputs) {
         let mut stamps = committed.stamps.into_iter().flatten();
-        let (Own::Joining { membership, record, .. }, Some(member), Some(id)) =
-            (std::mem::replace(&mut self.own, Own::Out), stamps.next(), stamps.next())
-        else {
+        let Own::Joining { membership, record, .. } = std::mem::replace(&mut self.own, Own::Out) else {
             return;
         };
+        let Some(member) = stamps.next() else { return };
+        let Some(id) = stamps.next() else { return };
         // The caller may have left since the join was sent, or the store may have rolled back.
         let may_enter = self.may_enter();
-        let Some(intent) = self.intent_of(membership).filter(|_| may_enter) else {
+        let intent = if may_enter { self.intent_of(membership) } else { None };
+        let Some(intent) = intent else {
             self.own = Own::Leaving { member, id, is_sent: false };
             return;
         };
@@ -633,8 +643,11 @@ impl State {
     fn on_updated(&mut self, created: Revision, committed: Committed) {
         let Some(joined) = self.joined_at(created) else { return };
         let stamp = committed.stamps.into_iter().flatten().next();
-        let (Some(written), Some(stamp)) = (joined.writing.take(), stamp) else { return };
-        (joined.member, joined.stored, joined.revision) = (stamp, written, committed.revision);
+        let Some(written) = joined.writing.take() else { return };
+        let Some(stamp) = stamp else { return };
+        joined.member = stamp;
+        joined.stored = written;
+        joined.revision = committed.revision;
         if planted(Bug::UpdateOvertaken) {
             defects::count_latest_as_stored(self);
         }
@@ -657,7 +670,8 @@ impl State {
             }
             (Purpose::Leave, Own::Leaving { member, id, .. }) if is_gone(member) || is_gone(id) => {
                 // The other entry may still exist, so delete each by itself.
-                let (member, id) = (member.clone(), id.clone());
+                let member = member.clone();
+                let id = id.clone();
                 self.own = Own::Out;
                 self.add_orphan(member);
                 self.add_orphan(id);
@@ -739,7 +753,8 @@ impl State {
         self.orphans.clear();
         self.acting.clear();
         self.view.reset();
-        (self.watched, self.duplicate) = (None, Duplicate::None);
+        self.watched = None;
+        self.duplicate = Duplicate::None;
         if let Own::In(Joined { membership, .. }) = std::mem::replace(&mut self.own, Own::Out) {
             out.push(Output::Deliver(Delivery::Gone { membership, reason: LossReason::SessionLost }));
             if planted(Bug::RejoinForgotten) {

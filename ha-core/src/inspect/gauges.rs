@@ -160,7 +160,8 @@ fn job_gauges(job: &JobInfo) -> impl Iterator<Item = (&'static str, f64)> {
 }
 
 pub(super) async fn all_names(reading: &Reading, kind: Kind) -> Result<Vec<Name>, Error> {
-    let (mut all, mut page) = (Vec::new(), kind.first_page());
+    let mut all = Vec::new();
+    let mut page = kind.first_page();
     while let Some(names) = reading.names(&mut page).await? {
         all.extend(names);
     }

@@ -114,7 +114,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn election(&self, name: &str) -> Result<Report<Option<ElectionInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("election", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("election", name)?;
         let found = election::report::read(&reading, Kind::Election, &name).await?;
         judged(&reading, &name, found).await
     }
@@ -137,7 +138,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn crashes(&self) -> Result<Report<Vec<Crash>>, Error> {
-        let (reading, mut sessions) = (Reading::begin(&self.shared), BTreeSet::new());
+        let reading = Reading::begin(&self.shared);
+        let mut sessions = BTreeSet::new();
         let crashes = reading.crashes().await?.iter().map(|record| &record.crash);
         // Two nodes can report one crash.
         let mut found: Vec<_> = crashes.filter(|crash| sessions.insert(&crash.session)).cloned().collect();
@@ -151,7 +153,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn lock(&self, name: &str) -> Result<Report<Option<LockInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("lock", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("lock", name)?;
         let found = lock::report::read(&reading, &name).await?;
         judged(&reading, &name, found).await
     }
@@ -173,7 +176,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn group(&self, name: &str) -> Result<Report<Option<GroupInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("group", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("group", name)?;
         let found = group::report::read(&reading, Kind::Group.segment(), &name).await?;
         judged(&reading, &name, found).await
     }
@@ -183,7 +187,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn partitions(&self, name: &str) -> Result<Report<Option<PartitionsInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("partitions", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("partitions", name)?;
         let found = partition::report::read(&reading, &name).await?;
         judged(&reading, &name, found).await
     }
@@ -193,7 +198,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn slots(&self, name: &str) -> Result<Report<Option<SlotsInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("slots", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("slots", name)?;
         let found = slots::report::read(&reading, &name).await?;
         reading.report_on(Kind::Slots, &name, found).await
     }
@@ -203,7 +209,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn job(&self, name: &str) -> Result<Report<Option<JobInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("job", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("job", name)?;
         let found = job::report::read(&reading, &name).await?;
         judged(&reading, &name, found).await
     }
@@ -216,7 +223,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn node(&self, name: &str) -> Result<Report<Option<NodeInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("node", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("node", name)?;
         let found = node::read(&reading, &name).await?;
         judged(&reading, &name, found).await
     }
@@ -226,7 +234,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn process(&self, node: &str) -> Result<Report<Option<ProcessInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("node", node)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("node", node)?;
         let found = reading.process(&name).await?;
         judged(&reading, &name, found).await
     }
@@ -236,7 +245,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn work_set(&self, name: &str) -> Result<Report<Option<WorkSetInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("work-set", name)?;
         let found = work_set::report::read(&reading, &name).await?;
         reading.report_on(Kind::WorkSet, &name, found).await
     }
@@ -252,7 +262,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn backlog(&self, name: &str) -> Result<Report<Option<Backlog>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("work-set", name)?;
         let found = work_set::backlog::read(&reading, &name).await?;
         reading.report_on(Kind::WorkSet, &name, found).await
     }
@@ -263,7 +274,8 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn backlog_with_problems(&self, name: &str) -> Result<Report<Option<Backlog>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("work-set", name)?;
         let found = problems::work_set(&reading, &name).await?;
         let problems = problems::judge(&reading, &name, found.as_ref());
         let report = reading.report_on(Kind::WorkSet, &name, found.map(|(backlog, _)| backlog)).await?;
@@ -286,7 +298,8 @@ impl Inspector {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Report<DeadLetters>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("work-set", name)?;
         let found = work_set::dead_letters::read(&reading, &name, filter, after, limit).await?;
         reading.report_on(Kind::WorkSet, &name, found).await
     }
@@ -305,7 +318,8 @@ impl Inspector {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Report<Paged<ItemInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("work-set", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("work-set", name)?;
         let after = after.map(Name::parse).transpose()?;
         let found = work_set::report::items(&reading, &name, state, after, limit).await?;
         reading.report_on(Kind::WorkSet, &name, found).await
@@ -322,7 +336,8 @@ impl Inspector {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Report<Paged<EntryInfo>>, Error> {
-        let (reading, name) = (Reading::begin(&self.shared), Name::parse_user("collection", name)?);
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("collection", name)?;
         let page = Page::new(Order::Name { after: after.map(Name::parse).transpose()? }, limit);
         let Paged { items, next } =
             reading.page(&Collection::of(Kind::Collection.segment(), &[&name]), page).await?;

@@ -46,7 +46,8 @@ impl Problems {
     }
 
     pub(super) async fn read(reading: &Reading) -> Result<Self, Error> {
-        let (shared, mut problems) = (reading.shared(), Vec::new());
+        let shared = reading.shared();
+        let mut problems = Vec::new();
         for kind in KINDS {
             let names = all_names(reading, kind).await?;
             let found = each(&names, |name| Box::pin(of_thing(reading, kind, name))).await?;
@@ -92,7 +93,9 @@ pub(super) async fn of_store(
     let mut found = Vec::new();
     if *bytes >= bytes_max / 2 {
         let cause = if *bytes >= bytes_max - bytes_max / 10 { Cause::Full } else { Cause::Filling };
-        let (used, room, remedy) = (bytes >> 10, bytes_max >> 10, way_to_shrink(reading).await?);
+        let used = bytes >> 10;
+        let room = bytes_max >> 10;
+        let remedy = way_to_shrink(reading).await?;
         let message = if advice.is_empty() {
             format!("uses {used} KiB, and takes no item or value beyond {room} KiB; {remedy}")
         } else {

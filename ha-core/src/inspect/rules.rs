@@ -65,7 +65,8 @@ impl Judged for ElectionInfo {
 
     fn judge(&self, found: &mut Findings<'_>) {
         let past = &self.terms[self.terms.len().min(self.leader.iter().len())..];
-        let (last, ended) = (past.first(), past.first().and_then(|term| term.ended));
+        let last = past.first();
+        let ended = past.first().and_then(|term| term.ended);
         let how = last.map(|term| format!("{}, and ", end_of(term))).unwrap_or_default();
         if let Some(leader) = &self.leader {
             let streak = past.get(..STREAK.into()).filter(|terms| {
@@ -75,7 +76,9 @@ impl Judged for ElectionInfo {
                         && !found.has_lasted(term.since, STREAK_WITHIN)
                 })
             });
-            if let Some([latest, .., first]) = streak.filter(|_| !found.has_lasted(leader.since, MINUTE)) {
+            if let Some([latest, .., first]) = streak
+                && !found.has_lasted(leader.since, MINUTE)
+            {
                 found.add(
                     Cause::Unstable,
                     first.ended,
@@ -110,7 +113,8 @@ impl Judged for LockInfo {
     const KIND: Kind = Kind::Lock;
 
     fn judge(&self, found: &mut Findings<'_>) {
-        if let (Some(holder), Some(waiter)) = (self.holders.first(), self.waiters.first())
+        if let Some(holder) = self.holders.first()
+            && let Some(waiter) = self.waiters.first()
             && found.has_lasted(waiter.holder.since, LONG_WAIT)
         {
             let message = format!("keeps {} waiting; {} holds it", waiter.holder.node, holder.holder.node);
@@ -126,7 +130,8 @@ impl Judged for GroupInfo {
         let unready =
             || self.members.iter().filter(|member| !member.ready && member.status == Status::Active);
         if let Some(first) = unready().next() {
-            let (count, members) = (unready().count(), counted(self.members.len() as u64, "member"));
+            let count = unready().count();
+            let members = counted(self.members.len() as u64, "member");
             let state = if first.state.is_empty() { String::new() } else { format!(": {}", first.state) };
             let message = format!("has {count} of {members} not ready, such as {}{state}", first.node);
             // A standby is not ready either, so a group is in trouble only if no member serves.
@@ -208,8 +213,8 @@ impl Judged for (Backlog, Samples) {
     const KIND: Kind = Kind::WorkSet;
 
     fn judge(&self, found: &mut Findings<'_>) {
-        let (Backlog { ready, queued, claimed, dead, since, workers, paused, .. }, samples) =
-            (self.0, &self.1);
+        let Backlog { ready, queued, claimed, dead, since, workers, paused, .. } = self.0;
+        let samples = &self.1;
         if samples.has_unreadable_settings {
             found.add(Cause::Unreadable, None, "has unreadable settings, so no worker claims".to_owned());
         }
@@ -219,7 +224,8 @@ impl Judged for (Backlog, Samples) {
             let items = counted(ready + queued + self.0.delayed + self.0.uncounted + claimed, "open item");
             found.add(Cause::NoWorker, since, format!("has {items} and no worker"));
         } else if found.has_lasted(since, LONG_WAIT) {
-            let (items, workers) = (counted(ready, "ready item"), counted(workers, "worker"));
+            let items = counted(ready, "ready item");
+            let workers = counted(workers, "worker");
             found.add(
                 Cause::Behind,
                 since,
@@ -227,8 +233,8 @@ impl Judged for (Backlog, Samples) {
             );
         }
         if let Some(node) = samples.idle_workers.first() {
-            let (items, idle) =
-                (counted(ready, "ready item"), counted(samples.idle_workers.len() as u64, "idle worker"));
+            let items = counted(ready, "ready item");
+            let idle = counted(samples.idle_workers.len() as u64, "idle worker");
             found.add(Cause::Unclaimed, since, format!("has {items} and {idle}; see the log of {node}"));
         }
         if let Some((Sample { id, reason }, failures)) = &samples.delayed
@@ -239,8 +245,8 @@ impl Judged for (Backlog, Samples) {
         }
         if let Some(BlockedKey { key, id }) = samples.blocked_keys.first() {
             let count = samples.blocked_keys.len();
-            let (at_least, keys) =
-                (if count < BLOCKED_KEYS { "" } else { "at least " }, counted(count as u64, "blocked key"));
+            let at_least = if count < BLOCKED_KEYS { "" } else { "at least " };
+            let keys = counted(count as u64, "blocked key");
             let message =
                 format!("has {at_least}{keys}, such as {key}; redrive or remove its dead letter {id}");
             found.add(Cause::BlockedKeys, None, message);

@@ -214,7 +214,8 @@ impl Job {
                 Ok(run) => run,
                 Err(error) => return self.shared.end_run(error),
             };
-            let (job, due) = (Visible(self.name()), run.due());
+            let job = Visible(self.name());
+            let due = run.due();
             let working = Failure::catch(async { work(&run).await.err().map(Failure::of) });
             let Some(failure) = guarded(&run, self.until_deadline(working)).await else {
                 log::warn!(%job, %due, "a run is cut short, and is not repeated");
@@ -336,7 +337,8 @@ impl Job {
     async fn becomes_needless(&self) -> bool {
         let mut runs_watch = Watch::open(&self.shared, WatchTarget::Entry(self.keys.last.clone()));
         let mut commands_watch = self.watch_commands();
-        let (mut runs, mut commands) = (View::default(), View::default());
+        let mut runs = View::default();
+        let mut commands = View::default();
         // Only the leader records an edited schedule, and a service may lead until its next run.
         let records_edit_until = self.shared.runtime().now() + RECORDING;
         while !self.shared.commands().is_drained {
@@ -392,13 +394,16 @@ impl Job {
     /// after a conflict.
     async fn attempt_once(&self, grant: &Grant, caller: Caller) -> Result<Option<Attempt>, Error> {
         let stored = Stored::read(&Reading::begin(&self.shared), &self.keys).await?;
-        let ((last, mut history), now) = (stored.decode()?, self.shared.timestamp());
+        let (last, mut history) = stored.decode()?;
+        let now = self.shared.timestamp();
         let awaited = history.upcoming.take().filter(|it| it.schedule == self.schedule.to_string());
         let due = self.due(last.as_ref(), awaited.as_ref(), caller, now);
         let is_paused = stored.pause.is_some();
         // A pause keeps the time that it holds back.
-        history.upcoming =
-            awaited.filter(|_| is_paused).or_else(|| Some(self.upcoming(last.as_ref(), caller, now)));
+        history.upcoming = match awaited {
+            Some(awaited) if is_paused => Some(awaited),
+            _ => Some(self.upcoming(last.as_ref(), caller, now)),
+        };
         if is_paused || (due.is_none() && stored.request.is_none()) {
             let txn = self.with_edit(Txn::new(), &stored, last);
             let is_news = !txn.operations().is_empty() || history != History::decode(stored.history.as_ref());
@@ -435,7 +440,8 @@ impl Job {
         }
         let mut stamps = stamps.into_iter();
         let Some(stamp) = stamps.next() else { return Ok(None) };
-        let (history, last) = ((stamp, history), stamps.next().zip(in_force));
+        let history = (stamp, history);
+        let last = stamps.next().zip(in_force);
         Ok(Some(Attempt::Begun(Box::new(Begun { run, history, last, previous, grant: grant.clone() }))))
     }
 
@@ -468,8 +474,10 @@ impl Job {
     fn upcoming(&self, last: Option<&Record>, caller: Caller, now: Timestamp) -> Upcoming {
         let after = last.map_or(now, |last| last.run.due.max(now));
         let due = self.schedule.next_after(after);
-        let begin_by =
-            due.filter(|_| matches!(caller, Caller::Crontab)).and_then(|it| self.schedule.next_after(it));
+        let begin_by = match (caller, due) {
+            (Caller::Crontab, Some(due)) => self.schedule.next_after(due),
+            _ => None,
+        };
         Upcoming { schedule: self.schedule.to_string(), due, begin_by }
     }
 

@@ -76,7 +76,8 @@ async fn read_once(reading: &Reading, name: &Name) -> Result<Option<JobInfo>, Er
     let (last_scheduled_run, in_force) = last.map(|last| (last.run, last.schedule)).unzip();
     let begin_by = history.upcoming.as_ref().and_then(|it| it.begin_by);
     let (schedule, next_due) = history.upcoming.map(|it| (it.schedule, it.due)).unzip();
-    let (last_run, paused) = (history.runs.first().cloned(), stored.pause.is_some());
+    let last_run = history.runs.first().cloned();
+    let paused = stored.pause.is_some();
     let is_held = |run: &LastRun| holder.as_ref().is_some_and(|holder| holder.token == run.token);
     // An old release begins a time, and leaves the next one as it is.
     let is_open = |due: &Timestamp| last_scheduled_run.as_ref().is_none_or(|run| run.due < *due);

@@ -177,7 +177,9 @@ impl<'a> CancelOnDrop<'a> {
 
 impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
-        if let Some(request) = self.request.take().filter(|_| !self.engine.shared().is_forked()) {
+        if let Some(request) = self.request.take()
+            && !self.engine.shared().is_forked()
+        {
             self.engine.callers.inbox.close(self.caller);
             self.engine.request(request);
         }
@@ -204,7 +206,8 @@ impl Held {
         share: Share,
         stamp: Stamp,
     ) -> Self {
-        let (noun, name) = (engine.callers.kind.noun(share), engine.name().clone());
+        let noun = engine.callers.kind.noun(share);
+        let name = engine.name().clone();
         let grant = if share.is_whole() {
             // A downgrade and a release notice keep the entry, so the fence has to name its state.
             Grant::of_state(noun, name, stamp, Arc::clone(life))
@@ -252,7 +255,8 @@ impl Held {
                 .because("an operator asked to let go; nothing is held, acquire it again"));
         }
         self.end(LossReason::Downgraded);
-        let (engine, entry) = (&self.engine, self.entry);
+        let engine = &self.engine;
+        let entry = self.entry;
         let caller = engine.callers.inbox.register(None);
         let cancel = CancelOnDrop::new(engine, caller, Request::Release { entry, caller: None });
         engine.request(Request::Downgrade { entry, caller });
@@ -265,7 +269,8 @@ impl Held {
     /// loss of the session it keeps its turn among the callers of this process.
     fn give_back(mut self, waiter: u64, patience: Patience) {
         self.end(LossReason::Released);
-        let (entry, share) = (self.entry, self.share);
+        let entry = self.entry;
+        let share = self.share;
         if self.grant.loss() == Some(LossReason::Requested) {
             // The session is still valid, so the waiter must not wait for the next one.
             self.engine.request(Request::Release { entry, caller: None });
@@ -344,7 +349,8 @@ impl Driver for State {
     type Callers = LockCallers;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let (LockCallers { inbox, grants, .. }, shared) = (&engine.callers, engine.shared());
+        let LockCallers { inbox, grants, .. } = &engine.callers;
+        let shared = engine.shared();
         // Work that a shutdown lets finish may hold a lock.
         let life = life.map(Lifetime::lasting);
         match delivery {
@@ -536,7 +542,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_caller_that_always_finds_an_answer_lets_other_tasks_run() {
-        let (inbox, has_run) = (Inbox::default(), Arc::new(AtomicBool::new(false)));
+        let inbox = Inbox::default();
+        let has_run = Arc::new(AtomicBool::new(false));
         let other = Arc::clone(&has_run);
         tokio::spawn(async move { other.store(true, Ordering::Release) });
         for caller in 0..10_000 {
@@ -549,13 +556,18 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_caller_that_works_after_its_answer_delays_no_other_caller() {
-        let (thread, inbox) = (IoThread::start().unwrap(), Arc::new(Inbox::default()));
+        let thread = IoThread::start().unwrap();
+        let inbox = Arc::new(Inbox::default());
         for round in 0..200 {
-            let (first, second) = (2 * round, 2 * round + 1);
-            let ((done, is_done), (resumed, has_resumed)) = (mpsc::channel(), mpsc::channel());
+            let first = 2 * round;
+            let second = 2 * round + 1;
+            let (done, is_done) = mpsc::channel();
+            let (resumed, has_resumed) = mpsc::channel();
             inbox.open(first, None);
             inbox.open(second, None);
-            let (here, there, answering) = (Arc::clone(&inbox), Arc::clone(&inbox), Arc::clone(&inbox));
+            let here = Arc::clone(&inbox);
+            let there = Arc::clone(&inbox);
+            let answering = Arc::clone(&inbox);
             let working = tokio::spawn(async move {
                 take(&here, first).await;
                 // This blocks the thread.

@@ -98,7 +98,8 @@ impl Handover {
             free_names.clear();
         }
         for entry in entries.iter_mut() {
-            (entry.writes_notice, entry.confirm_at) = (false, None);
+            entry.writes_notice = false;
+            entry.confirm_at = None;
         }
     }
 
@@ -168,7 +169,8 @@ impl Handover {
         entries.forget_blocker(stamp.key());
         if let Some(entry) = entries.get_mut(id) {
             entry.status = Status::Released { stamp, until: now + LINGER, deleted_by: None };
-            (entry.writes_notice, entry.has_notice) = (false, true);
+            entry.writes_notice = false;
+            entry.has_notice = true;
         }
     }
 

@@ -69,7 +69,9 @@ pub(crate) fn watch(shared: &Arc<Shared>, name: &Name) -> Watch {
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockInfo>, Error> {
     let mut entries = reading.all(&queue(name)).await?;
     entries.sort_by_key(Entry::created);
-    let (mut first_kind, mut holders, mut waiters) = (None, Vec::<QueueEntry>::new(), Vec::new());
+    let mut first_kind = None;
+    let mut holders = Vec::<QueueEntry>::new();
+    let mut waiters = Vec::new();
     let mut used = 0;
     for entry in entries {
         let record = Record::decode(&entry)?;

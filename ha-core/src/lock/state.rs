@@ -558,7 +558,9 @@ impl State {
         for own in shown {
             let mut admission = Admission::new(self.kind, own.share, listed[own.position].created());
             let undecided = self.decide(own.id, &mut admission, &listed[own.position + 1..], has_more, out);
-            if let Some(up_to) = undecided.filter(|_| own.id == id) {
+            if let Some(up_to) = undecided
+                && own.id == id
+            {
                 self.list_older(id, admission, up_to, out);
             }
         }
@@ -635,7 +637,8 @@ impl State {
 
     /// Fails each try once the entry that would serve it is blocked.
     fn answer_blocked_tries(&mut self, out: &mut Outputs) {
-        let (mut is_blocked, mut may_serve) = (false, 0);
+        let mut is_blocked = false;
+        let mut may_serve = 0;
         for entry in self.entries.ungranted() {
             is_blocked |= self.stays_blocked(entry);
             // No entry passes a blocked one, but one that is being created may turn out older.
@@ -1185,7 +1188,8 @@ impl Waiters {
 
     pub(super) fn grant_first(&mut self, entry: &StoredEntry, stamp: Stamp, out: &mut Outputs) {
         if let Some(Waiter { id: waiter, patience, .. }) = self.queue.pop_front() {
-            let (entry, share) = (entry.id, entry.share);
+            let share = entry.share;
+            let entry = entry.id;
             out.push(Output::Deliver(Delivery::Granted { waiter, entry, share, stamp, patience }));
         }
     }

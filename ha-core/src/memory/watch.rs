@@ -117,7 +117,8 @@ impl Namespace {
 
     /// The next item of a watch; `None` once it has ended.
     fn poll_watch(&mut self, id: WatcherId, waker: &Waker, wakes: &mut Wakes) -> Poll<Option<WatchEvent>> {
-        let (revision, lineage) = (self.revision(), self.lineage());
+        let revision = self.revision();
+        let lineage = self.lineage();
         let Some(watcher) = self.watchers.get_mut(&id) else { return Poll::Ready(None) };
         match watcher.disturbance.poll() {
             Poll::Ready(None) => {}

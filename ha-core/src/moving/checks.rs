@@ -120,7 +120,8 @@ async fn is_same_store(source: &Source<'_>, target: &Target<'_>) -> Result<bool,
     if target.link.has_hooks() {
         return Ok(target.link.sessions().await?.iter().any(|open| open.node == source.link.node.as_str()));
     }
-    let [one, other] = [&source.namespace, &target.namespace].map(|it| (it.created(), it.revision()));
+    let one = (source.namespace.created(), source.namespace.revision());
+    let other = (target.namespace.created(), target.namespace.revision());
     Ok(source.link.capabilities.backend == target.link.capabilities.backend && one == other)
 }
 

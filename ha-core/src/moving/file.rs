@@ -156,14 +156,15 @@ impl FileReader {
 
     /// Returns the batch if the entry fills it.
     fn add(&mut self, name: &str, value: &str) -> Result<Option<Batch>, Error> {
-        let (Some(batch), Ok(name), Ok(value)) = (&mut self.batch, Name::parse(name), BASE64.decode(value))
-        else {
-            return Err(self.lines.damaged("it is not an entry of a collection"));
-        };
+        let damaged = || self.lines.damaged("it is not an entry of a collection");
+        let batch = self.batch.as_mut().ok_or_else(damaged)?;
+        let name = Name::parse(name).ok().ok_or_else(damaged)?;
+        let value = BASE64.decode(value).ok().ok_or_else(damaged)?;
         if !batch.rule.knows(&name) {
             return Err(unknown(&batch.collection.key(name)));
         }
-        (self.entries, self.bytes) = (self.entries + 1, self.bytes + value.len());
+        self.entries += 1;
+        self.bytes += value.len();
         batch.entries.push((name, value.into()));
         let is_full = batch.entries.len() >= Page::MAX_LIMIT || self.bytes >= BATCH_BYTES;
         Ok(is_full.then(|| Batch { entries: std::mem::take(&mut batch.entries), ..batch.clone() }))

@@ -71,7 +71,8 @@ impl Namespace {
     ) -> Result<Committed, Error> {
         let value = format::encode(&Record::new(self.token_base, closed.clone()));
         let committed = link.commit(put(txn, format::key(), self.stamp.as_ref(), value)).await?;
-        (self.stamp, self.closed) = (written(&committed, &format::key()), closed);
+        self.stamp = written(&committed, &format::key());
+        self.closed = closed;
         Ok(committed)
     }
 

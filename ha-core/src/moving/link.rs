@@ -74,8 +74,10 @@ impl Link {
         if access == Access::Write {
             request = request.with_ttl(mover.ttl.max(capabilities.ttl_min).min(capabilities.ttl_max));
         }
-        let (attempts, dropped) = (request.clone(), CancellationToken::new());
-        let (keeps_open, own_runtime) = (dropped.clone().drop_guard(), Arc::clone(runtime));
+        let attempts = request.clone();
+        let dropped = CancellationToken::new();
+        let keeps_open = dropped.clone().drop_guard();
+        let own_runtime = Arc::clone(runtime);
         let open = async move {
             let session = backend.open_session(request).await?;
             own_runtime
@@ -169,7 +171,8 @@ impl Link {
 
     /// The segments that follow `prefix` in the names of collections, in order.
     pub(super) async fn segments(&self, prefix: &[&str]) -> Result<Vec<Name>, Error> {
-        let (mut names, mut page) = (Vec::new(), CollectionPage::below(prefix, CollectionPage::MAX_LIMIT)?);
+        let mut names = Vec::new();
+        let mut page = CollectionPage::below(prefix, CollectionPage::MAX_LIMIT)?;
         loop {
             let found = self.request(|session| {
                 let page = page.clone();
@@ -320,7 +323,8 @@ impl Link {
         T: Send + 'static,
         F: Future<Output = Result<T, Error>> + Send + 'static,
     {
-        let (runtime, mut backoff) = (&*self.runtime, Backoff::urgent());
+        let runtime = &*self.runtime;
+        let mut backoff = Backoff::urgent();
         let give_up = runtime.now() + self.mover.connect_timeout;
         loop {
             let Some(answer) = on_runtime(runtime, REQUEST_TIMEOUT, send(Arc::clone(&self.session))).await

@@ -80,7 +80,8 @@ impl<'a> Run<'a> {
     where
         F: Future<Output = Result<T, Error>>,
     {
-        let (give_up, mut backoff) = (self.runtime.now() + self.mover.connect_timeout, Backoff::urgent());
+        let give_up = self.runtime.now() + self.mover.connect_timeout;
+        let mut backoff = Backoff::urgent();
         loop {
             let error = match self.finish(Box::pin(attempt()).await).await {
                 Ok(value) => return Ok(value),

@@ -46,7 +46,8 @@ pub(super) async fn wait_out(
     closed: &Namespace,
     claim: Option<(&Copying, &Link)>,
 ) -> Result<(), Error> {
-    let (mut wait, mut backoff) = (Wait::default(), Backoff::urgent());
+    let mut wait = Wait::default();
+    let mut backoff = Backoff::urgent();
     loop {
         closed.check_unchanged(link).await?;
         // No process can register its name during a hold, so the wait for names begins after it.

@@ -327,7 +327,7 @@ impl<'a> Target<'a> {
             return self.give_back(&id).await;
         }
         let closed =
-            Some(Closure::CalledOff { from, origin }).filter(|_| !planted(Bug::CalledOffTargetOpens));
+            if planted(Bug::CalledOffTargetOpens) { None } else { Some(Closure::CalledOff { from, origin }) };
         self.conclude(&id, &Decision::CalledOff, closed).await
     }
 

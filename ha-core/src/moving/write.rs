@@ -44,7 +44,8 @@ impl<'a, 'b> Writer<'a, 'b> {
                 target.copying.store(target.link).await?;
             }
             clear(target, target.copying.stamp.as_ref().ok_or_else(|| target.link.changed())?).await?;
-            (target.copying.copy_of, target.copying.copied) = (Some(copy_of), 0);
+            target.copying.copy_of = Some(copy_of);
+            target.copying.copied = 0;
             target.copying.store(target.link).await?;
         }
         let stored = target.copying.copied;
@@ -96,7 +97,8 @@ impl<'a, 'b> Writer<'a, 'b> {
         };
         copying.on_committed(&committed);
         self.target.run.report(&Progress::Copying { entries: copied, total: copying.total });
-        (self.target.copying, self.bytes) = (copying, 0);
+        self.target.copying = copying;
+        self.bytes = 0;
         Ok(())
     }
 

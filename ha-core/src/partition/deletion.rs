@@ -42,10 +42,11 @@ pub(crate) enum Survey {
 
 impl Survey {
     pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Self, Error> {
-        let (keys, lineage) = (Keys::new(name), reading.shared().lineage());
+        let keys = Keys::new(name);
+        let lineage = reading.shared().lineage();
         let plan = reading.one(&keys.plan).await?;
-        let (mut guards, mut entries) =
-            (vec![as_read(keys.plan, plan.as_ref())], Vec::from_iter(plan.clone()));
+        let mut guards = vec![as_read(keys.plan, plan.as_ref())];
+        let mut entries = Vec::from_iter(plan.clone());
         for office in offices(name) {
             let tenure = reading.one(&office.tenure).await?;
             guards.extend([Guard::Absent(office.leader), as_read(office.tenure, tenure.as_ref())]);
@@ -86,7 +87,8 @@ impl Survey {
         let keys = Keys::new(name);
         // An acknowledgement is created only while its member entry exists, and may outlast it. So
         // this order misses no member.
-        let (members, acks) = (reading.all(&keys.members).await?, reading.all(&keys.acks).await?);
+        let members = reading.all(&keys.members).await?;
+        let acks = reading.all(&keys.acks).await?;
         let acks: BTreeSet<&Name> = acks.iter().map(|ack| ack.key().name()).collect();
         let mut nodes: BTreeSet<String> =
             members.iter().map(|member| node_of(member.key().name(), member.value())).collect();

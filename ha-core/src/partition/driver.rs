@@ -125,7 +125,8 @@ impl Driver for OwnerState {
     type Callers = OwnerCallers;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let (callers, shared) = (&engine.callers, engine.shared());
+        let callers = &engine.callers;
+        let shared = engine.shared();
         match delivery {
             Delivery::Start(start) => match life.filter(|life| life.is_valid()) {
                 Some(life) => offer(engine, life, start),
@@ -156,7 +157,8 @@ impl Driver for OwnerState {
 /// Makes the grant of a partition, and offers the partition to the service.
 fn offer(engine: &Arc<Engine<OwnerState>>, life: &Arc<Lifetime>, start: Start) {
     let Start { partition, name: own_name, token, member, drains_at_shutdown } = start;
-    let (callers, name) = (&engine.callers, engine.name());
+    let callers = &engine.callers;
+    let name = engine.name();
     let grant =
         Grant::numbered("partition", name.clone(), token, (Guard::Held(member), None), Arc::clone(life));
     let grant = if drains_at_shutdown { grant.lasting().let_finish() } else { grant };
@@ -240,8 +242,10 @@ async fn campaign_and_assign(
     policy: &Policy,
     mut planner: PlannerThread,
 ) {
-    let (shared, name) = (assignor.shared(), assignor.name().as_str());
-    let (runtime, retries) = (shared.runtime(), Retries::new(shared, "partitions", name));
+    let shared = assignor.shared();
+    let name = assignor.name().as_str();
+    let runtime = shared.runtime();
+    let retries = Retries::new(shared, "partitions", name);
     loop {
         planner.until_idle().await;
         let leadership = match election.campaign().await {
@@ -265,7 +269,8 @@ async fn campaign_and_assign(
         };
         drop(depose);
         if let Some(cause) = &failure {
-            let (partitions, reason) = (Visible(name), Visible(cause));
+            let partitions = Visible(name);
+            let reason = Visible(cause);
             log::error!(%partitions, %reason, "the planner has failed; this member resigns as assignor");
             shared.emit(Event::PlannerFailed { name: name.to_owned(), cause: cause.clone() });
         }
@@ -285,13 +290,17 @@ async fn answer_questions(assignor: &Arc<Engine<Assignor>>, planner: &mut Planne
             assignor.callers.wait_for(assignor.shared(), |latest| latest.update_quietly(Option::take));
         let (number, problem) = question.await?;
         // Without a member, as while the last one shuts down, no plan can place anything.
-        let (has_members, names) = (!problem.seats().is_empty(), problem.shared_names());
+        let has_members = !problem.seats().is_empty();
+        let names = problem.shared_names();
         let plan = match planner.plan(problem).await {
             Ok(plan) => plan,
             Err(cause) => return Some(cause),
         };
-        if let Some(first) = plan.unplaced().first().filter(|_| has_members) {
-            let (count, reason) = (plan.unplaced().len(), first.reason);
+        if let Some(first) = plan.unplaced().first()
+            && has_members
+        {
+            let count = plan.unplaced().len();
+            let reason = first.reason;
             let name = names.get(first.partition as usize).map(Name::as_str);
             log::warn!(
                 count,

@@ -60,7 +60,8 @@ impl Holding {
     /// Returns `None` if the profile in `record` is unreadable.
     fn new(record: Assigned) -> Option<Self> {
         let member: MemberRecord = serde_json::from_slice(&record.profile).ok()?;
-        let (node, address) = (member.node().to_owned(), member.address().map(str::to_owned));
+        let node = member.node().to_owned();
+        let address = member.address().map(str::to_owned);
         Some(Self { node, address, record: Arc::new(record) })
     }
 
@@ -411,9 +412,11 @@ impl LayoutObserver {
 
     /// Decodes the records of the view. The partitions of an unreadable one count as unowned.
     fn decode_records(&mut self) {
-        let (before, mut budget) = (std::mem::take(&mut self.holdings), Budget::default());
+        let before = std::mem::take(&mut self.holdings);
+        let mut budget = Budget::default();
         let decode = |entry: &Entry| {
-            let (member, record) = (entry.key().name(), budget.assigned(entry).ok()?);
+            let member = entry.key().name();
+            let record = budget.assigned(entry).ok()?;
             let holding = match before.get(member) {
                 Some(holding) if *holding.record == record => Arc::clone(holding),
                 _ => {

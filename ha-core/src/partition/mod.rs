@@ -195,7 +195,8 @@ impl Partitions {
     /// Sets how long a revoked partition may take to stop, and what happens if it takes longer.
     /// Default: [`DRAIN`](Self::DRAIN), then [`Wait`](DrainPolicy::Wait).
     pub fn drain(mut self, within: Duration, overdue: DrainPolicy) -> Self {
-        (self.policy.drain, self.policy.overdue) = (within, overdue);
+        self.policy.drain = within;
+        self.policy.overdue = overdue;
         self
     }
 
@@ -330,7 +331,8 @@ impl Partitions {
         let membership = self.group.join(self.profile.clone()).await?;
         self.group.linger(self.options.drains_at_shutdown);
         self.engine.request(Request::Begin(self.options.clone()));
-        let (scheme, stop) = (self.options.scheme, CancellationToken::new());
+        let scheme = self.options.scheme;
+        let stop = CancellationToken::new();
         driver::run_for_assignor(
             &self.shared,
             &self.name,
@@ -481,7 +483,8 @@ impl Partitions {
     /// Refuses a count in a named set, and one below that of all members, which is probably a
     /// mistake. If the store cannot be read now, the member may join.
     async fn refuse_wrong_count(&self) -> Result<(), Error> {
-        let (keys, reading) = (Keys::new(&self.name), Reading::begin(&self.shared));
+        let keys = Keys::new(&self.name);
+        let reading = Reading::begin(&self.shared);
         let Ok(Some(entry)) = reading.one(&keys.plan).await else { return Ok(()) };
         let plan = decode_plan(&entry)?;
         if plan.scheme == Scheme::Named {
@@ -490,11 +493,14 @@ impl Partitions {
         if self.options.shrinks || plan.count <= self.options.count {
             return Ok(());
         }
-        let (acks, mut budget) = (reading.all(&keys.acks).await.unwrap_or_default(), Budget::default());
+        let acks = reading.all(&keys.acks).await.unwrap_or_default();
+        let mut budget = Budget::default();
         let acks = acks.iter().filter_map(|entry| budget.ack(entry));
         let fewest = acks.filter(|ack| ack.scheme == Scheme::Numbered).map(|ack| ack.count).min();
         if self.options.count >= plan.known_to_all().max(fewest.unwrap_or(0)) {
-            let (partitions, there, asked) = (Visible(&self.name), plan.count, self.options.count);
+            let partitions = Visible(&self.name);
+            let there = plan.count;
+            let asked = self.options.count;
             log::warn!(%partitions, there, asked, "this member runs fewer partitions than there are");
             return Ok(());
         }
@@ -512,7 +518,8 @@ impl Partitions {
     fn follow_membership(&self) {
         // This comes first, because the owner may answer the first `Gone` at once.
         self.engine.callers.set_on_ceased(self.group.tell_ceased());
-        let (weak, ceased) = (Arc::downgrade(&self.engine), self.group.tell_ceased());
+        let weak = Arc::downgrade(&self.engine);
+        let ceased = self.group.tell_ceased();
         self.group.follow(move |presence| match (weak.upgrade(), presence) {
             (Some(engine), Presence::Entered(stamp)) => engine.request(Request::Entered(stamp)),
             (Some(engine), Presence::Gone(stamp)) => {

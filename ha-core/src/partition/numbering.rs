@@ -51,8 +51,10 @@ pub(super) struct Comparison {
 impl Numbering {
     pub(super) fn load(entries: &[Entry]) -> Result<Self, Error> {
         let mut numbering = Self::default();
-        for entry in entries.iter().filter(|_| !planted(Bug::NumbersForgotten)) {
-            let (name, numbered) = (entry.key().name(), Numbered::decode(entry)?);
+        let entries = if planted(Bug::NumbersForgotten) { &[] } else { entries };
+        for entry in entries {
+            let name = entry.key().name();
+            let numbered = Numbered::decode(entry)?;
             if numbering.by_number.insert(numbered.number, name.clone()).is_some() {
                 return Err(corrupt(entry));
             }
@@ -72,9 +74,11 @@ impl Numbering {
 
     /// Walks through both in the order of their names.
     pub(super) fn compare(&self, list: &View) -> Comparison {
-        let (mut found, mut stored) = (Comparison::default(), self.by_name.iter().peekable());
+        let mut found = Comparison::default();
+        let mut stored = self.by_name.iter().peekable();
         for entry in list.entries() {
-            let (name, added) = (entry.key().name(), entry.created().as_u64());
+            let name = entry.key().name();
+            let added = entry.created().as_u64();
             while let Some((_, gone)) = stored.next_if(|(other, _)| *other < name) {
                 found.removed.push(gone.numbered.number);
             }

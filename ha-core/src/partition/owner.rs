@@ -232,7 +232,8 @@ impl Machine for OwnerState {
     type Delivery = Delivery;
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
-        let (now, must_compare) = (context.now, self.needs_comparison(&input));
+        let now = context.now;
+        let must_compare = self.needs_comparison(&input);
         self.session.apply(&input);
         match input {
             Input::Request(request) => self.on_request(request, now, out),
@@ -296,10 +297,8 @@ impl Machine for OwnerState {
     }
 
     fn next_wake(&self) -> Option<Instant> {
-        self.session
-            .retry_at()
-            .or(self.session.hold_until().filter(|_| self.member.is_some()))
-            .or(self.settles_at)
+        let hold_until = if self.member.is_some() { self.session.hold_until() } else { None };
+        self.session.retry_at().or(hold_until).or(self.settles_at)
     }
 
     fn is_idle(&self) -> bool {
@@ -611,7 +610,8 @@ impl OwnerState {
     /// Lists the partitions that have yet to stop and the void grants. Returns `None` if the
     /// assignor would learn nothing that `stored` lacks.
     fn answer_to_record(&self, stored: &Ack) -> Option<Ack> {
-        let (record, void) = (self.record.latest.as_ref()?, &self.record.void);
+        let record = self.record.latest.as_ref()?;
+        let void = &self.record.void;
         let has_new_names = !record.names.is_empty() && record.granted.iter().any(|it| it.token > stored.seq);
         if record.revoked.is_empty() && void.is_empty() && !has_new_names {
             return None;
@@ -703,7 +703,10 @@ impl OwnerState {
     // Watches -------------------------------------------------------------------------------------
 
     fn read_record_view(&mut self, out: &mut Outputs) {
-        let Some(member) = self.member.as_ref().filter(|_| self.record_view.is_known()) else { return };
+        if !self.record_view.is_known() {
+            return;
+        }
+        let Some(member) = &self.member else { return };
         let name = member.key().name();
         let entry = self.record_view.get(&self.keys.assigned.key(name.clone()));
         self.record.on_read(name, entry, self.record_view.revision(), &self.runs, out);
@@ -714,7 +717,8 @@ impl OwnerState {
         if planted(Bug::DeletedAckUnseen) {
             return;
         }
-        let (OwnAck::Stored { stamp, .. }, view) = (&self.ack, &self.ack_view) else { return };
+        let OwnAck::Stored { stamp, .. } = &self.ack else { return };
+        let view = &self.ack_view;
         let is_gone = view.get(stamp.key()).is_none_or(|entry| !entry.stamp().is_same_incarnation(stamp));
         if is_gone && view.is_known() && view.revision() >= stamp.modified() {
             self.reconciler.request_scan();
@@ -725,7 +729,9 @@ impl OwnerState {
 
     fn on_session_down(&mut self, out: &mut Outputs) {
         self.runs.end_all(LossReason::SessionLost, out);
-        (self.member, self.watched, self.ack) = (None, None, OwnAck::Absent);
+        self.member = None;
+        self.watched = None;
+        self.ack = OwnAck::Absent;
         self.reset_views();
         self.settings.has_rejoined |= self.record.seq() > 0;
         self.gone.clear();
@@ -765,7 +771,8 @@ impl OwnerState {
 
     /// Finds the acknowledgement of the member, and deletes the other ones of this session.
     fn on_acks_scanned(&mut self, listing: &Listing, out: &mut Outputs) {
-        let (mut found, mut count) = (OwnAck::Absent, 0);
+        let mut found = OwnAck::Absent;
+        let mut count = 0;
         for entry in listing.entries().iter().take_while(|entry| self.session.owns(entry)) {
             count += 1;
             let stamp = entry.stamp().clone();

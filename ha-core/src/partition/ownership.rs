@@ -269,7 +269,8 @@ impl Drop for OwnedPartition {
         if self.engine.shared().is_forked() {
             return;
         }
-        let (partition, token) = (self.partition.id, self.number);
+        let partition = self.partition.id;
+        let token = self.number;
         self.engine.callers.end(self.engine.shared(), partition, token, LossReason::Released);
         self.engine.request(if self.restarts {
             Request::Restart { partition, token }

@@ -31,7 +31,8 @@ pub(super) struct PlannerThread {
 
 impl PlannerThread {
     pub(super) fn new(runtime: &Arc<dyn Runtime>, planner: &Arc<dyn Planner>, limit: Duration) -> Self {
-        let (runtime, planner) = (Arc::clone(runtime), Some(Arc::clone(planner)));
+        let runtime = Arc::clone(runtime);
+        let planner = Some(Arc::clone(planner));
         Self { runtime, planner, call: None, limit, backoff: Backoff::new(BACK_OFF.0, BACK_OFF.1) }
     }
 

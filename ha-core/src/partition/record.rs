@@ -247,8 +247,10 @@ impl Assigned {
         if from.number()? != FORMAT {
             return None;
         }
-        let (seq, keep_ms, drain_ms, evicted) =
-            (from.number()?, from.number()?, from.number()?, from.number()?);
+        let seq = from.number()?;
+        let keep_ms = from.number()?;
+        let drain_ms = from.number()?;
+        let evicted = from.number()?;
         let profile = from.bytes()?.to_vec();
         let mut record = Self { seq, profile, keep_ms, drain_ms, evicted: evicted != 0, ..Self::default() };
         // A few bytes can stand for all partitions, and a record can have thousands of sets. Each
@@ -337,11 +339,15 @@ impl Ack {
             NAMED_FORMAT => Scheme::Named,
             _ => return None,
         };
-        let (seq, restart_ms, count) = (from.number()?, from.number()?, from.small()?);
+        let seq = from.number()?;
+        let restart_ms = from.number()?;
+        let count = from.small()?;
         let mut set = || from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize));
-        let (except, void) = (set()?, set()?);
+        let except = set()?;
+        let void = set()?;
         let replaces = String::from_utf8(from.bytes()?.to_vec()).ok()?;
-        let (grown, shrinks) = (from.small().unwrap_or(count), from.number() == Some(1));
+        let grown = from.small().unwrap_or(count);
+        let shrinks = from.number() == Some(1);
         let has_rejoined = from.number() == Some(1);
         let stage = match from.number() {
             Some(1) => Stage::New,

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::record::KIND;
-use super::record::{Ack, Assigned, Budget, Keys, ListVersion, Numbered, Scheme, decode_json, decode_plan};
+use super::record::{
+    Ack, Assigned, Budget, Keys, ListVersion, Numbered, PlanRecord, Scheme, decode_json, decode_plan,
+};
 use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member, MemberRecord};
@@ -74,50 +76,76 @@ pub struct Assignment {
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<PartitionsInfo>, Error> {
     let keys = Keys::new(name);
-    let read_plan = || async { reading.one(&keys.plan).await?.as_ref().map(decode_plan).transpose() };
-    let plan = read_plan().await?;
-    let members = group::report::read(reading, KIND, name).await?.map(|group| group.members);
-    let has_count = plan.as_ref().is_some_and(|plan| plan.scheme == Scheme::Numbered);
-    let list = if has_count { Vec::new() } else { reading.all(&keys.names).await? };
-    if plan.is_none() && members.is_none() && list.is_empty() {
+    let plan = read_plan(reading, &keys).await?;
+    let group = group::report::read(reading, KIND, name).await?;
+    let planned_scheme = plan.as_ref().map(|plan| plan.scheme);
+    let list =
+        if planned_scheme == Some(Scheme::Numbered) { Vec::new() } else { reading.all(&keys.names).await? };
+    if plan.is_none() && group.is_none() && list.is_empty() {
         return Ok(None);
     }
-    let scheme =
-        if list.is_empty() { plan.as_ref().map(|it| it.scheme).unwrap_or_default() } else { Scheme::Named };
-    let assignor =
-        election::report::read_keys(reading, &scheme.election(name)).await?.and_then(|info| info.leader);
-    let (mut owners, mut budget) = (Vec::new(), Budget::default());
-    let members = members.unwrap_or_default();
-    let mut records = reading.all(&keys.assigned).await?;
+    let scheme = if list.is_empty() { planned_scheme.unwrap_or_default() } else { Scheme::Named };
+    let election = election::report::read_keys(reading, &scheme.election(name)).await?;
+    let members = group.map(|group| group.members).unwrap_or_default();
+    let records = reading.all(&keys.assigned).await?;
     let acks = reading.all(&keys.acks).await?;
-    let acks: BTreeMap<_, _> = acks.iter().map(|ack| (ack.key().name(), ack)).collect();
-    if members.is_empty() {
-        // No assignor is left to clear the records. A member that still drains has its
-        // acknowledgement.
-        records.retain(|record| acks.contains_key(record.key().name()));
-    }
-    for entry in records {
-        let ack = acks.get(entry.key().name()).copied();
-        owners.push(assignment(reading, &entry, ack, &members, &mut budget)?);
-    }
+    let mut budget = Budget::default();
+    let mut owners = assignments(reading, &records, &acks, &members, &mut budget)?;
     // A step since the first read may already have moved the stopped partitions.
-    if owners.iter().any(|owner| owner.stopped > 0) && read_plan().await? != plan {
-        owners.iter_mut().for_each(|owner| owner.stopped = 0);
+    if owners.iter().any(|owner| owner.stopped > 0) && read_plan(reading, &keys).await? != plan {
+        for owner in &mut owners {
+            owner.stopped = 0;
+        }
     }
-    owners.sort_by(|one, other| one.node.cmp(&other.node));
-    let granted = owners.iter().flat_map(|owner| &owner.assigned).map(|(partition, _)| partition);
-    let taken: BTreeSet<u32> =
-        granted.chain(owners.iter().flat_map(|owner| &owner.revoking)).copied().collect();
-    let mismatched =
-        acks.values().filter_map(|ack| budget.ack(ack)).filter(|ack| ack.scheme != scheme).count();
-    let (count, mismatched) = plan.map_or((0, 0), |plan| (plan.count, mismatched));
-    let unassigned = (0..count).filter(|partition| !taken.contains(partition)).collect();
-    let mut info = PartitionsInfo { count, assignor, members, owners, unassigned, named: None, mismatched };
+    let taken: BTreeSet<u32> = owners.iter().flat_map(Assignment::partitions).collect();
+    let count = plan.as_ref().map_or(0, |plan| plan.count);
+    let mut info = PartitionsInfo {
+        count,
+        assignor: election.and_then(|election| election.leader),
+        members,
+        owners,
+        unassigned: (0..count).filter(|partition| !taken.contains(partition)).collect(),
+        named: None,
+        mismatched: 0,
+    };
+    if plan.is_some() {
+        let schemes = acks.iter().filter_map(|entry| budget.ack(entry)).map(|ack| ack.scheme);
+        info.mismatched = schemes.filter(|of_member| *of_member != scheme).count();
+    }
     if scheme == Scheme::Named {
-        let version = reading.one(&keys.version).await?.as_ref().map(decode_json).transpose()?;
-        info.add_names(&list, version, &reading.all(&keys.numbers).await?, &taken)?;
+        let entry = reading.one(&keys.version).await?;
+        let version = entry.as_ref().map(decode_json).transpose()?;
+        let numbers = reading.all(&keys.numbers).await?;
+        info.add_names(&list, version, &numbers, &taken)?;
     }
     Ok(Some(info))
+}
+
+async fn read_plan(reading: &Reading, keys: &Keys) -> Result<Option<PlanRecord>, Error> {
+    let entry = reading.one(&keys.plan).await?;
+    entry.as_ref().map(decode_plan).transpose()
+}
+
+/// The assignment in each of the `records`, ordered by node.
+fn assignments(
+    reading: &Reading,
+    records: &[Entry],
+    acks: &[Entry],
+    members: &[Member],
+    budget: &mut Budget,
+) -> Result<Vec<Assignment>, Error> {
+    let acks: BTreeMap<&Name, &Entry> = acks.iter().map(|ack| (ack.key().name(), ack)).collect();
+    let mut owners = Vec::new();
+    for record in records {
+        let ack = acks.get(record.key().name()).copied();
+        // Without members, no assignor is left to clear the records. One that still drains has its
+        // acknowledgement.
+        if ack.is_some() || !members.is_empty() {
+            owners.push(assignment(reading, record, ack, members, budget)?);
+        }
+    }
+    owners.sort_by(|one, other| one.node.cmp(&other.node));
+    Ok(owners)
 }
 
 fn assignment(
@@ -134,7 +162,8 @@ fn assignment(
             .because("the profile in this record is unreadable, so its node is unknown")
             .with_source(error)
     })?;
-    let live = ack.is_some() && members.binary_search_by(|it| it.node.as_str().cmp(member.node())).is_ok();
+    let is_member = members.binary_search_by(|other| other.node.as_str().cmp(member.node())).is_ok();
+    let live = is_member && ack.is_some();
     let stopped = ack.and_then(|ack| budget.ack(ack)).map_or(0, |ack| count_stopped(&record, &ack));
     let mut assigned: Vec<_> =
         record.grants().map(|(partition, token)| (partition, reading.token(token))).collect();
@@ -142,6 +171,14 @@ fn assignment(
     assigned.sort_unstable();
     revoking.sort_unstable();
     Ok(Assignment { node: member.node().into(), assigned, revoking, standby: record.standby, live, stopped })
+}
+
+impl Assignment {
+    /// The partitions that the node is granted, and those that it has yet to stop.
+    fn partitions(&self) -> impl Iterator<Item = u32> {
+        let granted = self.assigned.iter().map(|(partition, _)| partition);
+        granted.chain(&self.revoking).copied()
+    }
 }
 
 impl PartitionsInfo {
@@ -154,15 +191,23 @@ impl PartitionsInfo {
         taken: &BTreeSet<u32>,
     ) -> Result<(), Error> {
         let mut unassigned: BTreeSet<&Name> = list.iter().map(|entry| entry.key().name()).collect();
-        let (mut names, mut count) = (BTreeMap::new(), list.len());
+        let mut names = BTreeMap::new();
+        let mut count = list.len();
         for entry in numbers {
-            let (name, number) = (entry.key().name(), Numbered::decode(entry)?.number);
-            if taken.contains(&number) {
-                count += usize::from(!unassigned.remove(name));
-            } else if !unassigned.contains(name) {
-                continue;
+            let name = entry.key().name();
+            let number = Numbered::decode(entry)?.number;
+            let is_listed = unassigned.contains(name);
+            let is_taken = taken.contains(&number);
+            if is_taken {
+                unassigned.remove(name);
             }
-            names.insert(number, name.to_string());
+            if is_taken && !is_listed {
+                // The name was removed, and its work has not ended.
+                count += 1;
+            }
+            if is_taken || is_listed {
+                names.insert(number, name.to_string());
+            }
         }
         self.count = count.try_into().unwrap_or(u32::MAX);
         self.unassigned.retain(|number| names.contains_key(number));
@@ -176,7 +221,11 @@ impl PartitionsInfo {
     }
 }
 
+/// How many partitions of `record` the member has released or refused.
 fn count_stopped(record: &Assigned, ack: &Ack) -> usize {
-    let released = record.revoked.iter().flat_map(|it| it.set.iter().filter(|at| ack.covers(**at, it.step)));
-    released.count() + record.grants().filter(|(partition, token)| ack.refuses(*partition, *token)).count()
+    let mut stopped = record.grants().filter(|(partition, token)| ack.refuses(*partition, *token)).count();
+    for revoked in &record.revoked {
+        stopped += revoked.set.iter().filter(|partition| ack.covers(**partition, revoked.step)).count();
+    }
+    stopped
 }

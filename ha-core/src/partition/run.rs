@@ -148,7 +148,8 @@ impl Partitions {
         after_failure: Option<Duration>,
         mut work: impl FnMut(Partition, Grant) -> Fut,
     ) -> Error {
-        let (shared, after_return) = (&*self.shared, self.restart_after);
+        let shared = &*self.shared;
+        let after_return = self.restart_after;
         let supervisor = Supervisor { shared, after_return, after_failure, pauses: Mutex::default() };
         self.drive(|owned| {
             let work = contain(|| work(owned.partition(), owned.grant())).map(Contained::new);
@@ -221,7 +222,8 @@ impl Supervisor<'_> {
     async fn supervise(&self, attempt: Attempt<impl Future<Output = Result<(), Failure>>>) {
         let Attempt { work, owned } = attempt;
         let runtime = self.shared.runtime();
-        let (began, backoff) = (runtime.now(), lock(&self.pauses).remove(&owned.id()));
+        let began = runtime.now();
+        let backoff = lock(&self.pauses).remove(&owned.id());
         let end = match work {
             Ok(work) => self.guarded(&owned, work).await,
             Err(panic) => End::Panicked(panic),
@@ -240,7 +242,10 @@ impl Supervisor<'_> {
         };
         let longest = first.max(LONGEST_PAUSE);
         let has_lasted = runtime.now().saturating_since(began) >= longest;
-        let mut backoff = backoff.filter(|_| !has_lasted).unwrap_or_else(|| Backoff::new(first, longest));
+        let mut backoff = match backoff {
+            Some(backoff) if !has_lasted => backoff,
+            _ => Backoff::new(first, longest),
+        };
         let pause = runtime.sleep_until(runtime.now() + backoff.pause(runtime.random()));
         tokio::select! {
             biased;
@@ -277,7 +282,9 @@ impl Supervisor<'_> {
     }
 
     fn report(&self, owned: &OwnedPartition, end: &End, restarts: bool) {
-        let (name, partition, token) = (owned.name(), owned.id(), owned.token());
+        let name = owned.name();
+        let partition = owned.id();
+        let token = owned.token();
         let what = match (end, restarts) {
             (End::Failed(failure), _) => {
                 &format!("has failed, and restarts after a pause: {}", Visible(failure.reason()))
@@ -291,7 +298,8 @@ impl Supervisor<'_> {
             }
         };
         let handle = owned.partition();
-        let (partitions, called) = (Visible(name), Visible(handle.name()));
+        let partitions = Visible(name);
+        let called = Visible(handle.name());
         log::warn!(%partitions, partition, name = %called, %token, "the work of a partition {what}");
         let panicked = matches!(end, End::Panicked(_));
         self.shared.emit(Event::PartitionWorkEnded { name: name.into(), partition, token, panicked });

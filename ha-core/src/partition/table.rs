@@ -236,7 +236,8 @@ impl Table {
     /// Makes this a named set for good, with room for all numbers that names have.
     pub(super) fn use_names(&mut self) {
         self.plan_changed |= self.plan.scheme != Scheme::Named;
-        (self.plan.scheme, self.plan.grown) = (Scheme::Named, None);
+        self.plan.scheme = Scheme::Named;
+        self.plan.grown = None;
         self.resize(self.numbering.count());
     }
 
@@ -306,7 +307,8 @@ impl Table {
     /// plan entry, and writes the touched records. It deletes the empty records of dead holders.
     pub(super) fn write(&mut self, leader: Guard, keys: &Keys, is_dead: impl Fn(&Holder) -> bool) -> Write {
         let seq = self.next_seq();
-        (self.plan.seq, self.plan_changed) = (seq, false);
+        self.plan.seq = seq;
+        self.plan_changed = false;
         let mut txn = self.write_plan(leader, keys);
         let mut records = Vec::new();
         for index in std::mem::take(&mut self.touched) {
@@ -389,7 +391,9 @@ impl Holder {
     fn load(&mut self, record: &Assigned, stamp: Stamp) {
         self.stamp = Some(stamp);
         self.set_profile(&record.profile);
-        (self.keep_ms, self.drain_ms, self.evicted) = (record.keep_ms, record.drain_ms, record.evicted);
+        self.keep_ms = record.keep_ms;
+        self.drain_ms = record.drain_ms;
+        self.evicted = record.evicted;
         self.standby.clone_from(&record.standby);
         self.names.clone_from(&record.names);
     }

@@ -56,7 +56,7 @@ impl StoreClock {
 
     /// Takes in the answer. Returns whether it shows that the clock has jumped ahead.
     pub(super) fn on_answer(&mut self, reading: Option<&ClockReading>, now: Instant) -> bool {
-        let (Some(asked), Some(reading)) = (self.asked.take(), reading) else {
+        let Some((asked, reading)) = self.asked.take().zip(reading) else {
             self.failed = Some(now);
             return false;
         };
@@ -118,7 +118,8 @@ pub(crate) fn read_clock<D: Driver>(
     life: Option<&Arc<Lifetime>>,
     answer: fn(Option<ClockReading>) -> D::Request,
 ) {
-    let Some(life) = life.filter(|_| engine.shared().capabilities().has_clock).cloned() else {
+    let life = if engine.shared().capabilities().has_clock { life.cloned() } else { None };
+    let Some(life) = life else {
         return engine.request(answer(None));
     };
     let reader = Arc::clone(engine);

@@ -159,12 +159,16 @@ impl Ledger {
     /// Drops the copy. After a rollback, the same ids can mean other batches.
     pub(crate) fn forget(&mut self) {
         self.forget_uses();
-        (self.times, self.current_at) = (None, None);
+        self.times = None;
+        self.current_at = None;
     }
 
     fn forget_uses(&mut self) {
-        (self.stamp, self.uses, self.unused) = (None, Uses::default(), None);
-        (self.is_undated, self.dating) = (false, None);
+        self.stamp = None;
+        self.uses = Uses::default();
+        self.unused = None;
+        self.is_undated = false;
+        self.dating = None;
     }
 
     /// Takes in the [`page`](Self::page) as it has just arrived from the store.
@@ -181,7 +185,10 @@ impl Ledger {
     /// Takes in the view of a watch, which may lag. `is_change` says that the watch has reported a
     /// write as it happened. Returns whether the view has the ledger.
     pub(crate) fn observe_watched(&mut self, view: &View, is_change: bool, now: Instant) -> bool {
-        let Some(entry) = view.get(&self.key).filter(|_| view.is_known()) else { return false };
+        if !view.is_known() {
+            return false;
+        }
+        let Some(entry) = view.get(&self.key) else { return false };
         self.adopt(entry, !is_change && self.is_late(now), now);
         let known = self.times.as_ref().map(|(stamp, _)| stamp.modified());
         if let Some(newer) = view.get(&times_key(&self.key)).filter(|it| Some(it.stamp().modified()) > known)
@@ -206,14 +213,17 @@ impl Ledger {
         let mut uses = Uses::decode(entry.value(), micros(now)).unwrap_or_default();
         for batch in &mut uses.batches {
             if let Some(known) = self.uses.batches.iter().find(|known| known.id == batch.id) {
-                (batch.begun, batch.is_undated) = (batch.begun.min(known.begun), known.is_undated);
+                batch.begun = batch.begun.min(known.begun);
+                batch.is_undated = known.is_undated;
             } else {
                 batch.is_undated = is_late;
                 self.is_undated |= is_late;
             }
         }
         uses.batches.sort_by_key(|batch| batch.begun);
-        (self.stamp, self.uses, self.save_at) = (Some(entry.stamp().clone()), uses, now + SAVE_AFTER);
+        self.stamp = Some(entry.stamp().clone());
+        self.uses = uses;
+        self.save_at = now + SAVE_AFTER;
     }
 
     // The store's clock ---------------------------------------------------------------------------
@@ -245,17 +255,19 @@ impl Ledger {
     pub(crate) fn on_clock(&mut self, reading: Option<&ClockReading>, now: Instant) {
         self.has_jumped |= self.clock.on_answer(reading, now);
         let Some(times) = self.dating.take() else { return };
-        let Some(sample) = self.clock.latest().filter(|_| reading.is_some()) else {
+        let sample = if reading.is_some() { self.clock.latest() } else { None };
+        let Some(sample) = sample else {
             self.is_undated = true;
             return;
         };
         let is_usable = self.is_comparable(&times, sample);
         for batch in &mut self.uses.batches {
-            let stored = times.begun.get(&batch.id).filter(|_| is_usable);
+            let stored = if is_usable { times.begun.get(&batch.id) } else { None };
             // A much later time shows that the clock has gone back.
             let latest = sample.time_of_uses(batch.begun).saturating_add(sample.tolerance());
             if let Some(stored) = stored.filter(|stored| **stored <= latest) {
-                (batch.begun, batch.is_undated) = (batch.begun.min(sample.own_time_by(*stored)), false);
+                batch.begun = batch.begun.min(sample.own_time_by(*stored));
+                batch.is_undated = false;
             } else if batch.is_undated {
                 self.save_at = now;
             }
@@ -265,7 +277,8 @@ impl Ledger {
 
     /// The stored times, if they were written together with this incarnation of the ledger.
     fn stored_times(&self) -> Option<&Times> {
-        let (ledger, (stamp, times)) = (self.stamp.as_ref()?, self.times.as_ref()?);
+        let ledger = self.stamp.as_ref()?;
+        let (stamp, times) = self.times.as_ref()?;
         belong_together(ledger, stamp).then_some(times)
     }
 
@@ -338,7 +351,7 @@ impl Ledger {
         let mut uses = Uses { last_id: self.uses.last_id, batches };
         uses.merge_down_to(BATCHES - 1);
         let id = rate.map(|_| uses.add(count, span, micros(now + self.grace)));
-        let sample = self.clock.fresh(now).filter(|_| !uses.batches.is_empty());
+        let sample = if uses.batches.is_empty() { None } else { self.clock.fresh(now) };
         let times = sample.map(|sample| self.times_for(&uses, sample));
         let mut operations = vec![write(self.key.clone(), self.stamp(), uses.encode(micros(now)).into())];
         if let Some(times) = &times {
@@ -351,15 +364,19 @@ impl Ledger {
     /// Takes in the answer to a write that was applied. `stamps` begins with those of its
     /// operations. Returns whether its uses may begin now.
     pub(crate) fn on_charged(&mut self, charge: Charge, stamps: &[Option<Stamp>], now: Instant) -> bool {
-        let [stamp, of_times] = [0, 1].map(|at| stamps.get(at).cloned().flatten());
+        let stamp = stamps.first().cloned().flatten();
+        let of_times = stamps.get(1).cloned().flatten();
         if let Some(times) = charge.times {
-            (self.times, self.has_jumped) = (of_times.map(|stamp| (stamp, times)), false);
+            self.times = of_times.map(|stamp| (stamp, times));
+            self.has_jumped = false;
         }
         self.current_at = Some(now);
         let took = now.saturating_since(charge.sent);
         let is_in_time = charge.id.is_none() || took <= self.grace;
-        (self.stamp, self.uses, self.save_at) = (stamp, charge.uses, now + SAVE_AFTER);
-        self.unused = charge.id.filter(|_| !is_in_time);
+        self.stamp = stamp;
+        self.uses = charge.uses;
+        self.save_at = now + SAVE_AFTER;
+        self.unused = if is_in_time { None } else { charge.id };
         // One stall of the store must not make the next uses count for much longer.
         self.grace = (took * 3).clamp(self.grace * 3 / 4, self.grace * 4).max(self.grace_min);
         if planted(Bug::LateUseHandedOut) {
@@ -415,7 +432,8 @@ impl Uses {
         while self.batches.len() > most {
             let at = (1..self.batches.len()).min_by_key(|at| loss(&self.batches[at - 1], &self.batches[*at]));
             let Some(at) = at else { return };
-            let (younger, older) = (self.batches.remove(at), self.batches.remove(at - 1));
+            let younger = self.batches.remove(at);
+            let older = self.batches.remove(at - 1);
             self.add(older.count.saturating_add(younger.count), older.span.max(younger.span), younger.begun);
         }
     }
@@ -442,7 +460,9 @@ impl Uses {
         }
         let mut uses = Self { last_id: reader.number()?, batches: Vec::new() };
         while !reader.is_empty() && uses.batches.len() < BATCHES {
-            let (id, count, span) = (reader.number()?, reader.small()?, reader.number()?.try_into().ok()?);
+            let id = reader.number()?;
+            let count = reader.small()?;
+            let span = reader.number()?.try_into().ok()?;
             let begun = now.checked_sub(reader.signed()?)?;
             uses.batches.push(Batch { id, count, span, begun, is_undated: false });
         }

@@ -150,7 +150,8 @@ impl RateLimit {
     /// # Cancel safety
     /// The uses may or may not be deleted.
     pub async fn reset(&self) -> Result<(), Error> {
-        let (shared, key) = (self.engine.shared(), key(self.engine.name()));
+        let shared = self.engine.shared();
+        let key = key(self.engine.name());
         let entries = Reading::begin(shared).all(key.collection()).await?;
         if !entries.is_empty() {
             let txn = entries.iter().fold(Txn::new(), |txn, entry| txn.delete(entry.stamp().clone()));

@@ -25,7 +25,7 @@ pub(crate) fn convert(entry: &Entry, records: &[Entry], now: Option<&ClockReadin
         return entry.value().clone();
     }
     let is_ledger = |other: &Entry| other != entry && belong_together(other.stamp(), entry.stamp());
-    let times = Times::decode(entry.value()).filter(|_| records.iter().any(is_ledger));
+    let times = if records.iter().any(is_ledger) { Times::decode(entry.value()) } else { None };
     match times.zip(now).filter(|(times, now)| times.clock == now.clock()) {
         Some((times, now)) => shifted(times, IN_TRANSIT, -whole_micros(now.time())),
         None => shifted(Times::default(), IN_TRANSIT, 0),

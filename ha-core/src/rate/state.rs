@@ -137,7 +137,8 @@ impl Machine for State {
             }
             Input::SessionDown => {
                 self.pending.clear();
-                (self.watch, self.must_read) = (None, true);
+                self.watch = None;
+                self.must_read = true;
             }
             Input::SessionUp { .. } | Input::Closing | Input::Tick => {}
         }
@@ -187,7 +188,8 @@ impl State {
         match listing {
             Ok(listing) => {
                 self.ledger.observe(listing.entries(), now);
-                (self.must_read, self.has_new_try) = (false, false);
+                self.must_read = false;
+                self.has_new_try = false;
             }
             Err(error) => self.on_failed(&error, now, out),
         }
@@ -291,7 +293,8 @@ impl State {
     }
 
     fn report(&mut self, full: Option<Full>, out: &mut Outputs) {
-        if std::mem::replace(&mut self.full, full) != full {
+        if self.full != full {
+            self.full = full;
             out.push(Output::Deliver(Delivery::Full(full)));
         }
     }

@@ -58,7 +58,7 @@ impl Reading {
             .fetch_max(self.shared().life().map_or(0, |life| life.token_base()), Ordering::Relaxed);
         let listing = self.client.list(collection.clone(), page).await?;
         self.revision.fetch_max(listing.revision().as_u64(), Ordering::Relaxed);
-        let last = listing.entries().last().filter(|_| listing.has_more());
+        let last = if listing.has_more() { listing.entries().last() } else { None };
         Ok(Paged { next: last.map(|last| last.key().name().to_string()), items: listing.into_entries() })
     }
 
@@ -67,7 +67,8 @@ impl Reading {
     }
 
     pub(crate) async fn all(&self, collection: &Collection) -> Result<Vec<Entry>, Error> {
-        let (mut entries, mut page) = (Vec::new(), Page::by_name(Page::MAX_LIMIT));
+        let mut entries = Vec::new();
+        let mut page = Page::by_name(Page::MAX_LIMIT);
         loop {
             let Paged { items, next } = self.page(collection, page).await?;
             entries.extend(items);
@@ -123,7 +124,8 @@ impl Reading {
     /// The processes of all nodes.
     pub(crate) async fn processes(&self) -> Result<&[ProcessInfo], Error> {
         let read = async {
-            let (mut processes, mut page) = (Vec::new(), Kind::Node.first_page());
+            let mut processes = Vec::new();
+            let mut page = Kind::Node.first_page();
             while let Some(nodes) = self.names(&mut page).await? {
                 processes
                     .extend(each(&nodes, |node| Box::pin(self.process(node))).await?.into_iter().flatten());
@@ -165,8 +167,8 @@ impl Reading {
     }
 
     pub(crate) fn report<T>(&self, found: T) -> Report<T> {
-        let (revision, generation) =
-            (self.revision.load(Ordering::Relaxed), self.shared().lineage().generation());
+        let revision = self.revision.load(Ordering::Relaxed);
+        let generation = self.shared().lineage().generation();
         Report {
             format: 1,
             as_of: AsOf { time: self.began, revision, generation },

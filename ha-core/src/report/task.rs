@@ -106,9 +106,14 @@ pub(crate) async fn keep_current(
             .because("this coordinator is an observer and can only read; connect without `observer()`"));
     }
     shared.refuse_fork(OPERATION, shared.identity().node.as_str())?;
-    let (mut changes, mut events, runtime) = (pin!(changes), shared.subscribe(), shared.runtime());
+    let mut changes = pin!(changes);
+    let mut events = shared.subscribe();
+    let runtime = shared.runtime();
     // `stored` is the last report that was written, with the session and the history that have it.
-    let (mut report, mut stored, mut due, mut has_ended) = (Vec::new(), None, None, false);
+    let mut report = Vec::new();
+    let mut stored = None;
+    let mut due = None;
+    let mut has_ended = false;
     loop {
         tokio::select! {
             biased;
@@ -126,7 +131,7 @@ pub(crate) async fn keep_current(
                     written = write(shared, &report) => written,
                 };
                 let written = written.inspect_err(|error| log::debug!(%error, "cannot store the report on tasks"));
-                stored = wanted.filter(|_| matches!(written, Ok(true)));
+                stored = if matches!(written, Ok(true)) { wanted } else { None };
                 if stored.is_some() {
                     continue;
                 }
@@ -157,7 +162,8 @@ fn dated(mut tasks: Vec<TaskInfo>, before: &[TaskInfo], now: Timestamp) -> Vec<T
 /// Returns false if the write has to be repeated. It compares what it has read, so a late write
 /// cannot replace a newer report.
 async fn write(shared: &Arc<Shared>, tasks: &[TaskInfo]) -> Result<bool, Error> {
-    let (client, key) = (Client::of(shared), key(&shared.identity().node));
+    let client = Client::of(shared);
+    let key = key(&shared.identity().node);
     let session = client.life(OPERATION)?.session().id().clone();
     let (txn, is_whole) = match Reading::begin(shared).one(&key).await? {
         None => (Txn::new().create_owned(key, encode(tasks), Naming::Reusable), true),

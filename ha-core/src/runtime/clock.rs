@@ -113,7 +113,8 @@ impl Timer {
     /// timer.
     #[cfg(all(target_os = "linux", not(ha_portable)))]
     pub(super) fn task(self: &Arc<Self>) -> impl Future<Output = std::io::Result<()>> + Send + use<> {
-        let (timer, earlier) = (Arc::downgrade(self), Arc::clone(&self.earlier));
+        let timer = Arc::downgrade(self);
+        let earlier = Arc::clone(&self.earlier);
         let closing = CloseOnDrop(Weak::clone(&timer));
         async move {
             let _closing = closing;
@@ -135,7 +136,8 @@ impl Timer {
     #[cfg(any(not(target_os = "linux"), ha_portable))]
     #[expect(clippy::disallowed_methods, reason = "this is where time is waited for")]
     pub(super) fn task(self: &Arc<Self>) -> impl Future<Output = std::io::Result<()>> + Send + use<> {
-        let (timer, earlier) = (Arc::downgrade(self), Arc::clone(&self.earlier));
+        let timer = Arc::downgrade(self);
+        let earlier = Arc::clone(&self.earlier);
         let closing = CloseOnDrop(Weak::clone(&timer));
         async move {
             let _closing = closing;

@@ -126,7 +126,8 @@ impl IoThread {
                 .with_source(error)
         };
         let build = || tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(fail);
-        let (io, watchdog) = (build()?, build()?);
+        let io = build()?;
+        let watchdog = build()?;
         let mut runtime = TokioRuntime::on(io.handle().clone());
         let spawn_queue = SpawnQueue::new();
         io.spawn(Arc::clone(&spawn_queue).serve(io.handle().clone()));

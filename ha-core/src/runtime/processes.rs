@@ -197,7 +197,10 @@ impl Processes for LocalProcesses {
     }
 
     fn find(&self, pid: u32) -> Option<Process> {
-        let started = linux::started(pid).filter(|_| linux::shows_own_processes())?;
+        if !linux::shows_own_processes() {
+            return None;
+        }
+        let started = linux::started(pid)?;
         Some(self.process().with_pid(pid, started))
     }
 
@@ -208,7 +211,7 @@ impl Processes for LocalProcesses {
         }
         // The id is in use, either by the same process or by a later one.
         let comparable = linux::has_our_clock(process) && linux::shows_own_processes();
-        let now = linux::started(pid).filter(|_| comparable);
+        let now = if comparable { linux::started(pid) } else { None };
         matches!((now, process.started), (Some(now), Some(started)) if now != started)
     }
 

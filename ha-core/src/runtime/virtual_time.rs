@@ -32,7 +32,8 @@ impl Clock {
     /// Outside of a Tokio runtime.
     #[must_use]
     pub fn start(since_1970: Duration) -> Arc<Self> {
-        let (tokio, started) = (Handle::current(), tokio::time::Instant::now());
+        let tokio = Handle::current();
+        let started = tokio::time::Instant::now();
         Arc::new(Self { tokio, started, since_1970, nodes: AtomicU64::new(0) })
     }
 

@@ -256,7 +256,8 @@ async fn is_used(session: &dyn Session) -> Result<bool, Error> {
 
 /// Reports the base of each version of the record, until the watch ends.
 pub(crate) async fn follow(session: &dyn Session, report: impl Fn(u64)) {
-    let (mut watch, mut view) = (session.watch(WatchTarget::Entry(key())), View::default());
+    let mut watch = session.watch(WatchTarget::Entry(key()));
+    let mut view = View::default();
     while let Some(event) = watch.next().await {
         view.apply(event);
         view.get(&key()).and_then(|entry| decode(entry).ok()).inspect(|record| report(record.token_base));
@@ -273,8 +274,10 @@ pub(super) fn awaits_move(error: &Error) -> bool {
 /// It watches as an observer, so a waiting fleet writes nothing. A record that vanishes does not end
 /// the wait: the store has then lost its data, and the source may still be in use.
 pub(super) async fn until_moved(backend: &dyn Backend, request: &SessionRequest, cause: &Error) {
-    let (mut observer, runtime) = (request.clone(), &*request.runtime);
-    (observer.ttl, observer.on_behalf_of) = (None, None);
+    let mut observer = request.clone();
+    let runtime = &*request.runtime;
+    observer.ttl = None;
+    observer.on_behalf_of = None;
     let mut watching = Box::pin(async {
         let mut backoff = Backoff::patient();
         loop {
@@ -298,7 +301,8 @@ pub(super) async fn until_moved(backend: &dyn Backend, request: &SessionRequest,
 
 /// Returns false if the session ends first.
 async fn shows_end_of_move(session: &dyn Session) -> bool {
-    let (mut watch, mut view) = (session.watch(WatchTarget::Entry(key())), View::default());
+    let mut watch = session.watch(WatchTarget::Entry(key()));
+    let mut view = View::default();
     let is_arriving = |record: Record| matches!(record.closed, Some(Closure::Arriving { .. }));
     while let Some(event) = watch.next().await {
         view.apply(event);

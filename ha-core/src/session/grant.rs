@@ -158,7 +158,8 @@ impl Grant {
         life: Arc<Lifetime>,
     ) -> Self {
         let token = Token::new(created.as_u64().saturating_add(life.token_base()));
-        let (since, end) = (life.now(), Mutex::default());
+        let since = life.now();
+        let end = Mutex::default();
         Self(Arc::new(Inner { kind, name, token, fence, has_entry, life, since, end }))
     }
 
@@ -330,7 +331,9 @@ impl Grant {
             return;
         }
         end.reason = Some(reason);
-        let (watch, _unfinished, _alarm) = (end.watch.clone(), end.unfinished.take(), end.alarm.take());
+        let watch = end.watch.clone();
+        let _unfinished = end.unfinished.take();
+        let _alarm = end.alarm.take();
         // A woken task may use the grant, so unlock first.
         drop(end);
         if let Some(watch) = watch {
@@ -343,7 +346,10 @@ impl Grant {
     /// The recipe ends it a moment earlier. This is for the case that the I/O thread is stuck.
     pub(crate) fn end_by(&self, at: Instant) {
         let life = &self.0.life;
-        let Some(watchdog) = life.runtime().watchdog().filter(|_| !life.is_forked()) else { return };
+        if life.is_forked() {
+            return;
+        }
+        let Some(watchdog) = life.runtime().watchdog() else { return };
         let waker = Waker::from(Arc::new(AlarmWaker(Arc::downgrade(&self.0))));
         let mut sleep = watchdog.sleep_until(at);
         let is_due = sleep.as_mut().poll(&mut Context::from_waker(&waker)).is_ready();
@@ -378,7 +384,9 @@ impl Grant {
     /// The recipe has to end both.
     pub(crate) fn lasting(&self) -> Self {
         let Inner { kind, name, token, fence, has_entry, life, since, .. } = &*self.0;
-        let (name, fence, life) = (name.clone(), fence.clone(), Arc::clone(life.lasting()));
+        let name = name.clone();
+        let fence = fence.clone();
+        let life = Arc::clone(life.lasting());
         Self(Arc::new(Inner {
             kind,
             name,

@@ -19,7 +19,8 @@ pub(crate) async fn guarded_as<T>(what: String, grant: &Grant, work: impl Future
     // Declared first and so dropped last: the work counts as running until it is gone, also in a
     // panic.
     let _running = Running::start(grant.life(), what);
-    let (mut work, mut lost) = (pin!(work), pin!(grant.lost()));
+    let mut work = pin!(work);
+    let mut lost = pin!(grant.lost());
     poll_fn(|cx| {
         if lost.as_mut().poll(cx).is_ready() {
             return Poll::Ready(None);

@@ -52,9 +52,13 @@ impl Keepalive {
     /// Grants then end earlier, and renewals come more often. The session stays open, because a new
     /// one would get the same ttl.
     fn adopt_shorter_ttl(&mut self, shared: &Shared, sent: Instant) {
-        let (Some(ttl), Some(known), Some(schedule)) =
-            (self.life.session().ttl(), self.validity, &mut self.schedule)
-        else {
+        let Some(ttl) = self.life.session().ttl() else {
+            return;
+        };
+        let Some(known) = self.validity else {
+            return;
+        };
+        let Some(schedule) = &mut self.schedule else {
             return;
         };
         let validity = Validity::on(shared.capabilities(), ttl);
@@ -81,11 +85,9 @@ impl Keepalive {
         if is_reconciling {
             return None;
         }
-        let (Some((generation, sent)), Some(schedule), Some(validity)) =
-            (self.pending.take(), &mut self.schedule, self.validity)
-        else {
-            return None;
-        };
+        let (generation, sent) = self.pending.take()?;
+        let schedule = self.schedule.as_mut()?;
+        let validity = self.validity?;
         if generation < shared.lineage().generation() {
             // The answer is from before a rollback. In the restored store the session may expire
             // soon.

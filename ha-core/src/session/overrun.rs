@@ -33,7 +33,8 @@ pub(super) fn watch(
     }
     let at = shared.runtime().now() + validity.margin() / 2;
     let sleep = shared.runtime().sleep_until(at);
-    let (owned, life) = (Arc::clone(shared), Arc::clone(life));
+    let owned = Arc::clone(shared);
+    let life = Arc::clone(life);
     let task = async move {
         sleep.await;
         report(&owned, &life, policy);

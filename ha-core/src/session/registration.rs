@@ -75,13 +75,15 @@ impl Registration {
     ) -> Self {
         let key = key(&shared.identity().node);
         let mut record = identified.record(session.ttl().unwrap_or_default());
-        (record.since, record.reports) = (Some(shared.timestamp()), true);
+        record.since = Some(shared.timestamp());
+        record.reports = true;
         Self { shared, session, identified, own, key, record }
     }
 
     /// Tries to take the name in the background, without a read first. That saves a round trip.
     pub(super) fn attempt(self) -> FirstAttempt {
-        let ((taken, attempt), runtime) = (oneshot::channel(), Arc::clone(self.shared.runtime()));
+        let (taken, attempt) = oneshot::channel();
+        let runtime = Arc::clone(self.shared.runtime());
         let task = async move {
             // `run` meets any failure again, and handles it.
             if let Ok(outcome @ Outcome::Committed(_)) = self.session.commit(self.creation()).await {
@@ -110,7 +112,8 @@ impl Registration {
         if found.is_none() {
             self.restore_token_base().await?;
         }
-        let (mut rounds, mut has_caught_up) = (0, false);
+        let mut rounds = 0;
+        let mut has_caught_up = false;
         loop {
             rounds += 1;
             if rounds > ROUNDS {
@@ -436,7 +439,8 @@ impl Identified {
     /// The proof that the process of `record` is dead, if there is one.
     pub(crate) fn proof(&self, record: Option<&Record>) -> Option<Death> {
         if let Some(record) = record {
-            let (me, other) = (&self.process, record.helper.as_ref().unwrap_or(&record.process));
+            let me = &self.process;
+            let other = record.helper.as_ref().unwrap_or(&record.process);
             let shares_pids = me.shares_pids_with(other);
             if shares_pids && (me.pid, me.started) == (other.pid, other.started) && me.pid.is_some() {
                 // Another coordinator of this very process has the name. No assertion makes it

@@ -679,7 +679,8 @@ impl Shared {
 
     /// Runs `task` in the span of this coordinator.
     pub(crate) fn in_span(&self, task: impl Future<Output = ()> + Send + 'static) -> BoxFuture<'static, ()> {
-        let (Identity { namespace, node, .. }, backend) = (self.identity.clone(), self.backend.backend);
+        let Identity { namespace, node, .. } = self.identity.clone();
+        let backend = self.backend.backend;
         let span = move || tracing::info_span!("coordinator", namespace = %Visible(&namespace), node = %Visible(&node), backend);
         Box::pin(log::in_span(span, task))
     }
@@ -711,7 +712,9 @@ impl Shared {
             lock(&self.leading).remove(&grant.token());
         }
         let reason = grant.loss().unwrap_or(LossReason::Expired);
-        let (name, token, node) = (grant.name(), grant.token(), Visible(&self.identity.node));
+        let name = grant.name();
+        let token = grant.token();
+        let node = Visible(&self.identity.node);
         match kind {
             "election" => {
                 log::info!(election = %Visible(name), %node, term = %token, %reason, "leadership ended")

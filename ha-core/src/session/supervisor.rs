@@ -166,7 +166,7 @@ impl Supervisor {
                 }
                 Err(error) => {
                     let is_final = !may_pass(&error) || self.now() + pause >= self.give_up;
-                    if let Some(connected) = self.connected.take_if(|_| is_final) {
+                    if is_final && let Some(connected) = self.connected.take() {
                         drop(connected.send(Err(error)));
                         break;
                     }
@@ -200,7 +200,8 @@ impl Supervisor {
     /// Waits for a move into the namespace, however long it takes. The connect timeout then restarts.
     async fn await_move(&mut self, error: &Error) {
         self.shared.emit(Event::OpenFailed { cause: error.to_string() });
-        let (backend, request) = (Arc::clone(&self.backend), self.request.clone());
+        let backend = Arc::clone(&self.backend);
+        let request = self.request.clone();
         let mut moved = Box::pin(format::until_moved(&*backend, &request, error));
         while self.closing.is_none() {
             tokio::select! {
@@ -306,7 +307,8 @@ impl Supervisor {
         if !self.shared.begin_shutdown() || life.is_finished() {
             return;
         }
-        let (shared, life) = (Arc::clone(&self.shared), Arc::clone(life));
+        let shared = Arc::clone(&self.shared);
+        let life = Arc::clone(life);
         let task = async move {
             life.lasting().over().run_until_cancelled(life.until_finished()).await;
             shared.control(Control::Idle);
@@ -315,10 +317,12 @@ impl Supervisor {
     }
 
     fn send_renewal(&self, keepalive: &mut Keepalive, now: Instant) {
-        let (Some(schedule), Some(validity)) = (&mut keepalive.schedule, keepalive.validity) else { return };
+        let Some(schedule) = &mut keepalive.schedule else { return };
+        let Some(validity) = keepalive.validity else { return };
         schedule.on_sent(now);
-        let (shared, session, epoch) =
-            (Arc::clone(&self.shared), Arc::clone(keepalive.life.session()), self.epoch);
+        let shared = Arc::clone(&self.shared);
+        let session = Arc::clone(keepalive.life.session());
+        let epoch = self.epoch;
         let given_up = shared.runtime().sleep_until(now + validity.patience());
         let task = async move {
             let result = tokio::select! {
@@ -412,7 +416,8 @@ impl Supervisor {
     /// Closes `session`, in the background unless `wait` is set.
     async fn close(&self, session: &Arc<dyn Session>, wait: bool) {
         // Before the announcement, the name of the node may be that of another process.
-        let (session, is_last) = (Arc::clone(session), self.closing.is_some() && self.announced);
+        let session = Arc::clone(session);
+        let is_last = self.closing.is_some() && self.announced;
         let timeout = self
             .shared
             .runtime()
@@ -501,7 +506,9 @@ impl Supervisor {
         let Some(registration) = self.registration(life.session()) else { return };
         let generation = self.shared.lineage().generation();
         self.registered_in = generation;
-        let (shared, life, epoch) = (Arc::clone(&self.shared), Arc::clone(life), self.epoch);
+        let shared = Arc::clone(&self.shared);
+        let life = Arc::clone(life);
+        let epoch = self.epoch;
         let first_attempt = self.first_attempt.take();
         let task = async move {
             let result = tokio::select! {
@@ -524,7 +531,8 @@ impl Supervisor {
     /// Lets the engines use the session.
     fn announce(&mut self, life: &Arc<Lifetime>) {
         self.announced = true;
-        if let Some(identified) = self.settings.identified.as_ref().filter(|_| self.settings.detects_crashes)
+        if let Some(identified) = self.settings.identified.as_ref()
+            && self.settings.detects_crashes
         {
             super::crashes::detect(&self.shared, life, identified);
         }
@@ -560,8 +568,10 @@ impl Supervisor {
     /// Opens a session, and reads the namespace record and the registration. Returns `None` if a
     /// shutdown begins meanwhile.
     async fn open(&mut self) -> Result<Option<(Keepalive, Option<Found>)>, Error> {
-        let (backend, request) = (Arc::clone(&self.backend), self.request.clone());
-        let (shared, written) = (Arc::clone(&self.shared), self.settings.written.clone());
+        let backend = Arc::clone(&self.backend);
+        let request = self.request.clone();
+        let shared = Arc::clone(&self.shared);
+        let written = self.settings.written.clone();
         let opening = async {
             if let Some(written) = written {
                 format::refuse_if_used(&*backend, &request.namespace, written).await?;
@@ -574,7 +584,8 @@ impl Supervisor {
         // The name of a new process is usually free. Later, its own earlier session usually has it.
         // On a store without sessions of its own, all commits race, and those reads would wait for this one.
         let is_early = self.epoch == 0 && !shared.capabilities().expiry_needs_session;
-        self.first_attempt = self.registration(&session).filter(|_| is_early).map(Registration::attempt);
+        self.first_attempt =
+            if is_early { self.registration(&session).map(Registration::attempt) } else { None };
         match self.unless_closing(deadline, first_reads(&shared, &*session, sent)).await {
             Ok(Some((sent, format, found))) => Ok(Some((self.begin(sent, session, format), found))),
             given_up => {
@@ -636,7 +647,8 @@ impl Supervisor {
     /// the loss may only now write back.
     fn follow_token_base(&self, life: &Arc<Lifetime>, lineage: Lineage) {
         let Some(until) = lineage.hold_until().filter(|until| self.now() < *until) else { return };
-        let (shared, life) = (Arc::clone(&self.shared), Arc::clone(life));
+        let shared = Arc::clone(&self.shared);
+        let life = Arc::clone(life);
         let task = async move {
             let adopt = |base| life.raise_token_base(shared.saw_token_base(base));
             tokio::select! {
@@ -721,7 +733,9 @@ async fn first_reads(
     // Renew while reading. On a slow network the validity may not last for one after the other.
     let format = format::check(session, shared.token_base(), shared.identity().guest.as_ref());
     let (sent, format, found) = tokio::join!(biased; prove(sent), format, found);
-    let (sent, format, found) = (sent?, format?, found?);
+    let sent = sent?;
+    let format = format?;
+    let found = found?;
     shared.saw_token_base(format.token_base);
     Ok((prove(sent).await?, format, found))
 }

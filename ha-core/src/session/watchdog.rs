@@ -18,7 +18,9 @@ pub(super) fn watch(shared: &Arc<Shared>, life: &Arc<Lifetime>, validity: Validi
     if planted(Bug::DeadlineNeedsIoThread) {
         return;
     }
-    let (shared, life, runtime) = (Arc::clone(shared), Arc::clone(life), Arc::clone(watchdog));
+    let shared = Arc::clone(shared);
+    let life = Arc::clone(life);
+    let runtime = Arc::clone(watchdog);
     let task = async move {
         life.lasting().until_invalid(&*runtime).await;
         match life.lasting().reason() {

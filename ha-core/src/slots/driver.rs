@@ -21,7 +21,8 @@ impl Driver for State {
     type Callers = SlotCallers;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let (callers, shared) = (&engine.callers, engine.shared());
+        let callers = &engine.callers;
+        let shared = engine.shared();
         match delivery {
             Delivery::Taken { want, ordinal, number, stamp } => {
                 let Some(life) = life.filter(|life| life.is_valid()) else {

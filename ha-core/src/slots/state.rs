@@ -363,7 +363,8 @@ impl State {
         let is_on_hold = self.session.hold_until().is_some_and(|until| now < until);
         let may_grant = !is_on_hold && self.restraint == Restraint::Free;
         let at = self.wants.iter().position(|want| want.count > ordinal && want.note == *note);
-        let Some(want) = at.filter(|_| may_grant).and_then(|at| self.wants.remove(at)) else {
+        let want = if may_grant { at.and_then(|at| self.wants.remove(at)) } else { None };
+        let Some(want) = want else {
             return self.releases.push_back(Release::unawaited(stamp));
         };
         self.last_number += 1;

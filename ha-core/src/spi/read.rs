@@ -315,7 +315,7 @@ impl CollectionNames {
                 has_more = true;
             }
         }
-        let last = names.last().filter(|_| has_more);
+        let last = if has_more { names.last() } else { None };
         let next = last.and_then(|last| Cursor::new(last.as_str().as_bytes().to_vec()).ok());
         Self::new(names.into_iter().collect(), next, revision, lineage)
     }

@@ -279,8 +279,8 @@ impl Txn {
     ///   collection.
     /// * `Unsupported` for a take if the capabilities do not include takes.
     pub fn check(&self, capabilities: &Capabilities) -> Result<(), Error> {
-        let (guards, operations) =
-            (self.guards().iter().map(Guard::key), self.operations().iter().map(Operation::key));
+        let guards = self.guards().iter().map(Guard::key);
+        let operations = self.operations().iter().map(Operation::key);
         if guards.len() + operations.len() > capabilities.operations_max {
             let count = guards.chain(operations).collect::<HashSet<&Key>>().len();
             if count > capabilities.operations_max {

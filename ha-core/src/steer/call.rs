@@ -93,7 +93,8 @@ impl<'a> Call<'a> {
         if answer != Done {
             return Ok(answer);
         }
-        let (old, mut backoff) = (leader.node, pauses());
+        let old = leader.node;
+        let mut backoff = pauses();
         loop {
             let info = election::report::read(&self.reading(), Kind::Election, name).await;
             match info.ok().flatten().and_then(|info| info.leader) {
@@ -108,7 +109,8 @@ impl<'a> Call<'a> {
     }
 
     async fn let_go(&self, kind: Kind, token: Token) -> Result<Answer, Error> {
-        let (reading, name) = (self.reading(), &self.name);
+        let reading = self.reading();
+        let name = &self.name;
         let holders: Option<Vec<Holder>> = match kind {
             Kind::Election | Kind::Job => {
                 election::report::read(&reading, kind, name).await?.map(|it| Vec::from_iter(it.leader))
@@ -145,7 +147,8 @@ impl<'a> Call<'a> {
         if holder.since.is_none() {
             return Ok(Refused(too_old(node)));
         }
-        let (entry, successor) = (Incarnation::of(&holder.stamp), successor.map(Incarnation::of));
+        let entry = Incarnation::of(&holder.stamp);
+        let successor = successor.map(Incarnation::of);
         let posted =
             self.post(command, Address { session: holder.session.clone(), entry, successor }).await?;
         let mut backoff = pauses();
@@ -167,7 +170,8 @@ impl<'a> Call<'a> {
 
     /// Drains a node or pauses a work-set.
     async fn stop(&self, kind: Kind, action: Action) -> Result<Answer, Error> {
-        let (reading, key) = (self.reading(), standing_key(kind, &self.name));
+        let reading = self.reading();
+        let key = standing_key(kind, &self.name);
         let concerned = self.concerned(&reading, kind).await?;
         if let Some(old) = concerned.iter().flatten().find(|process| !process.obeys) {
             return Ok(Refused(too_old(&old.node)));
@@ -184,7 +188,8 @@ impl<'a> Call<'a> {
                 break stamp;
             }
         };
-        let (mut confirmations, mut backoff) = (Confirmations::default(), pauses());
+        let mut confirmations = Confirmations::default();
+        let mut backoff = pauses();
         loop {
             let missing = self.missing(kind, &standing, &mut confirmations).await;
             let why = match self.is_there(&standing).await.and_then(|stands| Ok((stands, missing?))) {
@@ -291,7 +296,8 @@ impl<'a> Call<'a> {
     }
 
     async fn undo(&self, kind: Kind) -> Result<Answer, Error> {
-        let (reading, name) = (self.reading(), self.name.as_str());
+        let reading = self.reading();
+        let name = self.name.as_str();
         let is_wider =
             |command: &&Command| kind == Kind::Node && command.drains(name) && command.name != name;
         if let Some(wider) = reading.commands().await?.iter().find(is_wider) {
@@ -325,7 +331,8 @@ impl<'a> Call<'a> {
             )));
         }
         if !shared.capabilities().ends_sessions {
-            let (backend, ttl) = (shared.capabilities().backend, Duration::from_millis(process.ttl_ms));
+            let backend = shared.capabilities().backend;
+            let ttl = Duration::from_millis(process.ttl_ms);
             return Ok(Refused(format!(
                 "the backend {backend} cannot end sessions; this one ends by its ttl of {ttl:?}"
             )));
@@ -358,7 +365,8 @@ impl<'a> Call<'a> {
     /// Writes a command that ends with the own session.
     async fn post(&self, command: Command, address: Address) -> Result<Posted, Error> {
         let life = self.client.life("store the command")?;
-        let (session, number) = (life.session().id().clone(), life.numbers().fetch_add(1, Ordering::Relaxed));
+        let session = life.session().id().clone();
+        let number = life.numbers().fetch_add(1, Ordering::Relaxed);
         let key = collection().key(Name::internal(format!("{session}-{number}")));
         let _wanted = Wanted::new(self.client.shared(), key.clone());
         let record = Record { command, address: Some(address) };

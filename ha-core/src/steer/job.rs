@@ -98,7 +98,8 @@ struct Seen {
 impl Call<'_> {
     /// Reads the job and commits under guards on what it has read. After a conflict it reads again.
     pub(super) async fn steer_job(&self, task: JobTask) -> Result<Answer, Error> {
-        let (keys, tenure_key) = (Keys::new(&self.name), election::report::tenure_key(Kind::Job, &self.name));
+        let keys = Keys::new(&self.name);
+        let tenure_key = election::report::tenure_key(Kind::Job, &self.name);
         let mut backoff = pauses();
         loop {
             let reading = self.reading();
@@ -162,7 +163,9 @@ impl Call<'_> {
     /// A run that was recorded just before the pause may not have reached its work yet. Only its
     /// end shows that no work begins any more.
     async fn has_stopped(&self, pause: &Stamp) -> Result<Progress, Error> {
-        if let Some(run) = self.run_under_way().await?.filter(|_| !planted(Bug::JobPauseSkipsRun)) {
+        if let Some(run) = self.run_under_way().await?
+            && !planted(Bug::JobPauseSkipsRun)
+        {
             return Ok(Progress::Awaits(run));
         }
         let entry = self.reading().one(pause.key()).await?;
@@ -179,7 +182,8 @@ impl Call<'_> {
     /// A read after that of the tenure shows no leader, and each election changes the tenure. So a
     /// commit under a guard on the tenure never takes the records from under a run.
     async fn delete_job(&self, seen: &Seen) -> Result<Option<Answer>, Error> {
-        let (reading, name) = (self.reading(), &self.name);
+        let reading = self.reading();
+        let name = &self.name;
         let Some(info) = election::report::read(&reading, Kind::Job, name).await? else {
             return self.remove_job(seen).await;
         };
@@ -217,7 +221,9 @@ impl Call<'_> {
         let mut txn = Txn::new();
         for (key, entry) in entries {
             txn = remove(txn, key, entry.as_ref());
-            if let Some(entry) = entry.as_ref().filter(|_| !planted(Bug::JobDeletionUnguarded)) {
+            if let Some(entry) = entry.as_ref()
+                && !planted(Bug::JobDeletionUnguarded)
+            {
                 txn = txn.unchanged(entry.stamp().clone());
             }
         }

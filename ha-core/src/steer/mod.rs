@@ -205,7 +205,8 @@ impl Steering {
             let writer = writer.insert(Box::pin(Options { node, ..options }.connect()).await?);
             // The writer runs on this coordinator's thread. If this future is dropped, a shutdown
             // must still wait for the writer to close.
-            let (work, shared) = (Work::begin(&Client::of(&self.shared)), Arc::clone(writer.shared()));
+            let work = Work::begin(&Client::of(&self.shared));
+            let shared = Arc::clone(writer.shared());
             runtime.spawn(
                 "writer",
                 Box::pin(async move {

@@ -53,7 +53,8 @@ impl Call<'_> {
     }
 
     async fn delete_when_unused(&self, has_deleted: &mut bool) -> Result<Answer, Error> {
-        let (name, mut backoff) = (&self.name, pauses());
+        let name = &self.name;
+        let mut backoff = pauses();
         let mut may_be_absent = self.steering.allows_absent;
         loop {
             let why = match Survey::read(&self.reading(), name).await? {

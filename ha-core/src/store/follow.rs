@@ -71,7 +71,8 @@ impl<T: DeserializeOwned> Stream for Follow<T> {
             view.apply(event);
             let entry = view.entries().next();
             if view.is_known() && (!*has_begun || entry != yielded.as_ref()) {
-                (*has_begun, *yielded) = (true, entry.cloned());
+                *has_begun = true;
+                *yielded = entry.cloned();
                 let value = entry.map(|entry| documents.decode(entry).map(Document::into_value));
                 return Poll::Ready(Some(value.transpose()));
             }

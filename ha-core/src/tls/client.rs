@@ -205,7 +205,8 @@ impl ServerCertVerifier for Verifier {
         match &self.check {
             Check::Nothing => {}
             Check::Authority(roots) => {
-                let (parsed, algorithms) = (ParsedCertificate::try_from(certificate)?, self.algorithms.all);
+                let parsed = ParsedCertificate::try_from(certificate)?;
+                let algorithms = self.algorithms.all;
                 verify_server_cert_signed_by_trust_anchor(&parsed, roots, intermediates, now, algorithms)?;
             }
             Check::Revocation { lists, checks_name } => {
@@ -262,7 +263,8 @@ impl Reader {
     }
 
     fn revocation(&self, files: &TlsFiles, provider: Arc<CryptoProvider>) -> Result<Revocation, Error> {
-        let (mut roots, mut intermediates) = (RootCertStore::empty(), Vec::new());
+        let mut roots = RootCertStore::empty();
+        let mut intermediates = Vec::new();
         if let Some(ca) = &files.ca {
             let authorities = self.certificates(ca)?;
             for certificate in authorities.iter().cloned() {

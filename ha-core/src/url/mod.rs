@@ -189,7 +189,8 @@ impl StoreUrl {
         if password.is_none() && !self.rule.asks_source {
             return refuse("its backend does not call a password function; give it a password or a file");
         }
-        (self.password, self.source) = (password, Some(source));
+        self.password = password;
+        self.source = Some(source);
         Ok(self)
     }
 

@@ -236,7 +236,9 @@ fn parse_hosts(rule: &Rule, text: &str) -> Result<Vec<Host>, String> {
         let host = host.map_err(|reason| format!("host {} {reason}", at + 1))?;
         // With `hostaddr`, libpq has one name at several addresses.
         let first = hosts.iter().position(|known| known.is_same(&host, rule.port));
-        if let Some(first) = first.filter(|_| rule.authority != Authority::Libpq) {
+        if let Some(first) = first
+            && rule.authority != Authority::Libpq
+        {
             return Err(format!("host {} is host {} again", at + 1, first + 1));
         }
         hosts.push(host);

@@ -60,7 +60,8 @@ fn split_query(text: &str) -> (&str, &str) {
     let front = place.strip_prefix("//").unwrap_or("/");
     let could_be_in_password = front.contains(':') && !front.contains(['/', '@']);
     let rest_of_password = query.split_once('@').map(|(rest, _)| rest).filter(|rest| !rest.contains('/'));
-    let Some(rest_of_password) = rest_of_password.filter(|_| could_be_in_password) else {
+    let rest_of_password = if could_be_in_password { rest_of_password } else { None };
+    let Some(rest_of_password) = rest_of_password else {
         return (place, query);
     };
     // `host:5432?user=app@site` has the same shape.
@@ -124,7 +125,9 @@ fn of_place(place: &str, options: &mut Options) -> String {
     };
     // Django has the folder of a socket in front of the database: `postgres:////run/postgresql/shop`.
     let socket = path.strip_prefix("//").and_then(|path| path.rsplit_once('/'));
-    if let Some((folder, database)) = socket.filter(|_| hosts.is_empty()) {
+    if let Some((folder, database)) = socket
+        && hosts.is_empty()
+    {
         set("host", format!("/{folder}"));
         return format!("{front}/{database}");
     }
@@ -162,13 +165,15 @@ fn is_of_dotnet(text: &str) -> bool {
 
 /// Reads a connection string of Npgsql, as Azure shows it. The last value of a key counts.
 fn of_dotnet(text: &str) -> Result<String, &'static str> {
-    let (mut options, mut rest) = (Options::new(), text);
+    let mut options = Options::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let (key, behind) = rest
             .split_once('=')
             .filter(|(key, _)| !key.contains(';'))
             .ok_or("a part has no `=`; quote a password with a semicolon: \"a;b\"")?;
-        let (key, (value, behind)) = (dotnet_key(key), dotnet_value(behind.trim_start())?);
+        let key = dotnet_key(key);
+        let (value, behind) = dotnet_value(behind.trim_start())?;
         if !key.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_') {
             return Err("a part does not begin with a keyword; quote a password with a semicolon: \"a;b\"");
         }
@@ -209,7 +214,8 @@ fn dotnet_value(text: &str) -> Result<(String, &str), &'static str> {
         let (value, rest) = text.split_once(';').unwrap_or((text, ""));
         return Ok((value.trim_end().to_owned(), rest));
     };
-    let (mut parts, mut rest) = (Vec::new(), text);
+    let mut parts = Vec::new();
+    let mut rest = text;
     while let Some(quoted) = rest.strip_prefix(quote) {
         let (part, behind) = quoted.split_once(quote).ok_or("a quote is not closed")?;
         parts.push(part);
@@ -227,7 +233,8 @@ fn of_keywords(text: &str) -> Result<Option<String>, &'static str> {
     if !text.split_whitespace().any(names_keyword) {
         return Ok(None);
     }
-    let (mut options, mut rest) = (Vec::new(), text);
+    let mut options = Vec::new();
+    let mut rest = text;
     while !rest.is_empty() {
         let (key, behind) =
             rest.split_once('=').ok_or("a word has no `=`; quote a value with spaces: 'a b'")?;
@@ -260,7 +267,8 @@ fn set_keyword(options: &mut Options, key: String, value: &str) -> Result<(), &'
 /// Splits off a value, which may stand in single quotes. A backslash escapes the next character.
 fn keyword_value(text: &str) -> Result<(String, &str), &'static str> {
     let is_quoted = text.starts_with('\'');
-    let (mut value, mut characters) = (String::new(), text[usize::from(is_quoted)..].chars());
+    let mut value = String::new();
+    let mut characters = text[usize::from(is_quoted)..].chars();
     loop {
         match characters.next() {
             None if is_quoted => return Err("a quote is not closed"),

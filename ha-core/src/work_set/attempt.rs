@@ -157,7 +157,8 @@ impl<T> Attempt<T> {
     /// # Cancel safety
     /// The deadline may or may not be moved.
     pub fn extend(&self, span: Duration) -> impl Future<Output = Result<Settled, Error>> + Send {
-        let (claimed, is_for_test) = (&self.claimed, self.is_for_test);
+        let claimed = &self.claimed;
+        let is_for_test = self.is_for_test;
         async move {
             if is_for_test {
                 return Ok(if claimed.grant.is_valid() { Settled::Applied } else { Settled::Stale });
@@ -214,7 +215,9 @@ impl<T> Attempt<T> {
         let engine = Arc::clone(&work_set.engine);
         let (id, Record { queue, payload, .. }) = item.to_record(engine.shared())?;
         let grant = Grant::for_test(GRANT_KIND, engine.name().clone(), engine.shared())?;
-        let (key, attempts, in_use) = (queue.map(|queue| queue.key), Attempts::after(0, 0), Weak::new());
+        let key = queue.map(|queue| queue.key);
+        let attempts = Attempts::after(0, 0);
+        let in_use = Weak::new();
         let claimed = Claimed { engine, claim: 0, id, key, has_keys: true, payload, attempts, grant, in_use };
         Ok(Self { is_for_test: true, ..Self::new(claimed, item.payload) })
     }

@@ -387,8 +387,14 @@ impl Ticket {
         let in_use = || Arc::new(InUse { engine: Arc::clone(&claimed.engine), claim: claimed.claim });
         let in_use = claimed.key.is_some().then(in_use);
         claimed.in_use = in_use.as_ref().map_or_else(Weak::new, Arc::downgrade);
-        let (is_handed_out, is_begun, has_ended) = Default::default();
-        Self { claimed, policy, is_handed_out, is_begun, has_ended, in_use: Mutex::new(in_use) }
+        Self {
+            claimed,
+            policy,
+            is_handed_out: AtomicBool::default(),
+            is_begun: AtomicBool::default(),
+            has_ended: AtomicBool::default(),
+            in_use: Mutex::new(in_use),
+        }
     }
 
     pub(super) fn claimed(&self) -> Claimed {
@@ -405,7 +411,8 @@ impl Ticket {
             Err(panic) if planted(Bug::PayloadPanicUnwinds) => panic.resume(),
             Err(panic) => {
                 let reason = shorten(&format!("reading its payload has panicked: {panic}"));
-                let (work_set, id) = (Visible(self.engine.name()), Visible(&self.id));
+                let work_set = Visible(self.engine.name());
+                let id = Visible(&self.id);
                 log::warn!(%work_set, %id, reason = %Visible(&reason), "an attempt has failed");
                 self.settle_in_background(Verdict::Fail(reason));
                 return None;
@@ -424,7 +431,8 @@ impl Ticket {
 
     /// The verdict on a claim whose work has failed.
     pub(super) fn verdict_on(&self, failure: Failure) -> Verdict {
-        let (next, reason) = (failure.next(), failure.into_reason());
+        let next = failure.next();
+        let reason = failure.into_reason();
         let start = match next {
             Next::BackOff => return Verdict::Fail(reason),
             Next::Never => return Verdict::Bury(reason),
@@ -491,7 +499,8 @@ impl Ticket {
     /// Ends claims of one handle, in one request.
     pub(super) fn settle_all_in_background(ended: Vec<(Self, Verdict)>) {
         let Some((first, _)) = ended.first() else { return };
-        let (engine, policy) = (Arc::clone(&first.engine), first.policy);
+        let engine = Arc::clone(&first.engine);
+        let policy = first.policy;
         engine.request(Request::Settle { caller: None, policy, endings: Self::end_all(ended) });
     }
 

@@ -191,7 +191,8 @@ impl<T> WorkSet<T> {
         edit: fn(Selection) -> Edit,
     ) -> Result<u64, Error> {
         self.refuse_observer(operation)?;
-        let (reading, layout) = (Reading::begin(self.engine.shared()), self.read_layout().await?);
+        let reading = Reading::begin(self.engine.shared());
+        let layout = self.read_layout().await?;
         let mut scan = Scan::new(&reading, &layout, filter);
         let edit = edit(scan.selection.clone());
         let apply = async |ids: Vec<Name>| {
@@ -230,9 +231,12 @@ pub(crate) async fn read(
     after: Option<&str>,
     limit: usize,
 ) -> Result<DeadLetters, Error> {
-    let (after, limit) = (after.map(Position::parse).transpose()?, limit.max(1));
+    let after = after.map(Position::parse).transpose()?;
+    let limit = limit.max(1);
     let (_, layout) = settings::read(reading, name).await?;
-    let (mut scan, mut matching, mut newest) = (Scan::new(reading, &layout, filter), 0, BTreeSet::new());
+    let mut scan = Scan::new(reading, &layout, filter);
+    let mut matching = 0;
+    let mut newest = BTreeSet::new();
     while !scan.is_done() {
         let found = scan.next().await?;
         matching += found.len() as u64;
@@ -242,7 +246,7 @@ pub(crate) async fn read(
             newest.pop_first();
         }
     }
-    let next = newest.iter().nth(1).filter(|_| newest.len() > limit).map(Position::cursor);
+    let next = if newest.len() > limit { newest.iter().nth(1).map(Position::cursor) } else { None };
     let ids = newest.iter().rev().take(limit).map(|it| &it.id).collect();
     let items = dead_items(reading, &layout, ids).await?;
     Ok(DeadLetters { matching, items, next })
@@ -310,7 +314,8 @@ impl<'a> Scan<'a> {
         let Some(page) = self.page.take() else { return Ok(Vec::new()) };
         let Paged { items: letters, next } = self.reading.page(&self.layout.dead, page).await?;
         self.page = next.map(|last| Page::after(Name::internal(last), Page::MAX_LIMIT));
-        let (mut chosen, mut undated) = (Vec::new(), Vec::new());
+        let mut chosen = Vec::new();
+        let mut undated = Vec::new();
         for entry in &letters {
             let Letter { at, reason } = Letter::decode(entry.value());
             let is_meant = self.ids.is_none_or(|ids| ids.contains(entry.key().name().as_str()));

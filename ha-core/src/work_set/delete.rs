@@ -84,9 +84,11 @@ impl<T> WorkSet<T> {
     /// Some of the items may be deleted.
     pub async fn remove_done(&self, age: Duration) -> Result<u64, Error> {
         self.refuse_observer(REMOVE)?;
-        let (reading, layout) = (Reading::begin(self.engine.shared()), self.read_layout().await?);
+        let reading = Reading::begin(self.engine.shared());
+        let layout = self.read_layout().await?;
         let time = reading.began().as_millis().saturating_sub(age.as_millis().try_into().unwrap_or(u64::MAX));
-        let (mut page, mut count) = (Page::by_name(Page::MAX_LIMIT / 10), 0);
+        let mut page = Page::by_name(Page::MAX_LIMIT / 10);
+        let mut count = 0;
         loop {
             let lineage = self.engine.shared().lineage();
             // The lists are in the order of their times, and no item is younger than its list.
@@ -103,9 +105,11 @@ impl<T> WorkSet<T> {
 
     async fn delete_by(&self, edit: Edit) -> Result<bool, Error> {
         self.refuse_observer(DELETE)?;
-        let (shared, name) = (self.engine.shared(), self.engine.name());
+        let shared = self.engine.shared();
+        let name = self.engine.name();
         for round in 0..ROUNDS {
-            let (reading, lineage) = (Reading::begin(shared), shared.lineage());
+            let reading = Reading::begin(shared);
+            let lineage = shared.lineage();
             let layout = self.read_layout().await?;
             let other = Layout::of(name, !layout.has_keys());
             self.refuse_workers(&reading, &reading.all(&layout.workers).await?).await?;
@@ -123,7 +127,9 @@ impl<T> WorkSet<T> {
                 return Ok(round > 0);
             }
             self.refuse_workers(&reading, &rest.workers).await?;
-            rest.settings.retain(|_| !has_queues);
+            if has_queues {
+                rest.settings.clear();
+            }
             self.delete_rest(rest, &layout, lineage).await?;
         }
         Err(self.error(ErrorKind::InUse, DELETE, "other processes go on writing to it; stop them first"))
@@ -204,7 +210,8 @@ impl<T> WorkSet<T> {
     /// Stops at the first conflict. A rollback could restore items whose lists were read as spare,
     /// so each request is bound to `lineage`.
     async fn delete_rest(&self, rest: Rest, layout: &Layout, lineage: Lineage) -> Result<(), Error> {
-        let (shared, client) = (self.engine.shared(), Client::of(self.engine.shared()));
+        let shared = self.engine.shared();
+        let client = Client::of(self.engine.shared());
         let delete =
             |txn: Txn, entry: &Entry| txn.unchanged(entry.stamp().clone()).delete(entry.stamp().clone());
         let batch = shared.capabilities().operations_max.saturating_sub(1).clamp(2, 100);
@@ -267,7 +274,8 @@ impl Rest {
             settings.extend(reading.one(key).await?);
         }
         settings.extend(reading.all(layout.ledger.collection()).await?);
-        let (workers, tallies) = (reading.all(&layout.workers).await?, reading.all(&layout.tallies).await?);
+        let workers = reading.all(&layout.workers).await?;
+        let tallies = reading.all(&layout.tallies).await?;
         Ok(Self { workers, lists, tallies, settings })
     }
 

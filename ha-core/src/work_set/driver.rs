@@ -81,7 +81,8 @@ fn hand_out(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life
 /// A runner skips a ticket whose grant is not valid, and gives its item back.
 fn make_tickets(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, life: &Arc<Lifetime>) {
     let life = if want.policy.has_runner { life.lasting() } else { life };
-    let (mut grants, mut tickets) = (Vec::with_capacity(claims.len()), Vec::with_capacity(claims.len()));
+    let mut grants = Vec::with_capacity(claims.len());
+    let mut tickets = Vec::with_capacity(claims.len());
     for new in claims {
         let token = token(&new);
         // The fence needs both guards. The list outlives a claim while it has others, and the item

@@ -70,7 +70,10 @@ impl History {
     pub(super) fn without_postponements(&self) -> Self {
         let mut attempts = self.attempts();
         attempts.retain(|attempt| attempt.end != AttemptEnd::Postponed);
-        Self(serde_json::to_string(&attempts).ok().filter(|_| !attempts.is_empty()).unwrap_or_default())
+        if attempts.is_empty() {
+            return Self(String::new());
+        }
+        Self(serde_json::to_string(&attempts).unwrap_or_default())
     }
 
     /// Returns the history with a further attempt, and without those that no longer fit. Postponed

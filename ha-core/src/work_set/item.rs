@@ -307,8 +307,11 @@ impl Stats {
     pub(super) fn of<'a>(tallies: impl IntoIterator<Item = &'a Entry>) -> Self {
         let sum = Tally::sum(tallies);
         // A sum is negative only if a tally was deleted by hand.
-        let [ready, claimed, done, dead] =
-            [sum.ready, sum.claimed, sum.done, sum.dead].map(|count| u64::try_from(count).unwrap_or(0));
+        let unsigned = |count: i64| u64::try_from(count).unwrap_or(0);
+        let ready = unsigned(sum.ready);
+        let claimed = unsigned(sum.claimed);
+        let done = unsigned(sum.done);
+        let dead = unsigned(sum.dead);
         Self { ready, claimed, done, dead }
     }
 

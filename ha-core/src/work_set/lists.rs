@@ -48,9 +48,13 @@ impl List {
     pub(super) fn measure(value: &[u8]) -> Option<(u64, usize)> {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
-        let (bytes, ids) = (reader.number()?, reader.number()?);
+        let bytes = reader.number()?;
+        let ids = reader.number()?;
         // Each id takes at least two bytes.
-        Some((bytes, usize::try_from(ids).ok()?)).filter(|_| is_known && ids <= value.len() as u64 / 2)
+        if !is_known || ids > value.len() as u64 / 2 {
+            return None;
+        }
+        Some((bytes, usize::try_from(ids).ok()?))
     }
 
     pub(super) fn decode(value: &[u8]) -> Option<Self> {
@@ -256,7 +260,8 @@ pub(super) fn turns_name(worker: &Name, number: u64) -> Name {
 
 /// The name of a list in `done`: the earliest first. It ends with the retention.
 pub(super) fn done_name(at: u64, retention: Retention, worker: &Name, number: u64) -> Name {
-    let (time, count) = (retention.end(0), retention.count);
+    let time = retention.end(0);
+    let count = retention.count;
     Name::internal(format!("{at:012x}-{worker}.{number:08x}-{time:x}-{count:x}"))
 }
 

@@ -400,7 +400,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
 
     /// Like [`next`](Self::next) without decoding, as a future that a stream or a runner can keep.
     fn next_tickets(&self, limit: usize) -> BoxFuture<'static, Result<Vec<Ticket>, Error>> {
-        let (engine, policy) = (Arc::clone(&self.engine), self.policy);
+        let engine = Arc::clone(&self.engine);
+        let policy = self.policy;
         Box::pin(async move { claim_tickets(&engine, policy, limit, true).await })
     }
 
@@ -410,7 +411,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
         endings: Vec<Ending>,
         ask: Ask,
     ) -> BoxFuture<'static, Result<Vec<Ticket>, Error>> {
-        let (engine, policy) = (Arc::clone(&self.engine), self.policy);
+        let engine = Arc::clone(&self.engine);
+        let policy = self.policy;
         let want = move |caller| match ask {
             Ask::Room(limit) => Want { caller, limit, waits: true, policy },
             Ask::Refill(prefetch) => {
@@ -448,8 +450,8 @@ impl<T> WorkSet<T> {
             Ok((claim.ticket(), result))
         };
         let prepared: Vec<Result<_, Error>> = done.into_iter().map(prepare).collect();
-        let (mut tickets, mut endings) =
-            (Vec::with_capacity(prepared.len()), Vec::with_capacity(prepared.len()));
+        let mut tickets = Vec::with_capacity(prepared.len());
+        let mut endings = Vec::with_capacity(prepared.len());
         let mut refusals = Vec::with_capacity(prepared.len());
         for one in prepared {
             match one {
@@ -543,7 +545,8 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn stats(&self) -> Result<Stats, Error> {
-        let (layout, mut tallies) = (self.layout(), Vec::<Entry>::new());
+        let layout = self.layout();
+        let mut tallies = Vec::<Entry>::new();
         loop {
             let after = tallies.last().map(|entry| entry.key().name().clone());
             let listing =
@@ -571,7 +574,8 @@ impl<T> WorkSet<T> {
         let name = Name::parse(id)?;
         let is_open = |entry: &Entry| matches!(Record::view(entry).stage, Stage::Open { .. });
         let layout = self.likely_layout();
-        let (key, mut view) = (layout.items.key(name.clone()), View::default());
+        let key = layout.items.key(name.clone());
+        let mut view = View::default();
         let mut watch = Watch::open(self.engine.shared(), WatchTarget::Entry(key.clone()));
         while let Some(event) = watch.next().await {
             let is_news = !matches!(event, WatchEvent::Interrupted);
@@ -601,7 +605,8 @@ impl<T> WorkSet<T> {
     /// It only reads.
     pub async fn wait_drained(&self) -> Result<Stats, Error> {
         let target = WatchTarget::Collection(self.layout().tallies);
-        let (mut watch, mut view) = (Watch::open(self.engine.shared(), target), View::default());
+        let mut watch = Watch::open(self.engine.shared(), target);
+        let mut view = View::default();
         while let Some(event) = watch.next().await {
             let is_news = !matches!(event, WatchEvent::Interrupted);
             view.apply(event);
@@ -680,7 +685,8 @@ impl<T> WorkSet<T> {
         if let [key] = keys.as_slice() {
             return Ok(Vec::from_iter(self.read(key.collection(), key.name()).await?));
         }
-        let (shared, mut entries) = (self.engine.shared(), Vec::new());
+        let shared = self.engine.shared();
+        let mut entries = Vec::new();
         for batch in keys.chunks(Limits::of(shared.capabilities()).items) {
             let read =
                 |txn: Txn, key: &Key| txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
@@ -765,7 +771,8 @@ fn encode<V: Serialize + ?Sized>(
     value: &V,
 ) -> Result<Bytes, Error> {
     let written = json::write(buffer, value);
-    let (json, most) = (buffer.split().freeze(), WorkSet::<()>::PAYLOAD_BYTES);
+    let json = buffer.split().freeze();
+    let most = WorkSet::<()>::PAYLOAD_BYTES;
     let error = |kind| Error::new(kind, operation).on(format_args!("{id:?}"));
     match written {
         Err(source) => Err(error(ErrorKind::InvalidInput)

@@ -83,7 +83,7 @@ impl Retry {
     }
 
     /// The back-off of the item `id` after `failures` failures. `Verdict::apply` in
-    /// `state/settle.rs` turns it into the time at which the item is due again.
+    /// `state/finish/settle.rs` turns it into the time at which the item is due again.
     pub(super) fn wait(&self, id: &str, failures: u32) -> Duration {
         let doubled = 2_u32.checked_pow(failures.saturating_sub(1)).unwrap_or(u32::MAX);
         let wait = self.backoff.saturating_mul(doubled).min(self.backoff_max);

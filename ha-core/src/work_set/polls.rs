@@ -45,7 +45,8 @@ impl Polls {
     pub(super) fn ask(&mut self, room: usize) {
         let limit = room.saturating_add(self.policy.prefetch());
         self.call.get_or_insert_with(|| {
-            let (engine, policy) = (Arc::clone(&self.engine), self.policy);
+            let engine = Arc::clone(&self.engine);
+            let policy = self.policy;
             let request = move |caller| Request::Poll(Want { caller, limit, waits: true, policy });
             let cancel = |caller| Request::Cancel { caller };
             Box::pin(async move {

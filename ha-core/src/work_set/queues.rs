@@ -138,7 +138,8 @@ impl Turn {
     }
 
     pub(super) fn decode_all(value: &[u8]) -> Option<Vec<Self>> {
-        let (mut reader, mut turns) = (Reader::new(value), Vec::new());
+        let mut reader = Reader::new(value);
+        let mut turns = Vec::new();
         if reader.number()? != u64::from(FORMAT) {
             return None;
         }
@@ -183,8 +184,10 @@ impl Parked {
     pub(super) fn decode(value: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
-        let (turn, id) = (Turn::read(&mut reader)?, read_name(&mut reader)?);
+        let turn = Turn::read(&mut reader)?;
+        let id = read_name(&mut reader)?;
         let list = read_name(&mut reader);
-        is_known.then_some(Self { turn, id, at: reader.number().filter(|_| list.is_some()), list })
+        let at = if list.is_some() { reader.number() } else { None };
+        is_known.then_some(Self { turn, id, at, list })
     }
 }

@@ -94,8 +94,11 @@ impl Record {
     pub(super) const DUE_MAX: u64 = (1 << 48) - 1;
 
     pub(super) fn ready(priority: i8, due: u64, payload: Bytes) -> Self {
-        let (stage, reason, history) = (Stage::Open { due }, String::new(), History::default());
-        let (list, queue) = (None, None);
+        let stage = Stage::Open { due };
+        let reason = String::new();
+        let history = History::default();
+        let list = None;
+        let queue = None;
         Self { stage, list, queue, priority, claims: 0, failures: 0, abandons: 0, reason, history, payload }
     }
 
@@ -130,8 +133,11 @@ impl<'a> Record<&'a [u8]> {
         }
         let tag = reader.number()?;
         let priority = u8::try_from(reader.number()?).ok()?.cast_signed();
-        let (claims, failures, abandons) = (reader.small()?, reader.small()?, reader.small()?);
-        let (one, two) = (reader.number()?, reader.number()?);
+        let claims = reader.small()?;
+        let failures = reader.small()?;
+        let abandons = reader.small()?;
+        let one = reader.number()?;
+        let two = reader.number()?;
         let text = std::str::from_utf8(reader.bytes()?).ok()?;
         let reason = std::str::from_utf8(reader.bytes()?).ok()?;
         let (stage, list) = match tag {
@@ -148,9 +154,12 @@ impl<'a> Record<&'a [u8]> {
             }
             _ => (reason, ""),
         };
-        let (reason, history, payload) = (reason.into(), History(history.into()), reader.rest());
+        let reason = reason.into();
+        let history = History(history.into());
+        let payload = reader.rest();
         let place = if tag == 0 && list.is_none() { Place::Waiting } else { Place::First };
-        let queue = turn.filter(|_| tag != 1).map(|it| InQueue { key: it.key, place: place(it.position) });
+        let turn = if tag == 1 { None } else { turn };
+        let queue = turn.map(|it| InQueue { key: it.key, place: place(it.position) });
         Some(Self { stage, list, queue, priority, claims, failures, abandons, reason, history, payload })
     }
 
@@ -211,7 +220,9 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         } else {
             self.reason.as_str().into()
         };
-        let [claims, failures, abandons] = [self.claims, self.failures, self.abandons].map(u64::from);
+        let claims = u64::from(self.claims);
+        let failures = u64::from(self.failures);
+        let abandons = u64::from(self.abandons);
         let priority = u64::from(self.priority.cast_unsigned());
         let numbers = [u64::from(FORMAT), tag, priority, claims, failures, abandons, one, two];
         let texts = [&*text, &*reason];
@@ -220,7 +231,7 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         let length = numbers.into_iter().map(Writer::length_of).sum::<usize>()
             + texts.iter().map(|text| Writer::length_of(text.len() as u64) + text.len()).sum::<usize>()
             + payload.len();
-        let queue = self.queue.as_ref().filter(|_| !matches!(self.stage, Stage::Done { .. }));
+        let queue = if matches!(self.stage, Stage::Done { .. }) { None } else { self.queue.as_ref() };
         let mut writer = Writer::with_capacity(length + queue.map_or(0, |it| it.key.as_str().len() + 13));
         if let Some(queue) = queue {
             writer.number(u64::from(WITH_KEY));
@@ -393,7 +404,8 @@ impl Worker {
     pub(super) fn decode(value: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
-        let (claims, due) = (reader.number()? == 1, reader.number()?);
+        let claims = reader.number()? == 1;
+        let due = reader.number()?;
         let mut optional = || reader.small().unwrap_or(0);
         let is_dispatcher = optional() == 1;
         let dispatches_keys = optional() == 1 && is_dispatcher;

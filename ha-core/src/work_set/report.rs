@@ -156,7 +156,8 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSe
     let is_there = paused || stored.is_some() || !tallies.is_empty() || !workers.is_empty();
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
     let blocked_keys = blocked_keys(reading, &layout, settings).await?;
-    let (counts, interrupted_keys) = (Stats::of(&tallies), interrupted_keys(reading, &layout).await?);
+    let counts = Stats::of(&tallies);
+    let interrupted_keys = interrupted_keys(reading, &layout).await?;
     Ok(is_there.then_some(WorkSetInfo { counts, paused, settings, workers, blocked_keys, interrupted_keys }))
 }
 
@@ -170,7 +171,8 @@ pub(super) async fn interrupted_keys(
     let claims = if entries.is_empty() { Claims::new() } else { Box::pin(claims(reading, layout)).await? };
     let describe = |Parked { turn, id, list, at }| {
         let claim = claims.get(&id)?.iter().find(|claim| Some(&claim.list) == list.as_ref())?;
-        let (worker, since) = (claim.worker.clone()?, at.map(Timestamp::from_millis));
+        let worker = claim.worker.clone()?;
+        let since = at.map(Timestamp::from_millis);
         Some(InterruptedKey { key: turn.key.to_string(), id: id.to_string(), worker, since })
     };
     Ok(entries.iter().filter_map(|entry| Parked::decode(entry.value())).filter_map(describe).collect())
@@ -183,7 +185,10 @@ pub(super) async fn blocked_keys(
     settings: Option<Settings>,
 ) -> Result<Vec<BlockedKey>, Error> {
     let blocks = settings.is_some_and(|settings| settings.keys == Some(OnDeadLetter::Block));
-    let Some(queues) = layout.queues().filter(|_| blocks) else { return Ok(Vec::new()) };
+    if !blocks {
+        return Ok(Vec::new());
+    }
+    let Some(queues) = layout.queues() else { return Ok(Vec::new()) };
     let entries = reading.page(&queues.blocked, Page::by_name(BLOCKED_KEYS)).await?.items;
     let parked = entries.iter().filter_map(|entry| Parked::decode(entry.value()));
     Ok(parked.map(|it| BlockedKey { key: it.turn.key.to_string(), id: it.id.to_string() }).collect())
@@ -195,14 +200,16 @@ async fn workers(reading: &Reading, layout: &Layout) -> Result<BTreeMap<Name, Wo
         let Some(session) = entry.owner().map(ToString::to_string) else { continue };
         let node = reading.process_of(&session).await?.map(|process| process.node.clone());
         let Keeping { most, items, .. } = record::Worker::decode(entry.value()).unwrap_or_default().keeping;
-        let (kept, keep_limit) = ((most > 0 || items > 0).then_some(items), (most > 0).then_some(most));
+        let kept = (most > 0 || items > 0).then_some(items);
+        let keep_limit = (most > 0).then_some(most);
         workers.insert(entry.key().name().clone(), Worker { node, session, kept, keep_limit });
     }
     Ok(workers)
 }
 
 async fn claims(reading: &Reading, layout: &Layout) -> Result<Claims, Error> {
-    let (bundles, mut claims) = (reading.all(&layout.claims).await?, Claims::new());
+    let bundles = reading.all(&layout.claims).await?;
+    let mut claims = Claims::new();
     if bundles.is_empty() {
         return Ok(claims);
     }
@@ -289,7 +296,8 @@ pub(super) async fn by_id(reading: &Reading, layout: &Layout, ids: Vec<&Name>) -
 }
 
 fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
-    let (id, record) = (entry.key().name(), Record::view(entry));
+    let id = entry.key().name();
+    let record = Record::view(entry);
     let claim = claims.get(id).into_iter().flatten().find(|claim| record.is_open_in(&claim.list));
     let time = |millis| (millis > 0).then(|| Timestamp::from_millis(millis));
     let is_queued = record.is_queued();

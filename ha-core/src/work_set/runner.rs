@@ -117,7 +117,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
                 while running.len() < concurrency
                     && let Some((ticket, attempt)) = runner.next_attempt(&mut handler, cx)
                 {
-                    let (span, successors) = (attempt.span().clone(), Arc::clone(&attempt.successors));
+                    let span = attempt.span().clone();
+                    let successors = Arc::clone(&attempt.successors);
                     let begun = contain(|| handler.call(attempt)).map(Contained::new);
                     running.push(finish(begun, ticket, successors, span.clone(), meters).instrument(span));
                 }
@@ -136,7 +137,10 @@ impl<T: DeserializeOwned> WorkSet<T> {
             }
             runner.settle_and_ask_for_more(ended, running.len(), &mut handler, cx);
             runner.ask_for_polls(running.len(), &mut handler, cx);
-            runner.end.take_if(|_| running.is_empty()).map_or(Poll::Pending, Poll::Ready)
+            if !running.is_empty() {
+                return Poll::Pending;
+            }
+            runner.end.take().map_or(Poll::Pending, Poll::Ready)
         })
         .await;
         // The process may exit next.
@@ -243,7 +247,11 @@ impl<T: DeserializeOwned> Runner<T> {
         if self.waiting.may_begin() {
             self.stop_at_shutdown(cx);
         }
-        let Some(ask) = self.next_ask(running).filter(|_| self.is_ready(handler, cx)) else {
+        let ask = match self.next_ask(running) {
+            Some(ask) if self.is_ready(handler, cx) => Some(ask),
+            _ => None,
+        };
+        let Some(ask) = ask else {
             return Ticket::settle_all_in_background(ended);
         };
         self.claiming = Some((ask, self.work.settle_for_tickets(Ticket::end_all(ended), ask)));
@@ -258,7 +266,8 @@ impl<T: DeserializeOwned> Runner<T> {
         if self.end.is_some() || self.claiming.is_some() {
             return None;
         }
-        let (room, prefetch) = (self.concurrency - running, self.work.policy.prefetch());
+        let room = self.concurrency - running;
+        let prefetch = self.work.policy.prefetch();
         match self.waiting.len() {
             0 => (room > 0).then_some(Ask::Room(room)),
             left => (self.may_refill && left <= prefetch / 2).then(|| Ask::Refill(prefetch - left)),
@@ -267,7 +276,8 @@ impl<T: DeserializeOwned> Runner<T> {
 
     fn poll_claims(&mut self, cx: &mut Context<'_>) {
         let Some((ask, claiming)) = &mut self.claiming else { return };
-        let (ask, Poll::Ready(claimed)) = (*ask, claiming.as_mut().poll(cx)) else { return };
+        let ask = *ask;
+        let Poll::Ready(claimed) = claiming.as_mut().poll(cx) else { return };
         self.claiming = None;
         // Polls are asked for only when no claim waits.
         self.may_refill = self.polls.is_none() && claimed.as_ref().is_ok_and(|tickets| !tickets.is_empty());
@@ -337,14 +347,17 @@ impl<T: DeserializeOwned> Runner<T> {
         let shared = self.work.engine.shared();
         let is_shutdown = !shared.is_forked() && shared.is_shutting_down();
         let end = if is_shutdown { shared.end_run(closed(RUN, self.work.name())) } else { end };
-        (self.claiming, self.polls, self.end) = (None, None, Some(end));
+        self.claiming = None;
+        self.polls = None;
+        self.end = Some(end);
         self.waiting.give_back();
     }
 }
 
 impl<T> Drop for Runner<T> {
     fn drop(&mut self) {
-        (self.claiming, self.polls) = (None, None);
+        self.claiming = None;
+        self.polls = None;
         self.work.engine.request(Request::Retire);
     }
 }

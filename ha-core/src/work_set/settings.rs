@@ -195,7 +195,8 @@ impl<T> WorkSet<T> {
 
     /// Returns whether the work-set has keys. If not, it must have no items.
     async fn confirm_no_plain_items(&self) -> Result<bool, Error> {
-        let (reading, name) = (Reading::begin(self.engine.shared()), self.engine.name());
+        let reading = Reading::begin(self.engine.shared());
+        let name = self.engine.name();
         let mut has_items = false;
         for layout in [false, true].map(|has_keys| Layout::of(name, has_keys)) {
             has_items |= !reading.page(&layout.items, Page::by_name(1)).await?.items.is_empty();
@@ -277,7 +278,8 @@ impl<T> WorkSet<T> {
     /// Changes one field. The others stay, also those that only a later release knows.
     async fn set(&self, operation: &'static str, field: &str, value: Option<Value>) -> Result<(), Error> {
         self.refuse_observer(operation)?;
-        let (shared, key) = (self.engine.shared(), self.layout().settings);
+        let shared = self.engine.shared();
+        let key = self.layout().settings;
         loop {
             let entry = Reading::begin(shared).one(&key).await?;
             let mut fields = entry.as_ref().and_then(|entry| Fields::decode(entry).ok()).unwrap_or_default();

@@ -65,7 +65,8 @@ impl MoveHooks for Hooks {
             let node = String::from_utf8_lossy(column(LIST, row, 1)?);
             Ok(OpenSession::new(keys::session_id(column(LIST, row, 0)?), node))
         };
-        self.query(LIST, SESSIONS, Some(self.place(&[])?)).await?.iter().map(describe).collect()
+        let rows = self.query(LIST, SESSIONS, Some(self.place(&[])?)).await?;
+        rows.iter().map(describe).collect()
     }
 
     async fn check_rights(&self) -> Result<(), Error> {
@@ -96,9 +97,9 @@ impl MoveHooks for Hooks {
         let below = self.place(&["work"])?;
         for row in self.query(FLUSH, UNFLUSHED, Some(below.clone())).await? {
             let base: &[u8] = column(FLUSH, &row, 0)?;
-            let name = base.strip_prefix(below.as_slice()).and_then(|rest| rest.split_last());
-            let name = name.and_then(|(_, name)| str::from_utf8(name).ok());
-            self.flush_work_set(name.ok_or_else(|| malformed(FLUSH, "a work-set has no name"))?).await?;
+            let name =
+                segment_behind(&below, base).ok_or_else(|| malformed(FLUSH, "a work-set has no name"))?;
+            self.flush_work_set(name).await?;
         }
         Ok(())
     }
@@ -107,8 +108,9 @@ impl MoveHooks for Hooks {
         const FIND: &str = "find the marks of ha.complete";
         let mut marked: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for row in self.query(FIND, HALF_COMPLETED, Some(self.place(&["work"])?)).await? {
-            let text = |index| column(FIND, &row, index).map(|it| String::from_utf8_lossy(it).into_owned());
-            marked.entry(text(0)?).or_default().push(text(1)?);
+            let work_set = String::from_utf8_lossy(column(FIND, &row, 0)?);
+            let id = String::from_utf8_lossy(column(FIND, &row, 1)?);
+            marked.entry(work_set.into_owned()).or_default().push(id.into_owned());
         }
         let describe = |(work_set, ids): (String, Vec<String>)| {
             format!(
@@ -143,11 +145,7 @@ impl Hooks {
     async fn flush_work_set(&self, name: &str) -> Result<(), Error> {
         let items = Collection::parse(&["work", name, "item"])?;
         let backlog = Collection::parse(&["work", name, "outbox"])?;
-        let position = async |index| {
-            let rows = self.query(FLUSH, POSITIONS, Some(self.place(&["work", name])?)).await?;
-            rows.first().map_or(Ok(None), |row| column::<Option<i64>>(FLUSH, row, index))
-        };
-        let last = position(1).await?;
+        let last = self.positions(name).await?.last;
         for round in 1_u32.. {
             // Listing the items of a work-set admits rows for a while.
             self.session.list(&items, Page::by_name(1)).await?;
@@ -155,11 +153,18 @@ impl Hooks {
                 break;
             }
             // That query reads all rows, so it is rare.
-            if round.is_multiple_of(8) && position(0).await? > last {
+            if round.is_multiple_of(8) && self.positions(name).await?.first > last {
                 break;
             }
         }
         Ok(())
+    }
+
+    async fn positions(&self, work_set: &str) -> Result<Positions, Error> {
+        let place = self.place(&["work", work_set])?;
+        let rows = self.query(FLUSH, POSITIONS, Some(place)).await?;
+        let Some(row) = rows.first() else { return Ok(Positions::default()) };
+        Ok(Positions { first: column(FLUSH, row, 0)?, last: column(FLUSH, row, 1)? })
     }
 
     fn place(&self, segments: &[&str]) -> Result<Vec<u8>, Error> {
@@ -175,7 +180,10 @@ impl Hooks {
     ) -> Result<Vec<Row>, Error> {
         let session = &self.session.inner;
         let sql = session.in_schema(&on_primary(sql));
-        let arguments = Vec::from_iter(place.iter().map(|place| (place as &(dyn ToSql + Sync), Type::BYTEA)));
+        let mut arguments: Vec<(&(dyn ToSql + Sync), Type)> = Vec::new();
+        if let Some(place) = &place {
+            arguments.push((place, Type::BYTEA));
+        }
         let attempt = || async {
             let turn = session.turn(operation).await?;
             let query = turn.connection().client.query_typed(&sql, &arguments);
@@ -185,6 +193,19 @@ impl Hooks {
         };
         session.retry(operation, attempt).await
     }
+}
+
+/// Where the rows of one work-set are in the outbox. Both are `None` if it has none.
+#[derive(Default)]
+struct Positions {
+    first: Option<i64>,
+    last: Option<i64>,
+}
+
+/// The one segment by which `place` is longer than `prefix`.
+fn segment_behind<'a>(prefix: &[u8], place: &'a [u8]) -> Option<&'a str> {
+    let (_separator, segment) = place.strip_prefix(prefix)?.split_last()?;
+    str::from_utf8(segment).ok()
 }
 
 fn column<'a, T: FromSql<'a>>(operation: &'static str, row: &'a Row, index: usize) -> Result<T, Error> {

@@ -6,6 +6,7 @@ use ha_core::{Error, ErrorKind};
 use tokio_postgres::error::SqlState;
 
 use super::{Hooks, column};
+use crate::error::malformed;
 use crate::schema::{self, ONE_AT_A_TIME};
 use crate::session::Lane;
 
@@ -40,12 +41,14 @@ impl Hooks {
     /// so this fails until those that were open then have ended.
     pub(super) async fn ensure_gate(&self) -> Result<(), Error> {
         let rows = self.query(PREPARE, HAS_GATE, None).await?;
-        let has = |index| rows.first().map_or(Ok(false), |row| column(PREPARE, row, index));
-        if !has(0)? {
+        let row = rows.first().ok_or_else(|| malformed(PREPARE, "there is no function ha.add"))?;
+        let has_gate: bool = column(PREPARE, row, 0)?;
+        let is_noted: bool = column(PREPARE, row, 1)?;
+        if !has_gate {
             let add = include_str!("../sql/add.sql");
             self.execute(PREPARE, &format!("{ONE_AT_A_TIME}{add}comment on function ha.add is null")).await?;
             *lock(&self.older) = None;
-        } else if has(1)? {
+        } else if is_noted {
             return Ok(());
         }
         let mut open = Vec::new();

@@ -42,12 +42,19 @@ impl Topology {
 
     /// Returns answers of different sentinels.
     async fn census(&self, dialer: &Dialer, question: &Question) -> Reports {
-        let (voters, discovered, has_sampled) = {
+        let voters;
+        let discovered;
+        let samples_first;
+        {
             let known = lock(&self.known);
-            (known.voters, known.sentinels.clone(), known.needs_samples)
-        };
-        let samples = |are_due| self.named.iter().cycle().take(if are_due { SAMPLES } else { 0 }).cloned();
-        let first = Vec::from_iter(self.named.iter().chain(&discovered).cloned().chain(samples(has_sampled)));
+            voters = known.voters;
+            discovered = known.sentinels.clone();
+            samples_first = known.needs_samples;
+        }
+        let mut first = Vec::from_iter(self.named.iter().chain(&discovered).cloned());
+        if samples_first {
+            first.extend(self.samples());
+        }
         let mut asked = ask(dialer, first, question, usize::MAX).await;
         let has_no_ids = !asked.reports.is_empty() && asked.reports.iter().all(|it| it.reporter.is_none());
         if has_no_ids && asked.count == self.named.len() {
@@ -55,21 +62,33 @@ impl Topology {
             return asked;
         }
         self.count_once(&mut asked);
-        let is_short = asked.reports.len() <= voters / 2;
+
+        let lacks_majority = asked.reports.len() <= voters / 2;
         let mut further = lock(&self.known).sentinels.clone();
         further.retain(|address| !discovered.contains(address));
-        // Each round can wait for a silent address, so the next census takes its samples in the first.
-        lock(&self.known).needs_samples |= is_short && further.is_empty() && !asked.reports.is_empty();
-        further.extend(samples(is_short && !has_sampled));
-        asked.reports.extend(ask(dialer, further, question, usize::MAX).await.reports);
+        if lacks_majority && further.is_empty() && !asked.reports.is_empty() {
+            // Each round can wait for a silent address, so the next census takes its samples in the first.
+            lock(&self.known).needs_samples = true;
+        }
+        if lacks_majority && !samples_first {
+            further.extend(self.samples());
+        }
+        let second = ask(dialer, further, question, usize::MAX).await;
+        asked.reports.extend(second.reports);
         self.count_once(&mut asked);
         asked
+    }
+
+    /// The addresses of the further connections to the hosts of the URL.
+    fn samples(&self) -> impl Iterator<Item = Address> {
+        self.named.iter().cycle().take(SAMPLES).cloned()
     }
 
     /// Sets how many sentinels could have answered. One that was reset knows no others. So only a
     /// majority can lower that number, unless the URL itself has enough hosts to outvote that one.
     fn recount(&self, asked: &mut Reports) {
-        let (mut known, answers) = (lock(&self.known), asked.reports.len());
+        let mut known = lock(&self.known);
+        let answers = asked.reports.len();
         if answers > known.voters / 2 || self.named.len() >= VOTERS_MIN {
             known.voters = answers.max(self.named.len());
         }
@@ -79,24 +98,34 @@ impl Topology {
 
     /// Keeps the latest answer of each sentinel, and remembers the addresses in them.
     fn count_once(&self, asked: &mut Reports) {
-        let (mut ids, mut addresses) = (HashSet::new(), HashSet::new());
+        let mut ids = HashSet::new();
         asked.reports.reverse();
-        asked.reports.retain(|report| report.reporter.as_ref().is_some_and(|it| ids.insert(it.id.clone())));
+        asked.reports.retain(|report| match &report.reporter {
+            Some(reporter) => ids.insert(reporter.id.clone()),
+            None => false,
+        });
         if asked.reports.is_empty() {
             return;
         }
-        let others = asked.reports.iter().flat_map(|report| &report.reporter).flat_map(|it| &it.others);
-        lock(&self.known).sentinels =
-            others.filter(|it| addresses.insert(*it)).take(DISCOVERED_MAX).cloned().collect();
+        let reporters = asked.reports.iter().filter_map(|report| report.reporter.as_ref());
+        let mut sentinels = Vec::new();
+        for address in reporters.flat_map(|reporter| &reporter.others) {
+            if sentinels.len() < DISCOVERED_MAX && !sentinels.contains(address) {
+                sentinels.push(address.clone());
+            }
+        }
+        lock(&self.known).sentinels = sentinels;
     }
 
     /// Says why the sentinels or the primaries of the cluster cannot spare one, if they cannot.
     pub(crate) async fn fragile_voters(&self, dialer: &Dialer) -> Option<String> {
         let question = self.question.as_ref()?;
         let asked = self.ask_all(dialer, self.all(), question).await;
-        let (voters, answers) = (lock(&self.known).voters, asked.reports.len());
+        let voters = lock(&self.known).voters;
+        let answers = asked.reports.len();
         let kind = if matches!(question, Question::Cluster(_)) { "primaries" } else { "sentinels" };
-        if voters >= VOTERS_MIN && answers <= voters / 2 + 1 {
+        let majority = voters / 2 + 1;
+        if voters >= VOTERS_MIN && answers <= majority {
             let may_lack_rights =
                 self.has_unnamed_sentinels() && asked.reports.iter().all(|it| it.reporter.is_none());
             let advice = if may_lack_rights {
@@ -111,8 +140,9 @@ impl Topology {
         }
         let mut addresses = 0;
         for host in &self.named {
-            addresses +=
-                dialer.in_time(host, dialer.config.timeout, Route::all(host)).await.map_or(0, |it| it.len());
+            if let Ok(routes) = dialer.in_time(host, dialer.config.timeout, Route::all(host)).await {
+                addresses += routes.len();
+            }
         }
         fragile_quorum(voters, addresses, &[]).map(|reason| format!("{kind}: {reason}"))
     }

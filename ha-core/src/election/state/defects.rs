@@ -10,8 +10,10 @@ use crate::time::Timestamp;
 /// has the session or the name of this process.
 pub(super) fn adopt_leader_entry(state: &mut State, out: &mut Outputs) {
     let record = &state.watches.record;
-    let (Some(leader), Some(tenure)) = (record.get(&state.keys.leader), record.get(&state.keys.tenure))
-    else {
+    let Some(leader) = record.get(&state.keys.leader) else {
+        return;
+    };
+    let Some(tenure) = record.get(&state.keys.tenure) else {
         return;
     };
     let looks_own = if planted(Bug::SessionsRecordIsMine) {

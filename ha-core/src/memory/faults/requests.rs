@@ -24,7 +24,8 @@ pub(in crate::memory) async fn open(
     store: Arc<Store>,
     request: SessionRequest,
 ) -> Result<SessionInner, Error> {
-    let (node, runtime) = (request.node.clone(), Arc::clone(&request.runtime));
+    let node = request.node.clone();
+    let runtime = Arc::clone(&request.runtime);
     let namespace = store.with(|state, _| state.namespace(&request.namespace));
     let client = Client { store: &store, namespace, node: &node, runtime: &*runtime, session: None };
     let route = client.route(Node::route);

@@ -169,7 +169,10 @@ impl Namespace {
         page: &Page,
         revision: Revision,
     ) -> Option<Listing> {
-        let steps = self.journal.undo.as_ref().filter(|_| self.lineage().generation() == 0)?;
+        if self.lineage().generation() != 0 {
+            return None;
+        }
+        let steps = self.journal.undo.as_ref()?;
         let is_later = |step: &Undo| matches!(step, Undo::Commit(commit) if *commit > revision);
         let later = steps.iter().position(is_later).unwrap_or(steps.len());
         let mut table = Table::default();

@@ -264,7 +264,8 @@ impl Assignor {
 
     /// Applies the next step to the table and sends it, or asks for a plan if that is due.
     fn take_step(&mut self, now: Instant, out: &mut Outputs) {
-        let (Some(term), Records::Loaded(table)) = (&self.term, &mut self.records) else { return };
+        let Some(term) = &self.term else { return };
+        let Records::Loaded(table) = &mut self.records else { return };
         let watches = &self.watches;
         self.waits.update(table, watches, now);
         if matches!(self.planning, Planning::Asked { .. }) {
@@ -290,8 +291,10 @@ impl Assignor {
 
     /// Takes a step that moves partitions. `names` is `None` in a numbered set.
     fn follow_plan(&mut self, names: Option<Wanted>, now: Instant, out: &mut Outputs) {
-        let (Some(term), Records::Loaded(table)) = (&self.term, &mut self.records) else { return };
-        let (policy, watches) = (&term.policy, &self.watches);
+        let Some(term) = &self.term else { return };
+        let Records::Loaded(table) = &mut self.records else { return };
+        let policy = &term.policy;
+        let watches = &self.watches;
         let inputs = Inputs {
             candidates: Candidate::all(table, watches, &self.waits, now),
             count: table.plan.count,
@@ -303,7 +306,8 @@ impl Assignor {
                 self.questions += 1;
                 let last =
                     self.planning.target().filter(|last| last.replan_at(policy).is_none_or(|at| now < at));
-                let (number, problem) = (self.questions, inputs.problem(table, last));
+                let number = self.questions;
+                let problem = inputs.problem(table, last);
                 self.planning = Planning::Asked { number, inputs };
                 return out.push(Output::Deliver(Delivery::Ask { number, problem }));
             }
@@ -454,7 +458,8 @@ impl Assignor {
 
     /// Makes the assignor read everything again before its next step.
     fn forget(&mut self) {
-        (self.records, self.planning) = (Records::Unread, Planning::Due);
+        self.records = Records::Unread;
+        self.planning = Planning::Due;
     }
 }
 

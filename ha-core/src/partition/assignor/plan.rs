@@ -81,7 +81,8 @@ impl Inputs {
     }
 
     fn only_adds_to(&self, before: &Self) -> bool {
-        let (Some(names), Some(old)) = (&self.names, &before.names) else { return false };
+        let Some(names) = &self.names else { return false };
+        let Some(old) = &before.names else { return false };
         let mut names = names.iter();
         self.candidates == before.candidates && old.iter().all(|old| names.any(|name| name == old))
     }

@@ -119,7 +119,8 @@ impl Step<'_> {
             let Goal::Member(member) = goal else { return None };
             return Some(Action::Grant(member));
         };
-        let (holder, state) = (&self.table.holders[placement.holder], &self.holders[placement.holder]);
+        let holder = &self.table.holders[placement.holder];
+        let state = &self.holders[placement.holder];
         let stays = matches!(&goal, Goal::Member(member) if *member == holder.member);
         match (state.presence, placement.revoked_in) {
             // The partitions of a dead member wait for its restart, unless a member is to get them.
@@ -211,7 +212,8 @@ impl Step<'_> {
     /// Records that the step takes `partition` from a dead holder, or by force from a live one.
     fn note_departure(&mut self, partition: u32, receiver: Option<&Name>) {
         let Some(placement) = self.table.placement(partition) else { return };
-        let (member, state) = (&self.table.holders[placement.holder].member, &self.holders[placement.holder]);
+        let member = &self.table.holders[placement.holder].member;
+        let state = &self.holders[placement.holder];
         let has_stopped = placement.revoked_in.is_some_and(|step| state.has_stopped(partition, step));
         if state.presence == Presence::Gone {
             self.effects.dead.insert(member.clone());
@@ -228,7 +230,8 @@ impl Step<'_> {
             if !self.has_space_for(Some(index)) {
                 continue;
             }
-            let (holder, state) = (&mut self.table.holders[index], &self.holders[index]);
+            let holder = &mut self.table.holders[index];
+            let state = &self.holders[index];
             match state.presence {
                 Presence::Here => {
                     let standby = standbys.remove(&holder.member).unwrap_or_default();
@@ -237,7 +240,8 @@ impl Step<'_> {
                         _ => holder.keep_ms,
                     };
                     if holder.standby != standby || holder.keep_ms != keep_ms {
-                        (holder.standby, holder.keep_ms) = (standby, keep_ms);
+                        holder.standby = standby;
+                        holder.keep_ms = keep_ms;
                         self.table.touch(index);
                         self.room.count_record(index, self.table);
                     }

@@ -7,7 +7,8 @@ use crate::defects::{Bug, planted};
 /// A node that is away has a seat, so that it keeps its partitions. If the planner gives it others,
 /// those go where a second plan without such seats puts them.
 pub(super) fn plan_around_absent(planner: &dyn Planner, problem: &Problem) -> Plan {
-    let (seats, mut plan) = (problem.seats(), plan_within_counts(planner, problem));
+    let seats = problem.seats();
+    let mut plan = plan_within_counts(planner, problem);
     let would_wait = |partition: &usize| {
         let owner = plan.owners[*partition];
         owner != problem.owners()[*partition] && owner.is_some_and(|seat| seats[seat as usize].is_away)

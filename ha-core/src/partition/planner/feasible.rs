@@ -16,10 +16,14 @@ fn cut_to_limits(problem: &Problem, plan: &mut Plan) {
     let mut held = vec![0; problem.seats().len()];
     for stays in [true, false] {
         for (owner, before) in plan.owners.iter_mut().zip(problem.owners()) {
-            let Some(seat) = owner.filter(|_| (owner == before) == stays).map(|it| it as usize) else {
+            let has_stayed = owner == before;
+            if has_stayed != stays {
                 continue;
-            };
-            owner.take_if(|_| !problem.seats()[seat].has_room(held[seat]));
+            }
+            let Some(seat) = owner.map(|it| it as usize) else { continue };
+            if !problem.seats()[seat].has_room(held[seat]) {
+                *owner = None;
+            }
             held[seat] += 1;
         }
     }
@@ -28,19 +32,25 @@ fn cut_to_limits(problem: &Problem, plan: &mut Plan) {
 /// Leaves a partition with an owner that can keep it, if it was to go to a newcomer or the problem
 /// allows no moves. Returns whether that has changed the plan, which may make room for more.
 fn undo_early_moves(problem: &Problem, plan: &mut Plan) -> bool {
-    let (seats, mut is_changed) = (problem.seats(), false);
+    let seats = problem.seats();
+    let mut is_changed = false;
     let mut held = plan.counts(seats.len());
     for ((partition, planned), present) in (0..).zip(&mut plan.owners).zip(problem.owners()) {
-        let (Some(from), Some(to)) = (present.map(|it| it as usize), planned.map(|it| it as usize)) else {
+        let Some(from) = present.map(|it| it as usize) else {
             continue;
         };
-        let (owner, is_early) = (&seats[from], seats[to].is_newcomer || !problem.allows_moves);
+        let Some(to) = planned.map(|it| it as usize) else {
+            continue;
+        };
+        let owner = &seats[from];
+        let is_early = seats[to].is_newcomer || !problem.allows_moves;
         let can_keep = owner.weight > 0
             && !owner.is_away
             && owner.knows(partition)
             && owner.has_room(held[from] as usize);
         if from != to && is_early && can_keep {
-            (*planned, is_changed) = (*present, true);
+            *planned = *present;
+            is_changed = true;
             held[to] -= 1;
             held[from] += 1;
             if let Some(standbys) = plan.standbys.get_mut(partition as usize) {

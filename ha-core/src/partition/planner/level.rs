@@ -53,7 +53,9 @@ pub(super) fn quotas(shares: &[Share], total: usize) -> Vec<usize> {
 fn level(shares: &[Share], total: f64) -> f64 {
     let mut by_height: Vec<&Share> = shares.iter().collect();
     by_height.sort_by(|a, b| (a.base / a.weight).total_cmp(&(b.base / b.weight)));
-    let (mut weight, mut held, mut level) = (0.0, 0.0, 0.0);
+    let mut weight = 0.0;
+    let mut held = 0.0;
+    let mut level = 0.0;
     for share in by_height {
         if weight > 0.0 && share.base / share.weight > level {
             break;

@@ -149,7 +149,9 @@ impl<'a> Balance<'a> {
     fn new(problem: &'a Problem, loads: &'a [f64]) -> Self {
         let seats = problem.seats();
         let weights: Vec<f64> = seats.iter().map(|seat| f64::from(seat.weight)).collect();
-        let (counts, held, owners) = (vec![0; seats.len()], vec![0.0; seats.len()], vec![None; loads.len()]);
+        let counts = vec![0; seats.len()];
+        let held = vec![0.0; seats.len()];
+        let owners = vec![None; loads.len()];
         let mut balance = Self { seats, loads, counts, weights, owners, held, order: BTreeSet::new() };
         for (at, owner) in problem.owners().iter().enumerate() {
             if let Some(seat) = owner.filter(|seat| balance.fits(*seat, at)) {
@@ -170,7 +172,8 @@ impl<'a> Balance<'a> {
     }
 
     fn fits(&self, seat: u32, partition: usize) -> bool {
-        let (held, seat) = (self.counts[seat as usize], &self.seats[seat as usize]);
+        let held = self.counts[seat as usize];
+        let seat = &self.seats[seat as usize];
         seat.weight > 0 && seat.has_room(held) && partition.try_into().is_ok_and(|it| seat.knows(it))
     }
 

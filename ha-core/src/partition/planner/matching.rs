@@ -138,7 +138,8 @@ impl Matching<'_> {
             };
             if let Some((at, to)) = (0..unoffered[from]).rev().find_map(|at| Some((at, taker(at)?))) {
                 self.hand_over(from, at, to);
-                (unoffered[from], has_moved) = (at, true);
+                unoffered[from] = at;
+                has_moved = true;
                 fullest.push((self.level(from, 0), from));
             }
         }

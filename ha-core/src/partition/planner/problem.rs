@@ -31,7 +31,8 @@ impl Seat {
     /// The seat of `member`.
     pub(crate) fn of(member: &MemberRecord) -> Self {
         let mut seat = Self::new(member.node.as_str()).weight(member.weight);
-        (seat.can_run, seat.at_most) = (member.can_run.clone(), member.at_most);
+        seat.can_run = member.can_run.clone();
+        seat.at_most = member.at_most;
         if let Some(zone) = &member.zone {
             seat = seat.zone(zone.as_str());
         }
@@ -331,7 +332,8 @@ impl Plan {
 
     /// Moves each partition from its position to its number, which is below `count`.
     pub(crate) fn spread(mut self, numbers: impl Iterator<Item = u32>, count: u32) -> Self {
-        let (mut owners, mut standbys) = (vec![None; count as usize], vec![Vec::new(); count as usize]);
+        let mut owners = vec![None; count as usize];
+        let mut standbys = vec![Vec::new(); count as usize];
         for (at, number) in numbers.enumerate() {
             owners[number as usize] = self.owners[at];
             standbys[number as usize] = self.standbys.get_mut(at).map(std::mem::take).unwrap_or_default();

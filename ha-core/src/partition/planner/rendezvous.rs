@@ -27,7 +27,8 @@ impl Planner for Rendezvous {
     fn plan(&self, problem: &Problem) -> Plan {
         let seats = problem.seats();
         let nodes: Vec<u64> = seats.iter().map(|seat| hash(seat.node.as_bytes())).collect();
-        let (mut owners, mut held) = (vec![None; problem.partitions()], vec![0; seats.len()]);
+        let mut owners = vec![None; problem.partitions()];
+        let mut held = vec![0; seats.len()];
         // Partitions that run come first, so that a new one cannot take the last place of a seat.
         let mut partitions = Vec::from_iter((0_u32..).zip(problem.owners()));
         partitions.sort_by_key(|(_, owner)| owner.is_none());

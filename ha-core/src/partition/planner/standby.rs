@@ -14,7 +14,8 @@ pub(super) type MayRun<'a> = &'a dyn Fn(&Seat, u32) -> bool;
 /// Names `count` standbys for each partition of `plan`. It begins with the present ones.
 pub(super) fn choose(problem: &Problem, count: usize, may_run: MayRun<'_>, plan: &mut Plan) {
     let seats = problem.seats();
-    let (totals, standbys) = (vec![0; seats.len()], vec![Vec::new(); plan.owners.len()]);
+    let totals = vec![0; seats.len()];
+    let standbys = vec![Vec::new(); plan.owners.len()];
     let mut choice = Choice { seats, zones: zones(seats), may_run, count, totals, standbys };
     let mut owned: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
     for (partition, owner) in (0..).zip(&plan.owners) {

@@ -93,7 +93,8 @@ impl Share {
     fn take() -> Option<Self> {
         let most =
             getrlimit(Resource::Nofile).current.map_or(WATCHED_MAX, |files| WATCHED_MAX.min(files / 4));
-        let (before, share) = (WATCHED.fetch_add(1, Ordering::Relaxed), Self);
+        let before = WATCHED.fetch_add(1, Ordering::Relaxed);
+        let share = Self;
         (before < most).then_some(share)
     }
 }

@@ -96,7 +96,8 @@ impl Watcher {
     /// Starts a task if this process has that duty for the command. Returns `None` if it cannot
     /// tell yet.
     fn begin(&self, entry: &Entry, duty: Duty) -> Option<CancellationToken> {
-        let (session, gone) = (self.life.session().id(), CancellationToken::new());
+        let session = self.life.session().id();
+        let gone = CancellationToken::new();
         let stored =
             || Stored { client: Client::of(&self.shared), stamp: entry.stamp().clone(), gone: gone.clone() };
         if duty == Duty::Withdraw {

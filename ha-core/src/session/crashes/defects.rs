@@ -10,7 +10,8 @@ use crate::spi::Page;
 
 /// Ends whichever session has the name `node`, and retries until that succeeds.
 pub(super) async fn end_by_name(client: &Arc<Client>, node: &str) {
-    let (key, mut backoff) = (registration::key(&Name::internal(node)), Backoff::urgent());
+    let key = registration::key(&Name::internal(node));
+    let mut backoff = Backoff::urgent();
     let attempt = async || -> Result<(), Error> {
         let listing = client.list(key.collection().clone(), Page::by_name(1)).await?;
         let Some(owner) = listing.entries().first().and_then(|entry| entry.owner()) else { return Ok(()) };

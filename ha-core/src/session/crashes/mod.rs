@@ -120,7 +120,8 @@ impl Watched {
 
 impl Detector {
     async fn run(mut self, mut watch: WatchStream) {
-        let (shared, life) = (Arc::clone(self.client.shared()), Arc::clone(&self.life));
+        let shared = Arc::clone(self.client.shared());
+        let life = Arc::clone(&self.life);
         loop {
             let turn = self.report_when_due().map(|at| shared.runtime().sleep_until(at));
             tokio::select! {
@@ -170,7 +171,8 @@ impl Detector {
             Err(_) if planted(Bug::MissingPidProvesCrash) => return State::Exited(self.now()),
             Err(error) => error,
         };
-        if error.kind() == ErrorKind::Unavailable && !std::mem::replace(&mut self.has_warned, true) {
+        if error.kind() == ErrorKind::Unavailable && !self.has_warned {
+            self.has_warned = true;
             log::warn!(reason = %error.reason(), "some processes on this host are not watched for crashes");
         }
         log::info!(reason = %error.reason(), neighbour = %Visible(&neighbour.node), "a neighbour is not watched for a crash");
@@ -179,7 +181,8 @@ impl Detector {
 
     /// Is ready if a process has exited since the last call.
     fn poll_exits(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let (mut progress, now) = (Poll::Pending, self.now());
+        let mut progress = Poll::Pending;
+        let now = self.now();
         for Watched { state, .. } in self.neighbours.values_mut() {
             if let State::Running(exit) = state
                 && let Poll::Ready(ended) = Pin::new(exit).poll(cx)
@@ -224,7 +227,8 @@ impl Detector {
 
     /// Runs `task` for as long as the session lasts.
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        let (shared, over) = (self.client.shared(), self.life.lasting().over().clone());
+        let shared = self.client.shared();
+        let over = self.life.lasting().over().clone();
         let task = async move {
             over.run_until_cancelled(task).await;
         };
@@ -234,7 +238,8 @@ impl Detector {
 
 /// Creates the entry of this session. A conflict means that it exists.
 async fn join(client: Arc<Client>, key: Key, value: Vec<u8>) {
-    let (runtime, mut backoff) = (&**client.shared().runtime(), Backoff::patient());
+    let runtime = &**client.shared().runtime();
+    let mut backoff = Backoff::patient();
     let txn = Txn::new().create_owned(key, value, Naming::Reusable);
     while let Err(error) = client.commit(txn.clone()).await {
         if !error.is_transient()

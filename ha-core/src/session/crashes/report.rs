@@ -29,7 +29,8 @@ pub(super) async fn until_gone(client: Arc<Client>, dead: Listed, gone: Cancella
     if planted(Bug::CrashEndsNewSession) {
         return super::defects::end_by_name(&client, &dead.neighbour.node).await;
     }
-    let (runtime, mut backoff) = (&**client.shared().runtime(), Backoff::urgent());
+    let runtime = &**client.shared().runtime();
+    let mut backoff = Backoff::urgent();
     while let Err(error) = report(&client, &dead).await {
         if !error.is_transient() {
             return log::warn!(%error, "cannot end the session of a crashed process; its ttl applies");
@@ -50,7 +51,8 @@ pub(crate) async fn report_where(
         Error::new(ErrorKind::Unsupported, "report crashes")
             .because("this process cannot identify its host; that needs Linux, and its own /proc")
     })?;
-    let (client, mut reported) = (Client::of(shared), Vec::new());
+    let client = Client::of(shared);
+    let mut reported = Vec::new();
     let mut page = Some(Page::by_name(Page::MAX_LIMIT));
     while let Some(asked) = page {
         let listing = client.list(host.clone(), asked).await?;
@@ -60,7 +62,7 @@ pub(crate) async fn report_where(
                 reported.extend(report(&client, &dead).await?);
             }
         }
-        let last = listing.entries().last().filter(|_| listing.has_more());
+        let last = if listing.has_more() { listing.entries().last() } else { None };
         page = last.map(|last| Page::after(last.key().name().clone(), Page::MAX_LIMIT));
     }
     Ok(reported)

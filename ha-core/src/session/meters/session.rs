@@ -26,7 +26,8 @@ struct Newest(Mutex<(u64, u64)>);
 impl Newest {
     /// Records a state, and returns by how many revisions it lags. Generations are not compared.
     fn shown(&self, lineage: Lineage, revision: Revision) -> u64 {
-        let (generation, revision) = (lineage.generation(), revision.as_u64());
+        let generation = lineage.generation();
+        let revision = revision.as_u64();
         let mut newest = lock(&self.0);
         if generation == newest.0 && revision <= newest.1 {
             return newest.1 - revision;

@@ -79,11 +79,14 @@ impl Stalls {
         if planted(Bug::StallUnreported) {
             return;
         }
-        let (now, before) = (shared.runtime().now(), lock(&self.0).clone());
+        let now = shared.runtime().now();
+        let before = lock(&self.0).clone();
         let mut found: Vec<Stall> = shared.listeners().iter().filter_map(|it| it.stall(now)).collect();
         // A new stall must not push out a reported one, which would look like a recovery.
         found.sort_by_cached_key(|stall| !before.contains_key(&(stall.recipe, stall.name.clone())));
-        let (mut after, mut events, mut warnings) = (BTreeMap::new(), Vec::new(), Vec::new());
+        let mut after = BTreeMap::new();
+        let mut events = Vec::new();
+        let mut warnings = Vec::new();
         for mut stall in found {
             let key = (stall.recipe, stall.name.clone());
             if after.len() == REPORTED_MAX || after.contains_key(&key) {

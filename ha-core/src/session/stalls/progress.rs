@@ -143,7 +143,8 @@ impl Progress {
 
 impl Trouble {
     pub(crate) fn into_stall(self, recipe: &'static str, name: &str, shared: &Shared) -> Stall {
-        let (Self { cause, message, since }, runtime) = (self, shared.runtime());
+        let Self { cause, message, since } = self;
+        let runtime = shared.runtime();
         let since = Timestamp::of(runtime.wall_clock().saturating_sub(runtime.now().saturating_since(since)));
         Stall { recipe, name: name.to_owned(), cause, message, since }
     }

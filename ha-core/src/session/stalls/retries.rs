@@ -19,7 +19,9 @@ pub(crate) struct Retries {
 
 impl Retries {
     pub(crate) fn new(shared: &Arc<Shared>, recipe: &'static str, name: &str) -> Arc<Self> {
-        let (id, name, progress) = (shared.next_listener(), name.to_owned(), Mutex::default());
+        let id = shared.next_listener();
+        let name = name.to_owned();
+        let progress = Mutex::default();
         let retries = Arc::new(Self { shared: Arc::clone(shared), id, recipe, name, progress });
         shared.register(id, Arc::<Self>::downgrade(&retries));
         retries

@@ -266,7 +266,8 @@ struct Call {
 impl Supplier {
     /// Returns the call that a login waits for, and starts it if necessary.
     fn call(self: &Arc<Self>, runtime: &Arc<dyn Runtime>) -> Option<Call> {
-        let (now, mut state) = (runtime.now(), lock(&self.state));
+        let now = runtime.now();
+        let mut state = lock(&self.state);
         if state.ended_at.is_some_and(|ended| now < ended + REUSE) {
             return None;
         }
@@ -274,8 +275,10 @@ impl Supplier {
         if state.running.len() >= CALLS_MAX || newest.is_some_and(|call| now < call.began + STUCK_AFTER) {
             return newest.cloned();
         }
-        let (number, call) = (state.count + 1, Call { began: now, ended: CancellationToken::new() });
-        (state.count, state.ended_at) = (number, None);
+        let number = state.count + 1;
+        let call = Call { began: now, ended: CancellationToken::new() };
+        state.count = number;
+        state.ended_at = None;
         state.running.insert(number, call.clone());
         drop(state);
         let running = Running { supplier: Arc::clone(self), runtime: Arc::clone(runtime), number };
@@ -295,7 +298,8 @@ impl Supplier {
         let is_hidden = state.password.is_some();
         drop(state);
         if is_new && is_hidden {
-            let (source, failure) = (Visible(&self.name), Visible(failure));
+            let source = Visible(&self.name);
+            let failure = Visible(failure);
             log::warn!(%source, %failure, "cannot get the current password; logins use the last one");
         }
     }
@@ -305,7 +309,8 @@ impl Drop for Supplier {
     /// The last owner is often the I/O thread, and the destructors of what a function has captured
     /// are code of the service.
     fn drop(&mut self) {
-        let (supply, is_file) = (self.supply.take(), self.first.is_some());
+        let supply = self.supply.take();
+        let is_file = self.first.is_some();
         if !is_file {
             drop(std::thread::Builder::new().name("ha-password".into()).spawn(move || drop(supply)));
         }
@@ -333,7 +338,9 @@ impl Running {
         }
         match result {
             Ok(password) => {
-                (state.password, state.supplied_by, state.failure) = (Some(password), self.number, None);
+                state.password = Some(password);
+                state.supplied_by = self.number;
+                state.failure = None;
             }
             Err(failure) => {
                 drop(state);

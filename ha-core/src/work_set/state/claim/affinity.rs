@@ -71,7 +71,8 @@ impl Affinity {
     pub(crate) fn order(&self, mut lists: Vec<Candidate>, wanted: usize) -> Vec<Candidate> {
         let offers = |lists: &[Candidate]| lists.iter().map(Candidate::offers).sum::<usize>();
         lists.sort_by_key(|list| (Reverse(list.priority), !list.is_mine, list.since));
-        let (mut ordered, mut items) = (Vec::with_capacity(lists.len()), 0);
+        let mut ordered = Vec::with_capacity(lists.len());
+        let mut items = 0;
         for equals in lists.chunk_by_mut(|one, other| one.priority == other.priority) {
             let (mine, of_others) = equals.split_at_mut(equals.partition_point(|list| list.is_mine));
             items += offers(mine);

@@ -46,7 +46,8 @@ impl Candidate {
     /// Reads a list in `later`. A name without a time is never due.
     pub(crate) fn later(entry: &Entry) -> Self {
         let name = entry.key().name();
-        let (priority, due) = (priority_of(name, true), time_of(name).unwrap_or(u64::MAX));
+        let priority = priority_of(name, true);
+        let due = time_of(name).unwrap_or(u64::MAX);
         if planted(Bug::DueItemsLast) {
             return Self::new(entry, priority, due, u64::MAX);
         }
@@ -56,7 +57,8 @@ impl Candidate {
     fn new(entry: &Entry, priority: Option<i8>, due: u64, since: u64) -> Self {
         // An unreadable list counts as empty. The claim that takes it deletes it.
         let (bytes, items) = List::measure(entry.value()).unwrap_or_default();
-        let (stamp, value) = (entry.stamp().clone(), entry.value().clone());
+        let stamp = entry.stamp().clone();
+        let value = entry.value().clone();
         Self { stamp, priority: priority.unwrap_or(i8::MIN), due, since, is_mine: true, bytes, items, value }
     }
 
@@ -117,7 +119,8 @@ pub(crate) fn admits(list: &Candidate, takes_suspect: &mut bool) -> bool {
 /// If few items are missing, a long list is left whole. A worker that shortens a list causes a
 /// conflict for the workers that want the rest of it.
 pub(crate) fn choose(candidates: &mut VecDeque<Candidate>, wanted: usize, limits: Limits) -> Vec<Candidate> {
-    let (mut items, mut bytes) = (0, 0_u64);
+    let mut items = 0;
+    let mut bytes = 0_u64;
     let mut chosen: Vec<Candidate> = Vec::new();
     while items < wanted {
         let fits = |candidate: &Candidate| {
@@ -139,7 +142,8 @@ pub(crate) fn choose(candidates: &mut VecDeque<Candidate>, wanted: usize, limits
 
 /// Builds the transaction that moves the wanted ids from the chosen lists into a new claim list.
 pub(crate) fn plan(mut draft: Draft<'_>, chosen: &[Candidate], demand: Demand) -> (Txn, Plan) {
-    let (mut bundle, mut wanted) = (Bundle::default(), demand.items);
+    let mut bundle = Bundle::default();
+    let mut wanted = demand.items;
     for candidate in chosen {
         let List { bytes, ids } = List::decode(&candidate.value).unwrap_or_default();
         let (taken, rest) = ids.split_at(ids.len().min(candidate.offers()).min(wanted));

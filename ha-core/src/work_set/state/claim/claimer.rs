@@ -363,7 +363,8 @@ impl Claimer {
             return Some((Step::Sort(step), txn));
         }
         self.begin_search();
-        let (may_narrow, now) = (self.store_remembers && !self.has_non_blocking(), millis(context.wall));
+        let may_narrow = self.store_remembers && !self.has_non_blocking();
+        let now = millis(context.wall);
         self.search.window.begin_search(may_narrow, context.now);
         if core.control.settings().has_limit() {
             return Some((Step::Search, self.throttle.read(self.search.request(demand, core, now), core)));
@@ -472,7 +473,8 @@ impl Claimer {
         if self.sorter.must_sort_first(later, millis(context.wall)) {
             return;
         }
-        let (demand, skipped_before) = (self.demand(core), self.search.skipped);
+        let demand = self.demand(core);
+        let skipped_before = self.search.skipped;
         self.search.on_answered(ready, later, demand, core, context);
         // Lists of suspects may have filled the page. The next search reads a longer one.
         let has_read_page = !self.store_chooses || !of_throttle.is_empty();

@@ -215,7 +215,8 @@ impl Dispatch {
     /// A waiting worker volunteers for a vacancy, after a delay that depends on its name.
     fn tick_as_volunteer(&mut self, core: &Core, claimer: &Claimer, now: Instant) {
         let has_vacancy = self.is_large_fleet && self.dispatchers.len() < dispatchers_wanted(core);
-        let Some(me) = core.workers.own_name().filter(|_| has_vacancy) else {
+        let volunteer = if has_vacancy { core.workers.own_name() } else { None };
+        let Some(me) = volunteer else {
             self.volunteer = Timer::Off;
             return;
         };
@@ -507,7 +508,9 @@ impl Duty {
     /// Plans a wake-up for each new list. A hash of its name decides which dispatcher is first.
     fn plan_wake_ups<'a>(&mut self, ready: impl Iterator<Item = &'a Entry>, rota: Rota, now: Instant) {
         let mut before = std::mem::take(&mut self.lists);
-        let (rank, dispatchers, idle) = (rota.rank as u64, rota.of as u64, self.idle.len() as u64);
+        let rank = rota.rank as u64;
+        let dispatchers = rota.of as u64;
+        let idle = self.idle.len() as u64;
         if idle == 0 {
             self.unassigned = 0;
             return;
@@ -535,7 +538,8 @@ impl Duty {
                 if std::mem::take(&mut wake_up.is_own) { wake_up.items.min(own_demand - kept) } else { 0 };
             kept += own;
             self.unassigned = self.unassigned.saturating_add(doubled(wake_up.items - own, wake_up.round));
-            (wake_up.at, wake_up.round) = (now + claim_times(rota.of), wake_up.round.saturating_add(1));
+            wake_up.at = now + claim_times(rota.of);
+            wake_up.round = wake_up.round.saturating_add(1);
         }
         kept > 0
     }
@@ -547,7 +551,8 @@ impl Duty {
         }
         let mut idle: Vec<&Entry> = self.idle.entries().collect();
         idle.sort_by_key(|entry| entry.created());
-        let (mut workers, mut items) = (Vec::new(), 0);
+        let mut workers = Vec::new();
+        let mut items = 0;
         for entry in idle.into_iter().take(core.limits.items) {
             if items >= self.unassigned {
                 break;

@@ -43,6 +43,7 @@ pub(super) enum Task {
 }
 
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "only one exists at a time; a box would cost each claim")]
 pub(crate) enum Step {
     Claim(claimer::Step),
     Dispatch(dispatch::Step),

@@ -76,9 +76,11 @@ impl Sorter {
         self.backlog.take_if(|backlog| backlog.is_over);
         let Some(backlog) = &mut self.backlog else { return };
         if backlog.is_sorted() {
-            (backlog.requests, backlog.page) = (0, FIRST_PAGE);
+            backlog.requests = 0;
+            backlog.page = FIRST_PAGE;
         }
-        (backlog.is_read, backlog.yields) = (false, false);
+        backlog.is_read = false;
+        backlog.yields = false;
     }
 
     /// Builds the next request. Returns `None` if a claim comes next.
@@ -93,7 +95,8 @@ impl Sorter {
         backlog.rewind_if_due(millis(context.wall));
         backlog.requests = backlog.requests.saturating_add(1);
         backlog.yields = backlog.requests >= PATIENCE;
-        let (later, now) = (&core.layout.later, millis(context.wall));
+        let later = &core.layout.later;
+        let now = millis(context.wall);
         let txn = Txn::new().read_back(later.clone(), window.page(None, Wanted::LATER_LISTS, now));
         if lists.is_empty() {
             let page = window.page(backlog.cursor.clone(), backlog.page, now);
@@ -207,13 +210,16 @@ impl Backlog {
 
     /// Takes as many misplaced lists as one request can move.
     fn take_misplaced(&mut self, limits: Limits) -> Vec<(Candidate, List)> {
-        let (mut lists, mut items, mut bytes) = (Vec::new(), 0, 0_u64);
+        let mut lists = Vec::new();
+        let mut items = 0;
+        let mut bytes = 0_u64;
         while let Some(list) = pop_if(&mut self.misplaced, |list| {
             // The request deletes each list, creates a new one, and writes each item.
             let fits = items + list.items + 2 * lists.len() < limits.items;
             lists.is_empty() || (fits && bytes.saturating_add(list.bytes) <= limits.bytes as u64)
         }) {
-            (items, bytes) = (items + list.items, bytes.saturating_add(list.bytes));
+            items += list.items;
+            bytes = bytes.saturating_add(list.bytes);
             let ids = List::decode(&list.value).unwrap_or_default();
             lists.push((list, ids));
         }
@@ -229,7 +235,8 @@ impl Backlog {
         context: &Context<'_>,
     ) -> Option<(Step, Txn)> {
         let mut draft = core.draft(context)?;
-        let (mut seen, mut first_left) = (Vec::new(), None);
+        let mut seen = Vec::new();
+        let mut first_left = None;
         for (list, List { bytes, ids }) in lists {
             let mut rest = List { bytes: *bytes, ids: Vec::new() };
             for id in ids {
@@ -267,7 +274,8 @@ impl Backlog {
     fn rewind_if_due(&mut self, now: u64) {
         if self.requests == 0 && now.saturating_sub(self.rewound_at) >= REREAD {
             let back = behind_time(self.rewound_at.saturating_sub(REREAD));
-            (self.cursor, self.rewound_at) = (self.cursor.take().min(Some(back)), now);
+            self.cursor = self.cursor.take().min(Some(back));
+            self.rewound_at = now;
         }
     }
 }

@@ -46,7 +46,8 @@ pub(crate) fn request(
     settling: Settling,
     context: &Context<'_>,
 ) -> Option<Txn> {
-    let (layout, me) = (&core.layout, core.workers.me()?);
+    let layout = &core.layout;
+    let me = core.workers.me()?;
     let number = context.numbers.fetch_add(1, Ordering::Relaxed);
     let choice = StoreChoice {
         layout: layout.clone(),
@@ -83,7 +84,8 @@ pub(crate) fn followed_plan(committed: &Committed, layout: &Layout) -> Plan {
         let (Operation::Create { value, .. } | Operation::Update { value, .. }) = operation else {
             continue;
         };
-        let (collection, name) = (operation.key().collection(), operation.key().name());
+        let collection = operation.key().collection();
+        let name = operation.key().name();
         if *collection == layout.claims {
             plan.bundle = Bundle::decode(value).unwrap_or_default();
             plan.list = Some((name.clone(), at));
@@ -119,7 +121,9 @@ impl StoreChoice {
     fn ready(&self, reads: &dyn Reads) -> Vec<Candidate> {
         /// The page is small, because the first list usually has enough items.
         const PAGE: usize = 4;
-        let (mut lists, mut items, mut after) = (Vec::new(), 0, None);
+        let mut lists = Vec::new();
+        let mut items = 0;
+        let mut after = None;
         let mut takes_suspect = self.demand.takes_suspect;
         loop {
             let page = reads.page(&self.layout.ready, &Page::new(Order::Name { after }, PAGE));

@@ -78,7 +78,9 @@ impl Throttle {
 
     /// Has the next search read the counts again.
     pub(crate) fn restart(&mut self) {
-        (self.claimed, self.wait, self.must_save) = (None, Wait::No, false);
+        self.claimed = None;
+        self.wait = Wait::No;
+        self.must_save = false;
     }
 
     pub(crate) fn on_session_down(&mut self) {
@@ -152,7 +154,8 @@ impl Throttle {
                 self.plan_search(core, now);
             }
             None => {
-                (self.wait, self.tallies) = (Wait::ForRoom { search_at: None }, Some(View::default()));
+                self.wait = Wait::ForRoom { search_at: None };
+                self.tallies = Some(View::default());
                 let target = WatchTarget::Collection(core.layout.tallies.clone());
                 out.push(Output::Watch { watch_id: TALLY_WATCH, target });
             }
@@ -248,7 +251,8 @@ impl Throttle {
 
     /// Each worker looks at free room after its own delay. Most see it taken by then, and send nothing.
     fn plan_search(&mut self, core: &Core, now: Instant) {
-        let (Wait::ForRoom { search_at }, Some(tallies)) = (&mut self.wait, &self.tallies) else { return };
+        let Wait::ForRoom { search_at } = &mut self.wait else { return };
+        let Some(tallies) = &self.tallies else { return };
         let most = core.control.settings().max_running.map_or(i64::MAX, i64::from);
         let has_room = self.has_news && Tally::sum(tallies.entries()).claimed < most;
         *search_at = has_room

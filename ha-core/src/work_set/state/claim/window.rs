@@ -33,7 +33,8 @@ pub(crate) struct Window {
 impl Window {
     pub(crate) fn begin_search(&mut self, may_narrow: bool, now: Instant) {
         if self.period_ends.is_none_or(|end| end <= now) {
-            (self.period_ends, self.searches) = (Some(now + PERIOD), 0);
+            self.period_ends = Some(now + PERIOD);
+            self.searches = 0;
         }
         self.searches = self.searches.saturating_add(1);
         self.is_narrow = may_narrow && self.start.is_some() && self.searches > WHOLE_SEARCHES;
@@ -41,7 +42,8 @@ impl Window {
 
     /// A page of `later` behind `after`. `now` is in milliseconds.
     pub(crate) fn page(&self, after: Option<Name>, limit: usize, now: u64) -> Page {
-        let Some(start) = self.start.filter(|_| self.is_narrow) else {
+        let start = if self.is_narrow { self.start } else { None };
+        let Some(start) = start else {
             return Page::new(Order::Name { after }, limit);
         };
         let after = after.max(Some(behind_time(start.min(now))));
@@ -54,6 +56,6 @@ impl Window {
         if first.or(self.start).is_some() {
             self.start = Some(first.map_or(now, |first| first.min(now)).saturating_sub(MARGIN));
         }
-        self.period_ends.filter(|_| self.is_narrow)
+        if self.is_narrow { self.period_ends } else { None }
     }
 }

@@ -164,7 +164,9 @@ impl Balance {
 /// All workers use the order of their names. So they round alike, and the shares add up.
 fn role_if_uneven(all: &[Keeping], own: usize) -> Option<Role> {
     let sum = |of: fn(&Keeping) -> u32| all.iter().map(|it| i128::from(of(it))).sum::<i128>();
-    let (items, most, mut before) = (sum(|it| it.items), sum(|it| it.most).max(1), 0);
+    let items = sum(|it| it.items);
+    let most = sum(|it| it.most).max(1);
+    let mut before = 0;
     let share_and_lack = |worker: &Keeping| {
         let start = items * before / most;
         before += i128::from(worker.most);
@@ -173,8 +175,12 @@ fn role_if_uneven(all: &[Keeping], own: usize) -> Option<Role> {
     };
     let workers = Vec::from_iter(all.iter().map(share_and_lack));
     let is_uneven = workers.iter().any(|(share, lack)| lack.abs() > (share / 10).max(1));
-    let (worst, (share, lack)) = (workers.iter().map(|(_, lack)| *lack).max()?, workers[own]);
-    let share = u64::try_from(share).ok().filter(|_| is_uneven)?;
+    let worst = workers.iter().map(|(_, lack)| *lack).max()?;
+    let (share, lack) = workers[own];
+    if !is_uneven {
+        return None;
+    }
+    let share = u64::try_from(share).ok()?;
     Some(if 2 * lack < worst { Role::Gives { share } } else { Role::Gets })
 }
 

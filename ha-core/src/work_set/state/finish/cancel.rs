@@ -66,7 +66,8 @@ impl Canceller {
     /// answer arrived.
     pub(crate) fn next_request(&mut self, core: &Core, now: Instant) -> Option<(Step, Txn)> {
         if core.held.kept() > 0 && *self.recheck_at.get_or_insert(now + RECHECK) <= now {
-            (self.has_missed, self.recheck_at) = (true, None);
+            self.has_missed = true;
+            self.recheck_at = None;
         }
         if !self.named.is_empty() {
             let named = std::mem::take(&mut self.named);

@@ -165,8 +165,8 @@ impl Keeper {
             && core.held.due_by(now).next().is_some()
             && let Some(want) = self.wants.pop_front()
         {
-            let (due, has_keys) =
-                (Vec::from_iter(core.held.due_by(now).take(want.limit)), core.layout.has_keys());
+            let due = Vec::from_iter(core.held.due_by(now).take(want.limit));
+            let has_keys = core.layout.has_keys();
             let claims =
                 due.into_iter().filter_map(|claim| core.held.begin_poll(claim, want.policy, has_keys));
             out.push(Output::Deliver(Delivery::Due { want, claims: claims.collect() }));
@@ -178,8 +178,8 @@ impl Keeper {
         self.warn_unless_keeping(core, now);
         let is_late = core.held.resting().next().is_some_and(|(due, _)| due + REVIEW < now);
         let had_room = std::mem::take(&mut self.had_room) || !core.workers.is_claimer();
-        let [most, items] =
-            [allowance(core), core.held.kept()].map(|it| u32::try_from(it).unwrap_or(u32::MAX));
+        let most = u32::try_from(allowance(core)).unwrap_or(u32::MAX);
+        let items = u32::try_from(core.held.kept()).unwrap_or(u32::MAX);
         self.balance.review(Keeping { most, items, is_busy: is_late || !had_room }, core, now)
     }
 

@@ -92,7 +92,8 @@ impl Verdict {
     /// A failed item is due again after the back-off of
     /// [`Retry::wait`](crate::work_set::Retry::wait).
     fn apply<'a>(&'a self, held: &'a Held, occasion: Occasion<'_>) -> Record<&'a [u8]> {
-        let (Policy { retry, retention, .. }, now) = (held.policy, occasion.now);
+        let Policy { retry, retention, .. } = held.policy;
+        let now = occasion.now;
         let mut before = held.record.borrowed();
         if (retry.consecutive_failures || held.policy.keep > 0) && matches!(self, Self::Postpone { .. }) {
             before.history = before.history.without_postponements();
@@ -449,7 +450,9 @@ impl Settler {
 
     /// Builds the request that reads the successors of the first completions, if they need that.
     fn read_successors(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
-        let (mut settlements, mut ids, mut keys) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+        let mut settlements = Vec::new();
+        let mut ids = BTreeSet::new();
+        let mut keys = BTreeSet::new();
         let must_read = |it: &Settlement| it.successors().is_some_and(Successors::must_read);
         while let Some(at) = self.queue.iter().take(core.limits.batch).position(must_read) {
             let successors = self.queue[at].successors()?;
@@ -669,14 +672,21 @@ struct Batch<'a> {
 impl<'a> Batch<'a> {
     fn new(mut draft: Draft<'a>, count: usize, core: &Core) -> Self {
         draft.reserve(count);
-        let (claims, successors, ending) = Default::default();
+
         // During a hold, the store would refuse the whole request for its claim.
         let room = if core.session.is_on_hold() {
             None
         } else {
             keep::allowance(core).checked_sub(core.held.kept())
         };
-        Self { draft, settlements: Vec::with_capacity(count), claims, successors, ending, room }
+        Self {
+            draft,
+            settlements: Vec::with_capacity(count),
+            claims: BTreeSet::new(),
+            successors: BTreeSet::new(),
+            ending: BTreeMap::new(),
+            room,
+        }
     }
 
     /// Whether the batch already names the item. A transaction can write it only once, and a second
@@ -695,8 +705,10 @@ impl<'a> Batch<'a> {
         if !settlement.successors_mut().is_none_or(|successors| successors.check_tails(&self.draft)) {
             return Some(settlement);
         }
-        let (verdict, lists) = (&settlement.verdict, self.ending.len() + 1);
-        let (record, position) = (verdict.apply(held, occasion), verdict.position(held, occasion.now));
+        let verdict = &settlement.verdict;
+        let lists = self.ending.len() + 1;
+        let record = verdict.apply(held, occasion);
+        let position = verdict.position(held, occasion.now);
         let fits = match settlement.successors() {
             Some(successors) => self.draft.fits_with(&record, successors, lists),
             None => self.draft.fits(&record, position, lists),

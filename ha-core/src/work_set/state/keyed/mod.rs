@@ -174,7 +174,9 @@ impl Keyed {
         context: &Context<'_>,
         out: &mut Outputs,
     ) -> Option<(Step, Txn)> {
-        if let (Step::Sweep(_) | Step::Sequence(_), Reply::Failed(error)) = (&step, &reply) {
+        if let Step::Sweep(_) | Step::Sequence(_) = &step
+            && let Reply::Failed(error) = &reply
+        {
             peers.claimer.on_supplier_failed(error, out);
         }
         let has_given_turns =

@@ -122,7 +122,9 @@ impl Reserver {
     }
 
     pub(crate) fn on_reply(&mut self, step: Step, reply: Reply, now: Instant) {
-        if let (Step::Reserve(key), Reply::Committed(committed)) = (step, reply) {
+        if let Step::Reserve(key) = step
+            && let Reply::Committed(committed) = reply
+        {
             let stamp = committed.stamps.into_iter().next().flatten();
             self.known = stamp.map(|stamp| Reservation { stamp, own: Some(key), until: now + LIFETIME });
         }

@@ -73,7 +73,8 @@ impl Sequencer {
             let width = core.limits.items >> self.conflicts;
             self.batch = Batch::take(&mut core.turns.lists, width.max(1), core.limits.batch);
         }
-        let (batch, queues) = (self.batch.as_ref()?, core.layout.queues()?);
+        let batch = self.batch.as_ref()?;
+        let queues = core.layout.queues()?;
         let Some(ahead) = &batch.ahead else {
             let keys = batch.turns().take(batch.width).map(|turn| &turn.key);
             return Some((Step::ReadTails, Tails::read(Txn::new(), &core.layout, keys)));
@@ -138,7 +139,8 @@ impl Batch {
     /// Takes the first lists, until they have `width` turns. The unused turns go into one list, so
     /// several lists have at most `most` together.
     fn take(waiting: &mut VecDeque<TurnList>, width: usize, most: usize) -> Option<Self> {
-        let (mut lists, mut keys) = (Vec::<TurnList>::new(), BTreeSet::new());
+        let mut lists = Vec::<TurnList>::new();
+        let mut keys = BTreeSet::new();
         // Two lists name the same key only if one of them is gone. The write shows which.
         while let Some(list) = pop_if(waiting, |list| {
             let is_repeated = lists.iter().any(|other| other.stamp.key() == list.stamp.key());
@@ -180,8 +182,10 @@ impl Batch {
         for list in &self.lists {
             draft.delete(&list.stamp);
         }
-        let (no_items, mut has_skipped) = (Items::new(), false);
-        let (items, mut ahead) = (self.items.as_ref().unwrap_or(&no_items), self.ahead.iter().flatten());
+        let no_items = Items::new();
+        let mut has_skipped = false;
+        let items = self.items.as_ref().unwrap_or(&no_items);
+        let mut ahead = self.ahead.iter().flatten();
         for turn in self.turns() {
             let mut mover = Mover { turn: turn.clone(), draft, queues, items, now, has_skipped: false };
             let is_used = ahead.next().is_some_and(|ahead| mover.advance(ahead));
@@ -257,7 +261,8 @@ impl Mover<'_, '_> {
     fn find_next_item(&mut self, entry: &Stamp, ids: &[Name]) -> bool {
         for id in ids {
             let Turn { key, position } = self.turn.clone();
-            let (item, place) = (self.items.get(id), InQueue { key, place: Place::Waiting(position) });
+            let item = self.items.get(id);
+            let place = InQueue { key, place: Place::Waiting(position) };
             let next = item.filter(|(_, record)| record.queue.as_ref() == Some(&place));
             if let Some((stamp, record)) = next {
                 let record = self.first(record, place);
@@ -269,7 +274,8 @@ impl Mover<'_, '_> {
                 return false;
             } else {
                 // After a rollback, another id could stand at this position.
-                if !std::mem::replace(&mut self.has_skipped, true) {
+                if !self.has_skipped {
+                    self.has_skipped = true;
                     self.draft.require_unchanged(entry.clone());
                 }
                 self.draft.skip_item(id, item.map(|(stamp, _)| stamp));

@@ -146,11 +146,14 @@ impl Source {
     }
 
     fn write(&self, mut committed: Committed, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
-        let (mut draft, count) = (core.draft(context)?, self.next_ids(core).count());
+        let mut draft = core.draft(context)?;
+        let count = self.next_ids(core).count();
         let known = committed.reads.split_off(count.min(committed.reads.len()));
         let strays = found_items(committed.clone());
         committed.reads = known;
-        let (known, plain, mut rest) = (found_items(committed), Layout::new(&core.name), Bundle::default());
+        let known = found_items(committed);
+        let plain = Layout::new(&core.name);
+        let mut rest = Bundle::default();
         let from = if self.worker.is_some() { Counted::Claimed } else { Counted::Ready };
         for (at, (list, id)) in self.bundle.items().enumerate() {
             match strays.get(id) {

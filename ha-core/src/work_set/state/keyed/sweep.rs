@@ -81,13 +81,16 @@ impl Sweeper {
     }
 
     pub(crate) fn on_reply(&mut self, step: Step, reply: Reply, core: &mut Core) {
-        if let (Step::Free(own), Reply::Committed(committed)) = (&step, &reply) {
+        if let Step::Free(own) = &step
+            && let Reply::Committed(committed) = &reply
+        {
             core.on_written(own, committed);
         }
-        let (Some(mut sweep), Reply::Committed(committed)) = (self.sweep.take(), reply) else {
-            core.turns.request_sweep();
-            return;
+        let Reply::Committed(committed) = reply else {
+            self.sweep = None;
+            return core.turns.request_sweep();
         };
+        let Some(mut sweep) = self.sweep.take() else { return core.turns.request_sweep() };
         match step {
             Step::Read => sweep.on_read(&committed, core),
             Step::ReadClaims => committed.reads.iter().for_each(|lists| sweep.on_claims_read(lists)),
@@ -109,8 +112,8 @@ impl Sweep {
         if !self.free.is_empty() {
             return self.write(core, context);
         }
-        let (Queues { turns, interrupted, blocked, .. }, parked) =
-            (core.layout.queues()?, core.limits.items / 2);
+        let Queues { turns, interrupted, blocked, .. } = core.layout.queues()?;
+        let parked = core.limits.items / 2;
         let mut txn = Txn::new()
             .read_back(turns.clone(), page(&self.last_list, LISTS))
             .read_back(interrupted.clone(), page(&self.last_interrupted, parked));
@@ -153,7 +156,8 @@ impl Sweep {
         if let Some(last) = interrupted.entries().last() {
             self.last_interrupted = Some(last.key().name().clone());
         }
-        (self.unchecked, self.last_claim) = (parked(interrupted).collect(), None);
+        self.unchecked = parked(interrupted).collect();
+        self.last_claim = None;
         self.free = blocked.iter().flat_map(parked).collect();
         // The blocked turns have no cursor, because each page is deleted before the next read.
         self.is_read |= self.free.is_empty() && !lists.has_more() && !interrupted.has_more();

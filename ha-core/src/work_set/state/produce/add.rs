@@ -163,7 +163,8 @@ impl Adder {
     /// Builds the write of as many items as fit into one request.
     fn write(&self, tails: Tails, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         let mut draft = core.draft(context)?.knowing(tails);
-        let (mut items, mut ids) = (Vec::new(), BTreeSet::new());
+        let mut items = Vec::new();
+        let mut ids = BTreeSet::new();
         for (call, at) in self.next_items(core) {
             let (id, record) = &call.items[at];
             // If two callers add the same id, the second one waits for the next request.
@@ -266,7 +267,8 @@ impl Adder {
             keys.any(&is_busy)
         };
         let (hindered, others): (VecDeque<_>, _) = self.calls.drain(..).partition(is_hindered);
-        (self.unhindered, self.calls) = (others.len(), others);
+        self.unhindered = others.len();
+        self.calls = others;
         self.calls.extend(hindered);
     }
 
@@ -320,7 +322,8 @@ impl Adder {
     }
 
     fn fail(&mut self, error: &Error, is_meant: impl Fn(u64) -> bool, out: &mut Outputs) {
-        (self.one_by_one, self.unhindered) = (0, 0);
+        self.one_by_one = 0;
+        self.unhindered = 0;
         for call in std::mem::take(&mut self.calls) {
             if !is_meant(call.caller) {
                 self.calls.push_back(call);
@@ -425,7 +428,9 @@ impl Call {
     /// The first open item, which has the index `at`, was added.
     fn on_added(&mut self, at: usize, has_keys: bool) {
         self.open.pop_front();
-        (self.progress[at], self.may_be_applied, self.is_in_keyed_set) = (Progress::Added, true, has_keys);
+        self.progress[at] = Progress::Added;
+        self.may_be_applied = true;
+        self.is_in_keyed_set = has_keys;
         self.mode = match self.mode {
             Mode::WriteMissing(0 | 1) => Mode::Read,
             Mode::WriteMissing(count) => Mode::WriteMissing(count - 1),
@@ -435,7 +440,9 @@ impl Call {
 
     /// Takes the answer to a read of the first `count` open ids.
     fn on_read(&mut self, count: usize, known: &Known, core: &Core, now: u64) {
-        let (found, retention, mut missing) = (&known.items, known.retention(self.retention), Vec::new());
+        let found = &known.items;
+        let retention = known.retention(self.retention);
+        let mut missing = Vec::new();
         for at in self.open.drain(..count.min(self.open.len())) {
             self.progress[at] = match found.get(&self.items[at].0) {
                 None => Progress::Unknown,

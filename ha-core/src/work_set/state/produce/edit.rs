@@ -102,7 +102,8 @@ impl Edit {
                 })
             }
             (Self::Redrive | Self::RedriveSelected(_), Counted::Dead) => {
-                let (queue, history) = (record.key().cloned().map(InQueue::new), record.history.clone());
+                let queue = record.key().cloned().map(InQueue::new);
+                let history = record.history.clone();
                 anew(Record { queue, history, ..Record::ready(record.priority, 0, record.payload.clone()) })
             }
             (Self::Remove | Self::RemoveSelected(_) | Self::RemoveDoneBy(_), _)
@@ -303,7 +304,8 @@ impl Editor {
             let entries = entries.flat_map(Listing::into_entries);
             entries.map(|entry| (entry.key().name().clone(), entry.stamp().clone())).collect()
         };
-        let (blocked, letters) = (stamps_from(2 * count), stamps_from(count));
+        let blocked = stamps_from(2 * count);
+        let letters = stamps_from(count);
         let batch =
             Batch { items: found_items(committed), letters, blocked, lists: Vec::new(), cancellations };
         let keys = call.edit.keys(&batch.items);
@@ -387,7 +389,9 @@ impl Batch {
         now: u64,
         draft: &mut Draft<'_>,
     ) -> Vec<Option<Status>> {
-        let (mut found, mut shortened, mut interrupted) = (Vec::new(), BTreeSet::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut shortened = BTreeSet::new();
+        let mut interrupted = Vec::new();
         for id in ids {
             // An id that is repeated counts only the first time.
             let Some((stamp, record)) = self.items.remove(id).filter(|(_, record)| edit.selects(record))

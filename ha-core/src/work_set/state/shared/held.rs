@@ -433,8 +433,9 @@ impl Holdings {
     pub(crate) fn begin_poll(&mut self, claim: u64, policy: Policy, has_keys: bool) -> Option<NewClaim> {
         self.end_rest(claim)?;
         let held = self.claims.get_mut(&claim)?;
-        (held.activity, held.policy, held.is_in_use) =
-            (Activity::Running, policy, held.record.key().is_some());
+        held.activity = Activity::Running;
+        held.policy = policy;
+        held.is_in_use = held.record.key().is_some();
         held.record.claims = held.record.claims.saturating_add(1);
         Some(held.for_caller(claim, &self.lists.get(&held.list)?.stamp, has_keys))
     }
@@ -443,7 +444,8 @@ impl Holdings {
     pub(crate) fn on_polled(&mut self, claim: u64, reason: String, due: Instant) {
         let Some(held) = self.claims.get_mut(&claim) else { return };
         held.record.note_postponement(reason, held.policy.retry);
-        (held.activity, held.deadline) = (Activity::Resting(due), None);
+        held.activity = Activity::Resting(due);
+        held.deadline = None;
         self.resting.insert((due, claim));
     }
 

@@ -219,7 +219,8 @@ impl<'a> Draft<'a> {
     // Items ---------------------------------------------------------------------------------------
 
     pub(crate) fn create_item(&mut self, id: &Name, record: &Record) {
-        let (key, value) = (self.layout.items.key(id.clone()), self.encode(id, record, Position::Last, None));
+        let key = self.layout.items.key(id.clone());
+        let value = self.encode(id, record, Position::Last, None);
         self.txn.push(Operation::Create { key, value, owned: false, naming: Naming::Reusable });
         self.creates_items = true;
     }
@@ -245,7 +246,8 @@ impl<'a> Draft<'a> {
             (Part { list, ids: Vec::new() }, 0)
         });
         part.ids.push(stamp.key().name().clone());
-        (record.stage, record.list) = (Stage::Open { due: 0 }, Some(part.list.clone()));
+        record.stage = Stage::Open { due: 0 };
+        record.list = Some(part.list.clone());
         self.kept = Some((part, max_abandons.max(before)));
         self.steps += 1;
         self.bytes += record.size();
@@ -382,7 +384,8 @@ impl<'a> Draft<'a> {
         if !self.done.ids.is_empty() {
             let name =
                 done_name(self.moment.now, self.retention.unwrap_or_default(), &self.me.name, self.number());
-            let (key, value) = (self.layout.done.key(name), self.done.encode());
+            let key = self.layout.done.key(name);
+            let value = self.done.encode();
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
         let mut writes = OwnWrites { kept: self.finish_kept(), ..OwnWrites::default() };
@@ -407,7 +410,8 @@ impl<'a> Draft<'a> {
         }
         if self.worker != self.me.record {
             writes.worker = Some((self.txn.operations().len(), self.worker));
-            let (stamp, value) = (self.me.stamp.clone(), self.worker.encode());
+            let stamp = self.me.stamp.clone();
+            let value = self.worker.encode();
             self.edit(|txn| txn.update(stamp, value));
         }
         (self.txn, writes)
@@ -425,8 +429,8 @@ impl<'a> Draft<'a> {
         writes.has_parked = self.queues.has_parked();
         let turns = std::mem::take(&mut self.queues).finish(&mut self.txn, queues);
         if !turns.is_empty() {
-            let (key, value) =
-                (queues.turns.key(turns_name(&self.me.name, self.number())), Turn::encode_all(&turns));
+            let key = queues.turns.key(turns_name(&self.me.name, self.number()));
+            let value = Turn::encode_all(&turns);
             writes.turns = Some((self.txn.operations().len(), turns));
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
@@ -497,7 +501,8 @@ impl<'a> Draft<'a> {
                 self.done.ids.push(id.clone());
             }
             Stage::Dead { at } => {
-                let (key, value) = (self.layout.dead.key(id.clone()), Letter::encode(*at, &record.reason));
+                let key = self.layout.dead.key(id.clone());
+                let value = Letter::encode(*at, &record.reason);
                 self.edit(|txn| txn.create_persistent(key, value, Naming::Reusable));
                 self.steps += 1;
             }
@@ -507,7 +512,9 @@ impl<'a> Draft<'a> {
 
     /// Names the new list of a group. The time in the name is the age of its items.
     fn list_name(&self, Group { due, priority, position }: Group) -> Name {
-        let (number, me, now) = (self.number(), &self.me.name, self.moment.now);
+        let number = self.number();
+        let me = &self.me.name;
+        let now = self.moment.now;
         match (due, position) {
             (0, Position::Last) => ready_name(priority, now, me, number),
             (0, Position::Suspect) => suspects_name(&ready_name(priority, now, me, number)),

@@ -116,7 +116,8 @@ impl Workers {
         let Some(me) = &mut self.me else { return };
         let stamp = |at: usize| committed.stamps.get(at).cloned().flatten();
         if let Some((at, tally)) = writes.tally {
-            (me.tally, me.tally_stamp) = (tally, stamp(at));
+            me.tally = tally;
+            me.tally_stamp = stamp(at);
         }
         if let Some((at, worker)) = writes.worker {
             me.record = worker;
@@ -137,7 +138,8 @@ impl Workers {
     /// Takes the own entries as a rollback has left them. Only this process writes them, so it resumes from
     /// their stored values. Returns false if the worker entry is lost.
     pub(crate) fn resume_from(&mut self, worker: Option<&Entry>, tally: Option<&Entry>) -> bool {
-        let (Some(me), Some(worker)) = (&mut self.me, worker) else { return false };
+        let Some(me) = &mut self.me else { return false };
+        let Some(worker) = worker else { return false };
         if !worker.stamp().is_same_incarnation(&me.stamp) {
             return false;
         }

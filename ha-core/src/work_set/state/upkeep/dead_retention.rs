@@ -106,7 +106,9 @@ impl DeadRetention {
         let mut draft = core.draft(context)?;
         let retention = retention(core)?;
         let blocked = committed.reads.split_off(letters.len().min(committed.reads.len()));
-        let (items, now, mut next) = (found_items(committed), millis(context.wall), retention);
+        let items = found_items(committed);
+        let now = millis(context.wall);
+        let mut next = retention;
         for (at, letter) in letters.iter().enumerate() {
             let id = letter.key().name();
             match items.get(id).map(|(stamp, record)| (stamp, &record.stage)) {

@@ -76,7 +76,9 @@ impl Recheck {
             (Step::Worker, Reply::Conflict(_)) => core.back_off(now),
             (Step::Claims { claims, lists }, Reply::Committed(committed)) => {
                 lose_missing_lists(&lists, &committed, core, out);
-                if let (Self::Claims { from }, Some(last)) = (self, claims.last()) {
+                if let Self::Claims { from } = self
+                    && let Some(last) = claims.last()
+                {
                     *from = last + 1;
                 }
             }
@@ -107,7 +109,9 @@ fn check_claims(core: &Core, from: u64) -> Option<(Step, Txn)> {
     // A conflict names only the item, so two claims of one id go into different requests.
     let mut ids = BTreeSet::new();
     let batch = core.held.iter_from(from).take(core.limits.items);
-    let (mut claims, mut lists, mut txn) = (Vec::new(), BTreeSet::new(), Txn::new());
+    let mut claims = Vec::new();
+    let mut lists = BTreeSet::new();
+    let mut txn = Txn::new();
     for (claim, held) in batch.take_while(|(_, held)| ids.insert(&held.id)) {
         claims.push(claim);
         lists.insert(held.list.clone());

@@ -103,7 +103,8 @@ impl Rescuer {
 
     /// Begins a new round.
     pub(crate) fn restart(&mut self) {
-        let (round, includes_own) = (self.round + 1, self.includes_own);
+        let round = self.round + 1;
+        let includes_own = self.includes_own;
         *self = Self { round, phase: Phase::Preferred, includes_own, ..Self::default() };
     }
 
@@ -322,7 +323,8 @@ impl Rescuer {
         context: &Context<'_>,
     ) -> Option<(Step, Txn)> {
         let mut draft = core.draft(context)?;
-        let (name, is_own) = (found.stamp.key().name().clone(), core.is_own_name(&found.worker));
+        let name = found.stamp.key().name().clone();
+        let is_own = core.is_own_name(&found.worker);
         let (rest, is_whole) = found.reopen_items(items, &mut draft, core, millis(context.wall));
         let clears_doubt = is_own && is_whole;
         if rest.len() == found.bundle.len() && rest.len() > 0 {
@@ -400,7 +402,8 @@ impl Found {
             is_prefetched: is_prefetched(name) && !planted(Bug::PrefetchCounted),
         });
         let occasion = Occasion { node: None, session: session_of(&self.worker).unwrap_or_default(), now };
-        let (mut rest, mut is_whole) = (Bundle::default(), true);
+        let mut rest = Bundle::default();
+        let mut is_whole = true;
         for (at, (list, id)) in self.bundle.items().enumerate() {
             let item = items.get(id);
             let claimed = item.filter(|(_, record)| record.is_open_in(list));

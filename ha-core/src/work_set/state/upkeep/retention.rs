@@ -169,7 +169,8 @@ impl Cleaner {
                     self.find_expired(behind, done.saturating_sub(skipped.items), &rule, context.now);
                 let goes_on = further.is_some() || !self.expired.is_empty();
                 if let Some(further) = further {
-                    (skipped.last, skipped.items) = (further.last, skipped.items + further.items);
+                    skipped.last = further.last;
+                    skipped.items += further.items;
                 }
                 self.skipped = Some(skipped);
                 goes_on
@@ -189,7 +190,8 @@ impl Cleaner {
     fn find_expired(&mut self, page: &Listing, mut done: u64, rule: &Rule, now: Instant) -> Option<Skipped> {
         let mut skipped: Option<Skipped> = None;
         for entry in page.entries() {
-            let (name, list) = (entry.key().name(), List::decode(entry.value()).unwrap_or_default());
+            let name = entry.key().name();
+            let list = List::decode(entry.value()).unwrap_or_default();
             let items = list.ids.len() as u64;
             match rule.fate(name, items, done) {
                 Fate::Delete if skipped.is_none() => self.expired.push_back((entry.stamp().clone(), list)),
@@ -225,7 +227,8 @@ enum Fate {
 
 impl Rule {
     fn new(core: &Core, recent: &Listing, now: u64) -> Self {
-        let (own, is_claimer) = (core.policy.retention, core.workers.is_claimer());
+        let own = core.policy.retention;
+        let is_claimer = core.workers.is_claimer();
         let chosen = (is_claimer || own != Retention::default()).then_some(own);
         let assumed = longest_retention(recent).into_iter().chain(chosen).reduce(Retention::or_longer);
         Self { of_worker: is_claimer.then_some(own), assumed, now }
