@@ -78,7 +78,7 @@ fn imports(source: &Source, depth: usize) -> Vec<(usize, &str)> {
 }
 
 /// The range of the file's module `tests`, if it is inline.
-fn inline_tests(code: &str) -> std::ops::Range<usize> {
+pub(super) fn inline_tests(code: &str) -> std::ops::Range<usize> {
     const OPENING: &str = "mod tests ";
     let Some(start) = code.find(&format!("{OPENING}{{")).map(|at| at + OPENING.len()) else { return 0..0 };
     start..start + 1 + bracketed(&code[start..]).len()

@@ -20,6 +20,7 @@ mod manifests;
 mod select_order;
 mod source;
 mod spi_docs;
+mod statements;
 mod wrappers;
 
 type Check = fn(&Tree) -> Vec<Problem>;
@@ -28,6 +29,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("manifests", manifests::check),
     ("layers", layers::check),
     ("select order", select_order::check),
+    ("statements", statements::check),
     ("logging", logging::check),
     ("machine names", machine_names::check),
     ("guarantees", guarantees::check),
