@@ -11,8 +11,8 @@ use crate::spi::{Entry, Order};
 pub(super) const BATCH_BYTES: usize = 2 << 20;
 /// Failed reads reduce that size to no less than this.
 const BATCH_BYTES_MIN: usize = 64 << 10;
-/// The size of a page whose values are all as large as they can be.
-const WORST_BYTES: usize = 16 << 20;
+/// The size of a page whose values are all as large as they can be. A client may hold three copies of it.
+const WORST_BYTES: usize = 8 << 20;
 /// The limit of the first page of a collection, whose values have an unknown size.
 const FIRST_PAGE: usize = 32;
 

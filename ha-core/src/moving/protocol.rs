@@ -36,6 +36,7 @@ use super::census::Census;
 use super::checks::{self, Obstacles};
 use super::ledger::{Purpose, ancestors};
 use super::link::{Access, Link};
+use super::pages::BATCH_BYTES;
 use super::read::Reader;
 use super::run::Run;
 use super::scan::Scan;
@@ -214,6 +215,12 @@ async fn copy(source: &Source<'_>, target: &mut Target<'_>) -> Result<Census, Er
     let mut next = reader.next().await?;
     while let Some(batch) = next {
         census.add(&batch);
+        if batch.bytes() > 2 * BATCH_BYTES {
+            // The next one may be as large, and only one of them fits into memory.
+            writer.write(batch).await?;
+            next = reader.next().await?;
+            continue;
+        }
         // Each store works while the other one does.
         let (written, read) = tokio::join!(biased; writer.write(batch), reader.next());
         next = written.and(read)?;

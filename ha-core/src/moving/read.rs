@@ -24,6 +24,13 @@ pub(super) struct Batch {
     pub(super) entries: Vec<(Name, Bytes)>,
 }
 
+impl Batch {
+    /// The size of its values.
+    pub(super) fn bytes(&self) -> usize {
+        self.entries.iter().map(|(_, value)| value.len()).sum()
+    }
+}
+
 /// Reads a namespace as batches.
 pub(super) struct Reader<'a> {
     scan: Scan<'a>,
