@@ -1,7 +1,7 @@
 //! How a recipe declares its persistent collections.
 //!
-//! A recipe lists them once, with [`collections`], and makes its keys from that list. A move reads the same
-//! list to learn what a copy does with each entry.
+//! A recipe lists them once, with [`collections`], and makes its keys from that list. A move learns from the
+//! same list what a copy does with each entry, so the list of a new recipe goes into `moving/layout.rs`.
 
 use crate::names::{Collection, Name};
 use crate::spi::Naming;

@@ -14,7 +14,7 @@
 // | `source`, `target` | the steps on each store |
 // | `ledger` | the entries in which both stores record a move |
 // | `sessions` | waits for the sessions of a closed namespace |
-// | `layout` | which collections exist, and what a copy does with each |
+// | `layout` | what a copy does with each collection, from the recipes' declarations |
 // | `pages`, `scan` | read one collection; read all of them |
 // | `read`, `write` | turn the entries of one store into portable ones, and store those in another |
 // | `census` | counts and compares entries |

@@ -9,7 +9,6 @@ use super::sessions::{self, Side};
 use super::{Summary, write};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
-
 use crate::partition;
 use crate::session::format::Closure;
 use crate::spi::Txn;

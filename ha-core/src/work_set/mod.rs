@@ -7,7 +7,7 @@
 // `driver` brings the answers back. Its calls that only read go to the store directly.
 //
 // `state/mod.rs`          the protocol, beginning with the life of an item
-// `runner.rs`             `run_with`, with `attempt.rs`, `failure.rs`, and `service.rs` for tower
+// `runner.rs`             `run_with`, with `attempt.rs`, and `service.rs` for tower
 // `options.rs`            `Retry` with the back-off of a failed item, and `Retention`
 // `settings.rs`           what is stored with the work-set: its limits, and whether it has keys
 // `claim.rs`, `stream.rs` a claimed item; a stream of them. `unstarted.rs` has those that wait
@@ -681,13 +681,13 @@ impl<T> WorkSet<T> {
     }
 
     /// Reads those of these entries that exist, in batches. An observer can read only one.
-    async fn read_all(&self, keys: Vec<Key>) -> Result<Vec<Entry>, Error> {
-        if let [key] = keys.as_slice() {
+    async fn read_all(&self, wanted: Vec<Key>) -> Result<Vec<Entry>, Error> {
+        if let [key] = wanted.as_slice() {
             return Ok(Vec::from_iter(self.read(key.collection(), key.name()).await?));
         }
         let shared = self.engine.shared();
         let mut entries = Vec::new();
-        for batch in keys.chunks(Limits::of(shared.capabilities()).items) {
+        for batch in wanted.chunks(Limits::of(shared.capabilities()).items) {
             let read =
                 |txn: Txn, key: &Key| txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
             let outcome = Client::of(shared).commit(batch.iter().fold(Txn::new(), read)).await?;

@@ -291,8 +291,8 @@ pub(super) async fn dead_items(
 }
 
 pub(super) async fn by_id(reading: &Reading, layout: &Layout, ids: Vec<&Name>) -> Result<Vec<Entry>, Error> {
-    let keys: Vec<_> = ids.into_iter().map(|id| layout.items.key(id.clone())).collect();
-    Ok(each(&keys, |key| Box::pin(reading.one(key))).await?.into_iter().flatten().collect())
+    let wanted: Vec<_> = ids.into_iter().map(|id| layout.items.key(id.clone())).collect();
+    Ok(each(&wanted, |key| Box::pin(reading.one(key))).await?.into_iter().flatten().collect())
 }
 
 fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {

@@ -236,7 +236,7 @@ impl<T> WorkSet<T> {
     ///
     /// # Guarantees
     /// Those of a [`RateLimit`](crate::rate::RateLimit), for the claims after this call. A retry
-    /// counts like a first attempt. Items that wait for their turn stay ready, and no deadline
+    /// counts like a first attempt. Items that wait for the rate stay ready, and no deadline
     /// runs.
     ///
     /// # Errors

@@ -5,7 +5,6 @@ use crate::defects::{Bug, planted};
 use crate::engine::Output;
 use crate::group::is_drained;
 use crate::names::Name;
-
 use crate::partition::record::{Ack, Budget, Keys, MAX_PARTITIONS, Scheme, Stage};
 use crate::partition::table::{Holder, Placement, Table};
 use crate::spi::{Entry, Stamp, WatchEvent, WatchTarget};

@@ -1,6 +1,6 @@
 //! The protocol that decides when a partition moves, and writes that down.
 //!
-//! One elected member is the *assignor*. It reads all records into a [`Table`], watches the
+//! One elected member is the *assignor*. It reads all records into a `Table`, watches the
 //! members, and asks the planner where each partition should be. The planner is code of the
 //! service, so it runs outside this machine, and its plan is an input. The assignor moves the table
 //! towards that plan in *steps*, of one transaction each. `Step::decide` makes the decision for
@@ -49,7 +49,6 @@ use super::table::{Holder, Write};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
 use crate::error::Error;
-
 use crate::log;
 use crate::names::Name;
 use crate::spi::{Guard, Listing, Outcome};
@@ -245,7 +244,7 @@ impl Assignor {
         if !self.is_leading() || is_paused || !self.pending.is_empty() {
             return;
         }
-        // Otherwise only its owner would notice, and only if it had seen the record before.
+        // An operator may have deleted a record. Its owner notices that only if it has seen the record.
         if self.watches.notice_deleted_record(self.records.table()) {
             self.forget();
         }

@@ -6,7 +6,6 @@ use super::Policy;
 use super::members::Watches;
 use super::waits::Waits;
 use crate::defects::{Bug, planted};
-
 use crate::group::MemberRecord;
 use crate::names::Name;
 use crate::partition::numbering::Wanted;

@@ -9,10 +9,8 @@ use super::room::Room;
 use super::waits::Waits;
 use super::{Delivery, Policy, earliest};
 use crate::defects::{Bug, planted};
-
 use crate::names::Name;
 use crate::partition::DrainPolicy;
-
 use crate::partition::record::{Keys, millis};
 use crate::partition::table::{Placement, Table};
 use crate::spi::{Stamp, Txn};

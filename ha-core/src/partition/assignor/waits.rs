@@ -4,11 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::members::{Presence, Watches};
-
 use crate::names::Name;
-
 use crate::partition::table::{Holder, Table};
-
 use crate::time::Instant;
 
 /// Since when the assignor waits for restarts and for drains. The store holds no times, so each

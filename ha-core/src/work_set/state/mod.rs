@@ -7,13 +7,13 @@
 //!
 //! 1. [`add`](produce::add) creates the item with a new list: in `ready`, or in `later` if the item is
 //!    delayed.
-//! 2. [`claimer`](claim::claimer) moves the id from that list into a new *claim list*, whose name is
+//! 2. [`claimer`] moves the id from that list into a new *claim list*, whose name is
 //!    that of the worker. It does not write the item. The revision of this commit is the
 //!    claim's token.
 //! 3. [`settle`](finish::settle) writes the result into the item. The item is then done, a dead letter,
 //!    or open in a new list. A failed item waits in `later` for its back-off: see
 //!    [`Verdict::apply`].
-//! 4. [`rescue`](upkeep::rescue) opens the item in a new list if its worker dies before step 3.
+//! 4. [`rescue`](upkeep) opens the item in a new list if its worker dies before step 3.
 //! 5. [`retention`](upkeep::retention) deletes a done item in the end. Until then its id
 //!    cannot be added again.
 //!
@@ -44,7 +44,13 @@
 //! matches the store, and the next request carries everything that callers have asked for
 //! meanwhile.
 //!
-//! A new part is a field of [`Parts`], with a [`Task`] and a [`Purpose`]. The compiler asks for the rest.
+//! # Adding to it
+//!
+//! A new kind of request needs a `Task` and a `Step` in its part, and a place in the [`schedule`]. If it
+//! claims, settles or adds items, say so in the methods of [`Purpose`].
+//!
+//! A new part is a field of [`Parts`]. The compiler then asks for its [`Part`], and for its place in the
+//! methods of [`State`] that tick, send and reply.
 
 mod claim;
 mod finish;

@@ -26,7 +26,7 @@ pub(crate) struct Candidate {
     pub(crate) due: u64,
     /// Since when its items can be claimed. This is their age.
     pub(crate) since: u64,
-    /// Whether this worker [prefers](super::super::shared::affinity) it.
+    /// Whether this worker [prefers](super::affinity) it.
     pub(crate) is_mine: bool,
     /// The size of the payloads of its items.
     pub(crate) bytes: u64,

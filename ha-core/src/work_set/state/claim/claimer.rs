@@ -133,23 +133,22 @@ impl Claimer {
             // The next claim sets these.
             planned_with: _,
             has_survivors: _,
+            // These describe the store.
             store_chooses: _,
             store_combines: _,
             store_remembers: _,
         } = self;
         *sorter = Sorter::default();
+        throttle.reset(cause, out);
         match cause {
             Reset::Layout => {
                 search.discard();
                 self.watch_ready(false, core, out);
             }
-            Reset::Rollback => {
-                search.discard();
-                throttle.on_rollback(out);
-            }
+            Reset::Rollback => search.discard(),
             Reset::SessionDown => {
                 *search = Search::default();
-                throttle.on_session_down();
+
                 *is_watching_ready = false;
                 ready.reset();
             }

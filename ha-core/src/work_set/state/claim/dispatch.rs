@@ -59,7 +59,7 @@ pub(crate) struct Dispatch {
     is_large_fleet: bool,
     volunteer: Timer,
     resign: Timer,
-    /// Runs after the store has refused a write of this part.
+    /// Runs after the store has refused one of these writes.
     refused: Timer,
     sleep: Sleep,
     /// `Some` while this process is a dispatcher.
@@ -254,8 +254,20 @@ impl Dispatch {
             *self = Self::default();
             return;
         }
-        if let Sleep::Asleep(entry) = &self.sleep {
-            self.sleep = Sleep::InDoubt(entry.clone());
+        let Self {
+            sleep,
+            duty: _,
+            // The next snapshot of the workers replaces these.
+            dispatchers: _,
+            resigned: _,
+            is_large_fleet: _,
+            // Timers stay.
+            volunteer: _,
+            resign: _,
+            refused: _,
+        } = self;
+        if let Sleep::Asleep(entry) = sleep {
+            *sleep = Sleep::InDoubt(entry.clone());
         }
         self.end_duty(out);
     }
@@ -414,7 +426,7 @@ impl Dispatch {
                     self.sleep = Sleep::Asleep(entry);
                 }
             }
-            // The store may be full. Waiting must not wake_up into polling then.
+            // The store may be full. Waiting must not become polling then.
             (Step::Announce(_) | Step::FallAsleep, Reply::Failed(_)) => {
                 self.refused = Timer::At(now + AFTER_REFUSAL);
             }

@@ -145,9 +145,9 @@ impl Claiming {
         self.claimer.throttle.on_clock(reading, now);
     }
 
-    /// The ledger of the limits is the only thing read from the store that outlasts a session.
+    /// The ledger of the limits outlasts a session, so a rollback without one has to drop it too.
     pub(super) fn on_rollback_without_session(&mut self, out: &mut Outputs) {
-        self.claimer.throttle.on_rollback(out);
+        self.claimer.throttle.reset(Reset::Rollback, out);
     }
 
     pub(super) fn on_watched(

@@ -24,7 +24,7 @@ use crate::time::Instant;
 use crate::view::View;
 use crate::visible::Visible;
 use crate::work_set::record::Tally;
-use crate::work_set::state::{Core, Delivery, Outputs, TALLY_WATCH};
+use crate::work_set::state::{Core, Delivery, Outputs, Reset, TALLY_WATCH};
 
 /// The least time for the answer to a claim under a rate limit. A later one gives the items back.
 /// The worker that claims knows when its items have begun, so the length costs no throughput.
@@ -83,15 +83,19 @@ impl Throttle {
         self.must_save = false;
     }
 
-    pub(crate) fn on_session_down(&mut self) {
+    pub(crate) fn reset(&mut self, cause: Reset, out: &mut Outputs) {
+        // `restart` resets three of the others, and each search resets `has_news`.
+        let Self { ledger, tallies, claimed: _, wait: _, must_save: _, has_news: _ } = self;
+        match cause {
+            // Both layouts share the ledger and the tallies.
+            Reset::Layout => return,
+            Reset::Rollback => {
+                ledger.forget();
+                self.unwatch(out);
+            }
+            Reset::SessionDown => *tallies = None,
+        }
         self.restart();
-        self.tallies = None;
-    }
-
-    pub(crate) fn on_rollback(&mut self, out: &mut Outputs) {
-        self.restart();
-        self.ledger.forget();
-        self.unwatch(out);
     }
 
     /// How many items the next claim may take.

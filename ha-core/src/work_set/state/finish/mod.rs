@@ -162,7 +162,7 @@ impl Part for Finishing {
     }
 
     fn reset(&mut self, cause: Reset, core: &Core, out: &mut Outputs) {
-        // The keeper has only callers and timers. The kept items are among the claims of the core.
+        // The keeper holds no entry of the store. The kept items are among the claims of the core.
         let Self { settler, extender, canceller, keeper: _ } = self;
         match cause {
             // Both layouts share the entry of the cancellations.

@@ -360,7 +360,10 @@ impl Settler {
 
     /// The claims have ended with the session.
     pub(crate) fn on_session_down(&mut self, out: &mut Outputs) {
-        for settlement in self.queue.drain(..).chain(self.ended.drain(..)).collect::<Vec<_>>() {
+        // The answers end the calls and the flushes. A write guards the tails, and sets `has_failed`.
+        let Self { queue, ended, calls: _, flushes: _, tails: _, has_failed: _ } = self;
+        let settlements: Vec<_> = queue.drain(..).chain(ended.drain(..)).collect();
+        for settlement in settlements {
             let result =
                 if settlement.may_be_applied { Err(cut_off(&settlement)) } else { Ok(Settled::Stale) };
             self.answer(settlement, result, out);

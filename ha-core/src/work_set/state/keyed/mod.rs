@@ -217,7 +217,7 @@ impl Part for Keyed {
         // Both work on lists of turns, which the core drops for each cause.
         *sequencer = Sequencer::default();
         *sweeper = Sweeper::default();
-        // The adopter keeps nothing that it has read. Its watch ends only with the session.
+        // Otherwise `tick` restarts the watch of the adopter, and the adopter with it.
         if cause == Reset::SessionDown {
             *adopter = Adopter::default();
             *awaits_join = false;

@@ -7,7 +7,7 @@
 //! A waiting item leaves its list in the commit that changes it, and a claim requires that list to
 //! be unchanged. So a worker gets the item before the edit, or after it.
 //!
-//! A [kept](super::super::finish::keep) item is claimed, and a poll of it may run. So the editor does not replace
+//! A [kept](super::super::finish) item is claimed, and a poll of it may run. So the editor does not replace
 //! or postpone it. It *recalls* the item from its worker, and tries again after a growing pause.
 //! Calls for other items go first meanwhile.
 //!
@@ -470,7 +470,7 @@ impl Batch {
         }
     }
 
-    /// Names claimed items to their workers: see [`cancel`](super::super::finish::cancel).
+    /// Names claimed items to their workers: see [`cancel`](super::super::finish).
     fn announce_cancellations(&self, ids: Vec<Name>, layout: &Layout, draft: &mut Draft<'_>) {
         if ids.is_empty() {
             return;

@@ -130,7 +130,7 @@ impl Part for Producing {
     }
 
     fn reset(&mut self, _: Reset, _: &Core, _: &mut Outputs) {
-        // The callers keep waiting. Each write guards what was read for it, so none of that is dropped.
+        // The callers keep waiting, with their results so far. Each write guards what was read for it.
         let Self { adder: _, editor: _ } = self;
     }
 

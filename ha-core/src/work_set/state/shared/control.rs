@@ -1,7 +1,7 @@
 //! The stored settings of the work-set, as a worker knows them.
 //!
 //! A worker watches the collection `control`, which has the settings and the latest cancellations.
-//! The watch may lag. So each claim also reads the settings, and [`throttle`](super::super::claim::throttle)
+//! The watch may lag. So each claim also reads the settings, and [`throttle`](super::super::claim)
 //! gives its items back if they have changed.
 
 use crate::engine::Output;

@@ -3,7 +3,7 @@
 //! The last claim of a claim list deletes the list when it ends. That is safe only if the process
 //! knows every claim that the list names. A rollback can restore a claim that had ended, and its
 //! item would be lost with the list. So a list is *in doubt* after any surprise, and stays in the
-//! store until [`rescue`](super::super::upkeep::rescue) has read its items.
+//! store until [`rescue`](super::super::upkeep) has read its items.
 //!
 //! # Suspects
 //!
@@ -52,7 +52,7 @@ pub(crate) struct Holdings {
     /// The claims by their numbers. They are boxed, because a map moves its values as it changes.
     claims: BTreeMap<u64, Box<Held>>,
     last_number: u64,
-    /// Those of [kept](super::super::finish::keep) items, by id.
+    /// Those of [kept](super::super::finish) items, by id.
     kept: BTreeMap<Name, u64>,
     /// Those that rest, by the time of their next poll.
     resting: BTreeSet<(Instant, u64)>,

@@ -237,7 +237,7 @@ impl<'a> Draft<'a> {
         self.txn.push(Operation::Update { stamp, value });
     }
 
-    /// Ends the claim of an item, and claims it again as a [kept](super::super::finish::keep) one. Sets the list in
+    /// Ends the claim of an item, and claims it again as a [kept](super::super::finish) one. Sets the list in
     /// `record`, and returns the index of the operation.
     pub(crate) fn keep_item(&mut self, stamp: Stamp, record: &mut Record, max_abandons: u32) -> usize {
         let (mut part, before) = self.kept.take().unwrap_or_else(|| {

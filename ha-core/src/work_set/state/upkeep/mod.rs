@@ -1,4 +1,4 @@
-//! Repairs what failures leave behind, and deletes what has expired. No caller waits for it.
+//! Repairs what failures leave behind, and deletes what has expired.
 //!
 //! | file | its job |
 //! |---|---|
@@ -144,7 +144,7 @@ impl Part for Upkeep {
     }
 
     fn reset(&mut self, cause: Reset, _: &Core, _: &mut Outputs) {
-        // The retention of dead letters has only a timer.
+        // The retention of dead letters holds no entry of the store.
         let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _ } = self;
         match cause {
             // Their cursors and lists are from the other collections.

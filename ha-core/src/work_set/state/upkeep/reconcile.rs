@@ -16,7 +16,6 @@ use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Page, Txn};
 use crate::time::Instant;
-
 use crate::work_set::state::{Core, Outputs, Reply};
 
 /// What has to be checked next.
