@@ -141,6 +141,13 @@ impl Service {
         }
     }
 
+    /// Waits until more than `count` orders are done.
+    async fn done_beyond(&self, count: usize) {
+        while lock(&self.acknowledged).done.len() == count {
+            sleep(MOMENT).await;
+        }
+    }
+
     /// Makes `count` backups while the service handles `orders`, and then restores each.
     async fn back_up(&self, cx: &Context, count: u32, orders: u32, backend: impl Fn() -> Arc<dyn Backend>) {
         let condition = cx.observer().await.condition().await.unwrap();
@@ -151,12 +158,7 @@ impl Service {
             for _ in 0..count {
                 let done = lock(&self.acknowledged).done.len();
                 self.orders.fetch_add(share, Ordering::Relaxed);
-                let progress = async {
-                    while lock(&self.acknowledged).done.len() == done {
-                        sleep(MOMENT).await;
-                    }
-                };
-                cx.within("an order is done", 30, progress).await;
+                cx.within("an order is done", 30, self.done_beyond(done)).await;
                 let before = lock(&self.acknowledged).clone();
                 let file = back_up(cx, backend()).await;
                 backups.push((file, before, lock(&self.acknowledged).added + 1));

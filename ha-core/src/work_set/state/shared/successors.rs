@@ -1,7 +1,7 @@
 //! The items that a completion adds.
 //!
 //! They are written in the transaction of the completion, so the store applies both or neither. As
-//! in [`add`](super::super::produce::add), the first request creates them without reading. If an id is taken, the
+//! in an addition, the first request creates them without reading. If an id is taken, the
 //! settler reads them all. Its next request skips those that exist, on condition that they still do.
 //! Successors with keys are always read first, together with the tails of their queues.
 

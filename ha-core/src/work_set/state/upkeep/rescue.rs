@@ -8,8 +8,8 @@
 //! unchanged. A worker's name is never used again, so a living worker never loses a claim this way.
 //! The round ends by adding the tallies of dead workers to the own one, under the same guard.
 //!
-//! The rescuer also reads the own claim lists that are [in doubt](super::super::shared::held). It gives back the
-//! items in them that this process does not use, without counting an abandoned claim.
+//! The rescuer also reads the own claim lists that are [in doubt](super::super::shared::held). It
+//! gives back the items in them that this process does not use, without counting an abandoned claim.
 
 use std::collections::{BTreeSet, VecDeque};
 
