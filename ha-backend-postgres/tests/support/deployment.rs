@@ -47,7 +47,7 @@ pub(crate) fn run(access: Access) -> ExitCode {
     let (_, name, lacks) = setups.into_iter().find(|setup| setup.0 == access).unwrap();
     let mut setup = Setup::named(name, Duration::from_secs(2)).without(lacks);
     if access == Access::Restricted {
-        setup = setup.without_moves("a move creates a trigger, which this role may not");
+        setup = setup.without_moves("a move or a restore needs the owner of the store");
     }
     setup.run(|| Database::start(access))
 }

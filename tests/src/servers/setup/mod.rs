@@ -108,7 +108,8 @@ impl Setup {
         self
     }
 
-    /// Declares that no namespace can be moved in this setup. Those cases show as ignored, with `reason`.
+    /// Declares that no namespace can be moved or restored in this setup. Those cases show as ignored, with
+    /// `reason`.
     #[must_use]
     pub fn without_moves(self, reason: &'static str) -> Self {
         Self { why_no_moves: Some(reason), ..self }
@@ -159,6 +160,8 @@ impl Harness for Running {
     }
 
     fn exceeded_limit(&self, case: &Case) -> Option<String> {
-        self.setup.why_no_moves.filter(|_| case.name.starts_with("moving::")).map(str::to_owned)
+        // A restore closes its target as a move does.
+        let moves = case.name.starts_with("moving::") || case.guarantee == "G385";
+        if moves { self.setup.why_no_moves.map(str::to_owned) } else { None }
     }
 }
