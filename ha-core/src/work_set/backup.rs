@@ -575,6 +575,19 @@ mod tests {
     }
 
     #[test]
+    fn an_item_is_done_if_it_was_done_at_the_cut() {
+        for (done_at, open_in_backup) in [(CUT, &["later"][..]), (CUT + 1, &["item", "later"])] {
+            let mut items = keyed_items();
+            items.note_before_cut(&open(&items, "item", [5, 5], 0), |_| Ok(())).unwrap();
+            read_twice(&mut items, "later", 1, [6, 6], 1);
+            let stage = Stage::Done { at: 1, token: 1, until: None };
+            let done = Record { stage, ..Record::ready(0, 0, Bytes::new()) }.encode(None);
+            items.note_again(&entry(items.collection(), "item", [5, done_at], done), |_| Ok(())).unwrap();
+            assert_eq!(order(items, Some(5)), open_in_backup);
+        }
+    }
+
+    #[test]
     fn an_item_that_has_rejoined_its_key_keeps_its_position() {
         let mut items = keyed_items();
         read_twice(&mut items, "rejoined", 0, [5, 30], 2);
