@@ -205,7 +205,8 @@ fn an_export_destroys_no_other_file(site: &Site) {
 fn a_source_reopens_only_with_a_token_base_and_names_its_target(site: &Site) {
     let old = file(site, "old.db");
     let separator = if site.url.contains('?') { '&' } else { '?' };
-    let new = if site.url.contains("prefix=") {
+    let takes_prefix = site.url.starts_with("etcd") || site.url.starts_with("redis");
+    let new = if site.url.contains("prefix=") || !takes_prefix {
         site.url.clone()
     } else {
         format!("{}{separator}prefix=/shop", site.url)
@@ -213,7 +214,7 @@ fn a_source_reopens_only_with_a_token_base_and_names_its_target(site: &Site) {
     token(site, &old);
     site.ok(&format!("hactl --url {old} move --to '{new}'"));
     let refusal = site.fails(&format!("hactl --url {old} store list"), 4, "use that url");
-    assert!(refusal.contains("prefix=/"), "{refusal}");
+    assert!(!takes_prefix || refusal.contains("prefix=/"), "{refusal}");
     let base = token(site, &format!("'{new}'")) + 1_000;
     site.fails(&format!("hactl --url {old} move --reopen"), 2, "--token-base");
     site.ok(&format!("hactl --url {old} move --reopen --token-base {base}"));
