@@ -33,6 +33,8 @@ async fn main() {
     for (file, count) in files.iter().zip(SIZES) {
         Box::pin(add(file, count)).await;
     }
+    // No node runs on a target, whose tokens count microseconds since 1970 or continue above the base.
+    let mut token_base = 1 << 53;
     for store in
         ["postgres", "redis"].into_iter().filter(|it| words.is_empty() || words.iter().any(|word| word == it))
     {
@@ -46,9 +48,9 @@ async fn main() {
         println!("figure {store}_move_memory {megabytes} MB target < 200");
         println!("figure {store}_move_against_add {:.2} times target <= 3", many / adding);
         for file in &files {
-            // No node has run on the target, whose tokens count microseconds since 1970.
-            assert!(Mover::new(NAMESPACE).unwrap().reopen_above(&endpoint(file), 1 << 53).await.unwrap());
+            assert!(Mover::new(NAMESPACE).unwrap().reopen_above(&endpoint(file), token_base).await.unwrap());
         }
+        token_base *= 2;
     }
 }
 
