@@ -370,6 +370,36 @@ defects! {
     RetirementRefusesChildren,
     /// A move waits for the nodes of its source, but not for the child processes that it has admitted.
     MoveIgnoresChildren,
+
+    // Locks under load.
+    /// An entry leaves with its caller, unless the next one has the same share and note.
+    PlaceLostWithItsCaller,
+    /// An entry serves a caller that wants more than its stored share.
+    ShareGrowsInPlace,
+    /// Each try creates an entry, also after a refusal.
+    TriesNeverLook,
+    /// An entry with another number of permits fails the callers behind it.
+    RefusedEntryFailsOthers,
+    /// A process keeps the number of permits that it has read first.
+    OldPermitsBelieved,
+    /// A blocked process does not watch the number of permits.
+    RaisedPermitsUnwatched,
+    /// The mirror of a queue judges an entry that it does not show yet.
+    MirrorDecidesEarly,
+    /// Each timeout says that the lock is held.
+    TimeoutBlamesHolder,
+
+    // Heartbeats.
+    /// A heartbeat for terms counts on a standby too.
+    StandbyMustFeed,
+    /// A node whose work hangs campaigns again as soon as it has resigned.
+    HungNodeCampaigns,
+    /// Only the heartbeat that was attached last counts.
+    LastHeartbeatDecides,
+    /// A dropped heartbeat counts for ever, even after another has replaced it.
+    DroppedHeartbeatStays,
+    /// A node that withholds its candidacy leaves no mark in the election.
+    WithheldInSilence,
 }
 
 #[cfg(feature = "zoo")]

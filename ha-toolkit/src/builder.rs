@@ -99,7 +99,8 @@ impl Builder {
         Self { password: Some(source), ..self }
     }
 
-    /// Gives up every grant, and the session, while `heartbeat` is not fed.
+    /// Gives up every grant, and the session, while `heartbeat` is not fed. So a standby has to feed it
+    /// too. If this is called several times, all heartbeats count.
     pub fn heartbeat(self, heartbeat: Heartbeat) -> Self {
         self.set(|builder| builder.heartbeat(heartbeat))
     }

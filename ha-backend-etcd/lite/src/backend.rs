@@ -163,6 +163,7 @@ fn capabilities() -> &'static Capabilities {
         // Gain of release notices: 1.5 times the hand-overs of a mutex among six nodes, and twice
         // as many at a round trip of 4 ms (test profile).
         capabilities.watches_tell_values = true;
+        capabilities.watches_keep_order = true;
         // The server takes 128 conditions: one for each entry, and one for the session. It takes as
         // many steps, and the slot needs one.
         capabilities.operations_max = 120;

@@ -119,6 +119,7 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
     // A mailbox leaves out long values, but the release notice of a lock is short.
     // Gain: 1.3 times the hand-overs of a mutex among six nodes (test profile).
     capabilities.watches_tell_values = true;
+    capabilities.watches_keep_order = true;
     // Gain: 1.2 times the items of eight workers that claim 100 at a time (test profile).
     capabilities.takes = true;
     // The caller of a commit queues it for the connection, whose task writes it. Together with

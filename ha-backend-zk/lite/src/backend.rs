@@ -61,6 +61,7 @@ static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
     // A watch reports a write without the new value, which a mutex takes as its release notice. Six
     // nodes hand a mutex over 1.8 times as often with it (1 ms of delay each way, test profile).
     capabilities.watches_tell_touches = true;
+    capabilities.watches_keep_order = true;
     capabilities
 });
 

@@ -92,9 +92,10 @@ impl CoordinatorBuilder {
         self
     }
 
-    /// Gives up every grant, and the session, while `heartbeat` is not fed.
+    /// Gives up every grant, and the session, while `heartbeat` is not fed. So a standby has to feed it
+    /// too. If this is called several times, all heartbeats count.
     pub fn heartbeat(mut self, heartbeat: Heartbeat) -> Self {
-        self.options.heartbeat = Some(heartbeat);
+        self.options.heartbeats.push(heartbeat);
         self
     }
 

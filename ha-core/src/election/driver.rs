@@ -6,13 +6,15 @@ use std::sync::{Arc, Mutex};
 use tokio_util::sync::CancellationToken;
 
 use super::leadership::Leadership;
-use super::record::Predecessor;
+use super::record::{Keys, Predecessor, WithheldRecord, encode};
 use super::state::{Delivery, Elected, Request, State, Vacancy};
 use crate::defects::{Bug, planted};
 use crate::engine::{Callers, Driver, Engine};
 use crate::log;
+use crate::names::Key;
 use crate::session::commands::Successor;
-use crate::session::{Grant, Lifetime, LossReason, Shared};
+use crate::session::{Grant, Lifetime, LossReason, Missed, Monitor, Shared};
+use crate::spi::Txn;
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -26,8 +28,10 @@ pub(super) struct ElectionCallers {
     /// The grants by leadership. Unlike [`Grants`](crate::engine::Grants), this keeps each shelter
     /// under the same lock as its grant, so that a drain cannot slip between the two.
     held: Mutex<BTreeMap<u64, Held>>,
-    /// Fires when the engine is dropped, and ends the monitors of its heartbeats.
-    pub(super) gone: CancellationToken,
+    pub(super) heartbeats: Arc<Monitor>,
+    /// Fires when the engine is dropped, and ends that monitor.
+    gone: CancellationToken,
+    withheld: Option<Key>,
 }
 
 /// A leadership whose grant has not ended.
@@ -38,13 +42,15 @@ struct Held {
 }
 
 impl ElectionCallers {
-    pub(super) fn new(office: &'static str) -> Self {
+    pub(super) fn new(office: &'static str, keys: &Keys) -> Self {
         Self {
             office,
             campaigns: Callers::default(),
             changes: Callers::default(),
             held: Mutex::default(),
+            heartbeats: Arc::default(),
             gone: CancellationToken::new(),
+            withheld: keys.withheld.clone(),
         }
     }
 
@@ -86,12 +92,33 @@ impl Driver for State {
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         let callers = &engine.callers;
         match delivery {
-            Delivery::Elected(elected) => deliver_grant(engine, elected, life),
+            Delivery::Elected(elected) => deliver_grant(engine, *elected, life),
             Delivery::Rejected { caller, error } => callers.campaigns.answer(caller, Err(error)),
             Delivery::Ended { leadership, reason } => callers.end(engine.shared(), leadership, reason),
             Delivery::Resigned { caller } => callers.changes.answer(caller, Ok(())),
             Delivery::Transferred { caller, result } => callers.changes.answer(caller, result),
         }
+    }
+
+    fn withholds(callers: &ElectionCallers) -> Option<String> {
+        let Missed { limit, is_of_term, is_work_hung } = callers.heartbeats.missed()?;
+        if !is_work_hung && callers.campaigns.is_empty() {
+            return None;
+        }
+        let advice = if is_of_term {
+            "the work of its last term has not ended"
+        } else {
+            "feed it also while the node waits, or attach it with `term_heartbeat`"
+        };
+        Some(format!("a heartbeat was not fed for {limit:?}, so this node does not campaign; {advice}"))
+    }
+
+    fn withholding_mark(engine: &Engine<Self>) -> Option<Txn> {
+        let key = engine.callers.withheld.clone()?;
+        if engine.callers.campaigns.is_empty() || planted(Bug::WithheldInSilence) {
+            return None;
+        }
+        Some(Txn::new().create(key, encode(&WithheldRecord::of(&engine.shared().identity().node))))
     }
 
     fn grants(callers: &ElectionCallers) -> Vec<(u64, Grant)> {
@@ -101,6 +128,14 @@ impl Driver for State {
     fn give_up(engine: &Arc<Engine<Self>>, leadership: u64, successor: Option<Successor>) {
         engine.request(Request::StepDown { leadership, successor });
     }
+}
+
+/// Reports the heartbeats of the election to its machine from now on.
+pub(super) fn monitor_heartbeats(engine: &Arc<Engine<State>>) {
+    let weak = Arc::downgrade(engine);
+    engine.callers.heartbeats.start(engine.shared().runtime(), &engine.callers.gone, move |healthy| {
+        weak.upgrade().map(|engine| engine.request(Request::Health(healthy))).is_some()
+    });
 }
 
 /// Hands a leadership to its caller, or back to the machine if the session has run out.
@@ -125,6 +160,11 @@ fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Ar
     {
         shared.meters().took_over(callers.office, &grant, shared.runtime().now().saturating_since(since));
     }
+    // The term begins here, because a service that hangs may never take its grant.
+    if !candidacy.heartbeats.is_empty() {
+        monitor_heartbeats(engine);
+    }
+    callers.heartbeats.begin_term(&grant, candidacy.heartbeats, shared.runtime().now());
     lock(&callers.held).insert(leadership, Held { grant: grant.clone(), shelter: None });
     callers.campaigns.answer(caller, Ok(Leadership::new(Arc::clone(engine), leadership, grant, predecessor)));
 }

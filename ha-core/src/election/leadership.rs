@@ -156,6 +156,7 @@ impl Leadership {
         let ending = ending.or_else(|| self.grant.loss().map(Ending::after)).unwrap_or(Ending::PLAIN);
         self.resigned = true;
         self.engine.callers.end(self.engine.shared(), self.id, LossReason::Released);
+        self.engine.callers.heartbeats.end_term(&self.grant);
         self.engine.request(Request::Resign { leadership: self.id, caller, ending });
     }
 }

@@ -110,8 +110,9 @@ impl Election {
     /// `office`.
     pub(crate) fn of(kind: &'static str, office: &'static str, shared: &Arc<Shared>, name: Name) -> Self {
         let engine = Engine::of(shared, office, &name, || {
-            let state = State::new(Keys::new(kind, &name), shared.identity().node.clone(), OnDrain::StepDown);
-            (state, ElectionCallers::new(office))
+            let keys = Keys::new(kind, &name);
+            let callers = ElectionCallers::new(office, &keys);
+            (State::new(keys, shared.identity().node.clone(), OnDrain::StepDown), callers)
         });
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }
@@ -122,8 +123,9 @@ impl Election {
     /// thousand candidates, all of one priority.
     pub(crate) fn of_assignor(shared: &Arc<Shared>, engine: &'static str, name: &Name, keys: Keys) -> Self {
         let engine = Engine::of(shared, engine, name, || {
+            let callers = ElectionCallers::new("assignor", &keys);
             let state = State::new(keys, shared.identity().node.clone(), OnDrain::Ignore);
-            (state.in_order(Order::Random), ElectionCallers::new("assignor"))
+            (state.in_order(Order::Random), callers)
         });
         Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
     }
@@ -186,16 +188,55 @@ impl Election {
         Ok(self)
     }
 
-    /// Resigns and does not campaign while `heartbeat` is not fed. A hung service then loses
-    /// leadership, although its renewals continue. This applies to all handles of this election in
-    /// this coordinator.
+    /// Resigns if `heartbeat` is not fed during a term. A leader that hangs is then replaced, although
+    /// its renewals continue. A standby need not feed it: the limit begins with each term.
+    ///
+    /// After a miss this node campaigns again only once the heartbeat is fed or the work has ended,
+    /// which is when the [`Leadership`] is dropped. Its [health](crate::Health::stalls) says so meanwhile.
+    /// The heartbeat counts in the terms of this handle and of its later clones. In a hand-over or a drain
+    /// it counts until the holder has resigned.
+    ///
+    /// ```
+    /// # use ha_core as ha;
+    /// # use std::sync::Arc;
+    /// # use std::time::Duration;
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+    /// # async fn fire_due_timers() {}
+    /// let heartbeat = ha::Heartbeat::new(Duration::from_secs(30))?;
+    /// let leadership = node.election("timers")?.term_heartbeat(&heartbeat).campaign().await?;
+    /// while leadership.is_valid() {
+    ///     fire_due_timers().await;
+    ///     heartbeat.feed();
+    /// #   break;
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn term_heartbeat(mut self, heartbeat: &Heartbeat) -> Self {
+        if planted(Bug::StandbyMustFeed) {
+            return self.heartbeat(heartbeat);
+        }
+        self.candidacy.heartbeats.attach(heartbeat, self.engine.shared().runtime());
+        self
+    }
+
+    /// Resigns and does not campaign while `heartbeat` is not fed, so a standby has to feed it too.
+    /// Use it for a condition of the node, such as a reachable database. For work that runs only on the
+    /// leader, use [`term_heartbeat`](Self::term_heartbeat).
+    ///
+    /// This applies to all handles of this election in this coordinator. A node that withholds its
+    /// candidacy says so in its [health](crate::Health::stalls), and operators see a
+    /// [problem](crate::inspect::Problem) if no other node leads.
     #[must_use]
     pub fn heartbeat(self, heartbeat: &Heartbeat) -> Self {
-        let engine = Arc::downgrade(&self.engine);
-        let stop = self.engine.callers.gone.clone();
-        heartbeat.monitor(self.engine.shared().runtime(), stop, move |healthy| {
-            engine.upgrade().map(|engine| engine.request(Request::Health(healthy))).is_some()
-        });
+        if !self.engine.shared().is_forked() {
+            self.engine.callers.heartbeats.attach(heartbeat, self.engine.shared().runtime());
+            driver::monitor_heartbeats(&self.engine);
+        }
         self
     }
 

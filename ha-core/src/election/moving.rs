@@ -3,14 +3,14 @@
 use bytes::Bytes;
 
 use super::history;
-use super::record::{TENURE, TenureRecord, decode, encode};
+use super::record::{HISTORY, TENURE, TenureRecord, decode, encode};
 use crate::session::crashes::CrashRecord;
 use crate::spi::Entry;
 
 /// Converts `entry`, which is one of the persistent `records` of an election.
 pub(crate) fn convert(entry: &Entry, records: &[Entry], crashes: &[CrashRecord], token_base: u64) -> Bytes {
     let tenure = records.iter().find(|entry| entry.key().name().as_str() == TENURE);
-    if tenure != Some(entry) {
+    if entry.key().name().as_str() == HISTORY {
         return history::for_move(entry, tenure, crashes, token_base);
     }
     match decode::<TenureRecord>(entry) {

@@ -6,6 +6,7 @@
 //! | `record/leader` | the leader's session | [`LeaderRecord`] |
 //! | `record/tenure` | persistent | [`TenureRecord`] |
 //! | `record/history` | persistent | the latest terms: see [`history`](super::history) |
+//! | `record/withheld` | a session, or persistent if that is withheld | [`WithheldRecord`] |
 
 use std::cmp::Reverse;
 
@@ -21,12 +22,13 @@ use crate::stored::{Content, Declaration, Rule, collections};
 use crate::time::Timestamp;
 
 pub(super) const TENURE: &str = "tenure";
-const HISTORY: &str = "history";
+pub(super) const HISTORY: &str = "history";
+const WITHHELD: &str = "withheld";
 
 collections! {
     pub(crate) STORED:
     pub(crate) RECORD =
-        Declaration::new("election", "record", Rule::new(Content::Election).only(&[TENURE, HISTORY]));
+        Declaration::new("election", "record", Rule::new(Content::Election).only(&[TENURE, HISTORY, WITHHELD]));
 }
 
 /// How much of the reason for the end of a term is stored.
@@ -41,6 +43,8 @@ pub(crate) struct Keys {
     pub(crate) tenure: Key,
     /// The election inside another recipe keeps no history.
     pub(super) history: Option<Key>,
+    /// Nor does it show a withheld candidacy. That recipe has problems of its own for missing nodes.
+    pub(super) withheld: Option<Key>,
 }
 
 impl Keys {
@@ -53,11 +57,13 @@ impl Keys {
     pub(crate) fn with_prefix(kind: &'static str, election: &Name, prefix: &str) -> Self {
         let of = |part: &str| Collection::of(kind, &[election, &Name::internal(format!("{prefix}{part}"))]);
         let record = of(RECORD.part());
+        let stands_alone = kind == Kind::Election.segment();
         Self {
             candidates: of("candidates"),
             leader: record.key(Name::internal("leader")),
             tenure: record.key(Name::internal(TENURE)),
-            history: (kind == Kind::Election.segment()).then(|| record.key(Name::internal(HISTORY))),
+            history: stands_alone.then(|| record.key(Name::internal(HISTORY))),
+            withheld: stands_alone.then(|| record.key(Name::internal(WITHHELD))),
             record,
         }
     }
@@ -76,6 +82,18 @@ pub(super) struct CandidateRecord {
     /// Whether its release obeys the pause of a job, and begins a run on request.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) job_commands: bool,
+}
+
+/// Says that a node would campaign if its heartbeat were fed. One such node is enough to report.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct WithheldRecord {
+    pub(super) node: String,
+}
+
+impl WithheldRecord {
+    pub(super) fn of(node: &Name) -> Self {
+        Self { node: node.as_str().into() }
+    }
 }
 
 /// The value of the leader's entry.

@@ -4,8 +4,8 @@ use serde::Serialize;
 
 use super::history::{self, TermInfo};
 use super::record::{
-    CandidateRecord, Keys, LeaderRecord, Predecessor, TermEnd, decode, handover, predecessor, priority_of,
-    rank,
+    CandidateRecord, Keys, LeaderRecord, Predecessor, TermEnd, WithheldRecord, decode, handover, predecessor,
+    priority_of, rank,
 };
 use crate::error::Error;
 use crate::names::{Key, Name};
@@ -32,6 +32,10 @@ pub struct ElectionInfo {
     ///
     /// Of several terms in a row that earlier releases have led, only the last one is here.
     pub terms: Vec<TermInfo>,
+    /// A node that would campaign if its [`Heartbeat`](crate::Heartbeat) were fed. A node that has given
+    /// up its session for that reason is named until it campaigns again, or the next term begins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub withheld_by: Option<String>,
     #[serde(skip)]
     leader_priority: Option<i32>,
 }
@@ -82,12 +86,14 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
     let last_term = Some(tenure.map_or(Predecessor::First, predecessor));
     let history = record.iter().find(|entry| Some(entry.key()) == keys.history.as_ref());
     let mut terms = history::terms(history, tenure);
+    let withheld = record.iter().find(|entry| Some(entry.key()) == keys.withheld.as_ref());
     let mut info = ElectionInfo {
         leader: None,
         address: None,
         candidates: Vec::new(),
         last_term,
         terms: Vec::new(),
+        withheld_by: withheld.and_then(|entry| decode::<WithheldRecord>(entry).ok()).map(|it| it.node),
         leader_priority: None,
     };
     if let Some(entry) = record.iter().find(|entry| *entry.key() == keys.leader) {

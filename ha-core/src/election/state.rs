@@ -17,6 +17,7 @@
 mod defects;
 #[cfg(test)]
 mod tests;
+mod withheld;
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -34,11 +35,12 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::log;
 use crate::names::{Key, Name};
 use crate::note::Note;
-use crate::session::LossReason;
 use crate::session::commands::{Commands, Restraint, Successor};
+use crate::session::{Heartbeats, LossReason};
 use crate::spi::{Committed, Entry, Listing, Naming, Outcome, Page, Revision, Stamp, Txn, WatchTarget};
 use crate::time::{Instant, Timestamp};
 use crate::view::View;
+use withheld::Mark;
 
 /// How much later each rank tries than the rank before it. The better candidates may be dead.
 const RANK_DELAY: Duration = Duration::from_millis(100);
@@ -71,11 +73,20 @@ pub(super) struct Candidacy {
     pub(super) preempt: bool,
     pub(super) note: Note,
     pub(super) drains_at_shutdown: bool,
+    /// The heartbeats that count during the term.
+    pub(super) heartbeats: Heartbeats,
 }
 
 impl Default for Candidacy {
     fn default() -> Self {
-        Self { priority: 0, address: None, preempt: true, note: Note::default(), drains_at_shutdown: false }
+        Self {
+            priority: 0,
+            address: None,
+            preempt: true,
+            note: Note::default(),
+            drains_at_shutdown: false,
+            heartbeats: Heartbeats::default(),
+        }
     }
 }
 
@@ -119,7 +130,7 @@ pub(super) enum Request {
 
 #[derive(Debug)]
 pub(super) enum Delivery {
-    Elected(Elected),
+    Elected(Box<Elected>),
     /// `caller` cannot campaign.
     Rejected {
         caller: u64,
@@ -178,6 +189,7 @@ pub(super) struct State {
     waiters: VecDeque<Waiter>,
     candidate: Candidate,
     lead: Lead,
+    mark: Mark,
     handover: Option<Handover>,
     watches: Watches,
     /// Since when this leader has seen a candidate of higher priority.
@@ -331,6 +343,8 @@ enum Purpose {
     Grant(Vacancy),
     Resign,
     Withdraw,
+    /// Creates the mark of a withheld candidacy.
+    Mark,
     DeleteOrphan(Stamp),
     FindSuccessor(Transfer),
     ScanRecord,
@@ -380,7 +394,7 @@ impl Machine for State {
 
     fn check_invariants(&self) {
         self.session.check_invariants(&self.pending);
-        let has_entries = self.candidate != Candidate::None || self.lead != Lead::None;
+        let has_entries = self.has_entries();
         invariant(
             !self.session.is_down() || (!has_entries && self.orphans.is_empty()),
             "a candidate has entries only while it has a session",
@@ -424,8 +438,7 @@ impl Machine for State {
 
     fn is_idle(&self) -> bool {
         self.waiters.is_empty()
-            && self.candidate == Candidate::None
-            && self.lead == Lead::None
+            && !self.has_entries()
             && self.orphans.is_empty()
             && self.reconciler.is_settled()
     }
@@ -447,6 +460,7 @@ impl State {
             waiters: VecDeque::new(),
             candidate: Candidate::None,
             lead: Lead::None,
+            mark: Mark::None,
             handover: None,
             watches: Watches::default(),
             outranked_since: None,
@@ -467,6 +481,10 @@ impl State {
         }
     }
 
+    fn has_entries(&self) -> bool {
+        self.candidate != Candidate::None || self.lead != Lead::None || self.mark != Mark::None
+    }
+
     fn has_term(&self) -> bool {
         matches!(self.lead, Lead::Leading { .. } | Lead::Resigning { .. })
     }
@@ -477,8 +495,12 @@ impl State {
 
     /// Whether a caller wants to lead, and this node may campaign.
     fn wants_to_lead(&self) -> bool {
+        self.is_healthy && self.would_campaign()
+    }
+
+    /// Whether a caller wants to lead, and only a missed heartbeat could keep this node from campaigning.
+    fn would_campaign(&self) -> bool {
         !self.waiters.is_empty()
-            && self.is_healthy
             && !self.session.is_closing()
             && !self.session.is_expired()
             && self.restraint != Restraint::Stopped
@@ -606,7 +628,7 @@ impl State {
         if self.session.is_down() {
             return;
         }
-        let takes_part = self.wants_to_lead() || self.candidate != Candidate::None || self.lead != Lead::None;
+        let takes_part = self.would_campaign() || self.has_entries();
         self.watches.set_open(takes_part, &self.keys, self.order, out);
         self.check_record(context.now, out);
         if self.restraint == Restraint::Stopped {
@@ -616,6 +638,7 @@ impl State {
             defects::adopt_leader_entry(self, out);
         }
         self.check_candidate(out);
+        self.check_marks();
         if self.session.is_backing_off() {
             return;
         }
@@ -625,6 +648,7 @@ impl State {
         }
         self.send_resignation(context, out);
         self.send_withdrawal(out);
+        self.send_mark(out);
         self.send_join(context, out);
         self.send_grant(context, out);
         self.yield_to_higher_priority(context.now, out);
@@ -875,6 +899,7 @@ impl State {
                 }
             }
             Purpose::Resign => self.on_resigned(out),
+            Purpose::Mark => self.mark = stamps.next().map_or(Mark::None, Mark::Stored),
             Purpose::Withdraw => self.candidate = Candidate::None,
             Purpose::DeleteOrphan(stamp) => self.orphans.remove(&stamp),
             Purpose::Join | Purpose::FindSuccessor(_) | Purpose::ScanRecord | Purpose::ScanCandidates => {}
@@ -924,13 +949,8 @@ impl State {
         let stamp = term.leader.clone();
         self.lead =
             Lead::Leading { term, revision, preempt: candidacy.preempt, priority: candidacy.priority };
-        out.push(Output::Deliver(Delivery::Elected(Elected {
-            caller,
-            candidacy,
-            leadership,
-            stamp,
-            vacancy,
-        })));
+        let elected = Elected { caller, candidacy, leadership, stamp, vacancy };
+        out.push(Output::Deliver(Delivery::Elected(Box::new(elected))));
     }
 
     /// The leader entry is gone.
@@ -958,6 +978,12 @@ impl State {
             Purpose::Grant(_) => {
                 // Another candidate was faster, or the view is old and will catch up.
                 self.undo(&purpose);
+                self.session.back_off_until(now + BACK_OFF);
+            }
+            Purpose::Mark => {
+                // The mark that is there may be an own one, which a rollback has restored.
+                self.undo(&purpose);
+                self.reconciler.request_scan();
                 self.session.back_off_until(now + BACK_OFF);
             }
             Purpose::Resign => self.on_resignation_conflict(out),
@@ -998,9 +1024,12 @@ impl State {
         self.undo(purpose);
         match error.kind() {
             ErrorKind::Unavailable | ErrorKind::Recovering | ErrorKind::SessionLost | ErrorKind::Timeout => {}
+            // No caller has asked for the mark.
+            _ if *purpose == Purpose::Mark => {}
             _ => self.reject_waiters(|| error.duplicate(), out),
         }
-        let creates = matches!(purpose, Purpose::Join | Purpose::JoinAndGrant(_) | Purpose::Grant(_));
+        let creates =
+            matches!(purpose, Purpose::Join | Purpose::JoinAndGrant(_) | Purpose::Grant(_) | Purpose::Mark);
         if creates {
             self.session.hold_or_back_off(error, now, BACK_OFF);
         } else {
@@ -1032,6 +1061,7 @@ impl State {
                 self.undo_grant();
             }
             Purpose::Grant(_) => self.undo_grant(),
+            Purpose::Mark => self.mark = Mark::None,
             Purpose::Resign => {
                 if let Lead::Resigning { is_sent, .. } = &mut self.lead {
                     *is_sent = false;
@@ -1128,6 +1158,7 @@ impl State {
         self.pending.clear();
         self.orphans.clear();
         self.candidate = Candidate::None;
+        self.mark = Mark::None;
         self.watches = Watches::default();
         self.outranked_since = None;
         self.joins_first = false;
@@ -1151,6 +1182,7 @@ impl State {
     }
 
     fn on_record_scanned(&mut self, listing: &Listing, out: &mut Outputs) {
+        self.reconcile_mark(listing);
         let found = listing.entries().iter().find(|entry| *entry.key() == self.keys.leader);
         let own = found.filter(|entry| self.session.owns(entry));
         // A listing need not show an entry that is younger than it.

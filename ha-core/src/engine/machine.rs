@@ -90,6 +90,16 @@ pub(crate) trait Driver: Machine + Sized {
     /// Hands `delivery` to its caller. `life` is the session in which the machine decided it.
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Self::Delivery, life: Option<&Arc<Lifetime>>);
 
+    /// Why a missed heartbeat keeps the recipe from its work, if it does.
+    fn withholds(_: &Self::Callers) -> Option<String> {
+        None
+    }
+
+    /// A commit that tells operators what waits for the session, which a missed heartbeat is about to end.
+    fn withholding_mark(_: &Engine<Self>) -> Option<Txn> {
+        None
+    }
+
     /// The grants that an operator can ask back, each with its number in this engine.
     fn grants(_: &Self::Callers) -> Vec<(u64, Grant)> {
         Vec::new()

@@ -331,8 +331,16 @@ impl<D: Driver> Listener for Engine<D> {
     fn stall(&self, now: Instant) -> Option<Stall> {
         // A step on another thread may be blocked in a subscriber, and must not delay the renewals.
         let is_idle = self.cell.try_lock().is_ok_and(|cell| cell.machine.is_idle());
-        let trouble = lock(&self.progress).check(now, self.shared.identity().ttl, is_idle)?;
-        Some(trouble.into_stall(self.recipe, self.name.as_str(), &self.shared))
+        let trouble = lock(&self.progress).check(now, self.shared.identity().ttl, is_idle);
+        let name = self.name.as_str();
+        match trouble {
+            Some(trouble) => Some(trouble.into_stall(self.recipe, name, &self.shared)),
+            None => Some(Stall::of_heartbeat(self.recipe, name, D::withholds(&self.callers)?, &self.shared)),
+        }
+    }
+
+    fn withholding_mark(&self) -> Option<Txn> {
+        D::withholding_mark(self)
     }
 
     fn grants(&self) -> Vec<(u64, Grant)> {

@@ -8,7 +8,7 @@ use super::state::{Request, State};
 use crate::engine::Engine;
 use crate::error::Error;
 use crate::log;
-use crate::session::{Heartbeat, closed};
+use crate::session::{Heartbeat, Monitor, closed};
 use crate::sync::lock;
 use crate::token::Token;
 
@@ -20,6 +20,7 @@ pub struct Membership {
     engine: Arc<Engine<State>>,
     id: u64,
     wanted: Mutex<Wanted>,
+    heartbeats: Arc<Monitor>,
     left: bool,
 }
 
@@ -31,7 +32,13 @@ struct Wanted {
 
 impl Membership {
     pub(super) fn new(engine: Arc<Engine<State>>, id: u64, profile: Profile) -> Self {
-        Self { engine, id, wanted: Mutex::new(Wanted { profile, version: 0 }), left: false }
+        Self {
+            engine,
+            id,
+            wanted: Mutex::new(Wanted { profile, version: 0 }),
+            heartbeats: Arc::default(),
+            left: false,
+        }
     }
 
     /// The node.
@@ -125,15 +132,16 @@ impl Membership {
     }
 
     /// Shows the member as not ready while `heartbeat` is not fed, even if its profile is ready. It
-    /// stays a member. For a health check that is a closure, use [`Heartbeat::checked`].
+    /// stays a member. Several heartbeats all count. For a health check that is a closure, use [`Heartbeat::checked`].
     ///
     /// The heartbeat's limit starts at this call. So a service that is not healthy yet should join
     /// with [`Profile::ready`] set to false.
     pub fn ready_while(&self, heartbeat: &Heartbeat) {
         let engine = Arc::downgrade(&self.engine);
         let membership = self.id;
-        let stop = self.engine.callers.gone.clone();
-        heartbeat.monitor(self.engine.shared().runtime(), stop, move |healthy| {
+        let runtime = self.engine.shared().runtime();
+        self.heartbeats.attach(heartbeat, runtime);
+        self.heartbeats.start(runtime, &self.engine.callers.gone, move |healthy| {
             engine.upgrade().map(|engine| engine.request(Request::Health { membership, healthy })).is_some()
         });
     }

@@ -89,6 +89,10 @@ impl Judged for ElectionInfo {
             if ended.is_none() || found.has_lasted(ended, HAND_OVER) {
                 found.add(Cause::Electing, ended, format!("has no leader yet: {how}{} is next", next.node));
             }
+        } else if let Some(node) = &self.withheld_by {
+            let message =
+                format!("has no leader: {how}{node} does not campaign, because its heartbeat is not fed");
+            found.add(Cause::NoLeader, ended, message);
         } else if last.is_none_or(|term| term.end == TermEnd::Resigned) {
             found.add(Cause::Vacant, ended, format!("is vacant: {how}no node stands"));
         } else {

@@ -1,7 +1,8 @@
 //! The bodies of the planted defects of locks. No service runs this code: see `crate::defects`.
 
 use super::entry::{Ahead, OwnEntries, Status, StoredEntry};
-use super::state::{Outputs, Waiters, answer_release};
+use super::state::{Outputs, answer_release};
+use super::waiters::Waiters;
 use crate::engine::Pending;
 use crate::spi::Entry;
 

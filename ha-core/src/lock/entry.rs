@@ -3,6 +3,7 @@
 //! An entry goes from `Creating` through `Queued` and `Granted` to `Leaving`, and never back. An
 //! entry whose waiter has left skips `Granted`. This file only keeps the books: `state.rs` decides.
 
+use super::admission::Mismatch;
 use super::record::Share;
 use crate::defects::{Bug, planted};
 use crate::engine::Pending;
@@ -17,11 +18,19 @@ pub(super) struct StoredEntry {
     /// The number by which requests and deliveries name the entry.
     pub(super) id: u64,
     pub(super) key: Key,
+    /// The share of the caller that the entry serves. The stored share covers it.
     pub(super) share: Share,
-    pub(super) status: Status,
-    /// The time and the note that operators see. A downgrade writes them again.
-    pub(super) since: Timestamp,
+    /// The note of the holder. Until the grant it is the stored one.
     pub(super) note: Note,
+    /// The value that other processes see. It was written for the caller that queued the entry.
+    pub(super) stored: Value,
+    pub(super) status: Status,
+    /// When the entry was queued, for operators.
+    pub(super) since: Timestamp,
+    /// The tag of the commit that creates the entry, while the mirror has yet to show the entry.
+    pub(super) created_by: Option<u64>,
+    /// Whether the oldest entry of the queue has agreed with this one: see `admission.rs`.
+    pub(super) is_accepted: bool,
     pub(super) downgrade: Option<Downgrade>,
     /// Whether the holder releases the entry by a release notice: see `handover.rs`.
     pub(super) writes_notice: bool,
@@ -29,6 +38,13 @@ pub(super) struct StoredEntry {
     pub(super) has_notice: bool,
     /// When to confirm the entry, if a release notice has admitted it: see `handover.rs`.
     pub(super) confirm_at: Option<Instant>,
+}
+
+/// The parts of a queue entry's value that depend on the caller.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Value {
+    pub(super) share: Share,
+    pub(super) note: Note,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,17 +67,25 @@ pub(super) enum Status {
 pub(super) enum Ahead {
     /// The machine has to list the queue.
     Unknown,
-    /// Nothing blocks the entry: it is *admitted*.
+    /// Nothing blocks the entry, as the request with this tag has shown: see `permits.rs`.
+    Fits(u64),
+    /// All entries ahead disagree with it, as the request with this tag has shown.
+    Refused(u64, Mismatch),
+    /// Nothing blocks the entry, and the number of permits is confirmed: it is *admitted*.
     Clear,
     /// These block the entry for as long as all of them exist unchanged.
     Blockers(Vec<Stamp>),
+    /// The same, but a release notice in one of them admits nothing.
+    Disputed(Vec<Stamp>),
+    /// At least this many permits are missing. The mirror shows when that changes.
+    Lacks(u64),
 }
 
-/// The update that turns a writer into a reader.
+/// The update that lowers the stored share of a holder, or gives the entry the holder's note.
 #[derive(Clone, Debug)]
 pub(super) struct Downgrade {
     pub(super) is_sent: bool,
-    /// `None` if the update is repeated because a rollback has lost it.
+    /// The writer that becomes a reader. `None` if the holder has its grant already.
     pub(super) caller: Option<u64>,
 }
 
@@ -72,7 +96,7 @@ impl StoredEntry {
     }
 
     pub(super) fn is_blocked(&self) -> bool {
-        self.blockers().is_some()
+        matches!(self.ahead(), Some(Ahead::Blockers(_) | Ahead::Disputed(_) | Ahead::Lacks(_)))
     }
 
     pub(super) fn is_admitted(&self) -> bool {
@@ -112,7 +136,51 @@ impl StoredEntry {
     }
 
     pub(super) fn blockers(&self) -> Option<&[Stamp]> {
-        if let Ahead::Blockers(blockers) = self.ahead()? { Some(blockers) } else { None }
+        match self.ahead()? {
+            Ahead::Blockers(blockers) | Ahead::Disputed(blockers) => Some(blockers),
+            _ => None,
+        }
+    }
+
+    /// Whether the entry can serve a caller that wants `share`. Its stored share never grows, because
+    /// younger entries have counted it.
+    pub(super) fn can_serve(&self, share: Share) -> bool {
+        if planted(Bug::ShareGrowsInPlace) {
+            return true;
+        }
+        self.stored.share.covers(share)
+    }
+
+    /// Makes the entry wait for `share`. A verdict about another share may not apply to that.
+    pub(super) fn wait_for(&mut self, share: Share) {
+        let before = std::mem::replace(&mut self.share, share);
+        let still_applies = match self.ahead() {
+            Some(Ahead::Fits(_) | Ahead::Clear) => before.covers(share),
+            Some(Ahead::Blockers(_) | Ahead::Disputed(_) | Ahead::Lacks(_)) => share.covers(before),
+            Some(Ahead::Unknown | Ahead::Refused(..)) | None => true,
+        };
+        if !still_applies {
+            self.set_ahead(Ahead::Unknown);
+        }
+    }
+
+    /// Gives an admitted entry to a caller that wants `value`, and returns its stamp.
+    pub(super) fn grant(&mut self, value: Value) -> Option<Stamp> {
+        let stamp = self.queued_stamp()?.clone();
+        self.status = Status::Granted { stamp: stamp.clone() };
+        // The fence of an exclusive grant forbids an update: see `holder_note.rs`.
+        if value != self.stored && !value.share.is_whole() {
+            self.downgrade = Some(Downgrade { is_sent: false, caller: None });
+        }
+        self.share = value.share;
+        self.note = value.note;
+        Some(stamp)
+    }
+
+    /// The value that a [`Downgrade`] writes.
+    pub(super) fn downgraded(&self) -> Value {
+        let share = if self.share.is_whole() { Share::Read } else { self.share };
+        Value { share, note: self.note.clone() }
     }
 
     /// The caller that waits for the release of the entry.
@@ -145,7 +213,10 @@ impl StoredEntry {
         }
     }
 
-    fn set_ahead(&mut self, known: Ahead) {
+    pub(super) fn set_ahead(&mut self, known: Ahead) {
+        if known != Ahead::Unknown {
+            self.created_by = None;
+        }
         if let Status::Queued { ahead, .. } = &mut self.status {
             *ahead = known;
         }
@@ -218,27 +289,37 @@ impl OwnEntries {
 
     // Adding --------------------------------------------------------------------------------------
 
-    /// Adds an entry whose creation the machine is about to send, and returns its number.
-    pub(super) fn add_creating(&mut self, key: Key, share: Share, since: Timestamp, note: Note) -> u64 {
-        self.add(key, share, Status::Creating, since, note)
+    /// Adds an entry that the commit `tag` is about to create, and returns its number.
+    pub(super) fn add_creating(&mut self, key: Key, value: Value, since: Timestamp, tag: u64) -> u64 {
+        self.add(key, value, Status::Creating, since, Some(tag))
     }
 
     /// Adds an entry that a scan has found, and that only has to leave.
     pub(super) fn add_orphan(&mut self, stamp: Stamp, share: Share) {
         let key = stamp.key().clone();
         let status = Status::Leaving { stamp, is_sent: false, caller: None };
-        self.add(key, share, status, Timestamp::default(), Note::default());
+        self.add(key, Value { share, note: Note::default() }, status, Timestamp::default(), None);
     }
 
-    fn add(&mut self, key: Key, share: Share, status: Status, since: Timestamp, note: Note) -> u64 {
+    fn add(
+        &mut self,
+        key: Key,
+        value: Value,
+        status: Status,
+        since: Timestamp,
+        created_by: Option<u64>,
+    ) -> u64 {
         self.last_id += 1;
         self.entries.push(StoredEntry {
             id: self.last_id,
             key,
-            share,
+            share: value.share,
+            note: value.note.clone(),
+            stored: value,
             status,
             since,
-            note,
+            created_by,
+            is_accepted: false,
             downgrade: None,
             writes_notice: false,
             has_notice: false,
@@ -269,18 +350,23 @@ impl OwnEntries {
         }
     }
 
-    /// Sets `ahead` for each entry that the entry at `key` blocks.
-    pub(super) fn replace_blocker(&mut self, key: &Key, ahead: &Ahead) {
+    /// Admits the entry that is right behind the one at `key`.
+    pub(super) fn admit_behind(&mut self, key: &Key) {
         for entry in &mut self.entries {
-            if entry.blockers().is_some_and(|blockers| blockers.iter().any(|blocker| blocker.key() == key)) {
-                entry.set_ahead(ahead.clone());
+            if matches!(entry.ahead(), Some(Ahead::Blockers(blockers)) if names(blockers, key)) {
+                entry.set_ahead(Ahead::Clear);
             }
         }
+        self.forget_blocker(key);
     }
 
     /// Records that the entry at `key` has vanished or changed. Those behind it need a new listing.
     pub(super) fn forget_blocker(&mut self, key: &Key) {
-        self.replace_blocker(key, &Ahead::Unknown);
+        for entry in &mut self.entries {
+            if entry.blockers().is_some_and(|blockers| names(blockers, key)) {
+                entry.set_ahead(Ahead::Unknown);
+            }
+        }
     }
 
     /// Makes each waiting entry need a new listing.
@@ -325,9 +411,16 @@ impl OwnEntries {
         self.tombstones.iter().any(|tombstone| tombstone.key == *key)
     }
 
-    /// Whether an own entry at `key` is gone or released, although an answer may show it as it was.
-    pub(super) fn has_left(&self, key: &Key) -> bool {
-        self.has_tombstone(key) || self.at(key).is_some_and(StoredEntry::is_released)
+    /// Whether `shown` is of an own entry that has since been deleted, released or downgraded.
+    pub(super) fn is_outdated(&self, shown: &Stamp) -> bool {
+        let is_newer = |own: &Stamp| own.is_same_incarnation(shown) && own.modified() > shown.modified();
+        let has_changed = |own: &StoredEntry| own.is_released() || own.stamp().is_some_and(is_newer);
+        self.has_tombstone(shown.key()) || self.at(shown.key()).is_some_and(has_changed)
+    }
+
+    /// Whether an own entry at `key` is gone or about to go.
+    pub(super) fn is_going(&self, key: &Key) -> bool {
+        self.has_tombstone(key) || self.at(key).is_some_and(StoredEntry::is_leaving)
     }
 
     /// Drops the tombstones that no request from `oldest_tag` on can show.
@@ -339,4 +432,8 @@ impl OwnEntries {
     pub(super) fn clear_tombstones(&mut self) {
         self.tombstones.clear();
     }
+}
+
+fn names(stamps: &[Stamp], key: &Key) -> bool {
+    stamps.iter().any(|stamp| stamp.key() == key)
 }

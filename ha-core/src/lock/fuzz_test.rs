@@ -1,8 +1,13 @@
-//! The fuzz target for the entries of a lock's queue.
+//! The fuzz targets for the stored records of a lock.
 
-use super::record::{Kind, Record, Share, share_of};
+use super::record::{Kind, MAX_PERMITS, PermitsRecord, Record, Share, share_of};
+use crate::error::Error;
 use crate::fuzz::{self, entry};
 use crate::names::Name;
+
+fn assert_is_printable(error: &Error) {
+    assert!(!format!("{error} {error:?}").contains(char::is_control), "{error:#?}");
+}
 
 #[test]
 fn a_share_is_read_back_and_a_mutated_one_never_exceeds_the_permits() {
@@ -18,9 +23,23 @@ fn a_share_is_read_back_and_a_mutated_one_never_exceeds_the_permits() {
         ]);
         let bytes = Record::new(kind, &Name::internal(random.text()), share).encode();
         assert_eq!(share_of(&entry(bytes.clone()), kind).unwrap(), share);
-        match share_of(&entry(random.mutate(&bytes)), kind) {
-            Ok(share) => assert!(share.weight() <= u64::from(permits), "{share:?} of {kind}"),
-            Err(error) => assert!(!format!("{error} {error:?}").contains(char::is_control), "{error:#?}"),
+        let mutated = entry(random.mutate(&bytes));
+        if let Some(share) = share_of(&mutated, kind) {
+            assert!(share.weight() <= u64::from(permits), "{share:?} of {kind}");
+        }
+        Record::decode(&mutated).err().iter().for_each(assert_is_printable);
+    });
+}
+
+#[test]
+fn a_number_of_permits_is_read_back_and_a_mutated_one_is_in_range() {
+    fuzz::run(|random| {
+        let record =
+            PermitsRecord { permits: 1 + random.below(MAX_PERMITS as usize) as u32, held_up_to: None };
+        assert_eq!(PermitsRecord::decode(&entry(record.encode())).unwrap(), record);
+        match PermitsRecord::decode(&entry(random.mutate(&record.encode()))) {
+            Ok(record) => assert!((1..=MAX_PERMITS).contains(&record.permits), "{record:?}"),
+            Err(error) => assert_is_printable(&error),
         }
     });
 }

@@ -15,8 +15,9 @@ use std::time::Duration;
 use tokio::task::coop;
 use tracing::Instrument;
 
-use super::record::{Kind, Share};
-use super::state::{DOWNGRADE, Delivery, Patience, Request, State};
+use super::record::{self, Kind, Share};
+use super::state::{DOWNGRADE, Delivery, Request, State};
+use super::waiters::Patience;
 use crate::defects::{Bug, planted};
 use crate::engine::{Driver, Engine, Grants};
 use crate::error::{Error, ErrorKind};
@@ -349,7 +350,7 @@ impl Driver for State {
     type Callers = LockCallers;
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
-        let LockCallers { inbox, grants, .. } = &engine.callers;
+        let LockCallers { kind, inbox, grants } = &engine.callers;
         let shared = engine.shared();
         // Work that a shutdown lets finish may hold a lock.
         let life = life.map(Lifetime::lasting);
@@ -375,6 +376,10 @@ impl Driver for State {
                 }
             },
             Delivery::Contended { waiter } => inbox.answer(waiter, Ok(None)),
+            Delivery::TimedOut { waiter, obstacle } => {
+                let error = Error::new(ErrorKind::Timeout, kind.acquire()).on(record::queue(engine.name()));
+                inbox.answer(waiter, Err(error.because(obstacle.beside(life.map(|life| life.standing())))));
+            }
             Delivery::Rejected { waiter, error } => inbox.answer(waiter, Err(error)),
             Delivery::Released { caller } => inbox.answer(caller, Ok(None)),
             Delivery::SessionEnded { entry } => {

@@ -12,9 +12,9 @@
 
 use std::time::Duration;
 
-use super::admission::{Admission, Verdict};
-use super::entry::{Ahead, OwnEntries, Status, StoredEntry};
-use super::record::{Kind, Record, Share, share_ahead};
+use super::admission::{Admission, Capacity, Verdict};
+use super::entry::{OwnEntries, Status, StoredEntry};
+use super::record::{Kind, Record, Share};
 use crate::defects::{Bug, planted};
 use crate::engine::{Pending, SAMPLE, SessionState, invariant};
 use crate::error::Error;
@@ -215,7 +215,7 @@ impl Handover {
     pub(super) fn is_notice(&self, blocker: &Stamp, event: &WatchEvent) -> bool {
         let has_notice = |entry: &Entry| {
             entry.stamp().is_same_incarnation(blocker)
-                && matches!(share_ahead(entry, self.kind), Ok(Share::Nothing))
+                && Record::decode(entry).is_ok_and(|record| record.share == Share::Nothing)
         };
         match event {
             WatchEvent::Snapshot { entries, .. } => entries.iter().any(has_notice),
@@ -230,7 +230,7 @@ impl Handover {
 
     /// Admits the entry behind `blocker`, which holds a notice, and plans its confirmation.
     pub(super) fn admit_successor(&self, entries: &mut OwnEntries, blocker: &Stamp, now: Instant) {
-        entries.replace_blocker(blocker.key(), &Ahead::Clear);
+        entries.admit_behind(blocker.key());
         if planted(Bug::LetInUnseen) {
             return;
         }
@@ -253,7 +253,7 @@ impl Handover {
         entry.confirm_at = None;
         let page = if self.notices == Notices::ByTouch {
             // The touch may have been an operator's write, so the page includes the entry ahead.
-            Page::newest_up_to(entry.stamp()?.created(), Admission::page_size(self.kind, entry.share))
+            Page::newest_up_to(entry.stamp()?.created(), Capacity::of(self.kind).page_size(entry.share))
         } else {
             Page::only(entry.key.name().clone())
         };
@@ -276,7 +276,7 @@ impl Handover {
         let Some(own) = listed.iter().position(|other| other.stamp().is_same_incarnation(stamp)) else {
             return Confirmation::Missing;
         };
-        let mut admission = Admission::new(self.kind, entry.share, stamp.created());
+        let mut admission = Admission::new(Capacity::of(self.kind), entry.share, stamp.created());
         if matches!(admission.check(&listed[own + 1..], false, |_| false), Ok(Verdict::Admitted)) {
             return Confirmation::Stands;
         }

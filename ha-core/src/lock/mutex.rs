@@ -40,7 +40,7 @@ use crate::session::{Grant, Shared};
 /// * At most one holder is valid at any instant, each with a larger token than all before it.
 /// * Waiters are served in the order in which their processes queued. All waiters of one process
 ///   share one queue entry, and one more while the process holds the lock. They take turns in the
-///   order of their calls.
+///   order of their calls. The process keeps its place when one of them gives up.
 /// * A process that wants a contended lock again within 30 ms of its release may have queued
 ///   together with that release. So workers that take turns keep their order.
 /// * An uncontended lock takes one round trip to acquire, and one to release.
@@ -89,8 +89,9 @@ impl Mutex {
     /// Waits for the lock, at most for `timeout`.
     ///
     /// # Errors
-    /// `Timeout` if the timeout elapses. The call then holds nothing and leaves nothing in the
-    /// queue. Otherwise as [`acquire`](Self::acquire).
+    /// `Timeout` if the timeout elapses. Its message names the cause: a holder, a hold of the store,
+    /// or a store that does not answer. The call then holds nothing and leaves nothing in the queue.
+    /// Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -100,8 +101,12 @@ impl Mutex {
 
     /// Takes the lock if it is free and has no waiters. Otherwise returns `None` at once.
     ///
-    /// A failed attempt is briefly in the queue, so two simultaneous attempts can both fail. If
-    /// this process is still releasing the lock, the call waits for that release.
+    /// A failed attempt is briefly in the queue, where it can fail that of another node. So after a
+    /// failure, the next attempts of this process read the queue first. Nodes can therefore poll: once
+    /// the lock is free, one of them gets it within a few round trips.
+    ///
+    /// If this process is still releasing the lock, the call waits for that release. In an outage it
+    /// waits until the backend gives up on the request. Use a timeout to bound that.
     ///
     /// # Errors
     /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.

@@ -1,4 +1,10 @@
-//! The stored format of a lock: the name of its queue, and the value of a queue entry.
+//! The stored format of a lock.
+//!
+//! | key | lifetime | value |
+//! |---|---|---|
+//! | `lock/<name>/<session>-<n>` | the caller's session | [`Record`], a queue entry |
+//! | `lock/<name>/record/permits` | persistent | [`PermitsRecord`] |
+//! | `lock/<name>/record/<session>` | the holder's session | [`NoteRecord`] |
 
 use std::fmt;
 
@@ -6,10 +12,21 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, ErrorKind};
-use crate::names::{Collection, Name};
+use crate::names::{Collection, Key, Name};
 use crate::note::Note;
 use crate::spi::Entry;
+use crate::stored::{Declaration, Rule, collections};
 use crate::time::Timestamp;
+
+const PERMITS: &str = "permits";
+
+/// The most permits that a semaphore can have.
+pub(super) const MAX_PERMITS: u32 = 1_000_000;
+
+collections! {
+    pub(crate) STORED:
+    pub(super) RECORD = Declaration::new("lock", "record", Rule::PORTABLE.only(&[PERMITS]));
+}
 
 /// The kind of lock that a queue belongs to. One name is one kind (R12).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +55,11 @@ impl Kind {
             (Self::RwLock, _) => "read lock",
             (Self::Semaphore { .. }, _) => "semaphore",
         }
+    }
+
+    /// The number of permits that the callers of a semaphore have passed.
+    pub(super) fn permits(self) -> Option<u32> {
+        if let Self::Semaphore { permits } = self { Some(permits) } else { None }
     }
 
     fn has(self, share: Share) -> bool {
@@ -84,12 +106,21 @@ impl Share {
     pub(super) fn weight(self) -> u64 {
         if let Self::Permits(weight) = self { weight.into() } else { 0 }
     }
+
+    /// Whether this share keeps out every entry that `other` keeps out.
+    pub(super) fn covers(self, other: Self) -> bool {
+        match (self, other) {
+            (Self::Permits(weight), Self::Permits(other)) => weight >= other,
+            (Self::Whole, Self::Read) => true,
+            _ => self == other,
+        }
+    }
 }
 
 /// The value of a queue entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
-    pub(super) kind: Kind,
+    kind: Kind,
     pub(super) node: String,
     #[serde(default, skip_serializing_if = "Share::is_whole")]
     pub(super) share: Share,
@@ -97,11 +128,29 @@ pub(super) struct Record {
     pub(super) since: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) note: Option<String>,
+    /// The number of permits that the caller has passed, if its share is larger. `kind` then has
+    /// the share as its number, because earlier releases take any other such entry for corrupt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    passed: Option<u32>,
 }
 
 impl Record {
     pub(super) fn new(kind: Kind, node: &Name, share: Share) -> Self {
-        Self { kind, node: node.as_str().into(), share, since: None, note: None }
+        let record = Self { kind, node: node.as_str().into(), share, since: None, note: None, passed: None };
+        match (kind, share) {
+            (Kind::Semaphore { permits }, Share::Permits(weight)) if weight > permits => {
+                Self { kind: Kind::Semaphore { permits: weight }, passed: Some(permits), ..record }
+            }
+            _ => record,
+        }
+    }
+
+    /// The kind of lock that the caller uses.
+    pub(super) fn kind(&self) -> Kind {
+        match (self.kind, self.passed) {
+            (Kind::Semaphore { .. }, Some(permits)) => Kind::Semaphore { permits },
+            (kind, _) => kind,
+        }
     }
 
     /// Adds the fields that only operators read.
@@ -123,30 +172,68 @@ impl Record {
             serde_json::from_slice(entry.value()).map_err(|error| corrupt().with_source(error))?;
         if record.kind.has(record.share) { Ok(record) } else { Err(corrupt()) }
     }
+}
 
-    fn share_as(self, kind: Kind, entry: &Entry) -> Result<Share, Error> {
-        if self.kind == kind {
-            return Ok(self.share);
+/// The number of permits that was set for a semaphore. It overrides the numbers of the callers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct PermitsRecord {
+    pub(super) permits: u32,
+    /// The creation revision of the youngest holder when the number was set. Only reports read it:
+    /// after a lower number, the queue alone does not show who holds permits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) held_up_to: Option<u64>,
+}
+
+impl PermitsRecord {
+    pub(super) fn encode(&self) -> Bytes {
+        serde_json::to_vec(self).unwrap_or_default().into()
+    }
+
+    pub(super) fn decode(entry: &Entry) -> Result<Self, Error> {
+        let corrupt = || {
+            Error::new(ErrorKind::Corrupt, "read the permits of semaphore")
+                .on(entry.key())
+                .because("this entry is not a valid number of permits; set the number again, or reset it")
+        };
+        let record: Self =
+            serde_json::from_slice(entry.value()).map_err(|error| corrupt().with_source(error))?;
+        if !(1..=MAX_PERMITS).contains(&record.permits) {
+            return Err(corrupt());
         }
-        let reason =
-            format_args!("node \"{}\" uses it as {}, this is {kind}; use another name", self.node, self.kind);
-        Err(Error::new(ErrorKind::TypeMismatch, "queue for lock")
-            .on(entry.key().collection())
-            .because(reason))
+        // After a move it is a revision of another store. All entries are younger than the copy then.
+        let held_up_to = record.held_up_to.map(|up_to| up_to.min(entry.stamp().modified().as_u64()));
+        Ok(Self { held_up_to, ..record })
     }
 }
 
-/// The share that `entry` takes of a lock of `kind`. Refuses an entry of another kind, or of a
-/// semaphore with another number of permits.
-pub(super) fn share_of(entry: &Entry, kind: Kind) -> Result<Share, Error> {
-    Record::decode(entry)?.share_as(kind, entry)
+/// The note of an exclusive holder whose queue entry has that of an earlier caller.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct NoteRecord {
+    /// The creation revision of the queue entry.
+    pub(super) entry: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) note: Option<String>,
 }
 
-/// Like [`share_of`], for an entry ahead. A release notice blocks no kind of lock, so this accepts
-/// it for all.
-pub(super) fn share_ahead(entry: &Entry, kind: Kind) -> Result<Share, Error> {
-    let other = Record::decode(entry)?;
-    if other.share == Share::Nothing { Ok(Share::Nothing) } else { other.share_as(kind, entry) }
+impl NoteRecord {
+    pub(super) fn encode(&self) -> Bytes {
+        serde_json::to_vec(self).unwrap_or_default().into()
+    }
+
+    pub(super) fn decode(entry: &Entry) -> Option<Self> {
+        serde_json::from_slice(entry.value()).ok()
+    }
+}
+
+/// The share of `entry`, if a caller of a lock of `kind` has written it.
+pub(super) fn share_of(entry: &Entry, kind: Kind) -> Option<Share> {
+    let record = Record::decode(entry).ok()?;
+    (record.kind() == kind).then_some(record.share)
+}
+
+/// The key of the number of permits that was set for the semaphore `name`.
+pub(super) fn permits_key(name: &Name) -> Key {
+    RECORD.of(name).key(Name::internal(PERMITS))
 }
 
 /// The queue of the lock `name`. All kinds use the same one.
@@ -156,7 +243,7 @@ pub(super) fn queue(name: &Name) -> Collection {
 
 #[cfg(test)]
 mod tests {
-    use super::{Kind, Record, Share, share_ahead, share_of};
+    use super::{Kind, PermitsRecord, Record, Share, share_of};
     use crate::error::ErrorKind;
     use crate::names::{Collection, Name};
     use crate::spi::{Entry, Revision, Stamp};
@@ -187,24 +274,26 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_of_another_kind_or_with_other_permits_is_a_mismatch_that_names_the_node() {
-        for (theirs, share) in [
-            (Kind::Mutex, Share::Whole),
-            (Kind::RwLock, Share::Read),
-            (Kind::Semaphore { permits: 4 }, Share::Permits(1)),
-        ] {
-            let error = share_of(&queued(theirs, share), THREE).unwrap_err();
-            assert_eq!(error.kind(), ErrorKind::TypeMismatch);
-            assert!(error.to_string().contains("box-1"), "{error}");
+    fn a_share_above_the_number_of_its_caller_is_stored_as_earlier_releases_can_read_it() {
+        let record = Record::new(THREE, &Name::parse("box-1").unwrap(), Share::Permits(5));
+        let stored =
+            r#"{"kind":{"semaphore":{"permits":5}},"node":"box-1","share":{"permits":5},"passed":3}"#;
+        assert_eq!(record.encode(), stored);
+        assert_eq!(share_of(&entry(stored.into()), THREE), Some(Share::Permits(5)));
+        assert_eq!(share_of(&entry(stored.into()), Kind::Semaphore { permits: 5 }), None);
+    }
+
+    #[test]
+    fn a_number_of_permits_out_of_range_is_corrupt() {
+        for value in [r#"{"permits":0}"#, r#"{"permits":1000001}"#, "5"] {
+            assert_eq!(PermitsRecord::decode(&entry(value.into())).unwrap_err().kind(), ErrorKind::Corrupt);
         }
     }
 
     #[test]
-    fn a_release_notice_blocks_no_kind_of_lock() {
-        let released = queued(Kind::Mutex, Share::Nothing);
-        assert_eq!(share_ahead(&released, THREE).unwrap(), Share::Nothing);
-        let held = queued(Kind::Mutex, Share::Whole);
-        assert_eq!(share_ahead(&held, THREE).unwrap_err().kind(), ErrorKind::TypeMismatch);
+    fn a_revision_of_another_store_makes_no_younger_entry_a_holder() {
+        let record = PermitsRecord::decode(&entry(r#"{"permits":2,"held_up_to":900}"#.into())).unwrap();
+        assert_eq!(record.held_up_to, Some(1));
     }
 
     #[test]
@@ -215,12 +304,13 @@ mod tests {
             (Kind::RwLock, Share::Permits(1)),
             (THREE, Share::Whole),
             (THREE, Share::Permits(0)),
-            (THREE, Share::Permits(4)),
         ] {
-            assert_eq!(share_of(&queued(kind, share), kind).unwrap_err().kind(), ErrorKind::Corrupt);
+            assert_eq!(Record::decode(&queued(kind, share)).unwrap_err().kind(), ErrorKind::Corrupt);
         }
-        let unknown = r#"{"kind":"barrier","node":"a"}"#;
-        assert_eq!(share_of(&entry(unknown.into()), THREE).unwrap_err().kind(), ErrorKind::Corrupt);
+        let too_many = r#"{"kind":{"semaphore":{"permits":3}},"node":"a","share":{"permits":4}}"#;
+        for value in [too_many, r#"{"kind":"barrier","node":"a"}"#] {
+            assert_eq!(Record::decode(&entry(value.into())).unwrap_err().kind(), ErrorKind::Corrupt);
+        }
     }
 
     #[test]

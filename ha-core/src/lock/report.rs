@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use futures_util::future::try_join;
 use serde::Serialize;
 
-use super::record::{self, Kind, Record, queue};
+use super::admission::Capacity;
+use super::record::{self, Kind, NoteRecord, PermitsRecord, RECORD, Record, permits_key, queue};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Holder, Reading};
@@ -21,8 +23,12 @@ pub struct LockInfo {
     /// The queue entries that hold the lock, oldest first.
     pub holders: Vec<QueueEntry>,
     /// The queue entries that wait, in the order in which they will be served. The blocked tasks of
-    /// one process share one entry.
+    /// one process share one entry, which shows the share and the note of the call that queued it.
     pub waiters: Vec<QueueEntry>,
+    /// Whether the number of permits [was set](crate::steer::Steering::set_permits), and so overrides
+    /// those of the callers.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub permits_are_set: bool,
 }
 
 /// The kind of a lock.
@@ -67,9 +73,37 @@ pub(crate) fn watch(shared: &Arc<Shared>, name: &Name) -> Watch {
 }
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockInfo>, Error> {
-    let mut entries = reading.all(&queue(name)).await?;
+    let (entries, records) = try_join(reading.all(&queue(name)), reading.all(&RECORD.of(name))).await?;
+    let set = records.iter().find(|entry| *entry.key() == permits_key(name));
+    let Some(mut info) = describe(reading, entries, set.map(PermitsRecord::decode).transpose()?)? else {
+        return Ok(None);
+    };
+    if let Some(QueueEntry { holder, share: Share::Whole }) = info.holders.first_mut() {
+        let mut notes = records.iter().filter_map(NoteRecord::decode);
+        if let Some(NoteRecord { note, .. }) = notes.find(|it| it.entry == holder.stamp.created().as_u64()) {
+            holder.note = note;
+        }
+    }
+    Ok(Some(info))
+}
+
+/// Reads only the queue, and judges it by the number of permits that is `set`.
+pub(super) async fn read_queue(
+    reading: &Reading,
+    name: &Name,
+    set: Option<PermitsRecord>,
+) -> Result<Option<LockInfo>, Error> {
+    describe(reading, reading.all(&queue(name)).await?, set)
+}
+
+fn describe(
+    reading: &Reading,
+    mut entries: Vec<Entry>,
+    set: Option<PermitsRecord>,
+) -> Result<Option<LockInfo>, Error> {
     entries.sort_by_key(Entry::created);
-    let mut first_kind = None;
+    let held_up_to = set.and_then(|set| set.held_up_to);
+    let mut capacity = None;
     let mut holders = Vec::<QueueEntry>::new();
     let mut waiters = Vec::new();
     let mut used = 0;
@@ -82,24 +116,31 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockIn
             record::Share::Nothing => continue,
         };
         // The rule of admission: the holders are the longest prefix whose shares fit together.
-        let kind = *first_kind.get_or_insert(record.kind);
+        let capacity = *capacity.get_or_insert_with(|| capacity_of(record.kind(), set));
         used += record.share.weight();
-        let fits = match kind {
-            Kind::Semaphore { permits } => used <= u64::from(permits),
+        let fits = match capacity.kind {
+            Kind::Semaphore { .. } => {
+                used <= capacity.permits() || Some(entry.created().as_u64()) <= held_up_to
+            }
             _ => holders.first().is_none_or(|first| first.share == Share::Read && share == Share::Read),
         };
+        let holds = fits && capacity.agrees_with(record.kind()) && waiters.is_empty();
         let place =
             QueueEntry { holder: reading.holder(entry, record.node, record.since, record.note), share };
-        if fits && record.kind == kind && waiters.is_empty() {
-            holders.push(place)
-        } else {
-            waiters.push(place)
-        }
+        if holds { holders.push(place) } else { waiters.push(place) }
     }
-    let kind = first_kind.map(|kind| match kind {
-        Kind::Mutex => LockKind::Mutex,
-        Kind::RwLock => LockKind::RwLock,
-        Kind::Semaphore { permits } => LockKind::Semaphore(permits),
-    });
-    Ok(kind.map(|kind| LockInfo { kind, holders, waiters }))
+    let unused = set.map(|it| capacity_of(Kind::Semaphore { permits: it.permits }, set));
+    Ok(capacity.or(unused).map(|capacity| {
+        let kind = match capacity.kind {
+            Kind::Mutex => LockKind::Mutex,
+            Kind::RwLock => LockKind::RwLock,
+            Kind::Semaphore { permits } => LockKind::Semaphore(capacity.set.unwrap_or(permits)),
+        };
+        LockInfo { kind, holders, waiters, permits_are_set: capacity.set.is_some() }
+    }))
+}
+
+/// The capacity of a lock whose oldest entry is of `kind`. A number of permits concerns only a semaphore.
+fn capacity_of(kind: Kind, set: Option<PermitsRecord>) -> Capacity {
+    Capacity { kind, set: kind.permits().and(set).map(|set| set.permits) }
 }

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::handle::{Handle, Held};
-use super::record::{Kind, Share};
+use super::permits;
+use super::record::{self, Kind, Share};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::note::Note;
@@ -38,8 +39,11 @@ use crate::session::{Grant, Shared};
 /// ```
 ///
 /// # Guarantees
-/// * The valid holders together never have more permits than the semaphore has. A permit of a
-///   holder that died is free again within its ttl.
+/// * No caller is admitted beyond the number of permits. A permit of a holder that died is free
+///   again within its ttl.
+/// * [`set_permits`](crate::steer::Steering::set_permits) changes that number while the semaphore
+///   is in use. Unless it was set, all users of a name have to pass the same one. A node that passes
+///   another fails, and the others continue.
 /// * Callers are served in the order in which they queued, and none overtakes another. A caller
 ///   that wants many permits is not starved by those that want few. Calls of one process are served
 ///   in their order.
@@ -51,8 +55,7 @@ use crate::session::{Grant, Shared};
 ///
 /// # Not promised
 /// The semaphore is not re-entrant: a task that holds permits and asks for more can deadlock. Ask
-/// for all permits in one call. All users of a name have to agree on the number of permits. To
-/// change it, first let all users release their permits.
+/// for all permits in one call.
 #[derive(Clone)]
 pub struct Semaphore {
     handle: Handle,
@@ -61,15 +64,10 @@ pub struct Semaphore {
 
 impl Semaphore {
     /// The maximum number of permits of a semaphore: 1,000,000.
-    pub const MAX_PERMITS: u32 = 1_000_000;
+    pub const MAX_PERMITS: u32 = record::MAX_PERMITS;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name, permits: u32) -> Result<Self, Error> {
-        if permits == 0 || permits > Self::MAX_PERMITS {
-            let reason = format!("a semaphore has 1 to {} permits, not {permits}", Self::MAX_PERMITS);
-            return Err(Error::new(ErrorKind::InvalidInput, "use semaphore")
-                .on(format_args!("{:?}", name.as_str()))
-                .because(reason));
-        }
+        permits::check("use semaphore", &name, permits)?;
         Ok(Self { handle: Handle::new(shared, name, Kind::Semaphore { permits }), permits })
     }
 
@@ -88,7 +86,8 @@ impl Semaphore {
         self.handle.name()
     }
 
-    /// The number of permits, held or free.
+    /// The number of permits that this handle was made with. [`inspect`](crate::inspect) shows the
+    /// number in force, which differs if one [was set](crate::steer::Steering::set_permits).
     #[must_use]
     pub fn permits(&self) -> u32 {
         self.permits
@@ -98,8 +97,8 @@ impl Semaphore {
     /// and losses of the session.
     ///
     /// # Errors
-    /// `TypeMismatch` if the name is used with another number of permits, or as another kind of
-    /// lock. `Closed` after a shutdown. `Denied`, `TooLarge` or `Corrupt` from the backend.
+    /// `TypeMismatch` if the name is in use as another kind of lock, or with another number of permits
+    /// while none is set. `Closed` after a shutdown. `Denied`, `TooLarge` or `Corrupt` from the backend.
     ///
     /// # Cancel safety
     /// Dropping the future takes this call out of the queue. No permit stays held, and no abandoned
@@ -111,8 +110,8 @@ impl Semaphore {
     /// Waits for `weight` permits, all at once.
     ///
     /// # Errors
-    /// `InvalidInput` if `weight` is 0 or exceeds the number of permits. Otherwise as
-    /// [`acquire`](Self::acquire).
+    /// `InvalidInput` if `weight` is 0 or exceeds the number of permits in force, also if that is
+    /// lowered during the wait. Otherwise as [`acquire`](Self::acquire).
     ///
     /// # Cancel safety
     /// As [`acquire`](Self::acquire).
@@ -152,9 +151,8 @@ impl Semaphore {
 
     /// Takes one permit if one is free and no caller waits. Otherwise returns `None` at once.
     ///
-    /// A failed attempt is briefly in the queue, so two simultaneous attempts to take the last
-    /// permit can both fail. If this process is still releasing permits, the call waits for that
-    /// release.
+    /// It can be polled, as [`Mutex::try_acquire`](super::Mutex::try_acquire) describes. If this
+    /// process is still releasing permits, the call waits for that release.
     ///
     /// # Errors
     /// `Unavailable` while the backend cannot be reached, `Recovering` while it holds back grants.
@@ -181,7 +179,8 @@ impl Semaphore {
     }
 
     fn share(&self, weight: u32) -> Result<Share, Error> {
-        if (1..=self.permits).contains(&weight) {
+        // Only the store knows whether a number was set that allows more than that of this handle.
+        if (1..=Self::MAX_PERMITS).contains(&weight) {
             return Ok(Share::Permits(weight));
         }
         let reason = format!("it has {} permits; ask for 1 to {}, not {weight}", self.permits, self.permits);

@@ -8,31 +8,46 @@
 //! 3. **Wait.** Otherwise it watches the blockers, and lists the queue again when one changes.
 //! 4. **Release.** It deletes the entry. The same commit creates one for its next waiter.
 //!
-//! Downgrades, the end of a session and rollbacks follow. Calls of `self.handover` only save time,
-//! so skip them at a first reading.
+//! The number of permits, downgrades, the end of a session and rollbacks follow. Calls of
+//! `self.handover` and `self.mirror` only save time, so skip them at a first reading.
 //!
 //! Local waiters share one entry while they are blocked, and one more when a holder leaves. Waiters
 //! that are not blocked have an entry each.
+//!
+//! An entry belongs to the process, not to the caller that queued it. If that caller gives up, the
+//! entry serves the next one, so the process keeps its place. It waits for the share of that caller,
+//! and gets that share and note once it is granted. Only a caller that needs more than the entry has
+//! makes the process queue again.
 //!
 //! # Why it is safe
 //!
 //! The holders are the longest prefix of the queue whose shares fit together (P1, P5). The machine
 //! grants an entry only from a listing that shows the entry in that prefix (R9). It never grants
-//! because a blocker vanished, since that blocker may have died in the middle of the queue. The one
-//! exception is the release notice, which [`Handover`] justifies.
+//! because a blocker vanished, since that blocker may have died in the middle of the queue. The
+//! exceptions are the release notice and the mirror, which [`Handover`] and [`Mirror`] justify.
+//!
+//! A holder never has more than the stored share of its entry, and that share never grows. So a
+//! younger entry that has counted it stays right.
 //!
 //! An entry serves at most one grant, so each holder has its own token. No other process uses its
 //! name (C3), and the machine deletes no entry before its creation is resolved (C1). Decision
 //! records 2 and 4 in `docs/adr` summarise the protocols.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::admission::{Admission, Verdict};
+use super::admission::{Admission, Mismatch, Verdict};
 use super::defects;
-use super::entry::{Ahead, Downgrade, OwnEntries, Status, StoredEntry};
+use super::entry::{Ahead, Downgrade, OwnEntries, Status, StoredEntry, Value};
 use super::handover::{Confirmation, Handover};
-use super::record::{self, Kind, Record, Share, share_of};
+use super::holder_note::{self, HolderNote};
+use super::lookout::Lookout;
+use super::mirror::{Mirror, Reflection};
+use super::obstacle::Obstacle;
+use super::permits::{self, Permits};
+use super::record::{self, Kind, NoteRecord, Record, Share, share_of};
+use super::waiters::{Patience, Waiter, Waiters};
+use super::watches::{MIRROR, Watches, has_changed};
 use crate::defects::{Bug, planted};
 use crate::engine::{
     Context, Input, Machine, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
@@ -42,7 +57,7 @@ use crate::log;
 use crate::names::{Collection, Key, Name};
 use crate::note::Note;
 use crate::spi::{
-    Capabilities, Change, Committed, Entry, Listing, Naming, Outcome, Page, Revision, SessionId, Stamp, Txn,
+    Capabilities, Committed, Entry, Listing, Naming, Outcome, Page, Revision, SessionId, Stamp, Txn,
     WatchEvent, WatchTarget,
 };
 use crate::time::{Instant, Timestamp};
@@ -75,21 +90,14 @@ pub(super) enum Request {
     Downgrade { entry: u64, caller: u64 },
 }
 
-/// How long a waiter waits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Patience {
-    Forever,
-    Until(Instant),
-    /// The call is a *try*: it fails as soon as it is known to be blocked.
-    None,
-}
-
 #[derive(Debug)]
 pub(super) enum Delivery {
     /// `waiter` holds its share through `entry`.
     Granted { waiter: u64, entry: u64, share: Share, stamp: Stamp, patience: Patience },
     /// The try of `waiter` is blocked.
     Contended { waiter: u64 },
+    /// The deadline of `waiter` has passed.
+    TimedOut { waiter: u64, obstacle: Obstacle },
     /// The acquire or the downgrade of `waiter` has failed.
     Rejected { waiter: u64, error: Error },
     /// The release of `caller` is complete.
@@ -118,13 +126,21 @@ pub(super) struct State {
     waiters: Waiters,
     entries: OwnEntries,
     watches: Watches,
+    permits: Permits,
+    lookout: Lookout,
+    holder_note: HolderNote,
     handover: Handover,
+    mirror: Mirror,
+    /// Whether the lock was seen taken since a caller began to wait.
+    is_contended: bool,
+    /// The error of the latest request, if it has failed.
+    failure: Option<String>,
 }
 
 /// Why a request was sent. The numbers are those of own entries.
 #[derive(Clone, Debug)]
 enum Purpose {
-    Create(u64),
+    Create(Create),
     Leave(Leave),
     Downgrade(u64),
     /// Lists the entry and those ahead of it.
@@ -133,7 +149,21 @@ enum Purpose {
     ListOlder(u64, Admission),
     /// Checks an entry that a release notice has admitted.
     Confirm(u64),
+    /// Lists the queue for the callers without an entry that called before the request with this tag.
+    Look(u64, Admission),
+    ReadPermits,
+    ReadNote,
+    /// Stores or deletes the note of a holder.
+    WriteNote(Option<NoteRecord>),
     Scan(Scan),
+}
+
+/// A commit that only creates an entry.
+#[derive(Clone, Copy, Debug)]
+struct Create {
+    entry: u64,
+    /// Whether its first read-back shows the queue.
+    lists: bool,
 }
 
 /// A commit that takes an entry out of the queue.
@@ -144,7 +174,7 @@ struct Leave {
     is_notice: bool,
     /// The entry that the same commit creates.
     next: Option<u64>,
-    /// The entry that the read-back of the commit begins with.
+    /// The entry that the first read-back of the commit begins with, if that shows the queue.
     listed: Option<u64>,
 }
 
@@ -159,7 +189,7 @@ struct Scan {
 /// An own entry that waits, and its position in a listing.
 struct Shown {
     id: u64,
-    share: Share,
+    admission: Admission,
     position: usize,
 }
 
@@ -176,6 +206,7 @@ impl Machine for State {
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, context.now, out),
             Input::Stale { tag } => self.on_stale(tag),
+            Input::Watched { watch_id: MIRROR, event } => self.mirror.on_watched(&event),
             Input::Watched { watch_id, event } => self.on_watched(watch_id, &event, context.now, out),
             Input::Rollback { .. } => self.on_rollback(out),
             Input::SessionDown => self.on_session_down(out),
@@ -200,13 +231,19 @@ impl Machine for State {
             self.entries.iter().take(SAMPLE).all(|entry| entry.downgrade.is_none() || entry.is_granted()),
             "only a granted queue entry is downgraded",
         );
+        invariant(
+            self.entries.iter().take(SAMPLE).all(|entry| entry.stored.share.covers(entry.share)),
+            "a queue entry serves no caller that wants more than its stored share",
+        );
         // The other checks search all entries.
         if self.entries.len() > SAMPLE {
             return;
         }
         let status = |id| self.entries.get(id).map(|entry| &entry.status);
         for purpose in self.pending.iter().take(SAMPLE) {
-            if let Purpose::Create(id) | Purpose::Leave(Leave { next: Some(id), .. }) = purpose {
+            if let Purpose::Create(Create { entry: id, .. }) | Purpose::Leave(Leave { next: Some(id), .. }) =
+                purpose
+            {
                 invariant(
                     status(*id) == Some(&Status::Creating),
                     "a lock keeps a queue entry until its creation is resolved",
@@ -236,7 +273,10 @@ impl Machine for State {
     }
 
     fn is_idle(&self) -> bool {
-        self.entries.is_empty() && self.waiters.is_empty() && self.reconciler.is_settled()
+        self.entries.is_empty()
+            && self.waiters.is_empty()
+            && self.reconciler.is_settled()
+            && self.holder_note.is_idle()
     }
 }
 
@@ -252,7 +292,13 @@ impl State {
             waiters: Waiters::default(),
             entries: OwnEntries::default(),
             watches: Watches::default(),
+            permits: Permits::new(name, kind),
+            lookout: Lookout::default(),
+            holder_note: HolderNote::new(name),
             handover: Handover::new(kind, capabilities),
+            mirror: Mirror::new(kind, capabilities),
+            is_contended: false,
+            failure: None,
         }
     }
 
@@ -262,6 +308,10 @@ impl State {
         if self.session.is_down() {
             return;
         }
+        self.reject_oversized(out);
+        self.assign_entries();
+        self.consult_mirror();
+        self.confirm_verdicts(out);
         self.grant_admitted(out);
         self.answer_blocked_tries(out);
         self.leave_surplus();
@@ -271,9 +321,12 @@ impl State {
             self.send_downgrades(out);
             self.send_creations(context, out);
             self.list_ahead(out);
+            self.read_permits(out);
             self.send_confirmation(context.now, out);
+            self.send_holder_note(out);
         }
         self.watch_blockers(out);
+        self.note_contention();
     }
 
     fn expire_timers(&mut self, now: Instant, out: &mut Outputs) {
@@ -285,15 +338,45 @@ impl State {
         }
         let is_urgent = self.session.is_closing() || self.reconciler.is_reconciling();
         self.handover.expire_timers(&mut self.entries, now, is_urgent);
-        let reason = if self.session.is_down() {
-            "this process has no session with the store; see its log and its events for the cause"
-        } else {
-            "it is held, perhaps by this process, or other callers queued earlier; wait longer, or \
-             inspect the lock to see its holder"
-        };
         let is_late = |waiter: &Waiter| waiter.deadline().is_some_and(|deadline| deadline <= now);
-        let error = || Error::new(ErrorKind::Timeout, self.kind.acquire()).on(&self.queue).because(reason);
-        self.waiters.reject(is_late, error, out);
+        if self.waiters.iter().any(is_late) {
+            let obstacle = self.obstacle(now);
+            let timed_out =
+                |waiter: &Waiter| Delivery::TimedOut { waiter: waiter.id, obstacle: obstacle.clone() };
+            self.waiters.dismiss(is_late, timed_out, out);
+        }
+    }
+
+    /// What keeps the first waiter, and so all others, from the lock.
+    fn obstacle(&self, now: Instant) -> Obstacle {
+        if planted(Bug::TimeoutBlamesHolder) {
+            return Obstacle::Holder;
+        }
+        if self.session.is_down() || self.session.is_expired() {
+            Obstacle::NoSession
+        } else if self.is_first_blocked_by_own_holders() {
+            Obstacle::OwnHolder
+        } else if let Some(until) = self.session.hold_until() {
+            Obstacle::Hold(until.saturating_since(now))
+        } else if let Some(error) = &self.failure {
+            Obstacle::Failure(error.clone())
+        } else if self.is_contended || self.entries.iter().any(StoredEntry::is_blocked) {
+            Obstacle::Holder
+        } else {
+            Obstacle::NoAnswer
+        }
+    }
+
+    /// Remembers a holder through the moments in which no entry is blocked, as between two listings.
+    fn note_contention(&mut self) {
+        self.is_contended = !self.waiters.is_empty()
+            && (self.is_contended
+                || self.entries.iter().any(StoredEntry::is_blocked)
+                || self.is_first_blocked_by_own_holders());
+    }
+
+    fn is_first_blocked_by_own_holders(&self) -> bool {
+        self.waiters.get(0).is_some_and(|first| !self.fits_beside_own_holders(first.share))
     }
 
     // Inputs, passed on to their steps ------------------------------------------------------------
@@ -302,12 +385,13 @@ impl State {
         match request {
             Request::Acquire { waiter, share, patience } => {
                 self.handover.on_acquire(now);
-                self.on_acquire(self.waiters.make(waiter, share, patience), out);
+                self.on_acquire(self.waiters.make(waiter, share, patience, self.pending.next_tag()), out);
             }
             Request::Note { waiter, note } => self.waiters.set_note(waiter, note),
             Request::Cancel { waiter } => self.waiters.remove(waiter),
             Request::Undelivered { entry, waiter, share, patience } => {
-                self.on_undelivered(entry, self.waiters.make(waiter, share, patience), out);
+                let waiter = self.waiters.make(waiter, share, patience, self.pending.next_tag());
+                self.on_undelivered(entry, waiter, out);
             }
             Request::Release { entry, caller } => self.on_release(entry, caller, out),
             Request::Downgrade { entry, caller } => self.on_downgrade(entry, caller, out),
@@ -316,35 +400,51 @@ impl State {
 
     fn on_committed(&mut self, tag: u64, outcome: Result<Outcome, Error>, now: Instant, out: &mut Outputs) {
         let purpose = self.take_purpose(tag);
+        self.failure = outcome.as_ref().err().map(Error::to_string);
         let is_committed = matches!(outcome, Ok(Outcome::Committed(_)));
         let had_piggyback =
             self.handover.settle_piggyback(&mut self.entries, &self.pending, tag, is_committed);
+        if let Some(Purpose::Create(_) | Purpose::Leave(_)) = purpose
+            && let Ok(Outcome::Committed(committed)) = &outcome
+            && let Some(listing) = committed.reads.last()
+            && self.permits.key().is_some()
+        {
+            self.learn_permits(listing.entries().first(), tag, out);
+        }
         match purpose {
-            Some(Purpose::Create(id)) => self.on_create_answered(id, outcome, now, out),
+            Some(Purpose::Create(create)) => self.on_create_answered(create, tag, outcome, now, out),
             // The piggybacked deletion may have caused the conflict. Retry without it.
             Some(Purpose::Leave(leave)) if had_piggyback && matches!(outcome, Ok(Outcome::Conflict(_))) => {
                 self.retry_leave(leave);
             }
-            Some(Purpose::Leave(leave)) => self.on_leave_answered(leave, outcome, now, out),
+            Some(Purpose::Leave(leave)) => self.on_leave_answered(leave, tag, outcome, now, out),
             Some(Purpose::Downgrade(id)) => self.on_downgrade_answered(id, outcome, now, out),
-            Some(Purpose::ListAhead(_) | Purpose::ListOlder(..) | Purpose::Confirm(_) | Purpose::Scan(_))
-            | None => {}
+            Some(Purpose::WriteNote(note)) => self.on_note_written(note, outcome, now),
+            // The others are listings.
+            Some(_) | None => {}
         }
     }
 
     fn on_listed(&mut self, tag: u64, listing: Result<Listing, Error>, now: Instant, out: &mut Outputs) {
         let Some(purpose) = self.take_purpose(tag) else { return };
+        self.failure = listing.as_ref().err().map(Error::to_string);
         match (purpose, listing) {
-            (Purpose::ListAhead(id), Ok(listing)) => self.on_ahead_listed(id, Some(&listing), out),
+            (Purpose::ListAhead(id), Ok(listing)) => self.on_ahead_listed(id, tag, Some(&listing), out),
             (Purpose::ListOlder(id, admission), Ok(listing)) => {
-                self.on_older_listed(id, admission, &listing, out);
+                self.on_older_listed(id, tag, admission, &listing, out);
             }
             (Purpose::Confirm(id), listing) => self.on_confirmation(id, listing, now, out),
+            (Purpose::Look(tag, admission), Ok(listing)) => self.on_looked(tag, admission, &listing, out),
+            (Purpose::ReadPermits, Ok(listing)) => self.learn_permits(listing.entries().first(), tag, out),
+            (Purpose::Look(..) | Purpose::ReadPermits, Err(error)) => self.on_asking_failed(&error, now, out),
+            (Purpose::ReadNote, Ok(listing)) => self.holder_note.on_read(listing.entries().first()),
             (Purpose::Scan(scan), Ok(listing)) => self.on_scanned(scan, &listing, out),
-            (Purpose::Create(_) | Purpose::Leave(_) | Purpose::Downgrade(_), _) => {}
+            (Purpose::Create(_) | Purpose::Leave(_) | Purpose::Downgrade(_) | Purpose::WriteNote(_), _) => {}
             (purpose, Err(error)) => {
-                if matches!(purpose, Purpose::Scan(_)) {
-                    self.reconciler.request_scan();
+                match purpose {
+                    Purpose::Scan(_) => self.reconciler.request_scan(),
+                    Purpose::ReadNote => self.holder_note.on_failed(None),
+                    _ => {}
                 }
                 log::debug!(%error, "cannot list the queue; trying again");
                 self.session.back_off_until(now + BACK_OFF);
@@ -357,14 +457,19 @@ impl State {
         let purpose = self.take_purpose(tag);
         self.handover.settle_piggyback(&mut self.entries, &self.pending, tag, false);
         match purpose {
-            Some(Purpose::Create(id)) => self.discard(id),
+            Some(Purpose::Create(create)) => self.discard(create.entry),
             Some(Purpose::Leave(leave)) => self.retry_as_deletion(leave),
             Some(Purpose::Downgrade(id)) => self.retry_downgrade(id),
-            Some(Purpose::ListAhead(_) | Purpose::ListOlder(..) | Purpose::Confirm(_) | Purpose::Scan(_))
-            | None => {}
+            Some(Purpose::ReadNote | Purpose::WriteNote(_)) => self.holder_note.on_stale(),
+            // The other listings have changed nothing.
+            Some(_) | None => {}
         }
         // The rollback may have kept the effect of that request, or not.
         self.reconciler.request_scan();
+    }
+
+    fn awaits(&self, is_meant: impl Fn(&Purpose) -> bool) -> bool {
+        self.pending.iter().any(is_meant)
     }
 
     fn take_purpose(&mut self, tag: u64) -> Option<Purpose> {
@@ -404,29 +509,42 @@ impl State {
         } else if waiter.is_try() && (self.session.is_down() || self.session.is_expired()) {
             reject(ErrorKind::Unavailable, "there is no session now; one is being opened, try again later")
         } else if waiter.is_try() && self.is_taken_locally(waiter.share) {
+            if self.permits.key().is_some() {
+                // The number of permits may have grown, so only the store can refuse the try.
+                self.lookout.on_contended();
+                return self.waiters.push(waiter);
+            }
             Delivery::Contended { waiter: waiter.id }
         } else {
-            self.waiters.push(waiter);
-            return;
+            return self.waiters.push(waiter);
         };
         out.push(Output::Deliver(answer));
     }
 
     /// Whether the holders and waiters of this process leave no room for `share`.
     fn is_taken_locally(&self, share: Share) -> bool {
-        let mut granted = self.entries.iter().filter(|entry| entry.is_granted());
-        let mut waiting = self.waiters.iter().map(|waiter| waiter.share);
-        match (self.kind, share) {
-            (Kind::Semaphore { permits }, Share::Permits(weight)) => {
-                let taken: u64 = granted.map(|entry| entry.share).chain(waiting).map(Share::weight).sum();
-                taken + u64::from(weight) > u64::from(permits)
+        // An ungranted entry without a waiter does not count, because it may serve this caller.
+        let granted = self.entries.iter().filter(|entry| entry.is_granted()).map(|entry| entry.share);
+        !self.fits_beside(share, granted.chain(self.waiters.iter().map(|waiter| waiter.share)))
+    }
+
+    fn fits_beside_own_holders(&self, share: Share) -> bool {
+        self.fits_beside(
+            share,
+            self.entries.iter().filter(|entry| entry.is_granted()).map(|entry| entry.share),
+        )
+    }
+
+    /// Whether `others` leave room for `share`. That is so if there are none.
+    fn fits_beside(&self, share: Share, others: impl Iterator<Item = Share>) -> bool {
+        let mut others = others.peekable();
+        match share {
+            _ if others.peek().is_none() => true,
+            Share::Permits(_) => {
+                others.map(Share::weight).sum::<u64>() + share.weight() <= self.permits.capacity().permits()
             }
-            (_, Share::Read) => {
-                self.entries.staying().any(|entry| entry.share.is_whole())
-                    || waiting.any(|share| share.is_whole())
-            }
-            // An ungranted entry without a waiter does not count, because it may serve this caller.
-            _ => waiting.next().is_some() || granted.next().is_some(),
+            Share::Read => !others.any(|other| other.is_whole()),
+            Share::Whole | Share::Nothing => false,
         }
     }
 
@@ -438,89 +556,100 @@ impl State {
             );
             self.waiters.reject_tries(&error, out);
         }
-        while let Some(share) = self.share_to_queue(1) {
-            let mut txn = Txn::new().read_back(self.queue.clone(), self.page_of_new_entry(share));
-            let Some(id) = self.add_creation(&mut txn, share, context) else { return };
-            self.commit(Purpose::Create(id), txn, out);
+        self.look(out);
+        while let Some(value) = self.value_to_queue(1) {
+            let page = self.page_of_new_entry(value.share);
+            let lists = page.is_some();
+            let mut txn = Txn::new();
+            let Some(entry) = self.add_creation(&mut txn, value, context) else { return };
+            let txn = self.with_read_backs(txn, page);
+            self.commit(Purpose::Create(Create { entry, lists }), txn, out);
         }
     }
 
-    /// The share of the first waiter without an entry, if that waiter may get one now. The process
-    /// may have `limit` ungranted entries, and more while nothing is known to block them.
-    fn share_to_queue(&self, limit: usize) -> Option<Share> {
+    /// The first waiter without an entry.
+    fn next_to_queue(&self) -> Option<&Waiter> {
         if self.session.is_closing() || self.session.is_expired() || self.session.is_on_hold() {
             return None;
         }
         let mut waiters = self.waiters.iter();
-        let mut ungranted = 0;
         for entry in self.entries.ungranted() {
             // An entry that fits no waiter is still being created. Wait until that is resolved.
-            waiters.next().filter(|waiter| waiter.fits(entry))?;
-            ungranted += 1;
+            waiters.next().filter(|waiter| waiter.can_use(entry))?;
         }
-        let next = waiters.next()?;
+        waiters.next()
+    }
+
+    /// The value of the next waiter's entry, if it may get one now. The process may have `limit`
+    /// ungranted entries, and more while nothing is known to block them.
+    fn value_to_queue(&self, limit: usize) -> Option<Value> {
+        let next = self.next_to_queue()?;
+        if self.lookout.must_look(next) || !self.permits.capacity().can_hold(next.share) {
+            return None;
+        }
+        let value = next.value();
         let creating = || self.entries.iter().filter(|entry| entry.status == Status::Creating);
         // Creations arrive in any order, so only equal ones may be under way at once.
-        if creating().any(|entry| !next.fits(entry)) {
+        if creating().any(|entry| entry.stored != value) {
             return None;
         }
         let may_exceed_limit = creating().count() < MAX_CREATIONS
             && !self.entries.iter().any(StoredEntry::is_blocked)
-            && self.fits_beside_own_entries(next.share);
-        (ungranted < limit || may_exceed_limit).then_some(next.share)
+            && !value.share.is_whole()
+            && self.fits_beside(value.share, self.entries.staying().map(|entry| entry.stored.share));
+        (self.entries.ungranted().count() < limit || may_exceed_limit).then_some(value)
     }
 
-    fn fits_beside_own_entries(&self, share: Share) -> bool {
-        let mut staying = self.entries.staying().map(|entry| entry.share);
-        match (self.kind, share) {
-            (_, Share::Whole) | (Kind::Mutex, _) => false,
-            (Kind::Semaphore { permits }, _) => {
-                staying.map(Share::weight).sum::<u64>() + share.weight() <= u64::from(permits)
-            }
-            (Kind::RwLock, _) => !staying.any(|other| other.is_whole()),
-        }
-    }
-
-    /// Makes `txn` create an entry for the first waiter that has none, and returns its number.
-    fn add_creation(&mut self, txn: &mut Txn, share: Share, context: &Context<'_>) -> Option<u64> {
+    /// Makes `txn`, the next request, create an entry with `value`. Returns the number of the entry.
+    fn add_creation(&mut self, txn: &mut Txn, value: Value, context: &Context<'_>) -> Option<u64> {
         let session = self.session.id()?;
         let reused = self.handover.take_free_key(&self.queue, &self.entries);
         let key = reused.unwrap_or_else(|| self.queue.key(context.unique_name(session)));
-        let waiter = self.waiters.iter().nth(self.entries.ungranted().count());
-        let note = waiter.map(|waiter| waiter.note.clone()).unwrap_or_default();
         let since = Timestamp::of(context.wall);
-        let value = Record::new(self.kind, &self.node, share).described(since, &note).encode();
-        *txn = std::mem::take(txn).create_owned(key.clone(), value, Naming::Unique);
-        Some(self.entries.add_creating(key, share, since, note))
+        let record = Record::new(self.kind, &self.node, value.share).described(since, &value.note);
+        *txn = std::mem::take(txn).create_owned(key.clone(), record.encode(), Naming::Unique);
+        Some(self.entries.add_creating(key, value, since, self.pending.next_tag()))
     }
 
-    /// The read-back that shows a new entry and those ahead of it.
-    fn page_of_new_entry(&self, share: Share) -> Page {
-        Page::newest(Admission::page_size(self.kind, share))
+    /// The page that shows a new entry and those ahead of it, unless the mirror will.
+    fn page_of_new_entry(&self, share: Share) -> Option<Page> {
+        (!self.mirror.is_live()).then(|| Page::newest(self.permits.capacity().page_size(share)))
+    }
+
+    /// Makes `txn` read a `page` of the queue, and then the number of permits.
+    fn with_read_backs(&self, txn: Txn, page: Option<Page>) -> Txn {
+        self.permits.read_with(match page {
+            Some(page) => txn.read_back(self.queue.clone(), page),
+            None => txn,
+        })
     }
 
     fn on_create_answered(
         &mut self,
-        id: u64,
+        Create { entry, lists }: Create,
+        tag: u64,
         outcome: Result<Outcome, Error>,
         now: Instant,
         out: &mut Outputs,
     ) {
         match outcome {
             Ok(Outcome::Committed(Committed { stamps, reads, .. })) => {
-                self.entries.mark_queued(id, stamps.into_iter().flatten().next());
-                self.on_ahead_listed(id, reads.first(), out);
+                self.entries.mark_queued(entry, stamps.into_iter().flatten().next());
+                if lists {
+                    self.on_ahead_listed(entry, tag, reads.first(), out);
+                }
             }
             // A foreign entry has the name, or a piggybacked deletion failed. `advance` retries.
-            Ok(Outcome::Conflict(_)) => self.discard(id),
+            Ok(Outcome::Conflict(_)) => self.discard(entry),
             Err(error) => {
-                self.discard(id);
-                self.on_create_refused(&error, now, out);
+                self.discard(entry);
+                self.on_asking_failed(&error, now, out);
             }
         }
     }
 
-    fn on_create_refused(&mut self, error: &Error, now: Instant, out: &mut Outputs) {
+    /// Handles the failure of a request without which no waiter gets an entry or a grant.
+    fn on_asking_failed(&mut self, error: &Error, now: Instant, out: &mut Outputs) {
         if error.lineage().is_some() && error.until().is_none_or(|until| until <= now) {
             // The commit was from before a rollback whose hold is over. Retry at once.
             return;
@@ -534,10 +663,72 @@ impl State {
         self.session.hold_or_back_off(error, now, BACK_OFF);
     }
 
+    /// Lists the queue for the next waiter, if it has to look before it queues: see [`Lookout`].
+    fn look(&mut self, out: &mut Outputs) {
+        let Some(next) = self.next_to_queue().filter(|next| self.lookout.must_look(next)) else { return };
+        let capacity = self.permits.capacity();
+        let is_ready = self.permits.is_confirmed(next.first_tag) && capacity.can_hold(next.share);
+        if !is_ready || self.awaits(|purpose| matches!(purpose, Purpose::Look(..))) {
+            return;
+        }
+        let share = next.share;
+        let tag = self.permits.confirmed_up_to(self.pending.next_tag());
+        if next.is_try() && !self.fits_beside_own_holders(share) {
+            self.contend_lookers(tag, share, out);
+            return self.look(out);
+        }
+        let admission = Admission::new(capacity, share, Revision::new(u64::MAX));
+        let page = Page::newest(capacity.page_size(share));
+        self.pending.list(Purpose::Look(tag, admission), &self.queue, page, out);
+    }
+
+    fn on_looked(&mut self, tag: u64, mut admission: Admission, listing: &Listing, out: &mut Outputs) {
+        // A try waits for the releases of its own process. Its entry then shows what they have left.
+        let staying = listing.entries().iter().filter(|entry| !self.entries.is_going(entry.key()));
+        let is_own_grant = |key: &Key| self.entries.at(key).is_some_and(StoredEntry::is_granted);
+        match admission.check(staying, listing.has_more(), is_own_grant) {
+            Ok(Verdict::Admitted) => self.lookout.pass(tag),
+            Ok(Verdict::Blocked(_) | Verdict::Disputed(_)) => {
+                self.lookout.on_agreed();
+                self.contend_lookers(tag, admission.share(), out);
+            }
+            Ok(Verdict::Refused(mismatch)) => self.refuse(tag, &mismatch, out),
+            Ok(Verdict::Undecided(up_to)) => {
+                let oldest = listing.entries().last().map_or(up_to, Entry::created);
+                let up_to = Revision::new(oldest.as_u64().saturating_sub(1));
+                let page = Page::newest_up_to(up_to, Page::MAX_LIMIT);
+                self.pending.list(Purpose::Look(tag, admission), &self.queue, page, out);
+            }
+            Err(error) => self.waiters.reject_all(|| error.duplicate(), out),
+        }
+    }
+
+    /// Fails the tries without an entry that were made before the request `tag`, and want at least `share`.
+    fn contend_lookers(&mut self, tag: u64, share: Share, out: &mut Outputs) {
+        let is_blocked = |waiter: &Waiter| waiter.first_tag <= tag && waiter.share.covers(share);
+        self.waiters.contend_tries(self.entries.ungranted().count(), is_blocked, out);
+    }
+
+    /// Fails the calls that were made before the request `tag`. Later ones look for themselves.
+    fn refuse(&mut self, tag: u64, mismatch: &Mismatch, out: &mut Outputs) {
+        self.lookout.on_refused();
+        self.waiters.reject(|waiter| waiter.first_tag <= tag, |_| mismatch.error().on(&self.queue), out);
+    }
+
     // Step 2: admit -------------------------------------------------------------------------------
 
-    /// Handles a listing that begins with the entry `id`. It decides about each own entry in it.
-    fn on_ahead_listed(&mut self, id: u64, listing: Option<&Listing>, out: &mut Outputs) {
+    /// Makes the first ungranted entry wait for the share of the first waiter, and so on.
+    fn assign_entries(&mut self) {
+        for (entry, waiter) in self.entries.ungranted_mut().zip(self.waiters.iter()) {
+            if !waiter.can_use(entry) {
+                return;
+            }
+            entry.wait_for(waiter.share);
+        }
+    }
+
+    /// Handles the listing `tag`, which begins with the entry `id`. It decides about each own entry in it.
+    fn on_ahead_listed(&mut self, id: u64, tag: u64, listing: Option<&Listing>, out: &mut Outputs) {
         let Some(stamp) = self.entries.get(id).and_then(StoredEntry::queued_stamp) else { return };
         let listed = listing.map_or(&[][..], Listing::entries);
         match listed.first() {
@@ -551,17 +742,18 @@ impl State {
         let find = |entry: &StoredEntry| {
             let stamp = entry.queued_stamp()?;
             let position = listed.iter().position(|other| other.stamp().is_same_incarnation(stamp))?;
-            Some(Shown { id: entry.id, share: entry.share, position })
+            let admission = Admission::new(self.permits.capacity(), entry.share, stamp.created());
+            Some(Shown { id: entry.id, admission: admission.accepted(entry.is_accepted), position })
         };
         let shown: Vec<Shown> = self.entries.iter().filter_map(find).collect();
         let has_more = listing.is_some_and(Listing::has_more);
-        for own in shown {
-            let mut admission = Admission::new(self.kind, own.share, listed[own.position].created());
-            let undecided = self.decide(own.id, &mut admission, &listed[own.position + 1..], has_more, out);
+        for mut own in shown {
+            let older = &listed[own.position + 1..];
+            let undecided = self.decide(own.id, tag, &mut own.admission, older, has_more, out);
             if let Some(up_to) = undecided
                 && own.id == id
             {
-                self.list_older(id, admission, up_to, out);
+                self.list_older(id, own.admission, up_to, out);
             }
         }
     }
@@ -571,26 +763,40 @@ impl State {
     fn decide(
         &mut self,
         id: u64,
+        tag: u64,
         admission: &mut Admission,
         older: &[Entry],
         has_more: bool,
         out: &mut Outputs,
     ) -> Option<Revision> {
         let is_own_grant = |key: &Key| self.entries.at(key).is_some_and(StoredEntry::is_granted);
-        match admission.check(older, has_more, is_own_grant) {
-            Ok(Verdict::Admitted) => self.entries.set_ahead(id, Ahead::Clear),
-            // The listing is older than the release of an own entry. The next one shows the rest.
-            Ok(Verdict::Blocked(blockers)) if blockers.iter().any(|it| self.entries.has_left(it.key())) => {
-                self.entries.set_ahead(id, Ahead::Unknown);
+        let verdict = admission.check(older, has_more, is_own_grant);
+        self.mirror.on_listed(older.len(), matches!(verdict, Ok(Verdict::Blocked(_))), &self.queue, out);
+        let ahead = match verdict {
+            Ok(Verdict::Admitted) => Ahead::Fits(tag),
+            Ok(Verdict::Refused(mismatch)) => Ahead::Refused(tag, mismatch),
+            // The listing is older than a change of an own entry. The next one shows the rest.
+            Ok(Verdict::Blocked(blockers) | Verdict::Disputed(blockers))
+                if blockers.iter().any(|blocker| self.entries.is_outdated(blocker)) =>
+            {
+                Ahead::Unknown
             }
+            Ok(Verdict::Blocked(blockers)) if self.is_left_to_mirror(id, &blockers) => Ahead::Lacks(1),
             Ok(Verdict::Blocked(blockers)) => {
                 self.handover.on_blocked(&mut self.entries, id, &blockers);
-                self.entries.set_ahead(id, Ahead::Blockers(blockers));
+                Ahead::Blockers(blockers)
             }
+            Ok(Verdict::Disputed(blockers)) => Ahead::Disputed(blockers),
             Ok(Verdict::Undecided(up_to)) => return Some(up_to),
-            // An entry ahead is corrupt or of another kind. Own entries leave with their waiters.
-            Err(error) => self.waiters.reject_all(|| error.duplicate(), out),
-        }
+            // An entry ahead is corrupt. Own entries leave with their waiters.
+            Err(error) => {
+                self.waiters.reject_all(|| error.duplicate(), out);
+                return None;
+            }
+        };
+        let entry = self.entries.get_mut(id)?;
+        entry.is_accepted = admission.is_accepted();
+        entry.set_ahead(ahead);
         None
     }
 
@@ -601,11 +807,74 @@ impl State {
 
     /// Pages may be of different revisions. Older entries can only vanish, so the pages together
     /// show at least those that are still there.
-    fn on_older_listed(&mut self, id: u64, mut admission: Admission, listing: &Listing, out: &mut Outputs) {
-        if self.entries.get(id).is_some_and(StoredEntry::is_ungranted)
-            && let Some(up_to) = self.decide(id, &mut admission, listing.entries(), listing.has_more(), out)
+    fn on_older_listed(
+        &mut self,
+        id: u64,
+        tag: u64,
+        mut admission: Admission,
+        listing: &Listing,
+        out: &mut Outputs,
+    ) {
+        let applies = |entry: &StoredEntry| {
+            entry.is_ungranted() && admission.is_about(self.permits.capacity(), entry.share)
+        };
+        if self.entries.get(id).is_some_and(applies)
+            && let Some(up_to) =
+                self.decide(id, tag, &mut admission, listing.entries(), listing.has_more(), out)
         {
             self.list_older(id, admission, up_to, out);
+        }
+    }
+
+    /// Whether the mirror will report the end of the wait, so that `blockers` need no watch.
+    fn is_left_to_mirror(&self, id: u64, blockers: &[Stamp]) -> bool {
+        let reflection = self.entries.get(id).and_then(|entry| self.reflection(entry));
+        blockers.len() > MAX_WATCHES && reflection.is_some_and(|it| it != Reflection::Unable)
+    }
+
+    fn reflection(&self, entry: &StoredEntry) -> Option<Reflection> {
+        Some(self.mirror.reflect(entry.queued_stamp()?, entry.share, self.permits.capacity()))
+    }
+
+    /// Lets the mirror judge the entries that have no verdict, or that wait for it.
+    fn consult_mirror(&mut self) {
+        let capacity = self.permits.capacity();
+        for entry in self.entries.iter_mut() {
+            let Status::Queued { stamp, ahead: Ahead::Unknown | Ahead::Lacks(_) } = &entry.status else {
+                continue;
+            };
+            match self.mirror.reflect(stamp, entry.share, capacity) {
+                Reflection::Fits => {
+                    entry.set_ahead(Ahead::Fits(entry.created_by.unwrap_or(self.pending.next_tag())))
+                }
+                Reflection::Lacks(missing) => entry.set_ahead(Ahead::Lacks(missing)),
+                Reflection::NotYet => {}
+                // A later view of the entry is no answer to its creation, and needs the number again.
+                Reflection::Blind => entry.created_by = None,
+                Reflection::Unable => {
+                    entry.created_by = None;
+                    entry.set_ahead(Ahead::Unknown);
+                }
+            }
+        }
+    }
+
+    /// Acts on the verdicts whose number of permits is confirmed: see [`Permits`].
+    fn confirm_verdicts(&mut self, out: &mut Outputs) {
+        let mut refusal = None;
+        for entry in self.entries.iter_mut() {
+            match entry.ahead() {
+                Some(Ahead::Fits(tag)) if self.permits.is_confirmed(*tag) => entry.set_ahead(Ahead::Clear),
+                Some(Ahead::Refused(tag, mismatch)) if self.permits.is_confirmed(*tag) => {
+                    refusal = Some((*tag, mismatch.clone()));
+                    entry.leave(None);
+                }
+                _ => {}
+            }
+        }
+        if let Some((tag, mismatch)) = refusal {
+            self.refuse(tag, &mismatch, out);
+            self.assign_entries();
         }
     }
 
@@ -614,12 +883,14 @@ impl State {
         if self.session.is_on_hold() || self.reconciler.is_reconciling() || self.session.is_expired() {
             return;
         }
-        while let Some(first) = self.waiters.first() {
-            let serves_first = |entry: &&mut StoredEntry| first.fits(entry) && entry.is_admitted();
+        while let Some(first) = self.waiters.get(0) {
+            let serves_first = |entry: &&mut StoredEntry| {
+                entry.is_admitted() && first.can_use(entry) && entry.share.covers(first.share)
+            };
             let Some(entry) = self.entries.iter_mut().find(serves_first) else { return };
-            let Some(stamp) = entry.queued_stamp().cloned() else { return };
-            entry.status = Status::Granted { stamp: stamp.clone() };
+            let Some(stamp) = entry.grant(first.value()) else { return };
             self.waiters.grant_first(entry, stamp, out);
+            self.lookout.on_granted();
         }
     }
 
@@ -644,13 +915,17 @@ impl State {
             // No entry passes a blocked one, but one that is being created may turn out older.
             may_serve += usize::from(!is_blocked || entry.status == Status::Creating);
         }
-        if is_blocked {
-            self.waiters.contend_tries_after(may_serve, out);
+        if is_blocked && self.waiters.contend_tries(may_serve, |_| true, out) {
+            self.lookout.on_contended();
         }
     }
 
-    /// Whether the entry has blockers, none of which is an own entry that is about to leave.
+    /// Whether the entry is blocked, also once the own entries that are about to leave have left.
     fn stays_blocked(&self, entry: &StoredEntry) -> bool {
+        if let Some(Ahead::Lacks(missing)) = entry.ahead() {
+            let leaving = self.entries.iter().filter(|other| other.is_leaving());
+            return leaving.map(|other| other.stored.share.weight()).sum::<u64>() < *missing;
+        }
         let is_leaving =
             |blocker: &Stamp| self.entries.at(blocker.key()).is_some_and(StoredEntry::is_leaving);
         entry.blockers().is_some_and(|blockers| !blockers.iter().any(is_leaving))
@@ -661,11 +936,15 @@ impl State {
     /// Watches only the blockers of the first blocked entry, so that a release wakes only the
     /// processes that it may admit (R10). Later entries get their turn when that one is granted.
     fn watch_blockers(&mut self, out: &mut Outputs) {
-        let wanted = self.wanted_watches();
+        let mut wanted = self.watches_of_blockers();
+        if self.entries.iter().any(StoredEntry::is_blocked) {
+            wanted.extend(self.permits.watch_target());
+        }
         self.watches.replace(wanted, out);
+        self.mirror.close_if_unused(!self.waiters.is_empty(), out);
     }
 
-    fn wanted_watches(&self) -> Vec<WatchTarget> {
+    fn watches_of_blockers(&self) -> Vec<WatchTarget> {
         let blockers = self.entries.first_blockers();
         if blockers.is_empty() {
             return Vec::new();
@@ -680,8 +959,11 @@ impl State {
     }
 
     fn on_watched(&mut self, watch_id: u8, event: &WatchEvent, now: Instant, out: &mut Outputs) {
-        let Some(target) = self.watches.target(watch_id) else { return };
-        let is_watched = |blocker: &Stamp| match target {
+        let Some(target) = self.watches.target(watch_id).cloned() else { return };
+        if self.permits.watch_target().as_ref() == Some(&target) {
+            return self.on_permits_watched(event, out);
+        }
+        let is_watched = |blocker: &Stamp| match &target {
             WatchTarget::Entry(key) | WatchTarget::Touches(key) => blocker.key() == key,
             _ => self.entries.at(blocker.key()).is_none(),
         };
@@ -695,7 +977,7 @@ impl State {
             self.on_blocker_changed(blocker, event, now);
         }
         // The next listing may be old and show such a blocker again. A new watch then reports it.
-        self.watches.stop(watch_id, out);
+        self.watches.stop_watching(&target, out);
     }
 
     fn on_blocker_changed(&mut self, blocker: &Stamp, event: &WatchEvent, now: Instant) {
@@ -703,7 +985,7 @@ impl State {
             return self.handover.admit_successor(&mut self.entries, blocker, now);
         }
         if planted(Bug::VanishedMeansTurn) {
-            return self.entries.replace_blocker(blocker.key(), &Ahead::Clear);
+            return self.entries.admit_behind(blocker.key());
         }
         // The blocker may have died in the middle of the queue, so only a listing can admit.
         self.entries.forget_blocker(blocker.key());
@@ -711,30 +993,31 @@ impl State {
 
     /// Lists the queue if the machine does not know what is ahead of its first waiting entry.
     fn list_ahead(&mut self, out: &mut Outputs) {
-        if self
-            .pending
-            .iter()
-            .any(|purpose| matches!(purpose, Purpose::ListAhead(_) | Purpose::ListOlder(..)))
-        {
+        if self.awaits(|purpose| matches!(purpose, Purpose::ListAhead(_) | Purpose::ListOlder(..))) {
             return;
         }
-        let Some((id, page)) = self.page_ahead(|ahead| *ahead == Ahead::Unknown) else { return };
+        let is_unknown = |entry: &StoredEntry| {
+            entry.ahead() == Some(&Ahead::Unknown) && self.reflection(entry) != Some(Reflection::NotYet)
+        };
+        let Some((id, page)) = self.page_ahead(is_unknown) else { return };
         // Entries ahead can only vanish, so an older state admits no entry that the present blocks.
         self.pending.list(Purpose::ListAhead(id), &self.queue, page.relaxed(), out);
+        // The verdict will need the number. Reading it now saves a round trip between two holders.
+        self.send_permits_read(out);
     }
 
     /// The page that decides about the first waiting entry, if `is_due` accepts it, and the entry
     /// that the page begins with. One page serves a run of readers or permits, from its last entry.
-    fn page_ahead(&self, is_due: impl Fn(&Ahead) -> bool) -> Option<(u64, Page)> {
-        let queued = self.entries.iter().filter_map(|entry| Some((entry, entry.ahead()?)));
-        let mut due = queued.take_while(|(_, ahead)| is_due(ahead)).map(|(entry, _)| entry);
+    fn page_ahead(&self, is_due: impl Fn(&StoredEntry) -> bool) -> Option<(u64, Page)> {
+        let mut due =
+            self.entries.iter().filter(|entry| entry.ahead().is_some()).take_while(|entry| is_due(entry));
         let first = due.next()?;
         let last = if first.share.is_whole() {
             first
         } else {
             due.take_while(|entry| !entry.share.is_whole()).last().unwrap_or(first)
         };
-        let size = Admission::page_size(self.kind, last.share);
+        let size = self.permits.capacity().page_size(last.share);
         Some((last.id, Page::newest_up_to(last.queued_stamp()?.created(), size)))
     }
 
@@ -775,20 +1058,21 @@ impl State {
         while let Some(entry) = self.first_surplus() {
             match entry.status {
                 // The entry leaves once its creation is resolved (C1).
-                Status::Creating => return,
-                Status::Queued { ahead: Ahead::Clear, .. } if planted(Bug::OldestPlaceKept) => return,
+                Status::Creating => break,
+                Status::Queued { ahead: Ahead::Clear, .. } if planted(Bug::OldestPlaceKept) => break,
                 _ => entry.leave(None),
             }
         }
+        self.assign_entries();
     }
 
-    /// The first ungranted entry has to fit the first waiter, and so on. Otherwise a later call of
+    /// The first ungranted entry has to serve the first waiter, and so on. Otherwise a later call of
     /// this process could overtake an earlier one.
     fn first_surplus(&mut self) -> Option<&mut StoredEntry> {
         let mut waiters = self.waiters.iter();
         let mut may_keep_one = !self.session.is_closing();
         self.entries.ungranted_mut().find(|entry| match waiters.next() {
-            Some(waiter) => !waiter.fits(entry),
+            Some(waiter) => !waiter.can_use(entry),
             None => !(std::mem::take(&mut may_keep_one) && self.handover.keeps(entry)),
         })
     }
@@ -803,46 +1087,47 @@ impl State {
     /// and lists the queue for the first entry that waits.
     fn send_leave(&mut self, id: u64, stamp: Stamp, context: &Context<'_>, out: &mut Outputs) {
         let is_notice = !self.session.is_closing() && self.entries.get(id).is_some_and(|it| it.writes_notice);
-        let waiting = self.page_ahead(|_| true);
+        let waiting = if self.mirror.is_live() { None } else { self.page_ahead(|_| true) };
         // An entry that is in the queue already serves one waiter. The others share the next one.
         // An entry with a notice was replaced when that was written, so it makes no room now.
         let has_notice = self.entries.get(id).is_some_and(|it| it.has_notice);
-        let mut share = self.share_to_queue(if has_notice { 1 } else { 2 });
+        let mut value = self.value_to_queue(if has_notice { 1 } else { 2 });
         let mut txn = if is_notice {
-            share = share.or_else(|| self.share_to_queue_ahead());
+            value = value.or_else(|| self.value_to_queue_ahead());
             self.handover.write_notice(stamp, &self.node, context.now)
         } else {
             Txn::new().delete(stamp)
         };
-        let next = share.and_then(|share| self.add_creation(&mut txn, share, context));
-        let read_back = waiting.or_else(|| Some((next?, self.page_of_new_entry(share?))));
-        let (listed, page) = read_back.unzip();
-        if let Some(page) = page {
-            txn = txn.read_back(self.queue.clone(), page);
+        let page_of_next = value.as_ref().and_then(|value| self.page_of_new_entry(value.share));
+        let next = value.and_then(|value| self.add_creation(&mut txn, value, context));
+        let (listed, page) = waiting.or(next.zip(page_of_next)).unzip();
+        if listed.is_some() || next.is_some() {
+            txn = self.with_read_backs(txn, page);
         }
         self.commit(Purpose::Leave(Leave { entry: id, is_notice, next, listed }), txn, out);
     }
 
-    /// The share of a caller that has not asked yet, but is likely to ask right after this release.
-    fn share_to_queue_ahead(&self) -> Option<Share> {
+    /// The value of a caller that has not asked yet, but is likely to ask right after this release.
+    fn value_to_queue_ahead(&self) -> Option<Value> {
         let is_alone = self.waiters.is_empty() && self.entries.ungranted().next().is_none();
         let may_queue =
             !self.session.is_expired() && !self.session.is_on_hold() && !self.reconciler.is_reconciling();
-        (self.handover.expects_caller() && is_alone && may_queue).then_some(Share::Whole)
+        (self.handover.expects_caller() && is_alone && may_queue).then(Value::default)
     }
 
     fn on_leave_answered(
         &mut self,
         leave: Leave,
+        tag: u64,
         outcome: Result<Outcome, Error>,
         now: Instant,
         out: &mut Outputs,
     ) {
         match outcome {
             Ok(Outcome::Committed(committed)) if leave.is_notice => {
-                self.on_notice_written(leave, committed, now, out);
+                self.on_notice_written(leave, tag, committed, now, out);
             }
-            Ok(Outcome::Committed(committed)) => self.on_deleted(leave, committed, out),
+            Ok(Outcome::Committed(committed)) => self.on_deleted(leave, tag, committed, out),
             // An operator has changed or deleted the entry.
             Ok(Outcome::Conflict(_)) if leave.is_notice => self.retry_as_deletion(leave),
             // The entry was gone already, so the commit created none either.
@@ -858,7 +1143,7 @@ impl State {
                 self.retry_as_deletion(leave);
                 if leave.next.is_some() {
                     // Perhaps only the creation was refused. A retry without waiters omits it.
-                    self.on_create_refused(&error, now, out);
+                    self.on_asking_failed(&error, now, out);
                 } else {
                     self.session.back_off_until(now + BACK_OFF);
                 }
@@ -866,9 +1151,10 @@ impl State {
         }
     }
 
-    fn on_deleted(&mut self, leave: Leave, committed: Committed, out: &mut Outputs) {
+    fn on_deleted(&mut self, leave: Leave, tag: u64, committed: Committed, out: &mut Outputs) {
         if let Some(entry) = self.entries.remove(leave.entry, &self.pending) {
             self.handover.free_name(&entry.key);
+            entry.stamp().into_iter().for_each(|stamp| self.mirror.on_deleted(stamp));
             answer_release(entry.releaser(), out);
         }
         if let Some(next) = leave.next {
@@ -878,11 +1164,18 @@ impl State {
             }
         }
         if let Some(listed) = leave.listed {
-            self.on_ahead_listed(listed, committed.reads.first(), out);
+            self.on_ahead_listed(listed, tag, committed.reads.first(), out);
         }
     }
 
-    fn on_notice_written(&mut self, leave: Leave, committed: Committed, now: Instant, out: &mut Outputs) {
+    fn on_notice_written(
+        &mut self,
+        leave: Leave,
+        tag: u64,
+        committed: Committed,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
         let mut stamps = committed.stamps.into_iter().flatten();
         if let Some(stamp) = stamps.next() {
             answer_release(self.entries.get(leave.entry).and_then(StoredEntry::releaser), out);
@@ -893,7 +1186,7 @@ impl State {
             self.entries.mark_queued(next, stamps.next());
         }
         if let Some(listed) = leave.listed {
-            self.on_ahead_listed(listed, committed.reads.first(), out);
+            self.on_ahead_listed(listed, tag, committed.reads.first(), out);
         }
     }
 
@@ -915,11 +1208,114 @@ impl State {
         }
     }
 
+    // The number of permits: see `Permits` --------------------------------------------------------
+
+    /// Adopts the number that the request `tag` has shown.
+    fn learn_permits(&mut self, stored: Option<&Entry>, tag: u64, out: &mut Outputs) {
+        if self.adopt_permits(stored, tag, out)
+            && let Some(target) = self.permits.watch_target()
+        {
+            // The answer may be older than the latest event. A new watch then corrects it.
+            self.watches.stop_watching(&target, out);
+        }
+    }
+
+    fn on_permits_watched(&mut self, event: &WatchEvent, out: &mut Outputs) {
+        if let Some(permits::Shown(stored)) = permits::shown_by(event) {
+            self.adopt_permits(stored, 0, out);
+        }
+    }
+
+    /// Returns whether the number has changed. No verdict applies then.
+    fn adopt_permits(&mut self, stored: Option<&Entry>, tag: u64, out: &mut Outputs) -> bool {
+        let has_changed = self.permits.learn(stored, tag).unwrap_or_else(|error| {
+            self.waiters.reject_all(|| error.duplicate(), out);
+            false
+        });
+        if has_changed {
+            self.entries.forget_listings();
+        }
+        has_changed
+    }
+
+    /// Fails the waiters that want more permits than the semaphore has.
+    fn reject_oversized(&mut self, out: &mut Outputs) {
+        let capacity = self.permits.capacity();
+        let fails =
+            |waiter: &Waiter| !capacity.can_hold(waiter.share) && self.permits.is_confirmed(waiter.first_tag);
+        let error = |waiter: &Waiter| {
+            let permits = capacity.permits();
+            let has = if capacity.set.is_some() { "is set to" } else { "has" };
+            Error::new(ErrorKind::InvalidInput, self.kind.acquire()).on(&self.queue).because(format_args!(
+                "it {has} {permits} permits; ask for 1 to {permits}, not {}",
+                waiter.share.weight()
+            ))
+        };
+        self.waiters.reject(fails, error, out);
+    }
+
+    /// Reads the number if a verdict or a waiter needs that.
+    fn read_permits(&mut self, out: &mut Outputs) {
+        if self.permits.key().is_none() {
+            return;
+        }
+        let of_verdicts = self.entries.iter().filter_map(|entry| match entry.ahead()? {
+            Ahead::Fits(tag) | Ahead::Refused(tag, _) => Some(*tag),
+            _ => None,
+        });
+        let oversized = self.waiters.iter().filter(|waiter| !self.permits.capacity().can_hold(waiter.share));
+        let looker = self.next_to_queue().filter(|next| self.lookout.must_look(next));
+        let needed = of_verdicts.chain(oversized.chain(looker).map(|waiter| waiter.first_tag)).max();
+        if needed.is_some_and(|tag| !self.permits.is_confirmed(tag)) {
+            self.send_permits_read(out);
+        }
+    }
+
+    fn send_permits_read(&mut self, out: &mut Outputs) {
+        if let Some(key) = self.permits.key()
+            && !self.awaits(|purpose| matches!(purpose, Purpose::ReadPermits))
+        {
+            self.pending.list(Purpose::ReadPermits, key.collection(), Page::only(key.name().clone()), out);
+        }
+    }
+
+    // The note of an exclusive holder: see `HolderNote` -------------------------------------------
+
+    fn send_holder_note(&mut self, out: &mut Outputs) {
+        let Some(session) = self.session.id() else { return };
+        match self.holder_note.next_step(&self.entries, session, !self.session.is_on_hold()) {
+            Some(holder_note::Step::Read(key)) => {
+                self.pending.list(Purpose::ReadNote, key.collection(), Page::only(key.name().clone()), out);
+            }
+            Some(holder_note::Step::Write(txn, note)) => {
+                self.pending.commit(Purpose::WriteNote(note), txn, out)
+            }
+            None => {}
+        }
+    }
+
+    fn on_note_written(&mut self, note: Option<NoteRecord>, outcome: Result<Outcome, Error>, now: Instant) {
+        match outcome {
+            Ok(outcome) => self.holder_note.on_written(note, outcome),
+            Err(error) if note.is_some() && !is_worth_retrying(&error) => {
+                log::debug!(%error, "cannot store the note of a holder; operators see that of an earlier caller");
+                self.holder_note.on_failed(note);
+            }
+            Err(error) => {
+                self.holder_note.on_failed(None);
+                self.session.hold_or_back_off(&error, now, BACK_OFF);
+            }
+        }
+    }
+
     // Downgrades ----------------------------------------------------------------------------------
     //
     // A writer becomes a reader by updating its entry, which stays at the head of the queue. So no
     // other writer gets in between. The exclusive grant ends before the update is sent, and its
     // fence requires the state that the update replaces.
+    //
+    // The same update follows a shared grant through an entry that was queued for another caller.
+    // The holder does not wait for it, because its entry only blocks more than it has to meanwhile.
 
     fn on_downgrade(&mut self, id: u64, caller: u64, out: &mut Outputs) {
         let downgrade = Some(Downgrade { is_sent: false, caller: Some(caller) });
@@ -940,8 +1336,8 @@ impl State {
                 && let Some(downgrade @ Downgrade { is_sent: false, .. }) = &mut entry.downgrade
             {
                 downgrade.is_sent = true;
-                let record =
-                    Record::new(self.kind, &self.node, Share::Read).described(entry.since, &entry.note);
+                let Value { share, note } = entry.downgraded();
+                let record = Record::new(self.kind, &self.node, share).described(entry.since, &note);
                 let txn = Txn::new().update(stamp.clone(), record.encode());
                 self.pending.commit(Purpose::Downgrade(entry.id), txn, out);
             }
@@ -975,7 +1371,8 @@ impl State {
         let Some(entry) = self.entries.get_mut(id) else { return };
         // An entry that was released meanwhile has no downgrade, and its removal continues.
         let Some(downgrade) = entry.downgrade.take() else { return };
-        entry.share = Share::Read;
+        entry.stored = entry.downgraded();
+        entry.share = entry.stored.share;
         entry.status = Status::Granted { stamp: stamp.clone() };
         self.entries.forget_blocker(stamp.key());
         if let Some(caller) = downgrade.caller {
@@ -996,8 +1393,8 @@ impl State {
             entry.leave(None);
             out.push(Output::Deliver(Delivery::Rejected { waiter: caller, error: error.duplicate() }));
         } else {
-            // The holder stays a reader. Its entry only blocks more than it has to.
-            log::debug!(%error, "cannot repeat a downgrade; the entry keeps blocking readers");
+            // The holder keeps its share. Its entry only blocks more than it has to.
+            log::debug!(%error, "cannot downgrade a queue entry; it keeps its larger share");
         }
     }
 
@@ -1012,15 +1409,17 @@ impl State {
     /// Compares a granted entry with its `stored` state. A rollback may have kept an update whose
     /// answer was stale, or lost one that was acknowledged.
     fn reconcile_downgrade(&mut self, id: u64, stored: &Entry, out: &mut Outputs) {
-        let is_stored_whole = matches!(share_of(stored, self.kind), Ok(Share::Whole));
         let Some(entry) = self.entries.get_mut(id) else { return };
+        let Value { share, note } = entry.downgraded();
+        let lacks_update =
+            Record::decode(stored).is_ok_and(|record| record.share != share || record.note != note.to_text());
         let Status::Granted { stamp } = &mut entry.status else { return };
         match entry.downgrade {
             Some(Downgrade { is_sent: true, .. }) => {}
-            Some(_) if is_stored_whole => *stamp = stored.stamp().clone(),
+            Some(_) if lacks_update => *stamp = stored.stamp().clone(),
             Some(_) => self.finish_downgrade(id, stored.stamp().clone(), out),
-            // The restored state would satisfy the fence of the writer, so update the entry again.
-            None if entry.share == Share::Read && is_stored_whole => {
+            // The restored state would satisfy the fence of a writer, so update the entry again.
+            None if !entry.share.is_whole() && lacks_update => {
                 *stamp = stored.stamp().clone();
                 entry.downgrade = Some(Downgrade { is_sent: false, caller: None });
             }
@@ -1034,6 +1433,11 @@ impl State {
     fn on_session_down(&mut self, out: &mut Outputs) {
         self.pending.clear();
         self.watches.clear();
+        self.mirror.close(out);
+        self.permits.doubt();
+        self.holder_note.on_session_down();
+        self.failure = None;
+        self.is_contended = false;
         self.handover.reset(&mut self.entries);
         self.entries.clear_tombstones();
         for entry in self.entries.extract(|_| true) {
@@ -1059,6 +1463,9 @@ impl State {
     // Rollbacks: see `Reconciler` -----------------------------------------------------------------
 
     fn on_rollback(&mut self, out: &mut Outputs) {
+        self.mirror.close(out);
+        self.permits.doubt();
+        self.holder_note.on_rollback();
         self.handover.reset(&mut self.entries);
         self.entries.clear_tombstones();
         self.entries.forget_listings();
@@ -1066,7 +1473,7 @@ impl State {
     }
 
     fn is_scanning(&self) -> bool {
-        self.pending.iter().any(|purpose| matches!(purpose, Purpose::Scan(_)))
+        self.awaits(|purpose| matches!(purpose, Purpose::Scan(_)))
     }
 
     fn send_scan(&mut self, out: &mut Outputs) {
@@ -1132,187 +1539,15 @@ impl State {
             return;
         }
         // An entry of another kind belongs to another engine of this process.
-        if let Ok(share) = share_of(stored, self.kind) {
+        if let Some(share) = share_of(stored, self.kind) {
             self.entries.add_orphan(stored.stamp().clone(), share);
         }
-    }
-}
-
-/// The callers that wait for a share, in the order of their calls.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Waiters {
-    queue: VecDeque<Waiter>,
-    /// The notes by waiter. A note outlasts a grant that could not be delivered.
-    notes: BTreeMap<u64, Note>,
-}
-
-impl Waiters {
-    pub(super) fn is_empty(&self) -> bool {
-        self.queue.is_empty()
-    }
-
-    fn iter(&self) -> impl Iterator<Item = &Waiter> {
-        self.queue.iter()
-    }
-
-    fn first(&self) -> Option<&Waiter> {
-        self.queue.front()
-    }
-
-    fn set_note(&mut self, id: u64, note: Note) {
-        if note.is_empty() {
-            self.notes.remove(&id);
-        } else {
-            self.notes.insert(id, note);
-        }
-    }
-
-    /// Makes a waiter with its note. It does not wait yet.
-    fn make(&self, id: u64, share: Share, patience: Patience) -> Waiter {
-        Waiter { id, share, patience, note: self.notes.get(&id).cloned().unwrap_or_default() }
-    }
-
-    fn push(&mut self, waiter: Waiter) {
-        self.queue.push_back(waiter);
-    }
-
-    /// Inserts a waiter before those that called later.
-    fn put_back(&mut self, waiter: Waiter) {
-        let at = self.queue.partition_point(|other| other.id < waiter.id);
-        self.queue.insert(at, waiter);
-    }
-
-    fn remove(&mut self, id: u64) {
-        self.queue.retain(|waiter| waiter.id != id);
-    }
-
-    pub(super) fn grant_first(&mut self, entry: &StoredEntry, stamp: Stamp, out: &mut Outputs) {
-        if let Some(Waiter { id: waiter, patience, .. }) = self.queue.pop_front() {
-            let share = entry.share;
-            let entry = entry.id;
-            out.push(Output::Deliver(Delivery::Granted { waiter, entry, share, stamp, patience }));
-        }
-    }
-
-    /// Answers the tries as contended, except those among the first `spared` waiters.
-    fn contend_tries_after(&mut self, spared: usize, out: &mut Outputs) {
-        let mut seen = 0;
-        self.queue.retain(|waiter| {
-            seen += 1;
-            let is_contended = seen > spared && waiter.is_try();
-            if is_contended {
-                out.push(Output::Deliver(Delivery::Contended { waiter: waiter.id }));
-            }
-            !is_contended
-        });
-    }
-
-    fn reject_all(&mut self, error: impl Fn() -> Error, out: &mut Outputs) {
-        self.reject(|_| true, error, out);
-    }
-
-    /// Fails the tries with an error that the other waiters wait out.
-    fn reject_tries(&mut self, error: &Error, out: &mut Outputs) {
-        self.reject(Waiter::is_try, || error.duplicate(), out);
-    }
-
-    fn reject(&mut self, fails: impl Fn(&Waiter) -> bool, error: impl Fn() -> Error, out: &mut Outputs) {
-        self.queue.retain(|waiter| {
-            let is_rejected = fails(waiter);
-            if is_rejected {
-                out.push(Output::Deliver(Delivery::Rejected { waiter: waiter.id, error: error() }));
-            }
-            !is_rejected
-        });
-    }
-}
-
-#[derive(Clone, Debug)]
-struct Waiter {
-    id: u64,
-    share: Share,
-    patience: Patience,
-    note: Note,
-}
-
-impl Waiter {
-    fn is_try(&self) -> bool {
-        self.patience == Patience::None
-    }
-
-    fn deadline(&self) -> Option<Instant> {
-        match self.patience {
-            Patience::Until(deadline) => Some(deadline),
-            Patience::Forever | Patience::None => None,
-        }
-    }
-
-    /// Whether `entry` has the value that this waiter would write.
-    fn fits(&self, entry: &StoredEntry) -> bool {
-        self.share == entry.share && self.note == entry.note
-    }
-}
-
-/// The watches that run, each with its id.
-#[derive(Clone, Debug, Default)]
-struct Watches(Vec<(u8, WatchTarget)>);
-
-impl Watches {
-    fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    fn target(&self, watch_id: u8) -> Option<&WatchTarget> {
-        self.0.iter().find(|(other, _)| *other == watch_id).map(|(_, target)| target)
-    }
-
-    /// Stops and starts watches until exactly the `wanted` ones run.
-    fn replace(&mut self, wanted: Vec<WatchTarget>, out: &mut Outputs) {
-        for (watch_id, _) in self.0.extract_if(.., |(_, target)| !wanted.contains(target)) {
-            out.push(Output::Unwatch { watch_id });
-        }
-        for target in wanted {
-            if self.0.iter().any(|(_, other)| *other == target) {
-                continue;
-            }
-            let Some(watch_id) = (0..=u8::MAX).find(|watch_id| self.target(*watch_id).is_none()) else {
-                return;
-            };
-            self.0.push((watch_id, target.clone()));
-            out.push(Output::Watch { watch_id, target });
-        }
-    }
-
-    fn stop(&mut self, watch_id: u8, out: &mut Outputs) {
-        self.0.retain(|(other, _)| *other != watch_id);
-        out.push(Output::Unwatch { watch_id });
-    }
-
-    /// Forgets the watches of a session that has ended.
-    fn clear(&mut self) {
-        self.0.clear();
     }
 }
 
 pub(super) fn answer_release(caller: Option<u64>, out: &mut Outputs) {
     if let Some(caller) = caller {
         out.push(Output::Deliver(Delivery::Released { caller }));
-    }
-}
-
-/// Whether `event` shows that `blocker` is gone or has another value, as after a downgrade.
-fn has_changed(blocker: &Stamp, event: &WatchEvent) -> bool {
-    let is_unchanged = |entry: &Entry| {
-        entry.stamp().is_same_incarnation(blocker) && entry.stamp().modified() == blocker.modified()
-    };
-    match event {
-        WatchEvent::Snapshot { .. } if planted(Bug::FirstSnapshotIgnored) => false,
-        WatchEvent::Snapshot { entries, .. } => !entries.iter().any(is_unchanged),
-        WatchEvent::Changed { changes, .. } => changes.iter().any(|change| match change {
-            Change::Removed(stamp) | Change::Touched(stamp) => stamp.key() == blocker.key(),
-            Change::Put(entry) => entry.key() == blocker.key() && !is_unchanged(entry),
-        }),
-        WatchEvent::Interrupted | WatchEvent::Discontinuity(_) => false,
     }
 }
 

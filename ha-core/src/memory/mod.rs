@@ -112,6 +112,7 @@ fn capabilities() -> &'static Capabilities {
         capabilities.commits_inline = true;
         capabilities.watches_tell_values = true;
         capabilities.watches_tell_touches = true;
+        capabilities.watches_keep_order = true;
         capabilities.takes = true;
         capabilities.settles_with_takes = true;
         capabilities

@@ -6,7 +6,7 @@
 use crate::names::{Collection, Key};
 use crate::session::{commands, crashes, format};
 use crate::stored::{Content, Declaration, Rule, collections};
-use crate::{election, group, job, partition, rate, store, work_set};
+use crate::{election, group, job, lock, partition, rate, store, work_set};
 
 collections! {
     OF_MOVES:
@@ -27,6 +27,7 @@ pub(super) fn rule_of(collection: &Collection) -> Option<Rule> {
         commands::record::STORED,
         crashes::STORED,
         store::STORED,
+        lock::STORED,
         election::STORED,
         group::STORED,
         job::record::STORED,

@@ -107,7 +107,8 @@ macro_rules! causes {
 }
 
 causes! {
-    /// The leader has vanished, failed or been drained, and there is no candidate.
+    /// There is no candidate, and the leader has vanished, failed or been drained, or a node withholds its
+    /// candidacy for a missed heartbeat.
     NoLeader = "no-leader", Critical;
     /// There are candidates, but no leader.
     Electing = "electing", Warning;

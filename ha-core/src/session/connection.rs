@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::events::{ObservedBy, Reporter};
 use super::format::Guest;
-use super::health::Heartbeat;
+use super::health::{Heartbeat, Monitor};
 use super::overrun::OverrunPolicy;
 use super::registration::{Assertions, Identified};
 use super::shared::{Control, Identity, Shared, closed};
@@ -104,7 +104,7 @@ pub(crate) struct Options {
     pub(crate) guest: Option<Guest>,
     pub(crate) scope: Scope,
     pub(crate) connect_timeout: Duration,
-    pub(crate) heartbeat: Option<Heartbeat>,
+    pub(crate) heartbeats: Vec<Heartbeat>,
     pub(crate) overrun: OverrunPolicy,
     pub(crate) runtime: Option<Arc<dyn Runtime>>,
     pub(crate) observed_by: Option<ObservedBy>,
@@ -127,7 +127,7 @@ impl Options {
             guest: None,
             scope: Scope::Threads,
             connect_timeout: Duration::from_secs(10),
-            heartbeat: None,
+            heartbeats: Vec::new(),
             overrun: OverrunPolicy::Report,
             runtime: None,
             observed_by: None,
@@ -185,12 +185,7 @@ impl Options {
         let (connected, result) = oneshot::channel();
         runtime.spawn("supervisor", connection.shared.in_span(supervisor.run(connected)));
         result.await.map_err(|_gone| closed("connect", "coordinator"))??;
-        if let Some(heartbeat) = &self.heartbeat {
-            let shared = Arc::downgrade(&connection.shared);
-            heartbeat.monitor(&runtime, connection.dropped.clone(), move |healthy| {
-                shared.upgrade().map(|shared| shared.control(Control::Health(healthy))).is_some()
-            });
-        }
+        monitor_heartbeats(&connection, &self.heartbeats, &runtime);
         if let Some(served) = served {
             runtime.spawn(
                 "served process",
@@ -249,6 +244,21 @@ impl Options {
         }
         Ok(())
     }
+}
+
+/// Tells the supervisor of `connection` when one of `heartbeats` is missed, and when all are fed again.
+fn monitor_heartbeats(connection: &Connection, heartbeats: &[Heartbeat], runtime: &Arc<dyn Runtime>) {
+    if heartbeats.is_empty() {
+        return;
+    }
+    let monitor = Arc::<Monitor>::default();
+    for heartbeat in heartbeats {
+        monitor.attach(heartbeat, runtime);
+    }
+    let shared = Arc::downgrade(&connection.shared);
+    monitor.start(runtime, &connection.dropped, move |healthy| {
+        shared.upgrade().map(|shared| shared.control(Control::Health(healthy))).is_some()
+    });
 }
 
 /// Shuts the coordinator down when the process that it holds grants for is gone (R13).

@@ -46,6 +46,7 @@ mod watchdog;
 pub use events::{Event, EventObserver, Events};
 pub use grant::Grant;
 pub use health::Heartbeat;
+pub(crate) use health::{Heartbeats, Missed, Monitor};
 pub use kind::Kind;
 pub use lifetime::{LossReason, Standing};
 pub use overrun::OverrunPolicy;

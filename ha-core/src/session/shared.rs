@@ -27,7 +27,7 @@ use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::Name;
 use crate::runtime::{Backoff, BoxFuture, ForkGuard, Instant, Runtime};
-use crate::spi::{Capabilities, Lineage, Renewal};
+use crate::spi::{Capabilities, Lineage, Renewal, Txn};
 use crate::sync::lock;
 use crate::time::Timestamp;
 use crate::token::Token;
@@ -57,6 +57,11 @@ pub(crate) trait Listener: Send + Sync {
 
     /// Checks whether its requests get through.
     fn stall(&self, _now: Instant) -> Option<Stall> {
+        None
+    }
+
+    /// A commit that tells operators what waits for the session, which a missed heartbeat is about to end.
+    fn withholding_mark(&self) -> Option<Txn> {
         None
     }
 
@@ -690,8 +695,8 @@ impl Shared {
         if self.is_forked() { Vec::new() } else { self.stalls.list() }
     }
 
-    pub(super) fn check_stalls(&self) {
-        self.stalls.check(self);
+    pub(super) fn check_stalls(&self, of_session: Option<Stall>) {
+        self.stalls.check(self, of_session);
     }
 
     pub(crate) fn meters(&self) -> &Meters {

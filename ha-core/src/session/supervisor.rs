@@ -14,6 +14,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use tokio::sync::{mpsc, oneshot};
 
 use super::events::Event;
@@ -23,11 +24,12 @@ use super::lifetime::{Lifetime, LossReason};
 use super::overrun::{self, OverrunPolicy};
 use super::registration::{self, FirstAttempt, Found, Identified, Registration};
 use super::shared::{Control, Shared};
+use super::stalls::Stall;
 use super::watchdog;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
-use crate::runtime::{Instant, IoThread, Runtime};
+use crate::runtime::{Instant, IoThread, Runtime, within};
 use crate::spi::{Backend, Lineage, Session, SessionId, SessionRequest};
 use crate::visible::first_few;
 
@@ -38,6 +40,8 @@ const BACK_OFF_MAX: Duration = Duration::from_secs(2);
 const LAST_CALL: Duration = Duration::from_secs(1);
 /// How long closing a session may take when no other bound is known.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long the marks of a missed heartbeat may delay the end of the session, and so the successors.
+const MARK_TIMEOUT: Duration = Duration::from_secs(1);
 /// How many of its own earlier sessions a coordinator remembers. Older ones have long expired.
 const KNOWN_SESSIONS: usize = 32;
 
@@ -242,6 +246,9 @@ impl Supervisor {
             overrun::watch(&self.shared, &life, keepalive.validity, self.settings.overrun);
         }
         self.shared.session_down(life.epoch());
+        if reason == LossReason::Unhealthy {
+            self.mark_withholding(&**life.session()).await;
+        }
         let wait = matches!(reason, LossReason::Shutdown | LossReason::Unhealthy) || kept.is_err();
         self.close(life.session(), wait).await;
         kept
@@ -345,7 +352,7 @@ impl Supervisor {
                     Err(error) => keepalive.failed(&self.shared, &error),
                 };
                 if is_renewed && lost.is_none() {
-                    self.shared.check_stalls();
+                    self.shared.check_stalls(None);
                 }
                 return lost.map(Ended::Lost);
             }
@@ -393,6 +400,7 @@ impl Supervisor {
         match control {
             Control::Health(healthy) => {
                 self.healthy = healthy;
+                self.report_health();
                 Some(Control::Health(healthy))
             }
             Control::Shutdown { deadline, done } => {
@@ -411,6 +419,22 @@ impl Supervisor {
             }
             other => Some(other),
         }
+    }
+
+    fn report_health(&self) {
+        let message =
+            "a heartbeat is not fed, so this node has no session; feed it also while the node waits";
+        let node = self.shared.identity().node.as_str();
+        let stall = || Stall::of_heartbeat("session", node, message.to_owned(), &self.shared);
+        self.shared.check_stalls((!self.healthy).then(stall));
+    }
+
+    /// Leaves marks in the store, because a node without a session cannot tell operators why it is missing.
+    async fn mark_withholding(&self, session: &dyn Session) {
+        let marks: Vec<_> = self.shared.listeners().iter().filter_map(|it| it.withholding_mark()).collect();
+        let commits = join_all(marks.into_iter().map(|mark| session.commit(mark)));
+        // A conflict means that a mark is there. After any other failure, only this node's health tells.
+        drop(within(&**self.shared.runtime(), MARK_TIMEOUT, commits).await);
     }
 
     /// Closes `session`, in the background unless `wait` is set.

@@ -38,7 +38,8 @@ pub enum Scope {
 /// **Speed** flags let the core take a shortcut. Every recipe works without them, so leave them off
 /// at first: [`commits_inline`](Self::commits_inline),
 /// [`watches_tell_values`](Self::watches_tell_values),
-/// [`watches_tell_touches`](Self::watches_tell_touches), [`remembers_names`](Self::remembers_names),
+/// [`watches_tell_touches`](Self::watches_tell_touches),
+/// [`watches_keep_order`](Self::watches_keep_order), [`remembers_names`](Self::remembers_names),
 /// [`takes`](Self::takes) and [`settles_with_takes`](Self::settles_with_takes).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -127,6 +128,11 @@ pub struct Capabilities {
     /// That is enough to notice the release of a mutex on a backend without
     /// [`watches_tell_values`](Self::watches_tell_values).
     pub watches_tell_touches: bool,
+    /// Whether a watch of a collection reports creations in their order. Once it has shown an entry,
+    /// it has shown all older ones that still exist.
+    ///
+    /// A semaphore with many holders then follows its queue, instead of listing it for each grant.
+    pub watches_keep_order: bool,
     /// Whether a transaction may contain a [`Take`](super::Take), so that the store chooses a
     /// worker's items during the commit. If not, the core reads first and claims in a second
     /// request.
@@ -177,6 +183,7 @@ impl Capabilities {
             commits_inline: false,
             watches_tell_values: false,
             watches_tell_touches: false,
+            watches_keep_order: false,
             takes: false,
             settles_with_takes: false,
             hold_advice: "",

@@ -13,6 +13,7 @@ use super::Steering;
 use crate::defects::{Bug, planted};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::inspect::{Role, node};
+use crate::lock::permits::{self, Setting};
 use crate::log;
 use crate::names::Name;
 use crate::report::{Holder, ProcessInfo, Reading};
@@ -29,14 +30,23 @@ use crate::{election, slots, work_set};
 
 /// What a caller asks for.
 pub(super) enum Task {
-    HandOver { to: Option<Name> },
-    LetGo { kind: Kind, token: Token },
+    HandOver {
+        to: Option<Name>,
+    },
+    LetGo {
+        kind: Kind,
+        token: Token,
+    },
     Drain,
     Undrain,
     Pause,
     Resume,
     DeletePartitions,
-    End { session: SessionId },
+    /// `None` removes the number.
+    SetPermits(Option<u32>),
+    End {
+        session: SessionId,
+    },
     Job(super::job::JobTask),
 }
 
@@ -68,6 +78,7 @@ impl<'a> Call<'a> {
             Task::Undrain => self.undo(Kind::Node).await,
             Task::Resume => self.undo(Kind::WorkSet).await,
             Task::DeletePartitions => self.delete_partitions().await,
+            Task::SetPermits(permits) => self.set_permits(permits).await,
             Task::End { session } => self.end(session).await,
             Task::Job(task) => Box::pin(self.steer_job(task)).await,
         }
@@ -314,6 +325,19 @@ impl<'a> Call<'a> {
             }
             None => Ok(self.not_there(kind)),
         }
+    }
+
+    async fn set_permits(&self, number: Option<u32>) -> Result<Answer, Error> {
+        let mut backoff = pauses();
+        let why = loop {
+            match permits::set(&self.client, &self.name, number).await? {
+                Setting::Done => return Ok(Done),
+                Setting::NoSemaphore => break "is in use as another kind of lock",
+                Setting::Overtaken if self.has_time_after(&mut backoff).await => {}
+                Setting::Overtaken => break "keeps getting other numbers from other processes",
+            }
+        };
+        Ok(Refused(format!("{:?} {why}", self.name)))
     }
 
     async fn end(&self, session: SessionId) -> Result<Answer, Error> {

@@ -1,5 +1,5 @@
-//! Operator commands for a running deployment: hand over, release, drain, pause, and end the
-//! session of a dead node.
+//! Operator commands for a running deployment: hand over, release, drain, pause, set the permits
+//! of a semaphore, and end the session of a dead node.
 //!
 //! Start with [`Steering`]. The guide has the tasks of operators (`docs/operating/steering.md`).
 
@@ -20,6 +20,7 @@ pub use crate::session::commands::Command as Wish;
 pub use crate::session::commands::{Action, Command};
 
 use crate::error::{Effect, Error};
+use crate::lock::permits;
 use crate::names::Name;
 use crate::runtime::within;
 use crate::session::{Client, Connection, Kind, Options, Shared, Work, closed};
@@ -174,6 +175,50 @@ impl Steering {
     /// As [all commands](Self#errors).
     pub async fn resume(&self, work_set: &str) -> Result<Answer, Error> {
         self.ask(Name::parse_user("work-set", work_set)?, Task::Resume).await
+    }
+
+    /// Sets the number of permits of a semaphore, also while it is in use. Done once that is stored.
+    ///
+    /// The number overrides those that the callers pass, until it is [reset](Self::reset_permits). A
+    /// higher one admits waiters at once. A lower one takes no permit away, and admits no caller until
+    /// there is room. A caller that wants more permits than that fails with `InvalidInput`. A request
+    /// that is under way may still be granted by the previous number.
+    ///
+    /// Nodes of earlier releases keep their own number. Refused if the name is in use as another kind
+    /// of lock.
+    ///
+    /// ```
+    /// # use ha_core as ha;
+    /// # use std::sync::Arc;
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("node-1").connect().await?;
+    /// let executions = node.semaphore("executions", 1)?;
+    /// let first = executions.acquire().await?;
+    /// node.steer().set_permits("executions", 2).await?;
+    /// let second = executions.acquire().await?;
+    /// # drop((first, second));
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// As [all commands](Self#errors), and `InvalidInput` unless `permits` is from 1 to
+    /// [`MAX_PERMITS`](crate::lock::Semaphore::MAX_PERMITS).
+    pub async fn set_permits(&self, semaphore: &str, permits: u32) -> Result<Answer, Error> {
+        let name = Name::parse_user("semaphore", semaphore)?;
+        permits::check("set the permits of semaphore", &name, permits)?;
+        self.ask(name, Task::SetPermits(Some(permits))).await
+    }
+
+    /// Undoes [`set_permits`](Self::set_permits), so that the callers' number applies again. They then
+    /// have to agree on it. Done once that is stored, or if no number was set.
+    ///
+    /// # Errors
+    /// As [all commands](Self#errors).
+    pub async fn reset_permits(&self, semaphore: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("semaphore", semaphore)?, Task::SetPermits(None)).await
     }
 
     /// Ends the session of a node that you know to be dead, so that others need not wait for its

@@ -4,6 +4,7 @@
 mod downgrades;
 mod exhaustive;
 mod interleavings;
+mod long_queues;
 mod permits;
 mod queueing_ahead;
 mod readers;
@@ -13,10 +14,13 @@ mod rules;
 
 use std::time::Duration;
 
-use super::state::{Delivery, Patience, Request, State};
+use super::state::{Delivery, Request, State};
+use super::waiters::Patience;
 use crate::engine::{Context, Input, Machine, Output};
+use crate::error::{Error, ErrorKind};
 use crate::lock::record::{Kind, Share, share_of};
 use crate::names::Name;
+use crate::note::Note;
 use crate::runtime::Instant;
 use crate::spi::{Capabilities, Entry, Scope};
 use crate::testing::model_test::{News, Play, Random, Scene};
@@ -59,6 +63,10 @@ fn news(delivery: Delivery, weight: impl Fn(Share) -> u64) -> News<Request> {
         }
         Delivery::Contended { waiter } => News::Answered { caller: waiter, error: None },
         Delivery::Rejected { waiter, error } => News::Answered { caller: waiter, error: Some(error) },
+        Delivery::TimedOut { waiter, obstacle } => News::Answered {
+            caller: waiter,
+            error: Some(Error::new(ErrorKind::Timeout, "acquire").because(obstacle)),
+        },
         Delivery::Released { caller } => News::Answered { caller, error: None },
         Delivery::SessionEnded { entry } | Delivery::Removed { entry } | Delivery::Forgotten { entry } => {
             News::Ended { grant: entry }
@@ -84,7 +92,7 @@ impl Play for State {
     }
 
     fn takes(entry: &Entry) -> Option<u64> {
-        share_of(entry, Kind::Mutex).ok().map(|share| u64::from(share == Share::Whole))
+        share_of(entry, Kind::Mutex).map(|share| u64::from(share == Share::Whole))
     }
 
     fn meddle(_: u64, _: &mut Random) -> Option<(Request, bool)> {
@@ -160,6 +168,7 @@ impl<const PERMITS: u32, const REUSES: bool> Play for Shared<PERMITS, REUSES> {
         let capabilities = Capabilities {
             watches_tell_values: node < 2 && !sees_touches,
             watches_tell_touches: sees_touches,
+            watches_keep_order: node != 2,
             remembers_names: REUSES,
             sessions_outlive_discontinuity: !REUSES,
             ..plain_store()
@@ -173,6 +182,8 @@ impl<const PERMITS: u32, const REUSES: bool> Play for Shared<PERMITS, REUSES> {
             0 => Share::Read,
             MUTEX => Share::Whole,
             _ if random.one_in(2) => Share::Permits(1),
+            // Only small weights make a long queue.
+            10.. => Share::Permits(1 + u32::from(random.one_in(4))),
             permits => Share::Permits(1 + u32::try_from(random.below(permits as usize)).unwrap()),
         };
         Request::Acquire { waiter, share, patience: patience(random, now) }
@@ -191,11 +202,13 @@ impl<const PERMITS: u32, const REUSES: bool> Play for Shared<PERMITS, REUSES> {
     }
 
     fn takes(entry: &Entry) -> Option<u64> {
-        share_of(entry, Self::KIND).ok().map(Self::weight)
+        share_of(entry, Self::KIND).map(Self::weight)
     }
 
-    fn meddle(_: u64, _: &mut Random) -> Option<(Request, bool)> {
-        None
+    /// Gives the next caller a note.
+    fn meddle(caller: u64, random: &mut Random) -> Option<(Request, bool)> {
+        let note = Note::parse(&random.below(3).to_string()).unwrap();
+        Some((Request::Note { waiter: caller + 1, note }, false))
     }
 
     fn soothe() -> Option<Request> {

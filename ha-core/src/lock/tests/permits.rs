@@ -1,7 +1,9 @@
 //! The rules of permits, one by one, and the mistakes that break them.
 
 use super::{Patience, Request, Share, Shared};
-use crate::spi::WatchTarget;
+use crate::lock::record::{PermitsRecord, permits_key};
+use crate::names::Name;
+use crate::spi::{Txn, WatchTarget};
 use crate::testing::model_test::Scene;
 
 type Three = Scene<Shared<3>>;
@@ -16,6 +18,20 @@ fn try_for(waiter: u64, weight: u32) -> Request {
 
 fn held<const N: u32, const REUSES: bool>(scene: &Scene<Shared<N, REUSES>>, at: usize) -> u64 {
     scene.processes[at].believed().map(|held| held.weight).sum()
+}
+
+/// What a process watches, apart from the number of permits.
+fn watched_in_queue<const N: u32>(scene: &Scene<Shared<N>>, at: usize) -> Vec<&WatchTarget> {
+    let number = WatchTarget::Entry(permits_key(&Name::parse("l").unwrap()));
+    scene.processes[at].watched().into_iter().filter(|target| **target != number).collect()
+}
+
+/// Stores a number of permits, where none is set.
+fn set_permits(scene: &mut Three, permits: u32) {
+    let value = PermitsRecord { permits, held_up_to: None }.encode();
+    let txn = Txn::new().create(permits_key(&Name::parse("l").unwrap()), value);
+    let (operator, now) = (scene.store.open(scene.now), scene.now);
+    assert!(scene.store.commit(&operator, &txn, now).unwrap().is_committed());
 }
 
 #[test]
@@ -38,10 +54,10 @@ fn a_waiter_watches_the_entries_that_together_leave_no_room() {
     }
     scene.call(3, 1, want(1, 2));
     scene.settle();
-    assert_eq!(scene.processes[3].watched().len(), 2, "two of the three leave it no room");
+    assert_eq!(watched_in_queue(&scene, 3).len(), 2, "two of the three leave it no room");
     scene.call(4, 1, want(1, 1));
     scene.settle();
-    assert_eq!(scene.processes[4].watched().len(), 2, "the waiter and the youngest holder");
+    assert_eq!(watched_in_queue(&scene, 4).len(), 2, "the waiter and the youngest holder");
 }
 
 #[test]
@@ -66,7 +82,7 @@ fn many_blockers_are_watched_together() {
         scene.call(at, 1, want(1, 1));
         scene.settle();
     }
-    assert!(matches!(scene.processes[9].watched()[..], [WatchTarget::Collection(_)]));
+    assert!(matches!(watched_in_queue(&scene, 9)[..], [WatchTarget::Collection(_)]));
     let asked = scene.in_flight(9);
     // The same watch covers later entries, which cause no request.
     let late = scene.store.open(scene.now);
@@ -189,13 +205,54 @@ fn the_name_of_an_entry_is_used_again_once_nothing_can_show_the_entry_before() {
 }
 
 #[test]
-fn a_try_that_finds_its_own_process_full_is_answered_without_asking() {
+fn a_try_that_finds_its_own_process_full_only_reads_the_number_of_permits() {
     let mut scene = Three::of(1);
     scene.call(0, 1, want(1, 2));
     scene.settle();
     scene.call(0, 2, try_for(2, 2));
+    assert_eq!(scene.page(0, 0).limit(), 1);
+    scene.execute(0, 0);
+    scene.answer(0, 0);
     assert_eq!(scene.processes[0].answers.get(&2), Some(&None));
     assert_eq!(scene.in_flight(0), 0);
+}
+
+#[test]
+fn a_release_after_a_lower_number_admits_no_waiter_whose_watch_of_the_number_lags() {
+    let mut scene = Three::of(4);
+    for at in 0..4 {
+        scene.call(at, 1, want(1, 1));
+        scene.settle();
+    }
+    set_permits(&mut scene, 1);
+    scene.let_go(2, 2);
+    scene.settle_but(3);
+    // The first watch is that of the youngest blocker.
+    scene.processes[3].overhear_in(0, &scene.store);
+    scene.processes[3].hear_in(0);
+    assert_eq!(scene.in_flight(3), 2, "it reads the queue and the number at once");
+    scene.execute(3, 0);
+    scene.answer(3, 0);
+    assert_eq!(held(&scene, 3), 0, "the queue alone admits nothing");
+    scene.settle();
+    assert_eq!(held(&scene, 3), 0);
+}
+
+#[test]
+fn a_late_answer_with_an_earlier_number_keeps_no_waiter_out() {
+    let mut scene = Three::of(2);
+    scene.call(0, 1, want(1, 3));
+    scene.settle();
+    scene.call(1, 1, want(1, 3));
+    scene.settle();
+    // This call is too large, so its process reads the number. The answer stays on its way.
+    scene.call(1, 2, want(2, 4));
+    scene.execute(1, 0);
+    set_permits(&mut scene, 6);
+    scene.hear_all(1);
+    scene.answer(1, 0);
+    scene.settle();
+    assert_eq!(held(&scene, 1), 3);
 }
 
 #[test]

@@ -136,20 +136,51 @@ fn calls_of_one_process_are_served_in_their_order() {
 }
 
 #[test]
-fn an_entry_that_serves_no_waiter_any_more_is_left_also_when_others_wait_here() {
+fn the_entry_of_a_reader_that_gives_up_is_replaced_for_a_writer() {
     let mut scene = Lock::of(2);
     scene.call(0, 1, write(1));
     scene.settle();
-    scene.call(1, 1, write(1));
-    scene.call(1, 2, read(2));
+    scene.call(1, 1, read(1));
+    scene.call(1, 2, write(2));
     scene.settle();
     scene.give_up(1, 1);
-    // One commit deletes the writer's entry and creates one for the reader.
+    // One commit deletes the reader's entry and creates one for the writer.
     assert_eq!(scene.txn(1, 0).operations().len(), 2);
     scene.settle();
     scene.let_go(0, 2);
     scene.settle();
     assert!(held(&scene, 1) == 1 && scene.owned() == 1);
+}
+
+#[test]
+fn the_entry_of_a_writer_that_gives_up_serves_a_reader_and_then_admits_others() {
+    let mut scene = Lock::of(3);
+    scene.call(0, 1, write(1));
+    scene.settle();
+    scene.call(1, 1, write(1));
+    scene.call(1, 2, read(2));
+    scene.settle();
+    scene.call(2, 1, read(1));
+    scene.settle();
+    scene.give_up(1, 1);
+    scene.let_go(0, 2);
+    scene.settle();
+    assert_eq!((held(&scene, 1), held(&scene, 2)), (1, 1));
+    assert!(scene.processes[1].held[0].token < scene.processes[2].held[0].token);
+}
+
+#[test]
+fn a_listing_from_before_the_own_downgrade_blocks_no_reader() {
+    let mut scene = Lock::of(1);
+    scene.processes[0].call(write);
+    scene.settle();
+    scene.processes[0].call(read);
+    scene.execute(0, 0);
+    scene.processes[0].weaken(0);
+    scene.execute(0, 1);
+    scene.answer(0, 1);
+    scene.settle();
+    assert_eq!(held(&scene, 0), 2);
 }
 
 #[test]

@@ -5,6 +5,8 @@
 //! reports what has changed. So a request needs no timer, and the rate of reports is bounded.
 //!
 //! A node without a session sends no requests. Its health and `Event::OpenFailed` report that.
+//!
+//! A missed heartbeat also keeps work from running without an error, so it is reported here too.
 
 mod progress;
 mod retries;
@@ -32,25 +34,34 @@ const REPORTED_MAX: usize = 100;
 /// How often the warning about a lasting stall is repeated.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
-/// A recipe of this node that cannot do its work, because its requests do not get through.
+/// A recipe of this node that cannot do its work.
 ///
-/// Either a retry cannot help until an operator acts, or the requests have failed for a ttl. The
-/// recipe keeps trying. Stalls appear in [`Health`](crate::Health) and as [`Event::Stalled`].
+/// Usually its requests do not get through: either a retry cannot help until an operator acts, or
+/// they have failed for a ttl. The recipe keeps trying. A node that withholds its candidacy or its
+/// session for a missed [`Heartbeat`](crate::Heartbeat) has a stall too. Stalls appear in
+/// [`Health`](crate::Health) and as [`Event::Stalled`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Stall {
-    /// `election`, `group`, `partitions`, `lock`, `slots`, `work-set`, `job`, `rate-limit` or
-    /// `store`.
+    /// `election`, `group`, `partitions`, `lock`, `slots`, `work-set`, `job`, `rate-limit`,
+    /// `store` or `session`.
     pub recipe: &'static str,
     /// The name of the election, lock, …
     pub name: String,
-    /// The cause, for programs: `full`, `too-large`, `denied`, `refused`, `unavailable` or
-    /// `no-answer`.
+    /// The cause, for programs: `full`, `too-large`, `denied`, `refused`, `unavailable`,
+    /// `no-answer` or `heartbeat`.
     pub cause: &'static str,
     /// The cause, for people. It is the latest error of the store, if there is one.
     pub message: String,
     /// When the trouble was first seen.
     pub since: Timestamp,
+}
+
+impl Stall {
+    /// The stall of a missed heartbeat.
+    pub(crate) fn of_heartbeat(recipe: &'static str, name: &str, message: String, shared: &Shared) -> Self {
+        Self { recipe, name: name.to_owned(), cause: "heartbeat", message, since: shared.timestamp() }
+    }
 }
 
 impl fmt::Display for Stall {
@@ -74,14 +85,16 @@ impl Stalls {
         lock(&self.0).values().map(|reported| reported.stall.clone()).collect()
     }
 
-    /// Asks all engines, and reports the stalls that have begun, changed or ended.
-    pub(super) fn check(&self, shared: &Shared) {
+    /// Asks all engines, and reports the stalls that have begun, changed or ended. `of_session` is that
+    /// of the session itself.
+    pub(super) fn check(&self, shared: &Shared, of_session: Option<Stall>) {
         if planted(Bug::StallUnreported) {
             return;
         }
         let now = shared.runtime().now();
         let before = lock(&self.0).clone();
-        let mut found: Vec<Stall> = shared.listeners().iter().filter_map(|it| it.stall(now)).collect();
+        let mut found = Vec::from_iter(of_session);
+        found.extend(shared.listeners().iter().filter_map(|it| it.stall(now)));
         // A new stall must not push out a reported one, which would look like a recovery.
         found.sort_by_cached_key(|stall| !before.contains_key(&(stall.recipe, stall.name.clone())));
         let mut after = BTreeMap::new();

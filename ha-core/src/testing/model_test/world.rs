@@ -99,11 +99,15 @@ impl<M: Play> World<M> {
 
     /// Takes `steps` random steps, and then runs without faults until nothing is left to do.
     pub(crate) fn run(&mut self, steps: usize, callers: usize) {
+        self.steps(steps, callers);
+        self.drain();
+    }
+
+    pub(crate) fn steps(&mut self, steps: usize, callers: usize) {
         for _ in 0..steps {
             self.step(callers);
             self.check();
         }
-        self.drain();
     }
 
     pub(super) fn check(&mut self) {
@@ -125,7 +129,7 @@ impl<M: Play> World<M> {
                     "seed {seed}: a grant that another session created"
                 );
                 if !self.faults.forgetting {
-                    in_order::<M>(&self.store, &stamp, seed);
+                    in_order::<M>(&self.store, &stamp, weight, seed);
                 }
             }
         }
@@ -324,13 +328,15 @@ impl<M: Play> World<M> {
 }
 
 /// Checks fairness: a grant must not overtake older entries that leave no room for it.
-fn in_order<M: Play>(store: &Store, granted: &Stamp, seed: u64) {
+fn in_order<M: Play>(store: &Store, granted: &Stamp, weight: u64, seed: u64) {
     let Some(entry) = store.entries().find(|entry| entry.stamp().is_same_incarnation(granted)) else {
         return;
     };
     let queue = store.entries().filter(|other| other.key().collection() == entry.key().collection());
-    let older: u64 = queue.filter(|other| other.created() <= entry.created()).filter_map(M::takes).sum();
-    assert!(older <= M::CAPACITY, "seed {seed}: {granted:?} was granted out of turn");
+    let older: u64 = queue.filter(|other| other.created() < entry.created()).filter_map(M::takes).sum();
+    // The entry itself may have a larger share than its grant.
+    let own = M::takes(entry).map_or(0, |stored| stored.min(weight));
+    assert!(older + own <= M::CAPACITY, "seed {seed}: {granted:?} was granted out of turn");
 }
 
 /// Marsaglia's xorshift, 64 bits.

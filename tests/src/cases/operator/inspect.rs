@@ -113,7 +113,7 @@ async fn a_lock_shows_holders_and_waiters_in_their_order_for_two_requests(cx: Co
     let operator = cx.builder_on(backend, "operator").observer().connect().await.unwrap();
     let before = counts.others();
     let report = operator.inspect().lock("s").await.unwrap();
-    assert_eq!(counts.others() - before, 2);
+    assert_eq!(counts.others() - before, 3);
 
     let lock = report.found.as_ref().unwrap();
     assert_eq!(lock.kind, LockKind::Semaphore(3));

@@ -66,7 +66,8 @@ impl Play for State {
 
     fn news(delivery: Delivery) -> News<Request> {
         match delivery {
-            Delivery::Elected(Elected { caller, candidacy, leadership, stamp, .. }) => {
+            Delivery::Elected(elected) => {
+                let Elected { caller, candidacy, leadership, stamp, .. } = *elected;
                 let undelivered = Request::Undelivered { leadership, caller, candidacy };
                 News::Granted { caller, grant: leadership, weight: 1, stamp, undelivered }
             }
