@@ -34,6 +34,7 @@ the_first_seeds_pass! {
     kept_items_keep_their_invariants: Trackers,
     named_partitions_keep_their_invariants: Names,
     moves_keep_their_invariants: Move,
+    a_busy_node_keeps_its_place: Load,
 }
 
 #[test]

@@ -94,8 +94,8 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            use Subject::{Cas, Crashes, Fleet, Keys, Move, Names, Trackers};
-            return ![Keys, Crashes, Cas, Fleet, Trackers, Names, Move].contains(&subject);
+            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Trackers};
+            return ![Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load].contains(&subject);
         };
         if let Some(workload) = only_workload(bug) {
             return subject == workload;
@@ -269,10 +269,27 @@ fn only_workload(bug: Bug) -> Option<Subject> {
         | Bug::NumberKept
         | Bug::OldListApplied
         | Bug::LimitExceededInMove => Some(Subject::Names),
+        _ if OF_LOAD.contains(&bug) => Some(Subject::Load),
         _ if is_of_cas(bug) => Some(Subject::Cas),
         _ => OF_MOVES.contains(&bug).then_some(Subject::Move),
     }
 }
+
+const OF_LOAD: &[Bug] = &[
+    Bug::PlaceLostWithItsCaller,
+    Bug::ShareGrowsInPlace,
+    Bug::TriesNeverLook,
+    Bug::RefusedEntryFailsOthers,
+    Bug::OldPermitsBelieved,
+    Bug::RaisedPermitsUnwatched,
+    Bug::MirrorDecidesEarly,
+    Bug::TimeoutBlamesHolder,
+    Bug::StandbyMustFeed,
+    Bug::HungNodeCampaigns,
+    Bug::LastHeartbeatDecides,
+    Bug::DroppedHeartbeatStays,
+    Bug::WithheldInSilence,
+];
 
 const OF_MOVES: &[Bug] = &[
     Bug::MoveTrustsNames,

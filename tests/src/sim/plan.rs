@@ -187,6 +187,11 @@ impl Plan {
         !self.watches_tell_values() && self.clock_rate / 4 % 2 == 0
     }
 
+    /// Whether semaphores may mirror their queues. They may in three of four runs.
+    pub(super) fn watches_keep_order(&self) -> bool {
+        self.clock_rate / 8 % 4 != 0
+    }
+
     /// Turns crash detection on, and adds crashes. With `only_crashes`, removes all other faults.
     pub(super) fn with_crash_detection(mut self, only_crashes: bool) -> Self {
         (self.detects_crashes, self.only_crashes) = (true, only_crashes);

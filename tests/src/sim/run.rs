@@ -12,8 +12,8 @@ use super::focus::Focus;
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    cas, crashes, election, fleet, group, keys, moving, mutex, names, partitions, service, shared, slots,
-    steering, store, trackers, work, workers,
+    cas, crashes, election, fleet, group, keys, load, moving, mutex, names, partitions, service, shared,
+    slots, steering, store, trackers, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -57,6 +57,8 @@ pub enum Subject {
     Names,
     /// The nodes come and go, while an operator moves their namespace to another store.
     Move,
+    /// The nodes use a lock or an election with backlogs, timeouts, polling and heartbeats.
+    Load,
 }
 
 impl Subject {
@@ -79,6 +81,7 @@ impl Subject {
         Self::Trackers,
         Self::Names,
         Self::Move,
+        Self::Load,
     ];
 
     /// The events that must occur in a large batch of this workload.
@@ -93,7 +96,7 @@ impl Subject {
             Self::Partitions => &[Counter::OF_PARTITIONS],
             Self::Work => &[Counter::OF_RECIPES, Counter::OF_WORK],
             Self::Workers => &[Counter::OF_WORKERS],
-            Self::Store => &[],
+            Self::Store | Self::Load => &[],
             Self::Steering => &[Counter::OF_STEERING],
             Self::Service => &[Counter::OF_SERVICE],
             Self::Keys => &[Counter::OF_KEYS],
@@ -104,7 +107,7 @@ impl Subject {
             Self::Names => &[&[Counter::LastAct, Counter::Revoked, Counter::ShutDown]],
             Self::Fleet => &[&[Counter::Crashed, Counter::Restarted, Counter::StallReported]],
         };
-        let is_ordinary = ![Self::Cas, Self::Fleet, Self::Move].contains(&self);
+        let is_ordinary = ![Self::Cas, Self::Fleet, Self::Move, Self::Load].contains(&self);
         let common = is_ordinary.then_some(&Counter::COMMON);
         let drops = (is_ordinary && self != Self::Service).then_some(&Counter::OF_DROPS);
         common.into_iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
@@ -145,6 +148,7 @@ impl Subject {
         scene: &Arc<cas::Scene>,
         fleet: &Arc<fleet::Fleet>,
         stores: &Arc<moving::Stores>,
+        load: &Arc<load::Load>,
     ) -> Program {
         match self {
             Self::Mutex => mutex::program(),
@@ -164,6 +168,7 @@ impl Subject {
             Self::Trackers => trackers::program(),
             Self::Names => names::program(),
             Self::Move => stores.program(),
+            Self::Load => load.program(),
         }
     }
 
@@ -195,6 +200,9 @@ impl Subject {
             | Self::Names
             | Self::Move => &[],
             Self::Store => &[store::OWNED],
+            Self::Load => {
+                &[&["lock", load::NAME], &["lock", load::NAME, "record"], &["election", load::NAME, "record"]]
+            }
             Self::Steering => steering::COLLECTIONS,
             Self::Crashes => {
                 return [Self::Mutex, Self::Election].into_iter().flat_map(Self::collections).collect();
@@ -224,6 +232,7 @@ impl Subject {
             Self::Trackers => "trackers",
             Self::Names => "names",
             Self::Move => "move",
+            Self::Load => "load",
         }
     }
 }
@@ -295,6 +304,7 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Trackers => trackers::shape(seed, &mut plan),
         Subject::Names => names::shape(&mut plan),
         Subject::Move => moving::shape(&mut plan),
+        Subject::Load => load::Load::new(seed).shape(&mut plan),
         _ => {}
     }
     // These seeds include none that the tests keep for a defect.
@@ -311,13 +321,14 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
 pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     let (plan, scene) = (plan(subject, seed, settings), cas::Scene::new(cas::Trouble::of(seed)));
     let (fleet, stores) = (fleet::Fleet::new(seed), Arc::<moving::Stores>::default());
+    let load = load::Load::new(seed);
     let _planted = Planted::new(settings.defect);
     ha_core::defects::begin_run();
     let cluster = Cluster::new(
         seed,
         plan,
         settings.defect,
-        subject.program(&scene, &fleet, &stores),
+        subject.program(&scene, &fleet, &stores, &load),
         subject.collections(),
     );
     if subject == Subject::Store {
@@ -334,6 +345,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         Subject::Cas => scene.run(&cluster),
         Subject::Fleet => fleet.run(&cluster),
         Subject::Move => stores.run(&cluster, seed),
+        Subject::Load => load.run(&cluster),
         _ => cluster.run(),
     }
     if subject == Subject::Work {

@@ -33,6 +33,7 @@ crate::case::cases! {
     a_watch_ends_with_an_expired_session { guarantee: "G35" }
     a_watch_that_begins_while_its_session_is_ended_ends { guarantee: "G35", needs: [ENDS_SESSIONS] }
     a_watch_of_touches_tells_what_was_written_as_well { guarantee: "G37", needs: [TOUCHES] }
+    a_watch_that_keeps_order_shows_no_entry_before_an_older_one { guarantee: "G393" }
     a_burst_of_changes_converges_with_a_slow_consumer { guarantee: "G36" }
     a_consumer_that_does_not_read_holds_up_nobody { guarantee: "G36" }
 }
@@ -395,4 +396,38 @@ async fn a_consumer_that_does_not_read_holds_up_nobody(cx: Context) {
     converges(&cx, &mut awake, &*writer).await;
     converges(&cx, &mut asleep, &*writer).await;
     assert!(asleep.items() < rounds, "{} events were buffered for an idle consumer", asleep.items());
+}
+
+/// Any backend has to deliver all entries. The order is checked only where it is declared.
+async fn a_watch_that_keeps_order_shows_no_entry_before_an_older_one(cx: Context) {
+    const WRITERS: usize = 4;
+    const EACH: usize = 15;
+    let keeps_order = cx.connect_as("watcher").capabilities().watches_keep_order;
+    let watcher = cx.session().await;
+    let mut writing = tokio::task::JoinSet::new();
+    for writer in 0..WRITERS {
+        // The names fall while the revisions rise.
+        let keys: Vec<_> = (0..EACH).rev().map(|at| cx.key("c", &format!("{at:02}-{writer}"))).collect();
+        let session = cx.session().await;
+        writing.spawn(async move {
+            for key in &keys {
+                session.own(key, "").await;
+            }
+            session
+        });
+    }
+    let mut mirror = Mirror::open(&*watcher, collection(&cx)).await;
+    let mut views = Vec::new();
+    let sees_all = mirror.until(|mirror| {
+        views.push(mirror.entries());
+        mirror.entries().len() == WRITERS * EACH
+    });
+    cx.within("the watch shows all entries", 50, sees_all).await;
+    let all = mirror.entries();
+    for view in views.iter().filter(|_| keeps_order) {
+        let youngest = view.iter().map(|entry| entry.created()).max();
+        let older = all.iter().filter(|entry| Some(entry.created()) <= youngest).count();
+        assert_eq!(view.len(), older, "a view lacks an entry that is older than one that it shows");
+    }
+    writing.join_all().await;
 }

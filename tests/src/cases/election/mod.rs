@@ -7,7 +7,9 @@
 //! |---|---|---|
 //! | [`terms`] | `election::` | terms, ranks, predecessors and observers |
 //! | [`leadership`] | `leadership::` | work as the leader, transfers and losses |
+//! | [`heartbeats`] | `heartbeats::` | leaders that hang, and nodes that withhold their candidacy |
 
+pub(super) mod heartbeats;
 pub(super) mod leadership;
 pub(super) mod terms;
 

@@ -14,6 +14,7 @@
 //! | [`shared_faults`] | `sharing::` | read-write locks and semaphores under faults |
 //! | [`schedulers`] | `schedulers::` | a semaphore among processes that are killed |
 //! | [`lock_all`] | `lock_all::` | several mutexes at once |
+//! | [`load`] | `lock_load::` | backlogs, polling, changing permits, and the causes of timeouts |
 //! | [`cancellation`] | `cancellation::` | calls that are dropped at each await |
 //! | [`crashes`] | `crashes::` | dead nodes, broken connections, deleted entries |
 //! | [`rollback`] | `forgetting::` | a store that has lost commits |
@@ -21,6 +22,7 @@
 pub(super) mod cancellation;
 pub(super) mod crashes;
 pub(super) mod downgrade;
+pub(super) mod load;
 pub(super) mod lock_all;
 pub(super) mod mutex;
 pub(super) mod rollback;

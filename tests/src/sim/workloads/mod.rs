@@ -16,6 +16,7 @@ pub(super) mod election;
 pub(super) mod fleet;
 pub(super) mod group;
 pub(super) mod keys;
+pub(super) mod load;
 pub(super) mod moving;
 pub(super) mod mutex;
 pub(super) mod names;

@@ -79,6 +79,7 @@ impl SimBackend {
         capabilities.settles_with_takes = plan.callers > 1;
         capabilities.watches_tell_values = plan.watches_tell_values();
         capabilities.watches_tell_touches = plan.watches_tell_touches();
+        capabilities.watches_keep_order = plan.watches_keep_order();
         if plan.has_tiny_transactions {
             capabilities.operations_max = TINY_OPERATIONS;
         }
