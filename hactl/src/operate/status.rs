@@ -8,7 +8,7 @@ use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use ha::Timestamp;
 use ha::inspect::{
-    AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, NodeInfo,
+    AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, LockKind, NodeInfo,
     PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, WorkSetInfo,
 };
 use ha::job::LastRun;
@@ -372,6 +372,11 @@ impl Rows for LockInfo {
     const HEADINGS: &'static [&'static str] = &["LOCK", "ROLE", "NODE", "SINCE", "TOKEN", "WHAT"];
 
     fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
+        if let LockKind::Semaphore(permits) = self.kind
+            && self.permits_are_set
+        {
+            table.row(&[&name, &format!("is set to {permits}"), &"-", &"-", &"-", &"see `hactl permits`"]);
+        }
         for (role, places) in [("holds", &self.holders), ("waits", &self.waiters)] {
             for place in places {
                 let role = match place.share {

@@ -1,9 +1,10 @@
-//! Control commands: `transfer`, `let-go`, `drain`, `undrain` and `end`.
+//! Control commands: `transfer`, `let-go`, `drain`, `undrain`, `permits` and `end`.
 
 use std::time::Duration;
 
 use ha::Token;
 use ha::inspect::{Candidate, ElectionInfo, Kind};
+use ha::lock::Semaphore;
 use ha::steer::Answer;
 
 use super::{Operator, is_of};
@@ -58,6 +59,17 @@ pub(crate) enum Command {
         #[arg(value_name = "NODE", value_parser = name)]
         machine: String,
     },
+    /// Sets the number of permits of a semaphore for all nodes, also while it is in use
+    Permits {
+        #[arg(value_parser = name)]
+        semaphore: String,
+        /// The number that overrides those of the callers; a lower one takes no permit away
+        #[arg(required_unless_present = "reset", value_parser = permits)]
+        number: Option<u32>,
+        /// Removes the number, so that the callers' own applies again
+        #[arg(long, conflicts_with = "number")]
+        reset: bool,
+    },
     /// Ends the sessions of a dead host, so that other nodes need not wait for its ttl
     End {
         #[arg(value_name = "NODE", value_parser = name)]
@@ -98,10 +110,19 @@ impl Command {
                 steering.timeout(wait).drain(&machine).await?
             }
             Self::Undrain { machine } => steering.undrain(&machine).await?,
+            Self::Permits { semaphore, number: Some(number), .. } => {
+                steering.set_permits(&semaphore, number).await?
+            }
+            Self::Permits { semaphore, number: None, .. } => steering.reset_permits(&semaphore).await?,
             Self::End { machine, .. } => end(operator, &machine).await?,
         };
         report(operator, answer)
     }
+}
+
+fn permits(text: &str) -> std::result::Result<u32, String> {
+    let number = text.trim().parse().ok().filter(|number| (1..=Semaphore::MAX_PERMITS).contains(number));
+    number.ok_or_else(|| format!("a semaphore has 1 to {} permits", Semaphore::MAX_PERMITS))
 }
 
 async fn transfer(

@@ -281,7 +281,7 @@ impl Unit<'_> {
             () = give_up => {}
         }
         // Report the grant as busy only if the store is responding.
-        let has_session = node.health().session == Some(ha::Standing::Healthy);
+        let has_session = node.health().session == Some(ha::Standing::Healthy) && answers(node).await;
         let is_kept_out = has_session && (!options.tries() || options.once_per.is_some());
         if is_kept_out || !*self.is_healthy.borrow() || node.health().drained {
             return Ok(Answer::Busy);
@@ -344,4 +344,10 @@ impl Unit<'_> {
     fn name(&self) -> &str {
         self.options.name().unwrap_or_default()
     }
+}
+
+/// Whether the store answers a read. Early in an outage, the session still looks healthy.
+async fn answers(node: &ha::Coordinator) -> bool {
+    const PATIENCE: Duration = Duration::from_secs(3);
+    tokio::time::timeout(PATIENCE, node.inspect().commands()).await.is_ok_and(|read| read.is_ok())
 }

@@ -29,6 +29,7 @@ mod old_worker;
 mod operator;
 mod parent;
 mod partitions;
+mod permits;
 mod problems;
 mod promises;
 mod released;
@@ -128,6 +129,7 @@ fn main() -> ExitCode {
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("partitions", partitions::SCENARIOS),
+        ("permits", permits::SCENARIOS),
         ("problems", problems::SCENARIOS),
         ("promises", promises::SCENARIOS),
         ("released", released::SCENARIOS),

@@ -16,6 +16,7 @@ crate::scenarios! {
     a_file_that_cannot_be_rendered_shows on FILE,
     a_roll_out_that_has_failed_or_was_stopped_shows on FILE,
     a_frozen_candidate_shows on ETCD,
+    an_election_whose_standby_fails_its_check_is_a_problem on FILE,
     a_failed_job_has_the_last_line_of_its_command on FILE,
     status_says_who_has_led_and_why_that_ended on FILE,
 }
@@ -166,4 +167,12 @@ fn status_says_who_has_led_and_why_that_ended(site: &Site) {
     // The fix that the guide recommends for an election that is no longer used.
     site.ok("hactl run --lead e -- true");
     site.ok("hactl status --check");
+}
+
+fn an_election_whose_standby_fails_its_check_is_a_problem(site: &Site) {
+    site.ok("hactl run --lead bot -- true");
+    let _standby = site.start("a", "hactl run --lead bot --check 'test -e fit' -- sleep 600");
+    wait_for_problem(site, "unfit", "a/bot");
+    site.write("fit", "");
+    wait_until_well(site);
 }

@@ -1,0 +1,36 @@
+//! `hactl permits` changes a semaphore that is in use, and `--wait` names what has kept it waiting.
+
+use crate::site::Site;
+
+crate::scenarios! {
+    the_permits_of_a_semaphore_change_while_it_is_in_use on BOTH,
+    a_wait_that_ends_early_in_an_outage_blames_no_holder on ETCD,
+}
+
+fn the_permits_of_a_semaphore_change_while_it_is_in_use(site: &Site) {
+    let _first = site.start("a", "hactl run --permit runs=1 -- sh -c 'echo a >> ran; sleep 600'");
+    site.wait_for_text("ran", "a");
+    let _second = site.start("b", "hactl run --permit runs=1 -- sh -c 'echo b >> ran; sleep 600'");
+    site.wait("a waiter", || site.ok("hactl status locks").contains("waits"));
+    site.fails("hactl run --permit runs=5 -- true", 125, "hactl permits");
+    site.ok("hactl permits runs 3");
+    site.wait_for_text("ran", "b");
+    site.ok("hactl run --permit runs=5 -- true");
+    site.ok("hactl permits runs 1");
+    let status = site.ok("hactl status locks");
+    assert!(status.contains("is set to 1") && status.matches("holds").count() == 2, "{status}");
+    site.fails("hactl permits runs 0", 2, "1 to 1000000 permits");
+    site.ok("hactl permits runs --reset");
+    assert!(!site.ok("hactl status locks").contains("is set to"));
+}
+
+fn a_wait_that_ends_early_in_an_outage_blames_no_holder(site: &Site) {
+    let _holder = site.start("a", "hactl run --lock deploy -- sh -c 'echo a >> ran; sleep 600'");
+    site.wait_for_text("ran", "a");
+    let (proxy, url) = site.proxy();
+    let mut waiter =
+        site.start("b", &format!("hactl --url {url} --ttl 60s run --lock deploy --wait 5s -- true"));
+    site.wait("a waiter", || site.ok("hactl status locks").contains("waits"));
+    proxy.cut();
+    assert_eq!(waiter.code(site), 122);
+}
