@@ -1,8 +1,10 @@
 //! Elections.
 
+use std::time::Duration;
+
 use futures_util::stream;
-use ha::LossReason;
 use ha::election::Observation;
+use ha::{Heartbeat, LossReason};
 use pyo3::prelude::*;
 use serde_json::json;
 
@@ -13,7 +15,7 @@ use crate::operation::Operation;
 use crate::value::{Data, Result};
 
 #[pyclass(frozen, module = "hatk._native")]
-pub(crate) struct Election(Home<ha::election::Election>);
+pub(crate) struct Election(Home<ha::election::Election>, Option<Heartbeat>);
 
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
@@ -24,13 +26,15 @@ struct Candidacy {
     requires: Vec<String>,
     note: String,
     drain_at_shutdown: bool,
+    heartbeat: Option<Duration>,
 }
 
 #[pymethods]
 impl Election {
     #[new]
     fn new(node: &Node, name: &str, candidacy: Candidacy) -> Result<Self> {
-        let Candidacy { priority, preempt, address, requires, note, drain_at_shutdown } = candidacy;
+        let Candidacy { priority, preempt, address, requires, note, drain_at_shutdown, heartbeat } =
+            candidacy;
         let mut election = node.get()?.election(name)?.priority(priority).preempt(preempt).note(&note)?;
         if drain_at_shutdown {
             election = election.drain_at_shutdown();
@@ -41,7 +45,18 @@ impl Election {
         for capability in requires {
             election = election.requires(&capability)?;
         }
-        Ok(Self(Home::new(election)))
+        let heartbeat = heartbeat.map(Heartbeat::new).transpose()?;
+        if let Some(heartbeat) = &heartbeat {
+            election = election.term_heartbeat(heartbeat);
+        }
+        Ok(Self(Home::new(election), heartbeat))
+    }
+
+    fn feed(&self) -> Result<()> {
+        // This refuses a fork, which must take no lock of its parent.
+        self.0.get()?;
+        self.1.iter().for_each(Heartbeat::feed);
+        Ok(())
     }
 
     /// A guard for each term. The node stands from a poll until it is elected.

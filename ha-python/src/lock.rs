@@ -1,5 +1,7 @@
 //! Mutexes, read-write locks, semaphores and slots: all that is acquired and released.
 
+use std::time::Duration;
+
 use ha::Error;
 use ha::lock::{LockAll, Mutex, RwLock, Semaphore};
 use ha::slots::Slots;
@@ -57,43 +59,65 @@ impl Lock {
 
     /// Answers a guard, or `None` if it does not wait and the lock is taken.
     fn acquire(&self, waits: bool) -> Result<Operation> {
-        Ok(Operation::of(self.0.get()?.clone().acquire(waits)))
+        Ok(Operation::of(self.0.get()?.clone().acquire(if waits { Wait::Forever } else { Wait::No })))
+    }
+
+    /// Answers a guard, or fails with the cause of the timeout.
+    fn acquire_timeout(&self, timeout: Duration) -> Result<Operation> {
+        Ok(Operation::of(self.0.get()?.clone().acquire(Wait::For(timeout))))
     }
 }
 
+#[derive(Clone, Copy)]
+enum Wait {
+    No,
+    For(Duration),
+    Forever,
+}
+
+/// Makes the one of three calls that `wait` chooses. Only the try can answer `None`.
+macro_rules! call {
+    ($wait:expr, $lock:ident, $try:ident, $timed:ident, $plain:ident $(, $weight:ident)?) => {
+        match $wait {
+            Wait::No => $lock.$try($($weight)?).await?,
+            Wait::For(timeout) => Some($lock.$timed($($weight,)? timeout).await?),
+            Wait::Forever => Some($lock.$plain($($weight)?).await?),
+        }
+    };
+}
+
 impl Kind {
-    async fn acquire(self, waits: bool) -> Result<Option<Guard>, Error> {
+    async fn acquire(self, wait: Wait) -> Result<Option<Guard>, Error> {
         Ok(match self {
             Self::Mutex(lock) => {
-                let guard = if waits { Some(lock.acquire().await?) } else { lock.try_acquire().await? };
+                let guard = call!(wait, lock, try_acquire, acquire_timeout, acquire);
                 guard.map(|guard| Guard::new(guard.grant(), Held::Mutex(guard)))
             }
             Self::Mutexes(lock) => {
-                let guard = if waits { Some(lock.acquire().await?) } else { lock.try_acquire().await? };
-                guard.and_then(|guard| {
+                call!(wait, lock, try_acquire, acquire_timeout, acquire).and_then(|guard| {
                     let tokens = guard.grants().map(|it| (it.name().to_owned(), json!(it.token()))).collect();
                     let first = guard.grants().next()?.clone();
                     Some(Guard::new(first, Held::Mutexes(guard)).with(serde_json::Value::Object(tokens)))
                 })
             }
             Self::Read(lock) => {
-                let guard = if waits { Some(lock.read().await?) } else { lock.try_read().await? };
+                let guard = call!(wait, lock, try_read, read_timeout, read);
                 guard.map(|guard| Guard::new(guard.grant(), Held::Read(guard)))
             }
             Self::Write(lock) => {
-                let guard = if waits { Some(lock.write().await?) } else { lock.try_write().await? };
+                let guard = call!(wait, lock, try_write, write_timeout, write);
                 guard.map(|guard| Guard::new(guard.grant(), Held::Write(guard)))
             }
             Self::Permits(lock, weight) => {
-                let guard = if waits {
-                    Some(lock.acquire_many(weight).await?)
-                } else {
-                    lock.try_acquire_many(weight).await?
-                };
+                let guard = call!(wait, lock, try_acquire_many, acquire_many_timeout, acquire_many, weight);
                 guard.map(|guard| Guard::new(guard.grant(), Held::Permits(guard)))
             }
             Self::Slots(slots) => {
-                let slot = if waits { Some(slots.acquire().await?) } else { slots.try_acquire().await? };
+                // Python times this wait itself.
+                let slot = match wait {
+                    Wait::No => slots.try_acquire().await?,
+                    Wait::For(_) | Wait::Forever => Some(slots.acquire().await?),
+                };
                 slot.map(|slot| {
                     let number = json!(slot.ordinal());
                     Guard::new(slot.grant(), Held::Slot(slot)).with(number)

@@ -130,6 +130,11 @@ impl Steer {
         Ok(Operation::of(async move { steering.let_go(kind, &name, Token::from(token)).await.map(Data::of) }))
     }
 
+    fn set_permits(&self, semaphore: String, permits: u32) -> Result<Operation> {
+        let steering = self.0.get()?.clone();
+        Ok(Operation::of(async move { steering.set_permits(&semaphore, permits).await.map(Data::of) }))
+    }
+
     fn end_dead_node(&self, node: String, session: String) -> Result<Operation> {
         let steering = self.0.get()?.clone();
         Ok(Operation::of(async move { steering.end_dead_node(&node, &session).await.map(Data::of) }))
@@ -144,6 +149,7 @@ impl Steer {
                 Command::Undrain => steering.undrain(&name).await,
                 Command::Pause => steering.pause(&name).await,
                 Command::Resume => steering.resume(&name).await,
+                Command::ResetPermits => steering.reset_permits(&name).await,
                 Command::RunJob => steering.run_job(&name).await,
                 Command::PauseJob => steering.pause_job(&name).await,
                 Command::ResumeJob => steering.resume_job(&name).await,
@@ -161,6 +167,7 @@ enum Command {
     Undrain,
     Pause,
     Resume,
+    ResetPermits,
     RunJob,
     PauseJob,
     ResumeJob,
@@ -174,6 +181,7 @@ impl Command {
         Self::Undrain,
         Self::Pause,
         Self::Resume,
+        Self::ResetPermits,
         Self::RunJob,
         Self::PauseJob,
         Self::ResumeJob,

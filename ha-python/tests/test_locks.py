@@ -200,3 +200,30 @@ def test_a_rate_limit_counts_the_uses_of_all_nodes(cluster):
         one.acquire(timeout=0.05)
     one.reset()
     assert one.try_acquire()
+
+
+def test_the_permits_of_a_semaphore_change_while_it_is_in_use(cluster):
+    one, other = cluster.open(), cluster.open()
+    with one.semaphore("runs", 1) as first:
+        with pytest.raises(hatk.Error, match="set_permits"):
+            other.semaphore("runs", 8).acquire(PATIENCE)
+        one.steer(PATIENCE).set_permits("runs", 2)
+        with other.semaphore("runs", 8, timeout=PATIENCE) as second:
+            assert other.semaphore("runs", 8).try_acquire() is None
+            one.steer(PATIENCE).set_permits("runs", 1)
+            assert first.is_valid and second.is_valid
+    one.steer(PATIENCE).reset_permits("runs")
+    other.semaphore("runs", 8, weight=8).acquire(PATIENCE).release()
+
+
+def test_a_timeout_names_its_cause(local):
+    one, other = local.open(), local.open()
+
+    def cause_at(node):
+        with pytest.raises(hatk.Timeout, match=r"mutex 'deploy': timed out after 0\.2 s") as raised:
+            node.mutex("deploy").acquire(0.2)
+        return str(raised.value)
+
+    with one.mutex("deploy"):
+        until(lambda: "it is held by this process" in cause_at(one))
+        until(lambda: "inspect the lock" in cause_at(other))

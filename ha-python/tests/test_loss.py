@@ -3,6 +3,7 @@
 import asyncio
 import signal
 import sys
+import time
 
 import pytest
 
@@ -136,3 +137,20 @@ def test_a_node_that_is_not_fed_gives_up_its_grants_until_it_is_fed(local):
     other.mutex("deploy").acquire(PATIENCE).release()
     assert grant.loss == "unhealthy"
     until(feed_and_lock)
+
+
+def test_a_standby_that_feeds_nothing_replaces_a_leader_that_hangs(local):
+    node, other = local.open(), local.open()
+    election = node.election("timers", heartbeat=1)
+    hung = election.campaign(PATIENCE)
+    for _ in range(15):
+        hung.feed()
+        time.sleep(0.1)
+    assert hung.is_valid
+    other.election("timers", heartbeat=1).campaign(PATIENCE).release()
+    assert hung.loss == "unhealthy"
+    until(lambda: [stall.cause for stall in node.health().stalls] == ["heartbeat"])
+    with pytest.raises(hatk.Timeout):
+        election.campaign(0.2)
+    hung.release()
+    election.campaign(PATIENCE).release()

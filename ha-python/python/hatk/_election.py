@@ -38,6 +38,14 @@ class Term(Grant[M]):
     An exception in its block is stored as the reason why the term has failed.
     """
 
+    def __init__(self, parent: Election[M], guard: _native.Guard) -> None:
+        super().__init__(parent, guard)
+        self._election = parent._election
+
+    def feed(self) -> None:
+        """Sends the signal that the ``heartbeat`` option of `Node.election` requires."""
+        self._election.feed()
+
     @property
     def predecessor(self) -> Predecessor | None:
         """The previous leader, or ``None`` in the first term."""

@@ -8,8 +8,11 @@ from . import _holding, _native
 from ._errors import Timeout
 from ._grant import Acquirable, G, Grant
 from ._handle import Handle, M, waits
-from ._values import Duration, seconds
+from ._values import Duration, seconds, span
 from ._waiting import Blocking
+
+# A timeout ends this many seconds late at most, even if the thread of the node is stuck.
+_LATE = 1.0
 
 
 class Lock(Acquirable[G, M], Generic[G, M]):
@@ -35,7 +38,8 @@ class Lock(Acquirable[G, M], Generic[G, M]):
         """Waits for the lock. Raises `Timeout` after ``timeout``, or else that of the handle.
 
         A timeout, Ctrl-C or a cancellation leaves nothing in the queue. With a timeout of zero the
-        call asks the store once.
+        call asks the store once. The error names the cause: a holder, a hold of the store, or an
+        outage.
         """
         return await self._acquire(self._timeout if timeout is None else seconds(timeout))
 
@@ -53,10 +57,20 @@ class Lock(Acquirable[G, M], Generic[G, M]):
         return None if guard is None else self._grant(self, guard)
 
     async def _acquire(self, timeout: float | None) -> G:
-        guard = await self._call(self._lock.acquire(timeout != 0), timeout or None)
+        if timeout:
+            guard = await self._wait(timeout)
+        else:
+            guard = await self._call(self._lock.acquire(timeout is None))
         if guard is None:
             raise Timeout(f"cannot acquire {self._subject}: it is taken, and the timeout is zero")
         return self._grant(self, guard)
+
+    async def _wait(self, timeout: float) -> Any:
+        """The lock times the wait itself, because only it knows the cause of a timeout."""
+        try:
+            return await self._call(self._lock.acquire_timeout(span(timeout)), timeout + _LATE)
+        except Timeout as error:
+            raise Timeout(f"{self._timed_out(timeout)}; {error}") from None
 
     async def _acquire_for_block(self) -> G:
         return await self._acquire(self._timeout)
@@ -106,6 +120,9 @@ class Slots(Lock["Slot[M]", M]):
         are as in `Election.run`.
         """
         await _holding.run(self, lambda: self._acquire(None), work, seconds(restart_work))
+
+    async def _wait(self, timeout: float) -> Any:
+        return await self._call(self._lock.acquire(True), timeout)
 
 
 class RwLock(Handle[M]):

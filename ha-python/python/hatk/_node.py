@@ -65,7 +65,8 @@ def connect(
         require: Rejects a store whose grants have a narrower scope.
         observer: Only reads and watches, and can hold nothing.
         heartbeat: Gives up all grants while `Node.feed` was not called for this long. Without it, a
-            process whose Python hangs keeps them, because renewals do not need Python.
+            process whose Python hangs keeps them, because renewals do not need Python. A standby
+            has to feed it too. For the work of a leader, use the option of `Node.election`.
         crash_detection: If this process crashes, another on this host with the same setting ends
             its session at once. It is off by default, because child processes and pending requests
             may outlive this process.
@@ -160,13 +161,14 @@ _CLOSE_TIMEOUT = 5.0
 
 @dataclass(frozen=True)
 class Stall:
-    """A recipe whose requests do not get through. It keeps trying."""
+    """A recipe whose requests do not get through, or that a missed heartbeat keeps from working."""
 
     recipe: str
     """``election``, ``group``, ``partitions``, ``lock``, ``work-set``, …"""
     name: str
     cause: str
-    """``full``, ``too-large``, ``denied``, ``refused``, ``unavailable`` or ``no-answer``."""
+    """``full``, ``too-large``, ``denied``, ``refused``, ``unavailable``, ``no-answer`` or
+    ``heartbeat``."""
     message: str
     """The latest error of the store, if there is one."""
 
@@ -254,7 +256,10 @@ class Node(Handle[M]):
         timeout: Duration | None = None,
         note: str = "",
     ) -> Lock[Grant[M], M]:
-        """A lock that takes ``weight`` of ``permits``. All its users name the same ``permits``."""
+        """A lock that takes ``weight`` of ``permits``.
+
+        All its users name the same ``permits``, unless `Steering.set_permits` has overridden them.
+        """
         permits, weight = whole("the permits", permits), whole("a weight", weight)
         lock = _native.Lock.semaphore(self._node, name, permits, weight, note)
         return Lock(self, f"semaphore {name!r}", lock, Grant, timeout)
@@ -276,6 +281,7 @@ class Node(Handle[M]):
         requires: Iterable[str] = (),
         note: str = "",
         drain_at_shutdown: bool = False,
+        heartbeat: Duration | None = None,
     ) -> Election[M]:
         """The election of this name.
 
@@ -286,6 +292,9 @@ class Node(Handle[M]):
             requires: Capabilities without which this node may not campaign.
             drain_at_shutdown: Keeps the term valid when the node stops, until the work returns. The
                 work has to watch `Term.wait_stopping`, and can then save a last checkpoint.
+            heartbeat: Ends a term in which `Term.feed` was not called for this long, so that a hung
+                leader is replaced. A standby feeds nothing. The node campaigns again once the term
+                is fed or released.
         """
         candidacy: dict[str, object] = {
             "priority": whole("a priority", priority, -(2**31), 2**31 - 1),
@@ -294,6 +303,7 @@ class Node(Handle[M]):
             "requires": list_of(requires),
             "note": note,
             "drain_at_shutdown": drain_at_shutdown,
+            "heartbeat": span(heartbeat),
         }
         return Election(self, name, candidacy)
 

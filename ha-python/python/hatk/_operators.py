@@ -178,6 +178,20 @@ class Steering(Handle[M]):
         await self._command(self._steer.command("resume", work_set))
 
     @waits
+    async def set_permits(self, semaphore: str, permits: int) -> None:
+        """Sets the number of permits of a semaphore, which overrides those of its callers.
+
+        It may be in use. A lower number takes no permit away, and admits no caller until there is
+        room.
+        """
+        await self._command(self._steer.set_permits(semaphore, whole("the permits", permits)))
+
+    @waits
+    async def reset_permits(self, semaphore: str) -> None:
+        """Undoes `set_permits`, so that the number of the callers applies again."""
+        await self._command(self._steer.command("reset-permits", semaphore))
+
+    @waits
     async def run_job(self, job: str) -> None:
         """Requests one run now, outside the schedule. Returns once a node has started it."""
         await self._command(self._steer.command("run-job", job))
