@@ -1,6 +1,6 @@
 //! What a large fleet costs: `cargo xtask bench fleet [BACKEND ..] [PART ..]`.
 //!
-//! The parts `joins`, `items` and `names` have a file each, and `recovery.rs` has `partitions` and
+//! The parts `joins`, `items`, `names` and `permits` have a file each, and `recovery.rs` has `partitions` and
 //! `recipes`. The part `idle` measures what idle nodes cost one worker, the store and themselves.
 //! The long part [`trackers`] runs only if it is named.
 //!
@@ -13,6 +13,7 @@ mod idle;
 mod items;
 mod joins;
 mod names;
+mod permits;
 mod recovery;
 mod stores;
 mod tracker;
@@ -30,7 +31,7 @@ use idle::Fleet;
 use stores::Store;
 
 const BACKENDS: [&str; 6] = ["local", "etcd", "etcd-3.5", "zk", "redis", "postgres"];
-const PARTS: [&str; 7] = ["idle", "joins", "items", "names", "partitions", "recipes", "trackers"];
+const PARTS: [&str; 8] = ["idle", "joins", "items", "names", "permits", "partitions", "recipes", "trackers"];
 const SIZES: [usize; 4] = [1, 50, 200, 1_000];
 /// On a file each node is a process.
 const SIZES_ON_A_FILE: [usize; 3] = [1, 50, 100];
@@ -77,7 +78,9 @@ fn main() -> Result<(), Failure> {
         };
         let (mut parts, has_server) = (chosen(&PARTS, &named), shared.address().is_some());
         // The other parts need more connections than PostgreSQL has.
-        parts.retain(|part| backend != "postgres" || ["names", "partitions", "recipes"].contains(part));
+        parts.retain(|part| {
+            backend != "postgres" || ["names", "permits", "partitions", "recipes"].contains(part)
+        });
         if parts.contains(&"idle") {
             runtime.block_on(measure(backend, &Store::start(backend, false)?, &shared))?;
         }
@@ -90,6 +93,9 @@ fn main() -> Result<(), Failure> {
         }
         if has_server && parts.contains(&"names") {
             runtime.block_on(names::measure(backend))?;
+        }
+        if has_server && parts.contains(&"permits") {
+            runtime.block_on(permits::measure(backend))?;
         }
         if has_server && parts.contains(&"partitions") {
             runtime.block_on(recovery::partitions(backend, fleet.handle()))?;
