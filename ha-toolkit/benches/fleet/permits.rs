@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use ha::lock::{Semaphore, SemaphoreGuard};
 use ha_conformance::figures::{Failure, failed};
-use ha_conformance::servers::proxy::{Direction, Proxy};
+use ha_conformance::servers::{Direction, Proxy};
 use tokio::sync::mpsc;
 
 use crate::stores::Store;
@@ -50,7 +50,7 @@ async fn bytes_per_grant(store: &Store, permits: u32) -> Result<f64, Failure> {
         (0..2 * permits / NODES).for_each(|_| ask(semaphore.clone()));
         nodes.push(node);
     }
-    let bytes = || relay.passed(Direction::Requests) + relay.passed(Direction::Replies);
+    let bytes = || relay.passed(Direction::ToServer) + relay.passed(Direction::ToClient);
     let mut before = 0;
     for grant in 0..WARM_UP + GRANTS {
         // The channel keeps the guards, so the semaphore is full when it has as many as there are permits.

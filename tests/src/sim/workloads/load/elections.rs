@@ -104,10 +104,9 @@ impl Node {
         leadership.resign().await?;
         for (after, is_withheld) in [(1_000, true), (10_000, false)] {
             pause(&self.cluster, after, after).await;
-            let problems = coordinator.inspect().problems().await?.problems;
+            let problems = coordinator.inspect().problems().await?.found.problems;
             if problems.iter().any(|problem| problem.cause == Cause::NoLeader) != is_withheld {
-                let election = coordinator.inspect().election(NAME).await?;
-                self.violation(&format!("J9: withheld: {is_withheld}, but {problems:?} for {election:?}"));
+                self.violation(&format!("J9: withheld: {is_withheld}, but the problems are {problems:?}"));
             }
         }
         Ok(())
