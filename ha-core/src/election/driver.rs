@@ -115,7 +115,8 @@ impl Driver for State {
 
     fn withholding_mark(engine: &Engine<Self>) -> Option<Txn> {
         let key = engine.callers.withheld.clone()?;
-        if engine.callers.campaigns.is_empty() || planted(Bug::WithheldInSilence) {
+        let takes_part = !engine.callers.campaigns.is_empty() || !lock(&engine.callers.held).is_empty();
+        if !takes_part || planted(Bug::WithheldInSilence) {
             return None;
         }
         Some(Txn::new().create(key, encode(&WithheldRecord::of(&engine.shared().identity().node))))

@@ -413,6 +413,8 @@ impl Inspector {
     /// # }
     /// ```
     ///
+    /// The list is in `found`. The report's own field `problems` is empty.
+    ///
     /// # Errors
     /// `Unsupported` if the backend cannot list collections. Otherwise as [all
     /// reports](Self#errors), except that a corrupt record is a problem.

@@ -34,11 +34,13 @@ fn a_share_is_read_back_and_a_mutated_one_never_exceeds_the_permits() {
 #[test]
 fn a_number_of_permits_is_read_back_and_a_mutated_one_is_in_range() {
     fuzz::run(|random| {
-        let record =
-            PermitsRecord { permits: 1 + random.below(MAX_PERMITS as usize) as u32, held_up_to: None };
+        let permits = Some(1 + random.below(MAX_PERMITS as usize) as u32);
+        let record = PermitsRecord { permits, held_up_to: None };
         assert_eq!(PermitsRecord::decode(&entry(record.encode())).unwrap(), record);
         match PermitsRecord::decode(&entry(random.mutate(&record.encode()))) {
-            Ok(record) => assert!((1..=MAX_PERMITS).contains(&record.permits), "{record:?}"),
+            Ok(record) => {
+                assert!(record.permits.is_none_or(|it| (1..=MAX_PERMITS).contains(&it)), "{record:?}")
+            }
             Err(error) => assert_is_printable(&error),
         }
     });

@@ -48,14 +48,13 @@ impl fmt::Display for Obstacle {
             Self::Failure(error) => write!(f, "the lock may be free, but a request has failed: {error}"),
             Self::NoAnswer => f.write_str(
                 "the lock may be free, but the store has not answered yet; allow more time than a round trip, \
-                 or use a try",
+                 or check the store and the network",
             ),
             Self::Outage => f.write_str(
                 "the lock may be free, but the store does not answer; check the store and the network",
             ),
             Self::OwnHolder => f.write_str(
-                "it is held by this process, and a task that holds it waits for itself; release it first, or \
-                 wait longer",
+                "it is held by this process; wait longer, or release it first if the waiting task holds it",
             ),
             Self::Holder => f.write_str(
                 "it is held, or other callers queued earlier; wait longer, or inspect the lock to see its holder",

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use super::admission::Capacity;
 use super::record::{self, Kind, MAX_PERMITS, PermitsRecord};
-use super::report::{self, LockKind};
+use super::report::{self, LockInfo, LockKind};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Key, Name};
@@ -81,7 +81,7 @@ impl Permits {
             return Ok(false);
         }
         let record = stored.map(PermitsRecord::decode).transpose().inspect_err(|_| self.doubt())?;
-        let set = record.map(|record| record.permits);
+        let set = record.and_then(|record| record.permits);
         let has_changed = set != self.capacity.set;
         self.capacity.set = set;
         self.confirmed_by = if has_changed { tag } else { self.confirmed_by.max(tag) };
@@ -129,33 +129,37 @@ pub(crate) enum Setting {
     Overtaken,
 }
 
-/// Sets the number of permits of the semaphore `name`, or with `None` removes it.
+/// Sets the number of permits of the semaphore `name`, or with `None` removes it. The entry stays, without
+/// a number, if reports need it to tell the holders.
 pub(crate) async fn set(client: &Arc<Client>, name: &Name, permits: Option<u32>) -> Result<Setting, Error> {
     let reading = Reading::begin(client.shared());
     let key = record::permits_key(name);
     let old = reading.one(&key).await?;
-    let txn = match (permits, old) {
-        (None, None) => return Ok(Setting::Done),
-        (None, Some(old)) => Txn::new().delete(old.stamp().clone()),
-        (Some(permits), old) => {
-            // An unreadable number must not keep an operator from replacing it.
-            let before = old.as_ref().and_then(|old| PermitsRecord::decode(old).ok());
-            let lock = report::read_queue(&reading, name, before).await?;
-            if lock.as_ref().is_some_and(|lock| !matches!(lock.kind, LockKind::Semaphore(_))) {
-                return Ok(Setting::NoSemaphore);
-            }
-            if before.is_some_and(|before| before.permits == permits) {
-                return Ok(Setting::Done);
-            }
-            let youngest = lock.as_ref().and_then(|lock| lock.holders.last());
-            let held_up_to = youngest.map(|entry| entry.holder.stamp.created().as_u64());
-            let value = PermitsRecord { permits, held_up_to }.encode();
-            match old {
-                Some(old) => Txn::new().update(old.stamp().clone(), value),
-                None => Txn::new().create(key, value),
-            }
-        }
+    if permits.is_none() && old.is_none() {
+        return Ok(Setting::Done);
+    }
+    let queue = reading.all(&record::queue(name)).await?;
+    // An unreadable number must not keep an operator from replacing it.
+    let before = old.as_ref().and_then(|old| PermitsRecord::decode(old).ok());
+    let lock = report::describe(&reading, queue.clone(), before)?;
+    if permits.is_some() && lock.as_ref().is_some_and(|lock| !matches!(lock.kind, LockKind::Semaphore(_))) {
+        return Ok(Setting::NoSemaphore);
+    }
+    let held_up_to = youngest_holder(lock);
+    let is_needless =
+        permits.is_none() && youngest_holder(report::describe(&reading, queue, None)?) >= held_up_to;
+    let value = PermitsRecord { permits, held_up_to }.encode();
+    let txn = match old {
+        Some(old) if is_needless => Txn::new().delete(old.stamp().clone()),
+        Some(_) if before.is_some_and(|before| before.permits == permits) => return Ok(Setting::Done),
+        Some(old) => Txn::new().update(old.stamp().clone(), value),
+        None => Txn::new().create(key, value),
     };
     let is_done = client.commit(txn).await?.is_committed();
     Ok(if is_done { Setting::Done } else { Setting::Overtaken })
+}
+
+/// The revision that has created the entry of the youngest holder.
+fn youngest_holder(lock: Option<LockInfo>) -> Option<u64> {
+    Some(lock?.holders.last()?.holder.stamp.created().as_u64())
 }

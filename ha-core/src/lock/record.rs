@@ -177,8 +177,10 @@ impl Record {
 /// The number of permits that was set for a semaphore. It overrides the numbers of the callers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PermitsRecord {
-    pub(super) permits: u32,
-    /// The creation revision of the youngest holder when the number was set. Only reports read it:
+    /// `None` after a reset that has left more holders than the callers' number admits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) permits: Option<u32>,
+    /// The creation revision of the youngest holder when the number was changed. Only reports read it:
     /// after a lower number, the queue alone does not show who holds permits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) held_up_to: Option<u64>,
@@ -197,7 +199,8 @@ impl PermitsRecord {
         };
         let record: Self =
             serde_json::from_slice(entry.value()).map_err(|error| corrupt().with_source(error))?;
-        if !(1..=MAX_PERMITS).contains(&record.permits) {
+        let is_in_range = |permits| (1..=MAX_PERMITS).contains(&permits);
+        if !record.permits.map_or(record.held_up_to.is_some(), is_in_range) {
             return Err(corrupt());
         }
         // After a move it is a revision of another store. All entries are younger than the copy then.

@@ -87,16 +87,8 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<LockIn
     Ok(Some(info))
 }
 
-/// Reads only the queue, and judges it by the number of permits that is `set`.
-pub(super) async fn read_queue(
-    reading: &Reading,
-    name: &Name,
-    set: Option<PermitsRecord>,
-) -> Result<Option<LockInfo>, Error> {
-    describe(reading, reading.all(&queue(name)).await?, set)
-}
-
-fn describe(
+/// Judges the `entries` of a queue by the number of permits that is `set`.
+pub(super) fn describe(
     reading: &Reading,
     mut entries: Vec<Entry>,
     set: Option<PermitsRecord>,
@@ -119,17 +111,16 @@ fn describe(
         let capacity = *capacity.get_or_insert_with(|| capacity_of(record.kind(), set));
         used += record.share.weight();
         let fits = match capacity.kind {
-            Kind::Semaphore { .. } => {
-                used <= capacity.permits() || Some(entry.created().as_u64()) <= held_up_to
-            }
+            Kind::Semaphore { .. } => used <= capacity.permits(),
             _ => holders.first().is_none_or(|first| first.share == Share::Read && share == Share::Read),
         };
-        let holds = fits && capacity.agrees_with(record.kind()) && waiters.is_empty();
+        let held_before = Some(entry.created().as_u64()) <= held_up_to;
+        let holds = held_before || (fits && capacity.agrees_with(record.kind()) && waiters.is_empty());
         let place =
             QueueEntry { holder: reading.holder(entry, record.node, record.since, record.note), share };
         if holds { holders.push(place) } else { waiters.push(place) }
     }
-    let unused = set.map(|it| capacity_of(Kind::Semaphore { permits: it.permits }, set));
+    let unused = set.and_then(|set| set.permits).map(|permits| capacity_of(Kind::Semaphore { permits }, set));
     Ok(capacity.or(unused).map(|capacity| {
         let kind = match capacity.kind {
             Kind::Mutex => LockKind::Mutex,
@@ -142,5 +133,5 @@ fn describe(
 
 /// The capacity of a lock whose oldest entry is of `kind`. A number of permits concerns only a semaphore.
 fn capacity_of(kind: Kind, set: Option<PermitsRecord>) -> Capacity {
-    Capacity { kind, set: kind.permits().and(set).map(|set| set.permits) }
+    Capacity { kind, set: kind.permits().and(set).and_then(|set| set.permits) }
 }

@@ -30,7 +30,7 @@ use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::runtime::{Instant, IoThread, Runtime, within};
-use crate::spi::{Backend, Lineage, Session, SessionId, SessionRequest};
+use crate::spi::{Backend, Lineage, Session, SessionId, SessionRequest, Txn};
 use crate::visible::first_few;
 
 /// The back-off after the first failure to open a session. It doubles up to [`BACK_OFF_MAX`].
@@ -234,6 +234,8 @@ impl Supervisor {
             // Any grant of this session dates from before the store lost the registration.
             Ended::Refused(error) => (LossReason::Forgotten, Err(error)),
         };
+        // These concern the grants too, so they are taken before those end.
+        let marks = if reason == LossReason::Unhealthy { self.withholding_marks() } else { Vec::new() };
         let life = keepalive.life;
         if !planted(Bug::LossNotAnnounced) {
             life.end(reason);
@@ -246,8 +248,8 @@ impl Supervisor {
             overrun::watch(&self.shared, &life, keepalive.validity, self.settings.overrun);
         }
         self.shared.session_down(life.epoch());
-        if reason == LossReason::Unhealthy {
-            self.mark_withholding(&**life.session()).await;
+        if !marks.is_empty() {
+            self.leave_marks(&**life.session(), marks).await;
         }
         let wait = matches!(reason, LossReason::Shutdown | LossReason::Unhealthy) || kept.is_err();
         self.close(life.session(), wait).await;
@@ -429,9 +431,12 @@ impl Supervisor {
         self.shared.check_stalls((!self.healthy).then(stall));
     }
 
-    /// Leaves marks in the store, because a node without a session cannot tell operators why it is missing.
-    async fn mark_withholding(&self, session: &dyn Session) {
-        let marks: Vec<_> = self.shared.listeners().iter().filter_map(|it| it.withholding_mark()).collect();
+    fn withholding_marks(&self) -> Vec<Txn> {
+        self.shared.listeners().iter().filter_map(|it| it.withholding_mark()).collect()
+    }
+
+    /// Commits `marks`, because a node without a session cannot tell operators why it is missing.
+    async fn leave_marks(&self, session: &dyn Session, marks: Vec<Txn>) {
         let commits = join_all(marks.into_iter().map(|mark| session.commit(mark)));
         // A conflict means that a mark is there. After any other failure, only this node's health tells.
         drop(within(&**self.shared.runtime(), MARK_TIMEOUT, commits).await);

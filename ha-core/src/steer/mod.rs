@@ -181,8 +181,8 @@ impl Steering {
     ///
     /// The number overrides those that the callers pass, until it is [reset](Self::reset_permits). A
     /// higher one admits waiters at once. A lower one takes no permit away, and admits no caller until
-    /// there is room. A caller that wants more permits than that fails with `InvalidInput`. A request
-    /// that is under way may still be granted by the previous number.
+    /// there is room. A caller that wants more permits than that fails with `InvalidInput`. A caller
+    /// that had room by the previous number, but has not learned that yet, may still get its grant.
     ///
     /// Nodes of earlier releases keep their own number. Refused if the name is in use as another kind
     /// of lock.

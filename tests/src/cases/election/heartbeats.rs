@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use ha_core::group::Profile;
 use ha_core::inspect::Cause;
-use ha_core::{Coordinator, Heartbeat, LossReason};
+use ha_core::{Coordinator, CoordinatorBuilder, Heartbeat, LossReason};
 use tokio::task::JoinSet;
 
+use crate::InTime;
 use crate::fixtures::{Context, stand};
 
 crate::case::cases! {
@@ -19,6 +20,7 @@ crate::case::cases! {
     all_heartbeats_of_a_member_count { guarantee: "G391" }
     a_withheld_candidacy_is_a_stall_and_a_problem { guarantee: "G392" }
     a_withheld_session_is_a_stall_and_a_problem { guarantee: "G392" }
+    a_leader_that_withholds_its_session_is_named_in_the_problem { guarantee: "G392" }
 }
 
 fn heartbeat(cx: &Context) -> Heartbeat {
@@ -39,6 +41,11 @@ fn feed(cx: &Context, heartbeat: &Heartbeat) -> JoinSet<()> {
         }
     });
     task
+}
+
+/// A node checks for stalls after each renewal, so this one renews often.
+fn brisk(cx: &Context, node: &str) -> CoordinatorBuilder {
+    cx.builder(node).ttl(cx.ttl() * 4)
 }
 
 /// The recipe whose stall says that a heartbeat is missed.
@@ -67,7 +74,7 @@ async fn a_standby_that_feeds_nothing_replaces_a_leader_that_hangs(cx: Context) 
 }
 
 async fn a_node_campaigns_again_once_its_hung_work_has_ended(cx: Context) {
-    let node = cx.node("node").await;
+    let node = brisk(&cx, "node").connect().await.in_time();
     let heartbeat = heartbeat(&cx);
     let election = node.election("timers").unwrap().term_heartbeat(&heartbeat);
     let hung = election.campaign().await.unwrap();
@@ -135,15 +142,27 @@ async fn all_heartbeats_of_a_member_count(cx: Context) {
 }
 
 async fn a_withheld_candidacy_is_a_stall_and_a_problem(cx: Context) {
-    let (heartbeat, standby) = (heartbeat(&cx), cx.node("standby").await);
+    let (heartbeat, standby) = (heartbeat(&cx), brisk(&cx, "standby").connect().await.in_time());
     let _attached = standby.election("timers").unwrap().heartbeat(&heartbeat);
     withhold_and_resume(&cx, &standby, &heartbeat, "election").await;
 }
 
 async fn a_withheld_session_is_a_stall_and_a_problem(cx: Context) {
     let heartbeat = heartbeat(&cx);
-    let standby = cx.builder("standby").heartbeat(heartbeat.clone()).connect().await.unwrap();
+    let standby = cx.builder("standby").heartbeat(heartbeat.clone()).connect().await.in_time();
     withhold_and_resume(&cx, &standby, &heartbeat, "session").await;
+}
+
+async fn a_leader_that_withholds_its_session_is_named_in_the_problem(cx: Context) {
+    let (heartbeat, operator) = (heartbeat(&cx), cx.node("operator").await);
+    let feeding = feed(&cx, &heartbeat);
+    let node = cx.builder("hung").heartbeat(heartbeat.clone()).connect().await.in_time();
+    let _hung = node.election("timers").unwrap().campaign().await.unwrap();
+    drop(feeding);
+    let names_it =
+        |(_, text): (Cause, String)| text.contains("hung does not campaign, because its heartbeat");
+    cx.until("the problem names the cause", 20, async || problem(&operator).await.is_some_and(names_it))
+        .await;
 }
 
 /// The standby stops feeding `heartbeat`, and the leader then resigns in good order.

@@ -28,6 +28,7 @@ crate::case::cases! {
     a_higher_number_admits_a_waiter_and_a_lower_one_takes_no_permit_away { guarantee: "G389" }
     a_number_that_was_set_overrides_those_of_the_callers { guarantee: "G389" }
     a_waiter_that_can_no_longer_fit_fails { guarantee: "G389" }
+    operators_see_all_holders_after_a_reset { guarantee: "G389" }
     a_try_sees_a_higher_number_although_its_own_node_is_full { guarantee: "G389" }
     only_a_semaphore_gets_a_valid_number { guarantee: "G389" }
     a_node_with_another_number_fails_no_other { guarantee: "G148" }
@@ -233,6 +234,29 @@ async fn a_number_that_was_set_overrides_those_of_the_callers(cx: Context) {
     refused(small.acquire_many(4).await, ErrorKind::InvalidInput);
     let _all = cx.within("the callers' number applies again", 20, large.acquire_many(16)).await.unwrap();
     refused(small.acquire().await, ErrorKind::TypeMismatch);
+}
+
+async fn operators_see_all_holders_after_a_reset(cx: Context) {
+    let (first, second) = (cx.node("first").await, cx.node("second").await);
+    let (small, other) = (first.semaphore("runs", 1).unwrap(), second.semaphore("runs", 2).unwrap());
+    set_permits(&first, 3).await;
+    let mut held = Vec::new();
+    for semaphore in [&small, &small, &other] {
+        held.push(cx.within("a caller is served", 20, semaphore.acquire()).await.unwrap());
+    }
+    for _ in 0..2 {
+        assert_eq!(first.steer().reset_permits("runs").await.unwrap(), Answer::Done);
+        let lock = inspect(&second).await;
+        assert_eq!((lock.kind, lock.permits_are_set), (LockKind::Semaphore(1), false));
+        assert_eq!((lock.holders.len(), lock.waiters.len()), (3, 0));
+    }
+    for guard in held {
+        guard.release().await.unwrap();
+    }
+    queued(&cx, &*cx.session().await, "runs", 0).await;
+    assert_eq!(first.inspect().lock("runs").await.unwrap().found, None);
+    let _only = cx.within("the callers' number applies again", 20, small.acquire()).await.unwrap();
+    assert!(small.try_acquire().await.unwrap().is_none());
 }
 
 async fn a_waiter_that_can_no_longer_fit_fails(cx: Context) {
