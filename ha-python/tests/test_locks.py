@@ -225,5 +225,5 @@ def test_a_timeout_names_its_cause(local):
         return str(raised.value)
 
     with one.mutex("deploy"):
-        until(lambda: "it is held by this process" in cause_at(one))
+        until(lambda: "0.2 s; it is held by this process" in cause_at(one))
         until(lambda: "inspect the lock" in cause_at(other))

@@ -70,7 +70,10 @@ class Lock(Acquirable[G, M], Generic[G, M]):
         try:
             return await self._call(self._lock.acquire_timeout(span(timeout)), timeout + _LATE)
         except Timeout as error:
-            raise Timeout(f"{self._timed_out(timeout)}; {error}") from None
+            cause = str(error).partition("timed out, ")[2]
+            if not cause:
+                raise self._timed_out(timeout) from None
+            raise Timeout(f"{self._timed_out(timeout)}; {cause}") from None
 
     async def _acquire_for_block(self) -> G:
         return await self._acquire(self._timeout)

@@ -111,7 +111,7 @@ impl Command {
             }
             Self::Undrain { machine } => steering.undrain(&machine).await?,
             Self::Permits { semaphore, number: Some(number), .. } => {
-                steering.set_permits(&semaphore, number).await?
+                set_permits(operator, &semaphore, number).await?
             }
             Self::Permits { semaphore, number: None, .. } => steering.reset_permits(&semaphore).await?,
             Self::End { machine, .. } => end(operator, &machine).await?,
@@ -123,6 +123,20 @@ impl Command {
 fn permits(text: &str) -> std::result::Result<u32, String> {
     let number = text.trim().parse().ok().filter(|number| (1..=Semaphore::MAX_PERMITS).contains(number));
     number.ok_or_else(|| format!("a semaphore has 1 to {} permits", Semaphore::MAX_PERMITS))
+}
+
+/// A number can be set before the first use, so a name without users only gives a warning.
+async fn set_permits(operator: &Operator, semaphore: &str, number: u32) -> Result<Answer> {
+    let before = operator.settings.read(operator.node.inspect().lock(semaphore)).await;
+    let answer = operator.node.steer().set_permits(semaphore, number).await?;
+    if before.is_ok_and(|report| {
+        report.found.is_none_or(|lock| lock.holders.is_empty() && lock.waiters.is_empty())
+    }) {
+        tracing::warn!(
+            "no node holds or waits for {semaphore:?} now; if the name is wrong, undo this with --reset"
+        );
+    }
+    Ok(answer)
 }
 
 async fn transfer(

@@ -21,7 +21,9 @@ fn the_permits_of_a_semaphore_change_while_it_is_in_use(site: &Site) {
     assert!(status.contains("is set to 1") && status.matches("holds").count() == 2, "{status}");
     site.fails("hactl permits runs 0", 2, "1 to 1000000 permits");
     site.ok("hactl permits runs --reset");
-    assert!(!site.ok("hactl status locks").contains("is set to"));
+    let status = site.ok("hactl status locks");
+    assert!(!status.contains("is set to") && status.matches("holds").count() == 2, "{status}");
+    site.fails("hactl permits rusn 2", 0, "no node holds or waits for \"rusn\"");
 }
 
 fn a_wait_that_ends_early_in_an_outage_blames_no_holder(site: &Site) {
