@@ -132,7 +132,8 @@ impl Membership {
     }
 
     /// Shows the member as not ready while `heartbeat` is not fed, even if its profile is ready. It
-    /// stays a member. Several heartbeats all count. For a health check that is a closure, use [`Heartbeat::checked`].
+    /// stays a member. Several heartbeats all count. For a health check that is a closure, use
+    /// [`Heartbeat::checked`].
     ///
     /// The heartbeat's limit starts at this call. So a service that is not healthy yet should join
     /// with [`Profile::ready`] set to false.

@@ -72,6 +72,20 @@ fn both_write_histories(site: &Site, while_a_leads: impl FnOnce()) {
     assert_eq!(site.json("work-set redrive w --reason '* (exit code 75)'")["redriven"], 1);
 }
 
+/// `a` runs the release, which keeps its own number. `b` and the operator run the current build.
+pub(crate) fn a_released_node_keeps_its_permits_beside_a_number_that_was_set(site: &Site) {
+    let hold = |node: &str| {
+        site.start(node, &format!("hactl run --permit runs=1 -- sh -c 'echo {node} >>ran; exec sleep 600'"))
+    };
+    let _first = hold("a");
+    site.wait_for_text("ran", "a");
+    site.ok("hactl permits runs 2");
+    let _second = hold("b");
+    site.wait_for_text("ran", "b");
+    let try_on = |node: &str| site.start(node, "hactl run --permit runs=1 --try -- true").code(site);
+    assert!(["a", "b"].into_iter().all(|node| try_on(node) != 0), "unsafe: a third holder");
+}
+
 pub(crate) fn each_release_counts_the_uses_of_the_other(site: &Site) {
     let acquire = |node: &str, timeout: &str| {
         site.start(node, &format!("hactl rate acquire mails 4/1h --timeout {timeout}")).code(site)

@@ -33,6 +33,7 @@ use crate::short_programs::a_node_that_zookeeper_has_forgotten_returns;
 use crate::site::{ALL_AND_POSTGRES, Half, Site, Store};
 use crate::two_releases::{
     a_leader_stays_while_the_other_release_arrives, a_released_node_is_named_and_harms_no_history,
+    a_released_node_keeps_its_permits_beside_a_number_that_was_set,
     a_released_node_reports_and_harms_no_history, workers_of_both_keep_the_limits_and_the_headers,
 };
 
@@ -120,6 +121,7 @@ pub(crate) fn trials() -> Vec<Trial> {
     };
     for store in ALL_AND_POSTGRES.iter().filter(|_| !is_2ca5d23) {
         add("names", *store, Half::Odd, a_service_converts_to_names_host_by_host);
+        add("permits", *store, Half::Odd, a_released_node_keeps_its_permits_beside_a_number_that_was_set);
     }
     for store in ALL_AND_POSTGRES.iter().filter(|store| !is_2ca5d23 || **store != Store::Postgres) {
         add("move", *store, Half::Odd, a_move_wins_a_race_against_starting_processes);

@@ -76,7 +76,8 @@ fn a_mirror_that_lags_admits_no_entry_beside_one_that_it_has_not_seen() {
 fn a_waiter_whose_entry_was_deleted_queues_again() {
     let mut scene = full();
     let own = scene.store.entries().max_by_key(|entry| entry.created()).unwrap().stamp().clone();
-    let (operator, now) = (scene.store.open(scene.now), scene.now);
+    let operator = scene.store.open(scene.now);
+    let now = scene.now;
     assert!(scene.store.commit(&operator, &crate::spi::Txn::new().delete(own), now).is_ok());
     scene.settle();
     assert_eq!(scene.owned(), PERMITS as usize + 1);

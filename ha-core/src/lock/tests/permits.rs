@@ -30,7 +30,8 @@ fn watched_in_queue<const N: u32>(scene: &Scene<Shared<N>>, at: usize) -> Vec<&W
 fn set_permits(scene: &mut Three, permits: u32) {
     let value = PermitsRecord { permits: Some(permits), held_up_to: None }.encode();
     let txn = Txn::new().create(permits_key(&Name::parse("l").unwrap()), value);
-    let (operator, now) = (scene.store.open(scene.now), scene.now);
+    let operator = scene.store.open(scene.now);
+    let now = scene.now;
     assert!(scene.store.commit(&operator, &txn, now).unwrap().is_committed());
 }
 

@@ -424,7 +424,10 @@ async fn a_watch_that_keeps_order_shows_no_entry_before_an_older_one(cx: Context
     });
     cx.within("the watch shows all entries", 50, sees_all).await;
     let all = mirror.entries();
-    for view in views.iter().filter(|_| keeps_order) {
+    if !keeps_order {
+        views.clear();
+    }
+    for view in &views {
         let youngest = view.iter().map(|entry| entry.created()).max();
         let older = all.iter().filter(|entry| Some(entry.created()) <= youngest).count();
         assert_eq!(view.len(), older, "a view lacks an entry that is older than one that it shows");

@@ -33,7 +33,9 @@ fn limit(cx: &Context) -> Duration {
 
 /// Feeds `heartbeat` until the result is dropped.
 fn feed(cx: &Context, heartbeat: &Heartbeat) -> JoinSet<()> {
-    let (heartbeat, every, mut task) = (heartbeat.clone(), limit(cx) / 20, JoinSet::new());
+    let heartbeat = heartbeat.clone();
+    let every = limit(cx) / 20;
+    let mut task = JoinSet::new();
     task.spawn(async move {
         loop {
             heartbeat.feed();
@@ -59,8 +61,10 @@ async fn problem(node: &Coordinator) -> Option<(Cause, String)> {
 }
 
 async fn a_standby_that_feeds_nothing_replaces_a_leader_that_hangs(cx: Context) {
-    let (first, second) = (cx.node("first").await, cx.node("second").await);
-    let (of_leader, of_standby) = (heartbeat(&cx), heartbeat(&cx));
+    let first = cx.node("first").await;
+    let second = cx.node("second").await;
+    let of_leader = heartbeat(&cx);
+    let of_standby = heartbeat(&cx);
     let feeding = feed(&cx, &of_leader);
     let leading = first.election("timers").unwrap().term_heartbeat(&of_leader).campaign().await.unwrap();
     let standby = stand(&cx, &second, second.election("timers").unwrap().term_heartbeat(&of_standby)).await;
@@ -90,7 +94,8 @@ async fn a_node_campaigns_again_once_its_hung_work_has_ended(cx: Context) {
 }
 
 async fn a_leader_that_hangs_in_a_hand_over_is_replaced(cx: Context) {
-    let (first, second) = (cx.node("first").await, cx.node("second").await);
+    let first = cx.node("first").await;
+    let second = cx.node("second").await;
     let heartbeat = heartbeat(&cx);
     let feeding = feed(&cx, &heartbeat);
     let hung = first.election("timers").unwrap().term_heartbeat(&heartbeat).campaign().await.unwrap();
@@ -102,7 +107,8 @@ async fn a_leader_that_hangs_in_a_hand_over_is_replaced(cx: Context) {
 
 async fn all_heartbeats_of_an_election_count(cx: Context) {
     let node = cx.node("node").await;
-    let (main_loop, database) = (heartbeat(&cx), heartbeat(&cx));
+    let main_loop = heartbeat(&cx);
+    let database = heartbeat(&cx);
     let election = node.election("timers").unwrap().heartbeat(&main_loop).heartbeat(&database);
     tokio::time::sleep(limit(&cx) * 3 / 2).await;
     let _one = feed(&cx, &database);
@@ -113,7 +119,8 @@ async fn all_heartbeats_of_an_election_count(cx: Context) {
 
 async fn a_dropped_heartbeat_expires_until_another_replaces_it(cx: Context) {
     let node = cx.node("node").await;
-    let (kept, dropped) = (heartbeat(&cx), heartbeat(&cx));
+    let kept = heartbeat(&cx);
+    let dropped = heartbeat(&cx);
     let _feeding = feed(&cx, &kept);
     let election = node.election("timers").unwrap().heartbeat(&dropped).heartbeat(&kept);
     drop(dropped);
@@ -130,7 +137,8 @@ async fn all_heartbeats_of_a_member_count(cx: Context) {
     let node = cx.node("node").await;
     let membership = node.group("workers").unwrap().join(Profile::new()).await.unwrap();
     let is_ready = async || node.inspect().group("workers").await.unwrap().found.unwrap().members[0].ready;
-    let (main_loop, database) = (heartbeat(&cx), heartbeat(&cx));
+    let main_loop = heartbeat(&cx);
+    let database = heartbeat(&cx);
     membership.ready_while(&main_loop);
     membership.ready_while(&database);
     cx.until("the member is not ready", 20, async || !is_ready().await).await;
@@ -142,7 +150,8 @@ async fn all_heartbeats_of_a_member_count(cx: Context) {
 }
 
 async fn a_withheld_candidacy_is_a_stall_and_a_problem(cx: Context) {
-    let (heartbeat, standby) = (heartbeat(&cx), brisk(&cx, "standby").connect().await.in_time());
+    let heartbeat = heartbeat(&cx);
+    let standby = brisk(&cx, "standby").connect().await.in_time();
     let _attached = standby.election("timers").unwrap().heartbeat(&heartbeat);
     withhold_and_resume(&cx, &standby, &heartbeat, "election").await;
 }
@@ -154,7 +163,8 @@ async fn a_withheld_session_is_a_stall_and_a_problem(cx: Context) {
 }
 
 async fn a_leader_that_withholds_its_session_is_named_in_the_problem(cx: Context) {
-    let (heartbeat, operator) = (heartbeat(&cx), cx.node("operator").await);
+    let heartbeat = heartbeat(&cx);
+    let operator = cx.node("operator").await;
     let feeding = feed(&cx, &heartbeat);
     let node = cx.builder("hung").heartbeat(heartbeat.clone()).connect().await.in_time();
     let _hung = node.election("timers").unwrap().campaign().await.unwrap();

@@ -58,7 +58,9 @@ async fn give_up<T>(call: JoinHandle<T>) {
 }
 
 async fn a_node_keeps_its_place_for_a_call_with_another_note(cx: Context) {
-    let (holder, busy, later) = (cx.node("holder").await, cx.node("busy").await, cx.node("later").await);
+    let holder = cx.node("holder").await;
+    let busy = cx.node("busy").await;
+    let later = cx.node("later").await;
     let judge = cx.session().await;
     let acquire = |node: &Coordinator, note: &str| {
         let mutex = node.mutex("runs").unwrap().note(note).unwrap();
@@ -87,7 +89,9 @@ async fn a_node_keeps_its_place_for_a_call_with_another_note(cx: Context) {
 }
 
 async fn a_node_keeps_its_place_for_a_call_with_fewer_permits(cx: Context) {
-    let (holder, busy, later) = (cx.node("holder").await, cx.node("busy").await, cx.node("later").await);
+    let holder = cx.node("holder").await;
+    let busy = cx.node("busy").await;
+    let later = cx.node("later").await;
     let judge = cx.session().await;
     let acquire = |node: &Coordinator, weight| {
         let semaphore = node.semaphore("runs", 3).unwrap();
@@ -108,10 +112,13 @@ async fn a_node_keeps_its_place_for_a_call_with_fewer_permits(cx: Context) {
 }
 
 async fn a_reader_that_inherits_the_place_of_a_writer_reads_beside_others(cx: Context) {
-    let (holder, busy) = (cx.node("holder").await, cx.node("busy").await);
-    let (there, here) = (holder.rw_lock("runs").unwrap(), busy.rw_lock("runs").unwrap());
+    let holder = cx.node("holder").await;
+    let busy = cx.node("busy").await;
+    let there = holder.rw_lock("runs").unwrap();
+    let here = busy.rw_lock("runs").unwrap();
     let _reading = there.read().await.unwrap();
-    let (writer, reader) = (here.clone(), here);
+    let writer = here.clone();
+    let reader = here;
     let first = begin(async move { writer.write().await.unwrap() }).await;
     queued(&cx, &*cx.session().await, "runs", 2).await;
     let second = begin(async move { reader.read().await.unwrap() }).await;
@@ -121,7 +128,9 @@ async fn a_reader_that_inherits_the_place_of_a_writer_reads_beside_others(cx: Co
 }
 
 async fn a_call_for_more_permits_queues_again(cx: Context) {
-    let (holder, busy, later) = (cx.node("holder").await, cx.node("busy").await, cx.node("later").await);
+    let holder = cx.node("holder").await;
+    let busy = cx.node("busy").await;
+    let later = cx.node("later").await;
     let judge = cx.session().await;
     let acquire = |node: &Coordinator, weight| {
         let semaphore = node.semaphore("runs", 3).unwrap();
@@ -145,9 +154,11 @@ async fn one_of_many_nodes_that_poll_gets_a_free_lock(cx: Context) {
     const NODES: u32 = 10;
     let holder = cx.node("holder").await;
     let held = holder.mutex("runs").unwrap().acquire().await.unwrap();
-    let (refusals, mut pollers) = (Arc::new(AtomicU32::new(0)), JoinSet::new());
+    let refusals = Arc::new(AtomicU32::new(0));
+    let mut pollers = JoinSet::new();
     for at in 0..NODES {
-        let (node, refusals) = (cx.node(&format!("node-{at}")).await, Arc::clone(&refusals));
+        let node = cx.node(&format!("node-{at}")).await;
+        let refusals = Arc::clone(&refusals);
         let mutex = node.mutex("runs").unwrap();
         assert!(mutex.try_acquire().await.unwrap().is_none());
         pollers.spawn(async move {
@@ -172,7 +183,8 @@ async fn one_of_many_nodes_that_poll_gets_a_free_lock(cx: Context) {
 }
 
 async fn a_node_that_polls_a_held_lock_writes_nothing(cx: Context) {
-    let (holder, (node, counts)) = (cx.node("holder").await, counted_node(&cx, "node").await);
+    let holder = cx.node("holder").await;
+    let (node, counts) = counted_node(&cx, "node").await;
     let held = holder.semaphore("runs", 1).unwrap().acquire().await.unwrap();
     let semaphore = node.semaphore("runs", 1).unwrap();
     assert!(semaphore.try_acquire().await.unwrap().is_none());
@@ -190,8 +202,11 @@ async fn a_node_that_polls_a_held_lock_writes_nothing(cx: Context) {
 }
 
 async fn a_higher_number_admits_a_waiter_and_a_lower_one_takes_no_permit_away(cx: Context) {
-    let (first, second, operator) = (cx.node("first").await, cx.node("second").await, cx.operator().await);
-    let (here, there) = (first.semaphore("runs", 2).unwrap(), second.semaphore("runs", 2).unwrap());
+    let first = cx.node("first").await;
+    let second = cx.node("second").await;
+    let operator = cx.operator().await;
+    let here = first.semaphore("runs", 2).unwrap();
+    let there = second.semaphore("runs", 2).unwrap();
     let mut held = vec![here.acquire().await.unwrap(), here.acquire().await.unwrap()];
     let acquire = || {
         let there = there.clone();
@@ -217,8 +232,10 @@ async fn a_higher_number_admits_a_waiter_and_a_lower_one_takes_no_permit_away(cx
 }
 
 async fn a_number_that_was_set_overrides_those_of_the_callers(cx: Context) {
-    let (first, second) = (cx.node("first").await, cx.node("second").await);
-    let (small, large) = (first.semaphore("runs", 2).unwrap(), second.semaphore("runs", 16).unwrap());
+    let first = cx.node("first").await;
+    let second = cx.node("second").await;
+    let small = first.semaphore("runs", 2).unwrap();
+    let large = second.semaphore("runs", 16).unwrap();
     set_permits(&first, 5).await;
     assert_eq!(inspect(&second).await.kind, LockKind::Semaphore(5), "an unused semaphore must show it too");
     let four = cx.within("a caller gets more than its own number", 20, small.acquire_many(4)).await.unwrap();
@@ -232,13 +249,17 @@ async fn a_number_that_was_set_overrides_those_of_the_callers(cx: Context) {
     }
     assert_eq!(first.inspect().lock("runs").await.unwrap().found, None);
     refused(small.acquire_many(4).await, ErrorKind::InvalidInput);
+    // That call has queued, because its node still knew the larger number.
+    queued(&cx, &*cx.session().await, "runs", 0).await;
     let _all = cx.within("the callers' number applies again", 20, large.acquire_many(16)).await.unwrap();
     refused(small.acquire().await, ErrorKind::TypeMismatch);
 }
 
 async fn operators_see_all_holders_after_a_reset(cx: Context) {
-    let (first, second) = (cx.node("first").await, cx.node("second").await);
-    let (small, other) = (first.semaphore("runs", 1).unwrap(), second.semaphore("runs", 2).unwrap());
+    let first = cx.node("first").await;
+    let second = cx.node("second").await;
+    let small = first.semaphore("runs", 1).unwrap();
+    let other = second.semaphore("runs", 2).unwrap();
     set_permits(&first, 3).await;
     let mut held = Vec::new();
     for semaphore in [&small, &small, &other] {
@@ -260,13 +281,15 @@ async fn operators_see_all_holders_after_a_reset(cx: Context) {
 }
 
 async fn a_waiter_that_can_no_longer_fit_fails(cx: Context) {
-    let (first, second) = (cx.node("first").await, cx.node("second").await);
+    let first = cx.node("first").await;
+    let second = cx.node("second").await;
     let held = first.semaphore("runs", 4).unwrap().acquire_many(4).await.unwrap();
     let acquire = |weight| {
         let semaphore = second.semaphore("runs", 4).unwrap();
         begin(async move { semaphore.acquire_many(weight).await })
     };
-    let (large, small) = (acquire(3).await, acquire(2).await);
+    let large = acquire(3).await;
+    let small = acquire(2).await;
     queued(&cx, &*cx.session().await, "runs", 2).await;
     set_permits(&first, 2).await;
     let error = refused(cx.within("the large call fails", 20, large).await.unwrap(), ErrorKind::InvalidInput);
@@ -277,7 +300,8 @@ async fn a_waiter_that_can_no_longer_fit_fails(cx: Context) {
 }
 
 async fn a_try_sees_a_higher_number_although_its_own_node_is_full(cx: Context) {
-    let (node, operator) = (cx.node("node").await, cx.operator().await);
+    let node = cx.node("node").await;
+    let operator = cx.operator().await;
     let semaphore = node.semaphore("runs", 1).unwrap();
     let _first = semaphore.acquire().await.unwrap();
     assert!(semaphore.try_acquire().await.unwrap().is_none());
@@ -296,7 +320,9 @@ async fn only_a_semaphore_gets_a_valid_number(cx: Context) {
 }
 
 async fn a_node_with_another_number_fails_no_other(cx: Context) {
-    let (old, other, new) = (cx.node("old").await, cx.node("other").await, cx.node("new").await);
+    let old = cx.node("old").await;
+    let other = cx.node("other").await;
+    let new = cx.node("new").await;
     let _long = old.semaphore("runs", 8).unwrap().acquire().await.unwrap();
     let unchanged = other.semaphore("runs", 8).unwrap();
     for number in 9..20 {
@@ -311,11 +337,14 @@ async fn a_node_with_another_number_fails_no_other(cx: Context) {
 
 async fn a_crowd_of_callers_never_exceeds_many_permits(cx: Context) {
     const PERMITS: u32 = 24;
-    let (shares, mut nodes, mut tasks) = (Arc::new(Shares::new(PERMITS.into())), Vec::new(), JoinSet::new());
+    let shares = Arc::new(Shares::new(PERMITS.into()));
+    let mut nodes = Vec::new();
+    let mut tasks = JoinSet::new();
     for at in 0..3 {
         let node = cx.node(&format!("node-{at}")).await;
         for caller in 0..16 {
-            let (semaphore, shares) = (node.semaphore("runs", PERMITS).unwrap(), Arc::clone(&shares));
+            let semaphore = node.semaphore("runs", PERMITS).unwrap();
+            let shares = Arc::clone(&shares);
             tasks.spawn(async move {
                 for round in 0..4 {
                     let guard = semaphore.acquire().await.unwrap();
@@ -333,8 +362,10 @@ async fn a_crowd_of_callers_never_exceeds_many_permits(cx: Context) {
 }
 
 async fn a_timeout_blames_a_holder_only_if_there_is_one(cx: Context) {
-    let (first, second) = (cx.node("first").await, cx.node("second").await);
-    let (here, there) = (first.mutex("runs").unwrap(), second.mutex("runs").unwrap());
+    let first = cx.node("first").await;
+    let second = cx.node("second").await;
+    let here = first.mutex("runs").unwrap();
+    let there = second.mutex("runs").unwrap();
     let cause = |answer| refused(answer, ErrorKind::Timeout).to_string();
     let text = cause(here.acquire_timeout(Duration::ZERO).await);
     assert!(text.contains("may be free") && !text.contains("it is held"), "{text}");

@@ -131,6 +131,10 @@ async fn work(id: usize, semaphore: Semaphore, cluster: Arc<Cluster>, dead: Arc<
         if !gone() {
             cluster.shares.enter(&guard, 1);
             tokio::time::sleep(Duration::from_millis(1)).await;
+            // On a slow store, such short executions need not overlap by themselves.
+            while cluster.shares.busiest() < u64::from(THRESHOLD) {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
         }
         if gone() {
             // A dead process releases nothing. Only the clock ends its grant.

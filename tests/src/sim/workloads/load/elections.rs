@@ -51,7 +51,8 @@ impl Node {
     /// The second task keeps campaigning while the work of the first one hangs.
     async fn lead_in_two_tasks(&self) -> Result<(), Error> {
         let coordinator = self.cluster.connect(&self.process).await;
-        let (node, second) = (self.clone(), coordinator.clone());
+        let node = self.clone();
+        let second = coordinator.clone();
         self.cluster.spawn(&self.process, async move { node.report(node.lead(&second).await) });
         self.lead(&coordinator).await
     }

@@ -92,7 +92,8 @@ impl Node {
     /// Makes a call ten times a second. Each waits for three rounds of the others.
     async fn keep_a_backlog(&self, lock: Lock) {
         while self.goes_on() {
-            let (node, call) = (self.clone(), self.draw_call(lock, Some(Duration::from_millis(1_500))));
+            let node = self.clone();
+            let call = self.draw_call(lock, Some(Duration::from_millis(1_500)));
             self.cluster.spawn(&self.process, async move { node.wait_and_hold(&call, 100).await });
             pause(&self.cluster, 50, 150).await;
         }

@@ -95,8 +95,10 @@ impl Load {
 
     pub(crate) fn shape(&self, plan: &mut Plan) {
         use FaultKind::{Crash, Cut, Forget, Freeze, Restart, Suspend};
-        (plan.safety, plan.liveness) = (Duration::from_secs(12), Duration::from_secs(3));
-        (plan.leave_one_broken, plan.uses_old_primary) = (false, false);
+        plan.safety = Duration::from_secs(12);
+        plan.liveness = Duration::from_secs(3);
+        plan.leave_one_broken = false;
+        plan.uses_old_primary = false;
         // The other faults take a grant from a holder that cannot know it.
         plan.faults.retain(|(fault, _)| [Cut, Freeze, Suspend, Crash, Restart, Forget].contains(fault));
         if !self.has_faults {
@@ -126,7 +128,8 @@ impl Load {
     }
 
     pub(crate) fn run(self: &Arc<Self>, cluster: &Arc<Cluster>) {
-        let (load, watched) = (Arc::clone(self), Arc::clone(cluster));
+        let load = Arc::clone(self);
+        let watched = Arc::clone(cluster);
         let sampling = async move {
             while watched.goes_on(watched.recorder.start()) {
                 load.referee().sample(&watched);

@@ -129,7 +129,8 @@ impl Referee {
         self.grants += 1;
         self.idle_since = None;
         self.held.push(Held { process: process.clone(), grant, weight });
-        let (used, room) = (self.used(cluster), self.room.recent(now).max().unwrap_or(0));
+        let used = self.used(cluster);
+        let room = self.room.recent(now).max().unwrap_or(0);
         if used > room {
             self.violation(format!("J1: {used} of {room} are held"));
         }
