@@ -400,6 +400,58 @@ defects! {
     DroppedHeartbeatStays,
     /// A node that withholds its candidacy leaves no mark in the election.
     WithheldInSilence,
+
+    // Sick nodes.
+    /// A worker that fails everything claims as fast as it can.
+    SickWorkerTakesAll,
+    /// A worker that fails everything is held back even if all others fail too.
+    AllWorkersHeldBack,
+    /// A worker that is held back never claims again.
+    WorkerNeverTried,
+    /// A worker that has failed an item races the others for its retry.
+    SickWorkerWinsRetries,
+    /// A tracker whose polls fail keeps asking for its share of the kept items.
+    SickTrackerLacksItems,
+    /// A member on which all work fails keeps its share of the partitions.
+    SickMemberKeepsShare,
+    /// Such a member loses its partitions even if no other member can run them.
+    AllMembersHeldBack,
+    /// A member that is held back never gets a partition again.
+    MemberNeverTried,
+    /// A node whose runs of a job fail gets as many as the others.
+    SickNodeKeepsItsRuns,
+    /// Work that outlives its grant keeps any name with the same number from starting.
+    HungWorkBarsItsNumber,
+    /// The planner counts on the place of a partition that does not stop.
+    HungWorkHasRoom,
+    /// An evicted node joins again only after its work has ended.
+    EvictedNodeStaysOut,
+    /// The work of a removed name is told that it moves.
+    RemovalUntold,
+
+    // Records that wear out.
+    /// A record keeps a set for each token.
+    TokensPileUp,
+    /// A member takes a paged token for a new grant.
+    PagedTokenForgotten,
+    /// A step enlarges a record beyond the store's limit.
+    FullRecordStopsAll,
+
+    // Problems.
+    /// A partition that is idle at one instant is a problem.
+    OneLookSuffices,
+    /// A revocation that never ends is no problem.
+    OverdueRevocationIsWell,
+    /// An election whose leaders all fail at once is well between two of them.
+    FailingLeadersAreWell,
+    /// Work that fails on one node is no problem.
+    FailingWorkIsWell,
+
+    // The write budget.
+    /// A step of an assignor waits for the budget like any commit.
+    PartitionsWaitForBudget,
+    /// The first writes of new sessions keep all other commits waiting.
+    NewcomersStarveOthers,
 }
 
 #[cfg(feature = "zoo")]

@@ -154,6 +154,8 @@ pub(crate) enum Content {
     JobHistory,
     Plan,
     Assigned,
+    /// The tokens of partitions. A copy has none of them.
+    Tokens,
     Numbers,
     Rate,
 }

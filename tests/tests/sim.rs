@@ -35,6 +35,7 @@ the_first_seeds_pass! {
     named_partitions_keep_their_invariants: Names,
     moves_keep_their_invariants: Move,
     a_busy_node_keeps_its_place: Load,
+    a_sick_node_harms_no_other: Sick,
 }
 
 #[test]

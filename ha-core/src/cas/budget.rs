@@ -7,14 +7,12 @@
 //!
 //! Swaps that lose a race count too: etcd logs each of them, and keeps that log in memory.
 //!
-//! A commit waits while the debt exceeds the burst. A [take-over](is_take_over) may overdraw the budget
-//! by the size of a full state, so busy writers do not delay the election of a leader. The first writes
-//! of a session may too, unless they add data, so that an operator can still delete it.
+//! A commit waits while the debt exceeds the burst. Some may overdraw the budget, by their [`Rank`].
 
 use std::time::Duration;
 
 use super::CasSettings;
-use super::layout::is_bookkeeping;
+use super::layout::{is_bookkeeping, is_of_node, is_plan};
 use super::replica::Snapshot;
 use super::state::{State, overhead};
 use crate::defects::{Bug, planted};
@@ -34,6 +32,18 @@ const MODEST_BYTES: usize = 4_096;
 
 /// A session that owns no more than this can use the last reserve: enough to connect and to delete.
 const OPERATOR_BYTES: usize = 1_024;
+
+/// By how many halves of a full state a write may overdraw the budget. Writes of a lower rank cannot delay it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Rank {
+    Ordinary = 0,
+    /// A [take-over](is_take_over), or the first writes of a session unless they add data. So an operator
+    /// can still delete. Beside a loop of short programs, a write that has waited gets this rank too, or
+    /// they would starve it.
+    Preferred = 1,
+    /// A [failover](is_failover).
+    Failover = 2,
+}
 
 /// What a transaction needs room for. Each purpose has a higher limit than the one before.
 ///
@@ -112,22 +122,17 @@ impl CasSettings {
     ///
     /// What passes the overdraft is forgiven, or a new process would time out while it waits.
     pub(super) fn add_unpaced(&self, debt: u64, bytes: usize) -> u64 {
-        debt.saturating_add(bytes as u64).min(self.overdraft()).max(debt)
+        debt.saturating_add(bytes as u64).min(self.debt_max(Rank::Preferred)).max(debt)
     }
 
-    /// How long a write has to wait for the budget.
-    pub(super) fn wait(&self, base: &Snapshot, now: Instant) -> Duration {
-        self.time_for(self.debt(base, now).saturating_sub(self.write_burst))
+    /// How long a write of this `rank` has to wait for the budget.
+    pub(super) fn wait(&self, rank: Rank, base: &Snapshot, now: Instant) -> Duration {
+        self.time_for(self.debt(base, now).saturating_sub(self.debt_max(rank)))
     }
 
-    /// How long a take-over has to wait. Only other take-overs can cause that.
-    pub(super) fn wait_of_take_over(&self, base: &Snapshot, now: Instant) -> Duration {
-        self.time_for(self.debt(base, now).saturating_sub(self.overdraft()))
-    }
-
-    /// The debt up to which a take-over is sent.
-    fn overdraft(&self) -> u64 {
-        self.write_burst.saturating_add((self.bytes_max + METADATA_BYTES) as u64)
+    /// The debt up to which a write of this `rank` is sent.
+    fn debt_max(&self, rank: Rank) -> u64 {
+        self.write_burst.saturating_add(rank as u64 * (self.bytes_max + METADATA_BYTES) as u64 / 2)
     }
 
     /// The time in which the rate pays for `bytes`.
@@ -195,6 +200,15 @@ pub(super) fn is_take_over(txn: &Txn) -> bool {
     let takes_name =
         |it: &Operation| matches!(it, Operation::Create { owned: true, naming: Naming::Reusable, .. });
     txn.operations().iter().any(takes_name)
+}
+
+/// Whether `txn` may let the work of a dead node go on: it takes a leadership, a slot or a membership,
+/// or it assigns partitions.
+pub(super) fn is_failover(txn: &Txn) -> bool {
+    txn.operations().iter().any(|operation| match operation {
+        Operation::Create { owned: true, naming: Naming::Reusable, key, .. } => !is_of_node(key),
+        other => is_plan(other.key()) && !planted(Bug::PartitionsWaitForBudget),
+    })
 }
 
 /// By how many bytes `operations` grow the state, at most.

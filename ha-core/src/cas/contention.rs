@@ -8,7 +8,7 @@
 //! * Sessions that wait to join see each other's leases, so they can take turns. They go first, because
 //!   `connect` has a timeout.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
@@ -33,6 +33,10 @@ const WINDOW_MAX: Duration = Duration::from_secs(15);
 /// The pauses end once a session has lost no race for this time and one window.
 const CALM: Duration = Duration::from_secs(1);
 
+/// Sessions that end at so many different times within [`TURNOVER_TIME`] are short programs in a loop.
+const TURNOVER: usize = 3;
+const TURNOVER_TIME: Duration = Duration::from_secs(60);
+
 /// Who waits for a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Urgency {
@@ -47,6 +51,8 @@ pub(super) struct Contention {
     writers: BTreeMap<SessionId, Instant>,
     /// The sessions that have a lease, and are not in the state yet.
     joining: Vec<SessionId>,
+    /// The latest times at which sessions were seen to end.
+    ends: VecDeque<Instant>,
     /// The latest revision, and when it was seen.
     latest: Option<(u64, Instant)>,
     /// How many races this session has lost in a row.
@@ -69,6 +75,15 @@ impl Contention {
         self.writers.extend(changed.map(|(id, _)| (id.clone(), now)));
         self.joining.retain(|id| !after.sessions.contains_key(id));
         self.latest = Some((after.revision, now));
+        if before.sessions.keys().any(|id| !after.sessions.contains_key(id)) {
+            self.ends.push_front(now);
+            self.ends.truncate(TURNOVER);
+        }
+    }
+
+    /// Whether sessions keep coming and going.
+    pub(super) fn has_turnover(&self, now: Instant) -> bool {
+        self.ends.get(TURNOVER - 1).is_some_and(|ended| now < *ended + TURNOVER_TIME)
     }
 
     pub(super) fn set_joining(&mut self, sessions: Vec<SessionId>) {

@@ -17,6 +17,17 @@ pub(super) fn is_bookkeeping(key: &Key) -> bool {
     key.collection().segments().first().is_some_and(|kind| ["_ha", "job"].contains(&kind.as_str()))
 }
 
+/// Whether `key` is the plan of partitions, which each step of their assignor writes.
+pub(super) fn is_plan(key: &Key) -> bool {
+    let [kind, _, part] = key.collection().segments() else { return false };
+    kind.as_str() == "partition" && part.as_str() == "plan"
+}
+
+/// Whether `key` belongs to the registration of a node, which each new process writes.
+pub(super) fn is_of_node(key: &Key) -> bool {
+    key.collection().segments().first().is_some_and(|kind| kind.as_str() == "_ha")
+}
+
 /// The node that leads each election.
 pub(super) fn leaders(state: &State) -> BTreeMap<String, String> {
     state.tables.entries().filter_map(leader).take(LEADERS_MAX).collect()

@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use tokio_util::sync::CancellationToken;
 
-use super::budget::Purpose;
+use super::budget::{Purpose, Rank};
 use super::client::Client;
 use super::expiry::{Expiry, delete_lease};
 use super::format::{LeaseRecord, millis, wall_ms};
@@ -121,7 +121,7 @@ impl CasSession {
         let Replica { context, client, settings, .. } = &*self.replica;
         self.wait_for_room(request).await?;
         // Processes that restart in a loop keep to the write rate too.
-        client.sleep(settings.wait(&self.replica.latest(), context.now())).await;
+        client.sleep(settings.wait(Rank::Ordinary, &self.replica.latest(), context.now())).await;
         let add = |state: &mut State| {
             let is_new = state.writes_of(context.id()).is_none();
             is_new && state.sessions.insert(context.id().clone(), Row { ttl, writes: 0 }).is_none()

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use super::budget::{Purpose, growth, is_take_over};
+use super::budget::{Purpose, Rank, growth, is_failover, is_take_over};
 use super::contention::Urgency;
 use super::expiry::Expiry;
 use super::replica::{Replica, Snapshot, contended};
@@ -34,12 +34,15 @@ const BATCH_MAX: usize = 256;
 /// could win a race against it.
 const STREAK_MAX: u32 = 8;
 
-/// After so many take-overs in a row have overdrawn the budget, the next one waits like any commit.
-/// Otherwise a node that keeps taking names could use the whole write rate.
+/// After so many writes in a row have needed their rank, the next one has a lower rank. Otherwise a node
+/// that keeps taking names could use the whole write rate.
 const OVERDRAFTS_MAX: u32 = 8;
 
-/// So many first writes of a session count as take-overs, unless they add data.
+/// So many first writes of a session are [preferred](Rank::Preferred), unless they add data.
 const FIRST_WRITES: u64 = 8;
+
+/// So is a write that has waited this long, while short programs keep overdrawing the budget.
+const PATIENCE: Duration = Duration::from_millis(500);
 
 /// How often the log says that commits are refused for their size, or wait for the budget.
 const WARNING_PERIOD: Duration = Duration::from_secs(60);
@@ -75,7 +78,8 @@ impl Queue {
             next: None,
             jobs: Vec::new(),
             streak: 0,
-            overdrafts: 0,
+            overdrafts: Overdrafts::default(),
+            waiting_since: None,
             full: Warning::default(),
             throttled: Warning::default(),
         };
@@ -149,10 +153,18 @@ struct Writer {
     jobs: Vec<Job>,
     /// How many races it has won in a row, each just after the one before.
     streak: u32,
-    /// How many of its writes in a row have overdrawn the budget.
-    overdrafts: u32,
+    overdrafts: Overdrafts,
+    /// Since when it has had to wait for the budget without a write.
+    waiting_since: Option<Instant>,
     full: Warning,
     throttled: Warning,
+}
+
+/// How many writes of a session in a row have needed at least each rank.
+#[derive(Default)]
+struct Overdrafts {
+    preferred: u32,
+    failover: u32,
 }
 
 /// When a warning was last logged.
@@ -177,6 +189,7 @@ struct Plan {
     bytes: usize,
     answers: Vec<Answer>,
     has_take_over: bool,
+    has_failover: bool,
     has_addition: bool,
 }
 
@@ -228,8 +241,11 @@ impl Writer {
         match fate {
             Fate::Applied => {
                 self.answer(plan.answers);
-                let is_overdraft = !replica.settings.wait(&plan.base, sent).is_zero();
-                self.overdrafts = if is_overdraft { self.overdrafts + 1 } else { 0 };
+                let exceeds = |rank| !replica.settings.wait(rank, &plan.base, sent).is_zero();
+                let Overdrafts { preferred, failover } = &mut self.overdrafts;
+                *preferred = if exceeds(Rank::Ordinary) { preferred.saturating_add(1) } else { 0 };
+                *failover = if exceeds(Rank::Preferred) { *failover + 1 } else { 0 };
+                self.waiting_since = None;
                 let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
                 self.streak = if is_back_to_back { self.streak + 1 } else { 0 };
                 if self.streak == STREAK_MAX {
@@ -259,8 +275,15 @@ impl Writer {
         let lineage = self.replica.lineage();
         let next = base.state.clone();
         let bytes = base.bytes;
-        let mut plan =
-            Plan { base, next, bytes, answers: Vec::new(), has_take_over: false, has_addition: false };
+        let mut plan = Plan {
+            base,
+            next,
+            bytes,
+            answers: Vec::new(),
+            has_take_over: false,
+            has_failover: false,
+            has_addition: false,
+        };
         if lineage.hold_until().is_none() {
             plan.next.hold = Duration::ZERO;
         }
@@ -278,22 +301,36 @@ impl Writer {
         Ok(plan)
     }
 
+    fn rank(&self, plan: &Plan) -> Rank {
+        let context = &self.replica.context;
+        let state = &plan.base.state;
+        let is_new = state.writes_of(context.id()).is_some_and(|it| it < FIRST_WRITES);
+        let goes_first = plan.has_take_over || is_new && !plan.has_addition;
+        let now = context.now();
+        let is_overtaken = self.waiting_since.is_some_and(|since| since + PATIENCE <= now)
+            && self.replica.contention().has_turnover(now)
+            && !planted(Bug::NewcomersStarveOthers);
+        if plan.has_failover && self.overdrafts.failover < OVERDRAFTS_MAX {
+            Rank::Failover
+        } else if is_overtaken || goes_first && self.overdrafts.preferred < OVERDRAFTS_MAX {
+            Rank::Preferred
+        } else {
+            Rank::Ordinary
+        }
+    }
+
     /// Returns whether the plan may be sent. If not, it has waited for a while, and the plan is stale.
     async fn wait_for_budget(&mut self, plan: &Plan) -> bool {
         let replica = Arc::clone(&self.replica);
         let settings = &replica.settings;
         let changed = replica.changed();
-        let is_new = plan.base.state.writes_of(replica.context.id()).is_some_and(|it| it < FIRST_WRITES);
-        let goes_first = plan.has_take_over || is_new && !plan.has_addition;
-        let may_overdraw = goes_first && self.overdrafts < OVERDRAFTS_MAX;
-        let wait_after = |base: &Snapshot| {
-            let now = replica.context.now();
-            if may_overdraw { settings.wait_of_take_over(base, now) } else { settings.wait(base, now) }
-        };
+        let rank = self.rank(plan);
+        let wait_after = |base: &Snapshot| settings.wait(rank, base, replica.context.now());
         let wait = wait_after(&plan.base);
         if wait.is_zero() {
             return true;
         }
+        self.waiting_since.get_or_insert(replica.context.now());
         if self.throttled.is_due(replica.context.now()) {
             log::warn!(?wait, "a commit waits: {}", settings.over_budget(COMMIT, plan.bytes).reason());
         }
@@ -302,6 +339,7 @@ impl Writer {
             let window =
                 settings.time_for(plan.bytes as u64).max(replica.contention().window(plan.urgency()));
             let wait = wait + replica.client.jitter(window);
+            let wait = if rank == Rank::Ordinary { wait.min(PATIENCE + window) } else { wait };
             tokio::select! {
                 biased;
                 _ = within(&**replica.context.runtime(), wait.min(settings.timeout), changed) => {}
@@ -335,7 +373,7 @@ impl Writer {
         while self.jobs.len() < BATCH_MAX
             && let Some(job) = self.queue.recv().await
         {
-            let is_take_over = is_take_over(&job.txn);
+            let is_take_over = is_take_over(&job.txn) || is_failover(&job.txn);
             self.jobs.push(job);
             if is_take_over {
                 return;
@@ -449,7 +487,7 @@ impl Plan {
     }
 
     fn urgency(&self) -> Urgency {
-        if self.has_take_over { Urgency::Urgent } else { Urgency::Ordinary }
+        if self.has_take_over || self.has_failover { Urgency::Urgent } else { Urgency::Ordinary }
     }
 
     /// Applies `txn` by the rules of the memory backend, within the size limits.
@@ -471,6 +509,7 @@ impl Plan {
         self.bytes += growth;
         self.has_addition |= purpose == Purpose::Addition;
         self.has_take_over |= is_take_over(txn);
+        self.has_failover |= is_failover(txn);
         let stamps = self.next.apply(replica.context.id(), &operations);
         let contents = self.next.contents(lineage);
         let reads = contents.read_back(txn, &taken);

@@ -95,6 +95,11 @@ pub(crate) trait Driver: Machine + Sized {
         None
     }
 
+    /// Describes the work of the service that should have ended by now, if there is any.
+    fn overdue_work(_: &Self::Callers, _now: Instant) -> Option<String> {
+        None
+    }
+
     /// A commit that tells operators what waits for the session, which a missed heartbeat is about to end.
     fn withholding_mark(_: &Engine<Self>) -> Option<Txn> {
         None
@@ -155,6 +160,7 @@ pub(crate) enum Output<D> {
 }
 
 /// The clocks and the session, as they are when an input arrives.
+#[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
     pub(crate) now: Instant,
     /// The wall clock, as the time since 1970. It decides delays and retention, never ownership.

@@ -333,10 +333,13 @@ impl<D: Driver> Listener for Engine<D> {
         let is_idle = self.cell.try_lock().is_ok_and(|cell| cell.machine.is_idle());
         let trouble = lock(&self.progress).check(now, self.shared.identity().ttl, is_idle);
         let name = self.name.as_str();
-        match trouble {
-            Some(trouble) => Some(trouble.into_stall(self.recipe, name, &self.shared)),
-            None => Some(Stall::of_heartbeat(self.recipe, name, D::withholds(&self.callers)?, &self.shared)),
+        if let Some(trouble) = trouble {
+            return Some(trouble.into_stall(self.recipe, name, &self.shared));
         }
+        if let Some(message) = D::overdue_work(&self.callers, now) {
+            return Some(Stall::of_overdue_work(self.recipe, name, message, &self.shared));
+        }
+        Some(Stall::of_heartbeat(self.recipe, name, D::withholds(&self.callers)?, &self.shared))
     }
 
     fn withholding_mark(&self) -> Option<Txn> {

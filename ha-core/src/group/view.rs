@@ -44,6 +44,12 @@ pub struct Member {
     pub state: String,
     /// The status that an operator has given it.
     pub status: Status,
+    /// The names of partitions that it [can run](super::Profile::can_run); `None` for all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub can_run: Option<BTreeSet<String>>,
+    /// How many partitions it runs [at most](super::Profile::at_most).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_most: Option<u32>,
 }
 
 impl Member {
@@ -60,6 +66,8 @@ impl Member {
             weight: record.weight,
             ready: record.ready,
             state: record.state,
+            can_run: record.can_run,
+            at_most: record.at_most,
             status: if record.drained { Status::Drained } else { status.map_or(Status::Active, status_of) },
         })
     }

@@ -5,6 +5,7 @@
 
 mod gauges;
 pub(crate) mod node;
+mod partition_rules;
 mod problems;
 #[cfg(feature = "metrics")]
 mod recording;
@@ -189,7 +190,7 @@ impl Inspector {
     pub async fn partitions(&self, name: &str) -> Result<Report<Option<PartitionsInfo>>, Error> {
         let reading = Reading::begin(&self.shared);
         let name = Name::parse_user("partitions", name)?;
-        let found = partition::report::read(&reading, &name).await?;
+        let found = partition::report::read_for_problems(&reading, &name).await?;
         judged(&reading, &name, found).await
     }
 
@@ -413,7 +414,7 @@ impl Inspector {
     /// # }
     /// ```
     ///
-    /// The list is in `found`. The report's own field `problems` is empty.
+    /// It takes up to four seconds more while a partition is idle, to tell that from a move.
     ///
     /// # Errors
     /// `Unsupported` if the backend cannot list collections. Otherwise as [all
@@ -421,7 +422,7 @@ impl Inspector {
     pub async fn problems(&self) -> Result<Report<Problems>, Error> {
         let reading = Reading::begin(&self.shared);
         let problems = Problems::read(&reading).await?;
-        Ok(reading.report(problems))
+        Ok(Report { problems: problems.problems.clone(), ..reading.report(problems) })
     }
 
     /// Like [`record_gauges`](Self::record_gauges), for the number of [problems](Self::problems) with

@@ -85,12 +85,23 @@ pub(super) async fn of_store(
     reading: &Reading,
     condition: Option<&StoreCondition>,
 ) -> Result<Vec<Problem>, Error> {
-    let Some(StoreCondition { bytes, bytes_max, is_throttled, is_missing, silent_nodes, advice, .. }) =
-        condition
+    let Some(StoreCondition {
+        bytes,
+        bytes_max,
+        is_throttled,
+        is_missing,
+        silent_nodes,
+        advice,
+        refusal,
+        ..
+    }) = condition
     else {
         return Ok(Vec::new());
     };
     let mut found = Vec::new();
+    if let Some(refusal) = refusal {
+        found.push((Cause::ReadOnly, format!("is on a store that refuses all writes: {refusal}")));
+    }
     if *bytes >= bytes_max / 2 {
         let cause = if *bytes >= bytes_max - bytes_max / 10 { Cause::Full } else { Cause::Filling };
         let used = bytes >> 10;
@@ -154,7 +165,9 @@ async fn of_thing(reading: &Reading, kind: Kind, name: &Name) -> Result<Vec<Prob
             Kind::Election => {
                 judge(reading, name, election::report::read(reading, kind, name).await?.as_ref())
             }
-            Kind::Partitions => judge(reading, name, partition::report::read(reading, name).await?.as_ref()),
+            Kind::Partitions => {
+                judge(reading, name, partition::report::read_for_problems(reading, name).await?.as_ref())
+            }
             Kind::WorkSet => judge(reading, name, work_set(reading, name).await?.as_ref()),
             Kind::Job => judge(reading, name, job::report::read(reading, name).await?.as_ref()),
             Kind::Lock => judge(reading, name, lock::report::read(reading, name).await?.as_ref()),

@@ -5,9 +5,8 @@
 
 use std::time::Duration;
 
-use super::{
-    Assignment, Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, PartitionsInfo, TermInfo,
-};
+use super::{Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, TermInfo};
+use crate::defects::{Bug, planted};
 use crate::election::TermEnd;
 use crate::group::Status;
 use crate::report::{Cause, Problem, ProcessInfo, TaskState};
@@ -36,7 +35,7 @@ pub(super) struct Findings<'a> {
 }
 
 impl Findings<'_> {
-    fn add(&mut self, cause: Cause, since: Option<Timestamp>, message: String) {
+    pub(super) fn add(&mut self, cause: Cause, since: Option<Timestamp>, message: String) {
         self.problems.push(Problem { since, ..Problem::new(Some(self.kind), self.name, cause, message) });
     }
 
@@ -69,25 +68,14 @@ impl Judged for ElectionInfo {
         let ended = past.first().and_then(|term| term.ended);
         let how = last.map(|term| format!("{}, and ", end_of(term))).unwrap_or_default();
         if let Some(leader) = &self.leader {
-            let streak = past.get(..STREAK.into()).filter(|terms| {
-                terms.iter().all(|term| {
-                    matches!(term.end, TermEnd::Failed | TermEnd::Vanished)
-                        && term.since.is_some()
-                        && !found.has_lasted(term.since, STREAK_WITHIN)
-                })
-            });
-            if let Some([latest, .., first]) = streak
-                && !found.has_lasted(leader.since, MINUTE)
-            {
-                found.add(
-                    Cause::Unstable,
-                    first.ended,
-                    format!("keeps losing its leader: {}", end_of(latest)),
-                );
+            if !found.has_lasted(leader.since, MINUTE) {
+                judge_streak(past, found);
             }
         } else if let Some(next) = self.candidates.first() {
             if ended.is_none() || found.has_lasted(ended, HAND_OVER) {
                 found.add(Cause::Electing, ended, format!("has no leader yet: {how}{} is next", next.node));
+            } else if !planted(Bug::FailingLeadersAreWell) {
+                judge_streak(past, found);
             }
         } else if let Some(node) = &self.withheld_by {
             let message =
@@ -98,6 +86,20 @@ impl Judged for ElectionInfo {
         } else {
             found.add(Cause::NoLeader, ended, format!("has no leader: {how}no node stands"));
         }
+    }
+}
+
+/// Finds leaders that keep failing in the `past` terms, the latest first.
+fn judge_streak(past: &[TermInfo], found: &mut Findings<'_>) {
+    let has_failed = |term: &TermInfo| {
+        matches!(term.end, TermEnd::Failed | TermEnd::Vanished)
+            && term.since.is_some()
+            && !found.has_lasted(term.since, STREAK_WITHIN)
+    };
+    if let Some(streak @ [latest, .., first]) = past.get(..STREAK.into())
+        && streak.iter().all(has_failed)
+    {
+        found.add(Cause::Unstable, first.ended, format!("keeps losing its leader: {}", end_of(latest)));
     }
 }
 
@@ -143,74 +145,6 @@ impl Judged for GroupInfo {
             found.add(if is_served { Cause::PartlyReady } else { Cause::NotReady }, None, message);
         }
     }
-}
-
-impl Judged for PartitionsInfo {
-    const KIND: Kind = Kind::Partitions;
-
-    fn judge(&self, found: &mut Findings<'_>) {
-        if self.members.is_empty() {
-            return found.add(Cause::NoMember, None, "have no member, so none of them runs".to_owned());
-        }
-        if self.mismatched > 0 {
-            let why = match self.named {
-                Some(_) => "with a count, although they have names; convert each such member",
-                None => "with names, waiting until the last member with a count has left",
-            };
-            found.add(
-                Cause::PartlyReady,
-                None,
-                format!("have {} {why}", counted(self.mismatched as u64, "idle member")),
-            );
-        }
-        let missing = match &self.named {
-            None if self.count == 0 => Some("have members, but no assignment yet"),
-            Some(named) if named.is_partial => Some("have a list that is only partly set; set it again"),
-            // The store may have lost the list.
-            Some(named) if self.count == 0 && named.version.is_none() => {
-                Some("have members, but no names; add some, or set an empty list if that is intended")
-            }
-            _ => None,
-        };
-        if let Some(message) = missing {
-            return found.add(Cause::Incomplete, None, message.to_owned());
-        }
-        let idle_of =
-            |it: &Assignment| if it.live { it.stopped } else { it.assigned.len() + it.revoking.len() };
-        let orphaned: usize = self.owners.iter().map(idle_of).sum();
-        let why = match self.owners.iter().find(|owner| idle_of(owner) > 0) {
-            Some(owner) if owner.live => {
-                format!("{} has stopped some, and the assignor has not reacted", owner.node)
-            }
-            Some(owner) if self.members.iter().any(|member| member.node == owner.node) => {
-                format!("{} has restarted, and has not got them back", owner.node)
-            }
-            Some(owner) => format!("{} is gone", owner.node),
-            None if self.members.iter().any(|member| member.is_available()) => match &self.named {
-                Some(named) => why_unplaced(self, &named.unassigned),
-                None => "no member has taken them".into(),
-            },
-            None => "each member is drained or not ready".into(),
-        };
-        let idle =
-            orphaned + self.named.as_ref().map_or(self.unassigned.len(), |named| named.unassigned.len());
-        if idle > 0 {
-            found.add(
-                Cause::Incomplete,
-                None,
-                format!("have {idle} of {} without a live owner: {why}", self.count),
-            );
-        }
-    }
-}
-
-fn why_unplaced(set: &PartitionsInfo, names: &[String]) -> String {
-    let idle = set.members.iter().find(|member| !member.is_available());
-    let idle = idle.map(|member| format!("{} is drained or not ready; ", member.node)).unwrap_or_default();
-    format!(
-        "no member has taken {}; {idle}check which names the members can run, and how many",
-        first_few(names)
-    )
 }
 
 impl Judged for (Backlog, Samples) {
@@ -265,7 +199,7 @@ impl Judged for (Backlog, Samples) {
     }
 }
 
-/// Finds what slows a work-set down, although none of its items has failed.
+/// Finds what slows a work-set down, apart from its items.
 fn judge_hindrances(samples: &Samples, found: &mut Findings<'_>) {
     let hung = samples.interrupted_keys.iter().find(|it| found.has_lasted(it.since, LONG_WAIT));
     if let Some(InterruptedKey { key, id, worker, since }) = hung {
@@ -275,6 +209,11 @@ fn judge_hindrances(samples: &Samples, found: &mut Findings<'_>) {
              restart {node}, and set a deadline"
         );
         found.add(Cause::LongWait, *since, message);
+    }
+    if !samples.failing_workers.is_empty() {
+        let nodes = first_few(&samples.failing_workers);
+        let message = format!("offers few items to {nodes}, where all attempts fail; see the log there");
+        found.add(Cause::HeldBack, None, message);
     }
     for Crowd { state, lists, advice } in &samples.crowds {
         let message = format!(
@@ -346,6 +285,6 @@ impl Judged for NodeInfo {
     }
 }
 
-fn counted(count: u64, noun: &str) -> String {
+pub(super) fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

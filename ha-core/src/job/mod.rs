@@ -40,6 +40,7 @@ use crate::session::{Client, Grant, Kind, Shared, guarded};
 use crate::spi::{Entry, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::time::Timestamp;
+use crate::token::Token;
 use crate::view::View;
 use crate::visible::Visible;
 use crate::work_set;
@@ -52,6 +53,8 @@ const CHECK_EVERY: Duration = Duration::from_secs(30);
 const STARTING: Duration = Duration::from_secs(60);
 /// How long `begin_if_due` stands for the job only to record an edited schedule.
 const RECORDING: Duration = Duration::from_secs(2);
+/// How long a node whose last run has failed waits for another one to take the job.
+const GIVING_WAY: Duration = Duration::from_millis(250);
 
 /// Runs something once in the whole platform for each time of a [`Schedule`].
 ///
@@ -119,6 +122,8 @@ enum Caller {
 enum Attempt {
     Begun(Box<Begun>),
     NotDue,
+    /// Nothing is due. The last run of this node has failed, and the run with this token has succeeded since.
+    BetterElsewhere(Token),
 }
 
 impl Job {
@@ -238,6 +243,7 @@ impl Job {
     /// # Cancel safety
     /// A run that is being recorded when the future is dropped counts as cut short.
     pub async fn next(&self) -> Result<Run, Error> {
+        let mut gave_way_after = None;
         loop {
             let leadership = self.election.campaign().await?;
             let mut commands = None;
@@ -249,7 +255,14 @@ impl Job {
                     Some(Attempt::Begun(begun)) => {
                         return Ok(Run::new(&self.shared, leadership, begun));
                     }
-                    Some(Attempt::NotDue) => {}
+                    // If no other node takes the job, this one keeps it.
+                    Some(Attempt::BetterElsewhere(run)) if gave_way_after != Some(run) => {
+                        gave_way_after = Some(run);
+                        leadership.resign().await?;
+                        within(&**self.shared.runtime(), GIVING_WAY, self.shared.until_shutting_down()).await;
+                        break;
+                    }
+                    Some(Attempt::NotDue | Attempt::BetterElsewhere(_)) => {}
                     None => break,
                 }
                 let pause = next.map_or(CHECK_EVERY, |next| next.saturating_since(self.shared.timestamp()));
@@ -289,7 +302,9 @@ impl Job {
                 Some(Attempt::Begun(begun)) => {
                     return Ok(Some(Run::new(&self.shared, leadership, begun)));
                 }
-                Some(Attempt::NotDue) => return leadership.resign().await.map(|()| None),
+                Some(Attempt::NotDue | Attempt::BetterElsewhere(_)) => {
+                    return leadership.resign().await.map(|()| None);
+                }
                 None => {}
             }
         }
@@ -409,7 +424,8 @@ impl Job {
             let is_news = !txn.operations().is_empty() || history != History::decode(stored.history.as_ref());
             let txn = put(txn, &self.keys.history, stored.history.as_ref(), history.encode());
             let is_recorded = !is_news || self.commit(grant, txn).await?.is_some();
-            return Ok(is_recorded.then_some(Attempt::NotDue));
+            let better = history.better_run_than(self.shared.identity().node.as_str());
+            return Ok(is_recorded.then(|| better.map_or(Attempt::NotDue, Attempt::BetterElsewhere)));
         }
         let run = LastRun {
             due: due.unwrap_or(now),

@@ -13,6 +13,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::defects::{Bug, planted};
 use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
@@ -144,6 +145,17 @@ pub(super) struct Upcoming {
 }
 
 impl History {
+    /// The token of the latest run, if that has succeeded, and the last one of `node` has not.
+    ///
+    /// The history forgets that failure after [`RUNS_KEPT`] runs, so the node gets another try.
+    pub(super) fn better_run_than(&self, node: &str) -> Option<Token> {
+        let has_succeeded = |run: &LastRun| run.finished.is_some() && run.failure.is_none();
+        let own = self.runs.iter().find(|run| run.node == node)?;
+        let latest = self.runs.first()?;
+        (has_succeeded(latest) && !has_succeeded(own) && !planted(Bug::SickNodeKeepsItsRuns))
+            .then_some(latest.token)
+    }
+
     pub(super) fn encode(&self) -> Vec<u8> {
         serde_json::to_vec(self).unwrap_or_default()
     }

@@ -110,6 +110,7 @@ impl<'a> Reader<'a> {
             Content::Election => election::moving::convert(entry, batch, &source.crashes, source.token_base),
             Content::JobHistory => job::record::History::for_move(entry).into(),
             Content::Assigned => partition::moving::assigned(entry),
+            Content::Tokens => Bytes::new(),
             Content::Numbers => partition::moving::number(entry, self.added.of(name)),
             Content::Rate => rate::moving::convert(entry, batch, source.clock.as_ref()),
             Content::Plan => {

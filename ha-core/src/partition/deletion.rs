@@ -67,7 +67,7 @@ impl Survey {
         // The checked entries come first here, so that the last transaction deletes them together.
         entries.extend(records);
         let version = reading.one(&keys.version).await?;
-        for collection in [&keys.status, &keys.numbers, &keys.names] {
+        for collection in [&keys.status, &keys.tokens, &keys.numbers, &keys.names] {
             entries.extend(reading.all(collection).await?);
         }
         entries.extend(version);

@@ -22,11 +22,14 @@ use crate::session::stalls::Retries;
 use crate::session::{Event, Grant, Lifetime, LossReason, Shared};
 use crate::spi::{Capabilities, Guard, Stamp, Txn};
 use crate::sync::lock;
+use crate::time::Instant;
 use crate::token::Ttl;
-use crate::visible::Visible;
+use crate::visible::{Visible, first_few};
 
 /// The back-off after a campaign for assignor has failed.
 const CAMPAIGN_BACK_OFF: Duration = Duration::from_secs(1);
+/// Work that is dropped at the end of its drain time takes a moment to end.
+const OVERDUE_MARGIN: Duration = Duration::from_secs(1);
 
 // The owner ---------------------------------------------------------------------------------------
 
@@ -96,6 +99,12 @@ impl OwnerCallers {
         }
     }
 
+    fn mark_removed(&self, partition: u32, token: u64) {
+        if let Some(held) = lock(&self.held).get(&partition).filter(|held| held.token == token) {
+            held.partition.mark_removed();
+        }
+    }
+
     /// Ends a grant and reports that, unless it has ended before.
     pub(super) fn end(&self, shared: &Shared, partition: u32, token: u64, reason: LossReason) {
         let ended = {
@@ -136,6 +145,7 @@ impl Driver for OwnerState {
                 callers.revoke(shared, partition, token, drain);
                 callers.withdraw(partition);
             }
+            Delivery::Removed { partition, token } => callers.mark_removed(partition, token),
             Delivery::End { partition, token, reason } => {
                 callers.end(shared, partition, token, reason);
                 callers.withdraw(partition);
@@ -151,6 +161,21 @@ impl Driver for OwnerState {
             }
             Delivery::Corrupt(error) => log::error!(%error, "cannot read the partitions of this member"),
         }
+    }
+
+    fn overdue_work(callers: &OwnerCallers, now: Instant) -> Option<String> {
+        let is_overdue =
+            |it: &&Partition| it.drain_until().is_some_and(|until| until + OVERDUE_MARGIN <= now);
+        let held = lock(&callers.held);
+        let overdue = held.values().map(|held| &held.partition).filter(is_overdue);
+        let names = Vec::from_iter(overdue.map(ToString::to_string));
+        (!names.is_empty()).then(|| {
+            format!(
+                "the work of {} has not ended within its drain time, so no other node can start it; \
+                 give that work a timeout, or restart this process",
+                first_few(&names)
+            )
+        })
     }
 }
 

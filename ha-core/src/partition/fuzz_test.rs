@@ -1,7 +1,9 @@
 //! Fuzz targets for sets of partitions, and for the records that hold them.
 
+use super::health::{Fitness, Health};
 use super::record::{Ack, Assigned, Granted, PlanRecord, Revoked, Scheme, Stage, decode_plan, encode_plan};
 use super::table::Table;
+use super::tokens::TokenPage;
 use crate::codec::{Reader, Writer};
 use crate::fuzz::{self, Random, entry};
 use crate::spi::{Name, Revision};
@@ -44,7 +46,12 @@ fn an_assignment_is_read_back_also_after_a_mutation() {
             drain_ms: random.number(),
             evicted: random.flag(),
             granted: random.list(3, |random| Granted { token: random.number(), set: set(random) }),
-            revoked: random.list(3, |random| Revoked { step: random.number(), set: set(random) }),
+            revoked: random.list(3, |random| Revoked {
+                step: random.number(),
+                set: set(random),
+                at_ms: random.number(),
+            }),
+            removed: set(random),
             standby: set(random),
             names: (0..)
                 .step_by(7)
@@ -72,6 +79,15 @@ fn an_acknowledgement_is_read_back_also_after_a_mutation() {
             shrinks: random.flag(),
             has_rejoined: random.flag(),
             stage: if random.flag() { Stage::Leaving } else { Stage::Settled },
+            remembers_tokens: random.flag(),
+            min_members: random.number() as u32,
+            health: Health {
+                fitness: random.pick(&[Fitness::Fit, Fitness::Doubtful, Fitness::HeldBack, Fitness::OnTrial]),
+                probe: random.number() as u32,
+                failing: set(random),
+                blocked: set(random),
+                reason: random.text(),
+            },
             scheme: if random.flag() { Scheme::Named } else { Scheme::Numbered },
         };
         let mutated = Ack::decode(&entry(random.mutate(&ack.encode())));
@@ -96,6 +112,17 @@ fn a_plan_is_read_back_and_a_mutated_one_is_refused_or_has_a_larger_next_token()
         if let Ok(table) = Table::load(Some(&entry(random.mutate(&bytes))), &[], Revision::new(1)) {
             assert!(table.next_seq() > table.plan.seq);
             assert_eq!(table.placements().len(), table.plan.count as usize);
+        }
+    });
+}
+
+#[test]
+fn a_page_of_tokens_is_read_back_also_after_a_mutation() {
+    fuzz::run(|random| {
+        let page = TokenPage(random.list(64, |random| (random.number() as u32, random.number())));
+        let mutated = TokenPage::decode(&entry(random.mutate(&page.encode())));
+        for page in [page, mutated] {
+            assert_eq!(TokenPage::decode(&entry(page.encode())), page);
         }
     });
 }

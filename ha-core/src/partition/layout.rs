@@ -20,6 +20,7 @@ use futures_core::Stream;
 use futures_util::stream::unfold;
 
 use super::record::{Assigned, Budget, Keys, Numbered, Scheme, decode_plan};
+use super::tokens::{self, PAGED};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
 use crate::group::{Grace, MemberRecord};
 use crate::names::Name;
@@ -35,6 +36,7 @@ const ASSIGNED: u8 = 0;
 const PLAN: u8 = 1;
 const MEMBERS: u8 = 2;
 const NUMBERS: u8 = 3;
+const TOKENS: u8 = 4;
 
 /// The owner of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,6 +56,8 @@ struct Holding {
     node: String,
     address: Option<String>,
     record: Arc<Assigned>,
+    /// The tokens that the record has left to the pages.
+    paged: Arc<BTreeMap<u32, u64>>,
 }
 
 impl Holding {
@@ -62,7 +66,20 @@ impl Holding {
         let member: MemberRecord = serde_json::from_slice(&record.profile).ok()?;
         let node = member.node().to_owned();
         let address = member.address().map(str::to_owned);
-        Some(Self { node, address, record: Arc::new(record) })
+        Some(Self { node, address, record: Arc::new(record), paged: Arc::default() })
+    }
+
+    fn token_of(&self, partition: u32) -> Option<u64> {
+        self.paged.get(&partition).copied().or_else(|| self.record.token_of(partition))
+    }
+
+    /// Looks up the paged tokens. The watch on the `pages` may lag, so those that were known `before` count.
+    fn take_tokens(&mut self, pages: &BTreeMap<u32, u64>, before: Option<&Self>) {
+        let known = |partition: &u32| {
+            let token = before.and_then(|it| it.token_of(*partition)).max(pages.get(partition).copied());
+            (*partition, token.unwrap_or(PAGED))
+        };
+        self.paged = Arc::new(tokens::paged_in(&self.record).iter().map(known).collect());
     }
 
     /// A record has the profile of its latest grant, so the member entry may have a newer address.
@@ -153,8 +170,7 @@ impl Layout {
     #[must_use]
     pub fn owner_of(&self, partition: u32) -> Option<Owner> {
         self.holdings.values().find_map(|holding| {
-            let token =
-                holding.record.token_of(partition).map(|token| Token::new(token.saturating_add(self.base)));
+            let token = holding.token_of(partition).map(|token| Token::new(token.saturating_add(self.base)));
             (token.is_some() || holding.record.revokes(partition)).then(|| Owner {
                 node: holding.node.clone(),
                 token,
@@ -236,6 +252,8 @@ pub(super) struct LayoutObserver {
     plan: View,
     members: View,
     numbers: View,
+    /// The pages of tokens; `None` until a record refers to them.
+    pages: Option<View>,
     /// The decoded numbers; `None` in a numbered set.
     directory: Option<Arc<Directory>>,
     /// The ids of the watches that are interrupted.
@@ -268,7 +286,11 @@ impl Machine for LayoutObserver {
                 }
             }
             Input::Watched { watch_id, event } => self.on_event(watch_id, event),
-            Input::SessionDown => self.reset_views(),
+            Input::SessionDown => {
+                self.reset_views();
+                self.pages = None;
+                self.interrupted.remove(&TOKENS);
+            }
             Input::Rollback { .. } => {
                 self.reset_views();
                 out.push(Output::Reconciled);
@@ -280,6 +302,7 @@ impl Machine for LayoutObserver {
             | Input::Closing
             | Input::Request(()) => {}
         }
+        self.watch_pages(out);
         self.grace.advance(self.is_running(), context);
         self.publish(out);
     }
@@ -316,6 +339,7 @@ impl LayoutObserver {
             plan: View::default(),
             members: View::default(),
             numbers: View::default(),
+            pages: None,
             directory: (scheme == Scheme::Named).then(Arc::default),
             interrupted: BTreeSet::new(),
             grace,
@@ -324,11 +348,29 @@ impl LayoutObserver {
         }
     }
 
+    fn watch_pages(&mut self, out: &mut Vec<Output<Layout>>) {
+        if self.pages.is_none()
+            && self.assigned.is_known()
+            && self.holdings.values().any(|it| !it.paged.is_empty())
+        {
+            self.pages = Some(View::default());
+            out.push(Output::Watch {
+                watch_id: TOKENS,
+                target: WatchTarget::Collection(self.keys.tokens.clone()),
+            });
+        }
+    }
+
+    fn tokens_in_pages(&self) -> BTreeMap<u32, u64> {
+        tokens::in_pages(self.pages.iter().flat_map(View::entries))
+    }
+
     fn is_running(&self) -> bool {
         self.assigned.is_known()
             && self.plan.is_known()
             && self.members.is_known()
             && (self.directory.is_none() || self.numbers.is_known())
+            && self.pages.as_ref().is_none_or(View::is_known)
             && self.interrupted.is_empty()
     }
 
@@ -343,6 +385,14 @@ impl LayoutObserver {
             NUMBERS => {
                 self.numbers.apply(event);
                 self.directory = Some(Arc::new(Directory::of(&self.numbers)));
+            }
+            TOKENS => {
+                self.pages.get_or_insert_default().apply(event);
+                let pages = self.tokens_in_pages();
+                for holding in self.holdings.values_mut().filter(|holding| !holding.paged.is_empty()) {
+                    let before = Arc::clone(holding);
+                    Arc::make_mut(holding).take_tokens(&pages, Some(&before));
+                }
             }
             MEMBERS => {
                 for member in written(&event) {
@@ -369,6 +419,7 @@ impl LayoutObserver {
         self.plan.reset();
         self.members.reset();
         self.numbers.reset();
+        self.pages.iter_mut().for_each(View::reset);
     }
 
     fn publish(&mut self, out: &mut Vec<Output<Layout>>) {
@@ -413,6 +464,7 @@ impl LayoutObserver {
     /// Decodes the records of the view. The partitions of an unreadable one count as unowned.
     fn decode_records(&mut self) {
         let before = std::mem::take(&mut self.holdings);
+        let pages = self.tokens_in_pages();
         let mut budget = Budget::default();
         let decode = |entry: &Entry| {
             let member = entry.key().name();
@@ -422,6 +474,7 @@ impl LayoutObserver {
                 _ => {
                     let mut holding = Holding::new(record)?;
                     self.member(member).into_iter().for_each(|entry| holding.take_address(entry));
+                    holding.take_tokens(&pages, before.get(member).map(Arc::as_ref));
                     Arc::new(holding)
                 }
             };

@@ -27,6 +27,7 @@ mod driver;
 mod exhaustive_test;
 #[cfg(test)]
 mod fuzz_test;
+mod health;
 mod layout;
 pub(crate) mod moving;
 mod names;
@@ -39,6 +40,8 @@ mod record;
 pub(crate) mod report;
 mod run;
 mod table;
+mod tokens;
+pub(crate) mod troubles;
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -47,7 +50,7 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 pub use layout::{Layout, Layouts, Owner};
-pub use names::{Names, SetOutcome};
+pub use names::{Names, Preview, SetOutcome};
 pub use ownership::{OwnedPartition, Ownership, Partition};
 pub(crate) use record::{KIND, PLAN, STORED};
 
@@ -264,6 +267,7 @@ impl Partitions {
     /// fail over below the minimum, and run again after an outage of the store.
     pub fn min_members(mut self, members: usize) -> Self {
         self.policy.min_members = members;
+        self.options.min_members = u32::try_from(members).unwrap_or(u32::MAX);
         self
     }
 

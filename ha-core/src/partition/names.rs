@@ -14,17 +14,21 @@ use super::planner::hash;
 use super::record::{Keys, ListVersion, decode_json, encode_json};
 use crate::defects::{Bug, planted};
 use crate::error::{Effect, Error, ErrorKind};
+use crate::log;
 use crate::names::Name;
 use crate::report::{Reading, each};
 use crate::runtime::Backoff;
 use crate::session::{Client, Shared};
 use crate::spi::{Committed, Stamp, Txn};
+use crate::visible::Visible;
 
 const EDIT: &str = "change the names of partitions";
 /// A call with more names reads the whole list instead of each name.
 const SINGLE_READS: usize = 32;
 /// A call gives up after this many conflicts, which take about a minute.
 const CONFLICTS_MAX: usize = 64;
+/// A stored version above this one is probably a time.
+const LEAST_TIME: u64 = 1_000_000_000;
 
 /// The names of a set of partitions. Any process can change them, without being a member.
 ///
@@ -89,6 +93,20 @@ pub enum SetOutcome {
     },
 }
 
+/// What [`Names::set`] would do. Get it from [`Names::preview`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Preview {
+    /// The names that it adds, in ascending order.
+    pub added: Vec<String>,
+    /// The names that it removes, in ascending order.
+    pub removed: Vec<String>,
+    /// How many names of the list stay.
+    pub kept: usize,
+    /// The version of the list, if that is newer. Nothing changes then.
+    pub newer_version: Option<u64>,
+}
+
 impl Names {
     /// The most names in one call.
     pub const MAX: usize = 20_000;
@@ -140,6 +158,33 @@ impl Names {
         names: impl IntoIterator<Item = impl AsRef<str>>,
     ) -> Result<SetOutcome, Error> {
         self.edit(Goal::Set { version }, names)?.run().await
+    }
+
+    /// Reads what [`set`](Self::set) would change now. An observer can call it too.
+    ///
+    /// # Errors
+    /// As [`set`](Self::set).
+    pub async fn preview(
+        &self,
+        version: u64,
+        names: impl IntoIterator<Item = impl AsRef<str>>,
+    ) -> Result<Preview, Error> {
+        let edit = self.edit(Goal::Set { version }, names)?;
+        let entry = Reading::begin(&self.shared).one(&self.keys.version).await?;
+        let latest = entry.as_ref().map(decode_json::<ListVersion>).transpose()?;
+        let outcome = latest.map(|latest| edit.outcome_after(latest, version)).transpose()?.flatten();
+        let stored = self.read_all().await?;
+        let unchanged = Preview { kept: stored.len(), ..Preview::default() };
+        match outcome {
+            Some(SetOutcome::Outdated { latest }) => Ok(Preview { newer_version: Some(latest), ..unchanged }),
+            Some(SetOutcome::Applied { .. }) => Ok(unchanged),
+            None => {
+                let added = edit.missing_in(&stored).iter().map(Name::to_string).collect();
+                let removed = stored.keys().filter(|name| !edit.names.contains(*name)).map(Name::to_string);
+                let removed = Vec::from_iter(removed);
+                Ok(Preview { added, kept: stored.len() - removed.len(), removed, newer_version: None })
+            }
+        }
     }
 
     fn edit(&self, goal: Goal, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Edit<'_>, Error> {
@@ -250,24 +295,20 @@ impl Edit<'_> {
 
     async fn set(&mut self, version: u64) -> Result<SetOutcome, Stop> {
         let Names { shared, keys, .. } = self.list;
-        let digest = hash(Vec::from_iter(self.names.iter().map(Name::as_str)).join("\n").as_bytes());
-        let own = ListVersion { version, digest, is_complete: false };
+        let own = ListVersion { version, digest: self.digest(), is_complete: false };
         let stamp = match Reading::begin(shared).one(&keys.version).await? {
             None => self.begin(Txn::new().create(keys.version.clone(), encode_json(&own))).await?,
-            Some(entry) => match decode_json::<ListVersion>(&entry)? {
-                latest if latest.version > version => {
-                    return Ok(SetOutcome::Outdated { latest: latest.version });
+            Some(entry) => {
+                let latest = decode_json::<ListVersion>(&entry)?;
+                if let Some(outcome) = self.outcome_after(latest, version)? {
+                    return Ok(outcome);
                 }
-                latest if latest.version < version => {
+                if latest.version < version {
                     self.begin(Txn::new().update(entry.stamp().clone(), encode_json(&own))).await?
+                } else {
+                    entry.stamp().clone()
                 }
-                latest if latest.digest != digest => {
-                    let reason = format!("version {version} was set with other names; raise the version");
-                    return Err(self.list.error(ErrorKind::InvalidInput, &reason).into());
-                }
-                latest if latest.is_complete => return Ok(self.applied()),
-                _ => entry.stamp().clone(),
-            },
+            }
         };
         let mut stored = self.list.read_all().await?;
         let missing = self.missing_in(&stored);
@@ -277,6 +318,31 @@ impl Edit<'_> {
         self.write(&guarded, &missing, &Vec::from_iter(stored.into_values())).await?;
         self.commit(Txn::new().update(stamp, encode_json(&ListVersion { is_complete: true, ..own }))).await?;
         Ok(self.applied())
+    }
+
+    fn digest(&self) -> u64 {
+        hash(Vec::from_iter(self.names.iter().map(Name::as_str)).join("\n").as_bytes())
+    }
+
+    /// The outcome of setting `version` after the `latest` list, or `None` if there is something to write.
+    fn outcome_after(&self, latest: ListVersion, version: u64) -> Result<Option<SetOutcome>, Error> {
+        if latest.version > version {
+            if latest.version >= LEAST_TIME && latest.version / 100 > version {
+                log::warn!(
+                    partitions = %Visible(&self.list.name),
+                    version,
+                    latest = latest.version,
+                    "the list is not set, because the stored version is far larger; \
+                     if that is a time in a finer unit, such as milliseconds, use that unit from now on"
+                );
+            }
+            return Ok(Some(SetOutcome::Outdated { latest: latest.version }));
+        }
+        if latest.version == version && latest.digest != self.digest() {
+            let reason = format!("version {version} was set with other names; raise the version");
+            return Err(self.list.error(ErrorKind::InvalidInput, &reason));
+        }
+        Ok((latest.version == version && latest.is_complete).then(|| self.applied()))
     }
 
     /// Stores a new version, and returns its stamp.

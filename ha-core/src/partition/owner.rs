@@ -16,14 +16,24 @@
 //! A rollback can restore a grant although another member has had a larger token since. So the
 //! owner starts no restored grant. It declares the grant *void*, and the assignor issues a new one.
 //! A partition that the service restarts gets its new grant in the same way.
+//!
+//! | file | its job |
+//! |---|---|
+//! | this one | the member, its acknowledgement, and the requests for both |
+//! | [`own_record`] | the record, and the grants that must not start |
+//! | [`runs`] | the work that has started and not stopped |
+//! | [`failures`] | whether that work fails so often that other members should go first |
 
+mod failures;
+mod own_record;
+mod runs;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::record::{Ack, Assigned, Keys, Scheme, Stage, millis};
+use super::tokens::PAGED;
 use crate::defects::{Bug, planted};
 use crate::engine::{
     Context, Input, Machine, Output, Pending, Reconciler, SAMPLE, SessionState, invariant, scan_page,
@@ -32,9 +42,12 @@ use crate::error::Error;
 use crate::log;
 use crate::names::Name;
 use crate::session::LossReason;
-use crate::spi::{Entry, Listing, Naming, Outcome, Page, Revision, SessionId, Stamp, Txn, WatchTarget};
+use crate::spi::{Listing, Naming, Outcome, Page, SessionId, Stamp, Txn, WatchTarget};
 use crate::time::Instant;
 use crate::view::View;
+use failures::Failures;
+use own_record::{KnownGrant, OwnRecord};
+use runs::{Identity, Phase, Runs};
 
 /// The back-off after a failed request.
 const BACK_OFF: Duration = Duration::from_millis(50);
@@ -45,6 +58,8 @@ const ACK: u8 = 1;
 /// The page size of a scan. A process rarely has more acknowledgements, restored ones included. A
 /// full page causes another scan.
 const SCAN_LIMIT: usize = 16;
+/// The owner acknowledges grants from this many steps, so that their tokens can be paged.
+const UNACKNOWLEDGED_MAX: usize = 32;
 
 /// The options of one member. [`Partitions`](super::Partitions) explains each.
 #[derive(Clone, Debug, Default)]
@@ -55,6 +70,7 @@ pub(super) struct Options {
     pub(super) replaces: String,
     pub(super) rebalance_after: Duration,
     pub(super) drains_at_shutdown: bool,
+    pub(super) min_members: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -71,6 +87,8 @@ pub(super) enum Request {
     Stopped { partition: u32, token: u64 },
     /// The same, and the service wants the partition again under a new grant.
     Restart { partition: u32, token: u64 },
+    /// The work under this grant has failed, after it `ran` for so long.
+    Failed { partition: u32, token: u64, ran: Duration, reason: String },
     /// Revoke all partitions, and answer `caller` when they have stopped.
     Leave { caller: u64 },
     /// Ask the assignor to keep the partitions for so long while the node restarts.
@@ -87,6 +105,11 @@ pub(super) enum Delivery {
         partition: u32,
         token: u64,
         drain: Duration,
+    },
+    /// The name of the partition is no longer in the list. This comes before its `Revoke`, or after it.
+    Removed {
+        partition: u32,
+        token: u64,
     },
     /// The grant ends now.
     End {
@@ -152,6 +175,7 @@ pub(super) struct OwnerState {
     record: OwnRecord,
     ack: OwnAck,
     runs: Runs,
+    failures: Failures,
 }
 
 /// What the service wants.
@@ -195,7 +219,7 @@ struct Announcement {
 enum OwnAck {
     Absent,
     Stored {
-        ack: Ack,
+        ack: Box<Ack>,
         stamp: Stamp,
     },
     /// A write or the deletion is under way.
@@ -207,7 +231,7 @@ enum OwnAck {
 enum Purpose {
     /// Updates the acknowledgement `before`, or creates one if that is `None`.
     WriteAck {
-        ack: Ack,
+        ack: Box<Ack>,
         before: Option<Stamp>,
     },
     DeleteAck(Stamp),
@@ -276,21 +300,17 @@ impl Machine for OwnerState {
             "an owner wants no partitions during a shutdown",
         );
         let may_work = self.member.is_some() && !self.must_stop();
-        // A search for a token visits each granted set.
-        let has_many_sets = self.record.latest.as_ref().is_some_and(|record| record.granted.len() > SAMPLE);
-        for (partition, run) in self.runs.0.iter().take(SAMPLE) {
+        for (partition, run) in self.runs.iter().take(SAMPLE) {
             invariant(
                 may_work || run.phase == Phase::Ended,
                 "an owner holds no grant after an eviction, a shutdown or the loss of its membership",
             );
             invariant(
-                has_many_sets
-                    || run.phase != Phase::Granted
-                    || self.record.token_of(*partition) == Some(run.token),
+                run.phase != Phase::Granted || self.record.token_of(partition) == Some(run.token),
                 "a partition is revoked or ended unless the newest record grants it with its token",
             );
             invariant(
-                !self.record.released.contains_key(partition),
+                !self.record.released.contains_key(&partition),
                 "a partition that the service has released does not run under that grant again",
             );
         }
@@ -298,12 +318,14 @@ impl Machine for OwnerState {
 
     fn next_wake(&self) -> Option<Instant> {
         let hold_until = if self.member.is_some() { self.session.hold_until() } else { None };
-        self.session.retry_at().or(hold_until).or(self.settles_at)
+        let own = self.session.retry_at().or(hold_until).or(self.settles_at);
+        own.into_iter().chain(self.failures.next_wake()).min()
     }
 
     fn is_idle(&self) -> bool {
         self.intent != Intent::Own
             && self.runs.is_empty()
+            && !self.runs.has_lingering()
             && self.ack == OwnAck::Absent
             && self.leavers.is_empty()
             && self.reconciler.is_settled()
@@ -332,6 +354,7 @@ impl OwnerState {
             record: OwnRecord::default(),
             ack: OwnAck::Absent,
             runs: Runs::default(),
+            failures: Failures::default(),
         }
     }
 
@@ -341,10 +364,9 @@ impl OwnerState {
     /// a `Stopped` and often a commit, so a comparison after those would take quadratic time.
     fn needs_comparison(&self, input: &Input<Request>) -> bool {
         match *input {
-            Input::Committed { .. } => false,
+            Input::Committed { .. } | Input::Request(Request::Failed { .. }) => false,
             Input::Request(Request::Stopped { partition, token } | Request::Restart { partition, token }) => {
-                let has_new_grant = || self.record.token_of(partition).is_some_and(|other| other != token);
-                self.runs.has(partition, token) && (self.runs.len() == 1 || has_new_grant())
+                self.runs.is_awaited(partition, token, &self.record)
             }
             _ => true,
         }
@@ -362,16 +384,22 @@ impl OwnerState {
                 self.gone.push(stamp);
             }
             Request::Stopped { partition, token } => {
-                if let Some(run) = self.runs.remove(partition, token)
+                if let Some(phase) = self.runs.remove(partition, token)
                     && !self.intent.is_leaving()
                 {
-                    self.record.on_stopped(partition, run);
+                    self.record.on_stopped(partition, token, phase);
                 }
             }
             Request::Restart { partition, token } => {
                 if self.runs.remove(partition, token).is_some() && !self.intent.is_leaving() {
                     // The record still has a grant that has ended, so the owner declares it void.
-                    self.record.on_stopped(partition, Run { token, phase: Phase::Ended });
+                    self.record.on_stopped(partition, token, Phase::Ended);
+                }
+            }
+            Request::Failed { partition, token, ran, reason } => {
+                if let Some(grant) = self.record.grants().get(&partition).filter(|it| it.token == token) {
+                    let identity = Identity::of(partition, grant.name.as_ref());
+                    self.failures.on_failed(partition, identity, ran, &reason, now);
                 }
             }
             Request::Leave { caller } => {
@@ -395,12 +423,23 @@ impl OwnerState {
     }
 
     fn on_begin(&mut self, options: Options, now: Instant) {
-        let Options { scheme, count, shrinks, replaces, rebalance_after, drains_at_shutdown } = options;
+        let Options { scheme, count, shrinks, replaces, rebalance_after, drains_at_shutdown, min_members } =
+            options;
         // A join can finish after the shutdown has begun, and must not delay the shutdown.
         self.intent = if self.session.is_closing() { Intent::None } else { Intent::Own };
         self.settles_at = (!rebalance_after.is_zero()).then(|| now + rebalance_after);
         let stage = if self.settles_at.is_some() { Stage::New } else { Stage::Settled };
-        self.settings = Ack { scheme, count, shrinks, replaces, stage, ..Ack::default() };
+        self.settings = Ack {
+            scheme,
+            count,
+            shrinks,
+            replaces,
+            stage,
+            min_members,
+            remembers_tokens: true,
+            ..Ack::default()
+        };
+        self.failures = Failures::default();
         self.at_shutdown = if drains_at_shutdown { AtShutdown::Drain } else { AtShutdown::Stop };
     }
 
@@ -425,9 +464,11 @@ impl OwnerState {
         self.retire_member(out);
         self.adopt_member();
         if must_compare || hold_has_ended {
-            self.runs.stop_ungranted(&self.record, self.intent, out);
-            self.start_granted(out);
+            self.runs.stop_ungranted(&self.record, self.intent.is_leaving(), out);
+            self.start_granted(now, out);
+            self.settings.health.blocked = self.runs.blocked().collect();
         }
+        self.failures.review(&self.record, &mut self.settings.health, now);
         self.answer_announcement(out);
         if self.session.is_down() {
             return;
@@ -453,6 +494,10 @@ impl OwnerState {
     /// Ends the grants of a member that has to stop. Once its partitions have stopped and its
     /// acknowledgement is gone, reports that to the group and to the callers of `Leave`.
     fn retire_member(&mut self, out: &mut Outputs) {
+        if self.record.is_evicted() && self.ack == OwnAck::Absent && !planted(Bug::EvictedNodeStaysOut) {
+            // The node joins again without waiting for the work that has caused the eviction.
+            self.runs.let_linger(|_, _| true);
+        }
         let is_done = self.ack == OwnAck::Absent && self.runs.is_empty();
         if self.member.is_some() {
             if self.must_stop() {
@@ -470,7 +515,7 @@ impl OwnerState {
         for gone in self.gone.extract_if(.., |gone| member.is_none_or(|it| !it.is_same_incarnation(gone))) {
             out.push(Output::Deliver(Delivery::Ceased(gone)));
         }
-        if self.member.is_none() && is_done {
+        if self.member.is_none() && is_done && !self.runs.has_lingering() {
             out.extend(self.leavers.drain(..).map(|caller| Output::Deliver(Delivery::Left { caller })));
         }
     }
@@ -485,21 +530,23 @@ impl OwnerState {
         }
     }
 
-    fn start_granted(&mut self, out: &mut Outputs) {
+    fn start_granted(&mut self, now: Instant, out: &mut Outputs) {
         let is_in_doubt =
             self.session.is_on_hold() || self.reconciler.is_reconciling() || self.record.predates_rollback;
         if self.intent != Intent::Own || self.must_stop() || is_in_doubt {
             return;
         }
         let Some(member) = &self.member else { return };
-        for (partition, token) in self.runs.startable(&self.record) {
-            let name = self.record.names.get(&(partition, token)).cloned();
-            if name.is_some() != (self.settings.scheme == Scheme::Named) {
-                // Only a new grant brings the name again.
+        for partition in self.runs.startable(&self.record) {
+            let KnownGrant { token, name } = self.record.grants()[&partition].clone();
+            if token == PAGED || name.is_some() != (self.settings.scheme == Scheme::Named) {
+                // Only a new grant brings the token and the name again.
                 self.record.void.insert(partition, token);
                 continue;
             }
-            self.runs.0.insert(partition, Run { token, phase: Phase::Granted });
+            let identity = Identity::of(partition, name.as_ref());
+            self.failures.on_started(partition, &identity, now);
+            self.runs.start(partition, token, identity);
             let member = member.clone();
             let drains_at_shutdown = self.at_shutdown == AtShutdown::Drain;
             out.push(Output::Deliver(Delivery::Start(Start {
@@ -574,15 +621,15 @@ impl OwnerState {
                 let ack = self.next_ack(&Ack::default());
                 let key = self.keys.acks.key(member.key().name().clone());
                 let txn = Txn::new().held(member.clone()).create_owned(key, ack.encode(), Naming::Reusable);
-                (Purpose::WriteAck { ack, before: None }, txn)
+                (Purpose::WriteAck { ack: Box::new(ack), before: None }, txn)
             }
             OwnAck::Stored { ack: stored, stamp } => {
                 let ack = self.next_ack(stored);
-                if ack == *stored {
+                if ack == **stored {
                     return;
                 }
                 let txn = Txn::new().update(stamp.clone(), ack.encode());
-                (Purpose::WriteAck { ack, before: Some(stamp.clone()) }, txn)
+                (Purpose::WriteAck { ack: Box::new(ack), before: Some(stamp.clone()) }, txn)
             }
             OwnAck::Changing => return,
         };
@@ -612,8 +659,9 @@ impl OwnerState {
     fn answer_to_record(&self, stored: &Ack) -> Option<Ack> {
         let record = self.record.latest.as_ref()?;
         let void = &self.record.void;
-        let has_new_names = !record.names.is_empty() && record.granted.iter().any(|it| it.token > stored.seq);
-        if record.revoked.is_empty() && void.is_empty() && !has_new_names {
+        let new_sets = record.granted.iter().filter(|it| it.token > stored.seq).count();
+        let can_shrink = new_sets > UNACKNOWLEDGED_MAX || (new_sets > 0 && !record.names.is_empty());
+        if record.revoked.is_empty() && void.is_empty() && !can_shrink {
             return None;
         }
         let except = self.runs.ungranted(&self.record);
@@ -621,7 +669,7 @@ impl OwnerState {
         let has_news = record.revoked.iter().any(|it| it.step > stored.seq || it.set.iter().any(has_stopped));
         // `stored` may name the same partition as void, but for an older grant.
         let has_new_void = void.iter().any(|(partition, token)| !stored.refuses(*partition, *token));
-        (has_news || has_new_void || has_new_names).then(|| Ack {
+        (has_news || has_new_void || can_shrink).then(|| Ack {
             seq: record.seq,
             except,
             void: void.keys().copied().collect(),
@@ -729,6 +777,7 @@ impl OwnerState {
 
     fn on_session_down(&mut self, out: &mut Outputs) {
         self.runs.end_all(LossReason::SessionLost, out);
+        self.runs.let_linger(|_, _| true);
         self.member = None;
         self.watched = None;
         self.ack = OwnAck::Absent;
@@ -777,7 +826,7 @@ impl OwnerState {
             count += 1;
             let stamp = entry.stamp().clone();
             if self.member.as_ref().is_some_and(|member| member.key().name() == entry.key().name()) {
-                found = OwnAck::Stored { ack: Ack::decode(entry).unwrap_or_default(), stamp };
+                found = OwnAck::Stored { ack: Box::new(Ack::decode(entry).unwrap_or_default()), stamp };
             } else {
                 self.pending.commit(Purpose::DeleteOrphan, Txn::new().delete(stamp), out);
             }
@@ -822,244 +871,11 @@ impl OwnerState {
 impl OwnAck {
     /// The entry of `stamp`, if any. Its value counts as empty, so the owner writes it again.
     fn with_unknown_value(stamp: Option<Stamp>) -> Self {
-        stamp.map_or(Self::Absent, |stamp| Self::Stored { ack: Ack::default(), stamp })
+        stamp.map_or(Self::Absent, |stamp| Self::Stored { ack: Box::default(), stamp })
     }
 }
 
 /// Whether `name` is one of the unique names of `session`.
 fn is_named_by(session: &SessionId, name: &Name) -> bool {
     name.as_str().strip_prefix(session.as_str()).is_some_and(|rest| rest.starts_with('-'))
-}
-
-/// The record of the member as the owner knows it, and those of its grants that must not start.
-#[derive(Clone, Debug, Default)]
-struct OwnRecord {
-    /// `None` until the first read. A member that has no record yet counts as having an empty one.
-    latest: Option<Assigned>,
-    /// The member whose record was read last, and the revision that wrote it.
-    ///
-    /// [`forget`](Self::forget) keeps this. The owner may adopt an evicted member again before the
-    /// group reports it as gone, and must then refuse a record from before the eviction.
-    newest_read: Option<(Name, Revision)>,
-    /// The store has rolled back, and the owner has not read the record since.
-    predates_rollback: bool,
-    /// The tokens of grants that the owner refuses, by partition. It asks for new ones.
-    void: BTreeMap<u32, u64>,
-    /// The tokens of grants that the service has dropped early, by partition. These partitions do
-    /// not run until they are granted again.
-    released: BTreeMap<u32, u64>,
-    /// The name of each grant, by partition and token. Under another token, the same number may
-    /// stand for another name.
-    names: BTreeMap<(u32, u64), Name>,
-}
-
-impl OwnRecord {
-    fn is_evicted(&self) -> bool {
-        self.latest.as_ref().is_some_and(|record| record.evicted)
-    }
-
-    /// The record, unless an eviction has cancelled all that it grants and revokes.
-    fn in_force(&self) -> Option<&Assigned> {
-        self.latest.as_ref().filter(|record| !record.evicted)
-    }
-
-    fn token_of(&self, partition: u32) -> Option<u64> {
-        self.in_force()?.token_of(partition)
-    }
-
-    fn is_revoked(&self, partition: u32) -> bool {
-        self.in_force().is_some_and(|record| record.revokes(partition))
-    }
-
-    /// Handles a read of the record of `member` at the revision `read_at`, unless that is outdated.
-    fn on_read(
-        &mut self,
-        member: &Name,
-        entry: Option<&Entry>,
-        read_at: Revision,
-        runs: &Runs,
-        out: &mut Outputs,
-    ) {
-        let revision = entry.map_or(read_at, |entry| entry.stamp().modified());
-        if self.newest_read.as_ref().is_some_and(|(name, newest)| name == member && revision < *newest) {
-            return;
-        }
-        match entry.map(Assigned::decode).transpose() {
-            Ok(Some(record)) => {
-                self.newest_read = Some((member.clone(), revision));
-                self.accept(record, runs, out);
-            }
-            Ok(None) if self.seq() > 0 && !self.predates_rollback => self.on_deleted(),
-            Ok(None) => self.accept(Assigned::default(), runs, out),
-            Err(error) => out.push(Output::Deliver(Delivery::Corrupt(error))),
-        }
-    }
-
-    fn seq(&self) -> u64 {
-        self.latest.as_ref().map_or(0, |record| record.seq)
-    }
-
-    fn accept(&mut self, record: Assigned, runs: &Runs, out: &mut Outputs) {
-        if std::mem::take(&mut self.predates_rollback) {
-            // A restored grant that does not run may be older than one that another member has had.
-            self.void = record.grants().filter(|(partition, token)| !runs.has(*partition, *token)).collect();
-        } else if record.seq < self.seq() {
-            return;
-        }
-        if record.standby != self.standby() {
-            out.push(Output::Deliver(Delivery::Standby(record.standby.clone())));
-        }
-        let is_granted =
-            |partition: &u32, token: &mut u64| !record.evicted && record.token_of(*partition) == Some(*token);
-        self.void.retain(is_granted);
-        self.released.retain(is_granted);
-        let name_of = |grant: (u32, u64)| record.names.get(&grant.0).or_else(|| self.names.get(&grant));
-        self.names = record.grants().filter_map(|grant| Some((grant, name_of(grant)?.clone()))).collect();
-        self.latest = Some(record);
-    }
-
-    fn standby(&self) -> &[u32] {
-        self.latest.as_ref().map_or(&[], |record| &record.standby)
-    }
-
-    /// Voids all grants of a record that an operator has deleted, because other members may get its
-    /// partitions. Their work ends, and a late copy of the record cannot start it again.
-    fn on_deleted(&mut self) {
-        let Some(record) = &mut self.latest else { return };
-        self.void.extend(record.grants());
-        record.granted.clear();
-        record.revoked.clear();
-        self.released.clear();
-    }
-
-    /// Keeps a partition that has stopped from starting again under the same grant.
-    fn on_stopped(&mut self, partition: u32, run: Run) {
-        if self.token_of(partition) != Some(run.token) {
-            return;
-        }
-        match run.phase {
-            Phase::Granted => self.released.insert(partition, run.token),
-            // The store has lost the revocation, or the service restarts the partition. Without
-            // a new grant it would never run.
-            Phase::Revoked | Phase::Ended => self.void.insert(partition, run.token),
-        };
-    }
-
-    /// Drops the record of a member that the owner no longer acts as.
-    fn forget(&mut self, out: &mut Outputs) {
-        if !self.standby().is_empty() {
-            out.push(Output::Deliver(Delivery::Standby(Vec::new())));
-        }
-        self.latest = None;
-        self.void.clear();
-        self.released.clear();
-    }
-}
-
-/// The partitions that the owner has started and that the service has not stopped.
-#[derive(Clone, Debug, Default)]
-struct Runs(BTreeMap<u32, Run>);
-
-#[derive(Clone, Copy, Debug)]
-struct Run {
-    token: u64,
-    phase: Phase,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
-    /// The grant is valid, and the service may keep the partition.
-    Granted,
-    /// The grant is valid, and the service has to stop the partition.
-    Revoked,
-    /// The grant has ended, but the service may still be working.
-    Ended,
-}
-
-impl Runs {
-    fn len(&self) -> usize {
-        self.0.len()
-    }
-
-    fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    fn has(&self, partition: u32, token: u64) -> bool {
-        self.0.get(&partition).is_some_and(|run| run.token == token)
-    }
-
-    fn holds_a_grant(&self) -> bool {
-        self.0.values().any(|run| run.phase != Phase::Ended)
-    }
-
-    /// The partitions that run although `record` does not grant them with their token.
-    fn ungranted(&self, record: &OwnRecord) -> Vec<u32> {
-        let runs = self.0.iter().filter(|(partition, run)| record.token_of(**partition) != Some(run.token));
-        runs.map(|(partition, _)| *partition).collect()
-    }
-
-    fn remove(&mut self, partition: u32, token: u64) -> Option<Run> {
-        if self.has(partition, token) { self.0.remove(&partition) } else { None }
-    }
-
-    /// The grants of `record`, except those that are void or released, or whose partition still runs.
-    fn startable(&self, record: &OwnRecord) -> Vec<(u32, u64)> {
-        let is_barred = |partition: &u32| {
-            record.void.contains_key(partition)
-                || record.released.contains_key(partition)
-                || self.0.contains_key(partition)
-        };
-        record
-            .latest
-            .iter()
-            .flat_map(Assigned::grants)
-            .filter(|(partition, _)| !is_barred(partition))
-            .collect()
-    }
-
-    /// Stops each partition that `record` does not grant with its token, and all if the service has
-    /// left. A partition that is still in the record may drain. Any other one ends at once.
-    fn stop_ungranted(&mut self, record: &OwnRecord, intent: Intent, out: &mut Outputs) {
-        let Some(latest) = &record.latest else { return };
-        let drain = Duration::from_millis(latest.drain_ms);
-        for (&partition, run) in &mut self.0 {
-            let granted = record.token_of(partition);
-            if run.phase == Phase::Ended || (granted == Some(run.token) && !intent.is_leaving()) {
-                continue;
-            }
-            if granted.is_none() && !record.is_revoked(partition) {
-                run.end(partition, LossReason::Transferred, out);
-            } else if run.phase == Phase::Granted {
-                run.phase = Phase::Revoked;
-                out.push(Output::Deliver(Delivery::Revoke { partition, token: run.token, drain }));
-            }
-        }
-    }
-
-    fn end_all(&mut self, reason: LossReason, out: &mut Outputs) {
-        for (&partition, run) in &mut self.0 {
-            run.end(partition, reason, out);
-        }
-    }
-
-    /// Ends each grant that `record` lacks after a rollback.
-    fn end_forgotten(&mut self, record: &Assigned, out: &mut Outputs) {
-        for (&partition, run) in &mut self.0 {
-            let mut sets = record.granted.iter().filter(|granted| granted.token == run.token);
-            if !sets.any(|granted| granted.set.binary_search(&partition).is_ok()) {
-                run.end(partition, LossReason::Forgotten, out);
-            }
-        }
-    }
-}
-
-impl Run {
-    /// Ends the grant, unless it has ended before.
-    fn end(&mut self, partition: u32, reason: LossReason, out: &mut Outputs) {
-        if self.phase != Phase::Ended {
-            self.phase = Phase::Ended;
-            out.push(Output::Deliver(Delivery::End { partition, token: self.token, reason }));
-        }
-    }
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::ops::Deref;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -247,6 +248,23 @@ impl OwnedPartition {
         self.partition.revoked().await;
     }
 
+    /// Reports that the work of this partition has failed. Call [`restart`](Self::restart) after a pause.
+    ///
+    /// Work that fails three times in a row is a [problem](crate::inspect::Problem), which quotes the
+    /// `reason`. A member on which all work does that gives its partitions to the others for a while.
+    /// [`run_with`](super::Partitions::run_with) makes this call by itself.
+    pub fn report_failure(&self, reason: &str) {
+        if self.engine.shared().is_forked() {
+            return;
+        }
+        self.engine.request(Request::Failed {
+            partition: self.partition.id,
+            token: self.number,
+            ran: self.held_for(),
+            reason: reason.to_owned(),
+        });
+    }
+
     /// Ends the grant, and asks the assignor for a new one with a larger token. End the work first.
     ///
     /// The partition arrives in the [`Ownership`] again, unless it has to move anyway. A restart
@@ -296,12 +314,19 @@ pub struct Partition {
     name: Name,
     revoked: CancellationToken,
     drain_until: Arc<OnceLock<Instant>>,
+    is_removed: Arc<AtomicBool>,
 }
 
 impl Partition {
     pub(super) fn new(id: u32, name: Option<Name>) -> Self {
         let name = name.unwrap_or_else(|| Name::internal(id.to_string()));
-        Self { id, name, revoked: CancellationToken::new(), drain_until: Arc::default() }
+        Self {
+            id,
+            name,
+            revoked: CancellationToken::new(),
+            drain_until: Arc::default(),
+            is_removed: Arc::default(),
+        }
     }
 
     /// The number of the partition, counted from 0. The number of a removed name is used again, so
@@ -331,6 +356,20 @@ impl Partition {
     #[must_use]
     pub fn is_revoked(&self) -> bool {
         self.revoked.is_cancelled()
+    }
+
+    /// Whether the partition is revoked because its name was removed from the list. If not, it moves.
+    ///
+    /// Ask after [`revoked`](Self::revoked), to decide between a last checkpoint and a clean-up. A name
+    /// that is added again starts only after this work has ended. Work that has lost its grant, or
+    /// did not run at the time, never learns of the removal.
+    #[must_use]
+    pub fn is_removed(&self) -> bool {
+        self.is_removed.load(Ordering::Acquire)
+    }
+
+    pub(super) fn mark_removed(&self) {
+        self.is_removed.store(true, Ordering::Release);
     }
 
     /// When the drain time ends; `None` until the partition is revoked.

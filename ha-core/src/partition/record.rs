@@ -5,6 +5,7 @@
 //! | `plan/plan`, the *plan entry* | [`PlanRecord`] | the assignor, in each step | until a deletion |
 //! | `assigned/<member>`, a *record* | [`Assigned`] | the assignor | outlives the member |
 //! | `acks/<member>`, an *acknowledgement* | [`Ack`] | the member | ends with its session |
+//! | `tokens/<page>` | a [`TokenPage`](super::tokens::TokenPage) | the assignor | while a record refers to it |
 //! | `names/<name>` | empty | any process | while the name is in the list |
 //! | `numbers/<name>` | [`Numbered`] | the assignor | until the name is removed and has stopped |
 //! | `list/version` | [`ListVersion`] | any process | until a deletion |
@@ -19,6 +20,7 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::health::Health;
 use crate::codec::{Reader, Writer};
 use crate::election;
 use crate::error::{Error, ErrorKind};
@@ -39,6 +41,7 @@ collections! {
     NAMED_ASSIGNOR = Declaration::new(KIND, "named-record", election::RECORD.rule);
     ASSIGNED = Declaration::new(KIND, "assigned", Rule::new(Content::Assigned).named_by_sessions());
     pub(crate) PLAN = Declaration::new(KIND, "plan", Rule::new(Content::Plan).only(&[PLAN_ENTRY]));
+    TOKENS = Declaration::new(KIND, "tokens", Rule::new(Content::Tokens));
     NAMES = Declaration::new(KIND, "names", Rule::PORTABLE);
     NUMBERS = Declaration::new(KIND, "numbers", Rule::new(Content::Numbers));
     LIST = Declaration::new(KIND, "list", Rule::PORTABLE.only(&[VERSION_ENTRY]));
@@ -75,6 +78,7 @@ pub(super) struct Keys {
     pub(super) assigned: Collection,
     pub(super) acks: Collection,
     pub(super) plan: Key,
+    pub(super) tokens: Collection,
     pub(super) names: Collection,
     pub(super) numbers: Collection,
     pub(super) version: Key,
@@ -89,6 +93,7 @@ impl Keys {
             assigned: ASSIGNED.of(name),
             acks: of("acks"),
             plan: PLAN.of(name).key(Name::internal(PLAN_ENTRY)),
+            tokens: TOKENS.of(name),
             names: NAMES.of(name),
             numbers: NUMBERS.of(name),
             version: LIST.of(name).key(Name::internal(VERSION_ENTRY)),
@@ -154,16 +159,19 @@ pub(super) struct ListVersion {
 /// Partitions that were granted in one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Granted {
+    /// [`PAGED`](super::tokens::PAGED) stands for the tokens of many steps.
     pub(super) token: u64,
     pub(super) set: Vec<u32>,
 }
 
 /// Partitions that were revoked in one step.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Revoked {
     /// The number of that step. They move once the member acknowledges it or a later one.
     pub(super) step: u64,
     pub(super) set: Vec<u32>,
+    /// The time of that step on the assignor's wall clock, for reports. It is 0 if that is unknown.
+    pub(super) at_ms: u64,
 }
 
 /// The record of one member: the partitions that it holds.
@@ -187,6 +195,8 @@ pub(super) struct Assigned {
     /// The names of the grants that the member has yet to acknowledge. It remembers the others, so
     /// a record stays short.
     pub(super) names: BTreeMap<u32, Name>,
+    /// The revoked partitions whose names are no longer in the list.
+    pub(super) removed: Vec<u32>,
 }
 
 impl Assigned {
@@ -207,9 +217,15 @@ impl Assigned {
             out.set(&revoked.set);
         }
         out.set(&self.standby);
-        if !self.names.is_empty() {
+        // Earlier releases stop reading before the names, or behind them.
+        let describes_revocations = !self.removed.is_empty() || self.revoked.iter().any(|it| it.at_ms > 0);
+        if !self.names.is_empty() || describes_revocations {
             out.set(&Vec::from_iter(self.names.keys().copied()));
             self.names.values().for_each(|name| out.bytes(name.as_str().as_bytes()));
+        }
+        if describes_revocations {
+            out.set(&self.removed);
+            self.revoked.iter().for_each(|revoked| out.number(revoked.at_ms));
         }
         out.finish().into()
     }
@@ -260,12 +276,19 @@ impl Assigned {
             record.granted.push(Granted { token: from.number()?, set: from.set(MAX_PARTITIONS, &mut left)? });
         }
         for _ in 0..from.number()? {
-            record.revoked.push(Revoked { step: from.number()?, set: from.set(MAX_PARTITIONS, &mut left)? });
+            let step = from.number()?;
+            record.revoked.push(Revoked { step, set: from.set(MAX_PARTITIONS, &mut left)?, at_ms: 0 });
         }
         record.standby = from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize))?;
         if !from.is_empty() {
             for partition in from.set(MAX_PARTITIONS, &mut bytes.len())? {
                 record.names.insert(partition, Name::parse(str::from_utf8(from.bytes()?).ok()?).ok()?);
+            }
+        }
+        if !from.is_empty() {
+            record.removed = from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize))?;
+            for revoked in &mut record.revoked {
+                revoked.at_ms = from.number()?;
             }
         }
         Some(record)
@@ -294,10 +317,15 @@ pub(super) struct Ack {
     pub(super) grown: u32,
     /// The member knows only `count` partitions, even if other members have grown them.
     pub(super) shrinks: bool,
-    /// The process had a record before it lost its session or its member entry. This field and
-    /// the next one are written only if they are needed.
+    /// The process had a record before it lost its session or its member entry.
     pub(super) has_rejoined: bool,
     pub(super) stage: Stage,
+    /// The member remembers the tokens of the grants that it has seen, so its record may
+    /// [leave them out](super::tokens).
+    pub(super) remembers_tokens: bool,
+    /// The member's option `min_members`, for reports.
+    pub(super) min_members: u32,
+    pub(super) health: Health,
     pub(super) scheme: Scheme,
 }
 
@@ -325,10 +353,11 @@ impl Ack {
         out.bytes(self.replaces.as_bytes());
         out.number(u64::from(self.grown));
         out.number(u64::from(self.shrinks));
-        if self.has_rejoined || self.stage != Stage::Settled {
-            out.number(u64::from(self.has_rejoined));
-            out.number(self.stage as u64);
-        }
+        out.number(u64::from(self.has_rejoined));
+        out.number(self.stage as u64);
+        out.number(u64::from(self.remembers_tokens));
+        out.number(u64::from(self.min_members));
+        self.health.write(&mut out);
         out.finish().into()
     }
 
@@ -365,6 +394,9 @@ impl Ack {
             shrinks,
             has_rejoined,
             stage,
+            remembers_tokens: from.number() == Some(1),
+            min_members: from.small().unwrap_or(0),
+            health: Health::read(&mut from).unwrap_or_default(),
             scheme,
         })
     }
@@ -409,7 +441,7 @@ impl Budget {
         let record = Assigned::decode(entry)?;
         let granted = record.granted.iter().map(|granted| granted.set.len());
         let revoked = record.revoked.iter().map(|revoked| revoked.set.len());
-        self.used += granted.chain(revoked).sum::<usize>() + record.standby.len();
+        self.used += granted.chain(revoked).sum::<usize>() + record.standby.len() + record.removed.len();
         Ok(record)
     }
 
@@ -417,7 +449,9 @@ impl Budget {
         if self.used >= Self::PARTITIONS {
             return None;
         }
-        Ack::decode(entry).inspect(|ack| self.used += ack.except.len() + ack.void.len())
+        let ack = Ack::decode(entry)?;
+        self.used += ack.except.len() + ack.void.len() + ack.health.failing.len() + ack.health.blocked.len();
+        Some(ack)
     }
 }
 
@@ -490,7 +524,7 @@ mod tests {
             drain_ms: 2,
             evicted: true,
             granted: vec![Granted { token: 7, set: vec![0, 2] }, Granted { token: 900, set: vec![9] }],
-            revoked: vec![Revoked { step: 899, set: vec![3] }],
+            revoked: vec![Revoked { step: 899, set: vec![3], at_ms: 0 }],
             standby: vec![4, 5],
             ..Assigned::default()
         }
@@ -516,7 +550,8 @@ mod tests {
         };
         let bytes = ack.encode();
         assert_eq!(Ack::decode(&entry(bytes.clone())), Some(ack.clone()));
-        let of_an_earlier_release = Ack::decode(&entry(bytes.slice(..bytes.len() - 2)));
+        let first_fields = bytes.windows(2).position(|it| it == "ä".as_bytes()).unwrap() + 2;
+        let of_an_earlier_release = Ack::decode(&entry(bytes.slice(..first_fields)));
         assert_eq!(of_an_earlier_release, Some(Ack { grown: 4, shrinks: false, ..ack }));
     }
 

@@ -1,20 +1,29 @@
 //! Partitions as operators see them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use serde::Serialize;
 
-use super::record::KIND;
 use super::record::{
-    Ack, Assigned, Budget, Keys, ListVersion, Numbered, PlanRecord, Scheme, decode_json, decode_plan,
+    Budget, KIND, Keys, ListVersion, Numbered, PlanRecord, Scheme, decode_json, decode_plan,
 };
+use super::tokens;
+use super::troubles::{self, Idle, Lack, Troubles};
+use crate::defects::{Bug, planted};
 use crate::election;
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member, MemberRecord};
 use crate::names::Name;
 use crate::report::{Holder, Reading};
+use crate::runtime::within;
 use crate::spi::Entry;
 use crate::token::Token;
+
+/// The pauses between the looks at an idle partition, in milliseconds. Most start during the first.
+const PAUSES_MS: [u64; 5] = [100, 400, 1_500, 1_000, 1_000];
+/// The further ones apply only while the assignor takes steps, as for a long list.
+const PAUSES_AT_REST: usize = 3;
 
 /// The partitions of one name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -37,6 +46,8 @@ pub struct PartitionsInfo {
     /// How many members run nothing, because they use names and the set has a count, or the reverse.
     #[serde(skip)]
     pub(crate) mismatched: usize,
+    #[serde(skip)]
+    pub(crate) troubles: Box<Troubles>,
 }
 
 /// The names of a set of partitions.
@@ -49,9 +60,6 @@ pub struct NamesInfo {
     pub unassigned: Vec<String>,
     /// The version of the latest list that was set as a whole.
     pub version: Option<u64>,
-    /// The process that sets this version has not finished.
-    #[serde(skip)]
-    pub(crate) is_partial: bool,
 }
 
 /// The partitions of one node.
@@ -69,14 +77,34 @@ pub struct Assignment {
     /// Whether the process that got these partitions is still a member. If not, it has died or is
     /// expected back from a restart, even if the node has joined again.
     pub live: bool,
-    /// How many of them the member has stopped. They wait for the assignor.
-    #[serde(skip)]
-    pub(crate) stopped: usize,
+}
+
+/// Like [`read`], with only those troubles that last. That takes up to four seconds if there are any.
+pub(crate) async fn read_for_problems(
+    reading: &Reading,
+    name: &Name,
+) -> Result<Option<PartitionsInfo>, Error> {
+    let shared = reading.shared();
+    let Some(mut info) = read(reading, name).await? else { return Ok(None) };
+    let mut is_changing = true;
+    for (look, pause) in PAUSES_MS.into_iter().enumerate() {
+        let may_settle =
+            info.members.iter().any(Member::is_available) && (look < PAUSES_AT_REST || is_changing);
+        if !info.troubles.is_unsettled() || !may_settle || planted(Bug::OneLookSuffices) {
+            break;
+        }
+        within(&**shared.runtime(), Duration::from_millis(pause), shared.until_closed()).await;
+        let Some(mut next) = read(reading, name).await? else { return Ok(None) };
+        next.troubles.keep_lasting(&info.troubles);
+        is_changing = next.troubles.seq != info.troubles.seq;
+        info = next;
+    }
+    Ok(Some(info))
 }
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<PartitionsInfo>, Error> {
     let keys = Keys::new(name);
-    let plan = read_plan(reading, &keys).await?;
+    let plan = reading.one(&keys.plan).await?.as_ref().map(decode_plan).transpose()?;
     let group = group::report::read(reading, KIND, name).await?;
     let planned_scheme = plan.as_ref().map(|plan| plan.scheme);
     let list =
@@ -90,13 +118,10 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
     let records = reading.all(&keys.assigned).await?;
     let acks = reading.all(&keys.acks).await?;
     let mut budget = Budget::default();
-    let mut owners = assignments(reading, &records, &acks, &members, &mut budget)?;
-    // A step since the first read may already have moved the stopped partitions.
-    if owners.iter().any(|owner| owner.stopped > 0) && read_plan(reading, &keys).await? != plan {
-        for owner in &mut owners {
-            owner.stopped = 0;
-        }
-    }
+    let holders = holders(&records, &acks, &members, &mut budget)?;
+    let has_pages = holders.iter().any(|holder| !tokens::paged_in(&holder.record).is_empty());
+    let paged = if has_pages { tokens::in_pages(&reading.all(&keys.tokens).await?) } else { BTreeMap::new() };
+    let owners = Vec::from_iter(holders.iter().map(|holder| Assignment::of(holder, &paged, reading)));
     let taken: BTreeSet<u32> = owners.iter().flat_map(Assignment::partitions).collect();
     let count = plan.as_ref().map_or(0, |plan| plan.count);
     let mut info = PartitionsInfo {
@@ -107,10 +132,11 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
         unassigned: (0..count).filter(|partition| !taken.contains(partition)).collect(),
         named: None,
         mismatched: 0,
+        troubles: Box::default(),
     };
-    if plan.is_some() {
-        let schemes = acks.iter().filter_map(|entry| budget.ack(entry)).map(|ack| ack.scheme);
-        info.mismatched = schemes.filter(|of_member| *of_member != scheme).count();
+    for ack in acks.iter().filter_map(|entry| budget.ack(entry)) {
+        info.mismatched += usize::from(plan.is_some() && ack.scheme != scheme);
+        info.troubles.min_members = info.troubles.min_members.max(ack.min_members);
     }
     if scheme == Scheme::Named {
         let entry = reading.one(&keys.version).await?;
@@ -118,62 +144,60 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
         let numbers = reading.all(&keys.numbers).await?;
         info.add_names(&list, version, &numbers, &taken)?;
     }
+    info.add_troubles(plan.as_ref(), &holders, reading);
     Ok(Some(info))
 }
 
-async fn read_plan(reading: &Reading, keys: &Keys) -> Result<Option<PlanRecord>, Error> {
-    let entry = reading.one(&keys.plan).await?;
-    entry.as_ref().map(decode_plan).transpose()
-}
-
-/// The assignment in each of the `records`, ordered by node.
-fn assignments(
-    reading: &Reading,
+/// The member behind each of the `records`, ordered by node.
+fn holders(
     records: &[Entry],
     acks: &[Entry],
     members: &[Member],
     budget: &mut Budget,
-) -> Result<Vec<Assignment>, Error> {
+) -> Result<Vec<troubles::Member>, Error> {
     let acks: BTreeMap<&Name, &Entry> = acks.iter().map(|ack| (ack.key().name(), ack)).collect();
-    let mut owners = Vec::new();
-    for record in records {
-        let ack = acks.get(record.key().name()).copied();
+    let mut holders = Vec::new();
+    for entry in records {
+        let ack = acks.get(entry.key().name());
         // Without members, no assignor is left to clear the records. One that still drains has its
         // acknowledgement.
-        if ack.is_some() || !members.is_empty() {
-            owners.push(assignment(reading, record, ack, members, budget)?);
+        if ack.is_none() && members.is_empty() {
+            continue;
         }
+        let record = budget.assigned(entry)?;
+        let MemberRecord { node, .. } = serde_json::from_slice(&record.profile).map_err(|error| {
+            Error::new(ErrorKind::Corrupt, "inspect partitions")
+                .on(entry.key())
+                .because("the profile in this record is unreadable, so its node is unknown")
+                .with_source(error)
+        })?;
+        let is_live = ack.is_some() && members.binary_search_by(|member| member.node.cmp(&node)).is_ok();
+        let ack = ack.map(|ack| budget.ack(ack).unwrap_or_default());
+        holders.push(troubles::Member { node, record, ack, is_live });
     }
-    owners.sort_by(|one, other| one.node.cmp(&other.node));
-    Ok(owners)
-}
-
-fn assignment(
-    reading: &Reading,
-    entry: &Entry,
-    ack: Option<&Entry>,
-    members: &[Member],
-    budget: &mut Budget,
-) -> Result<Assignment, Error> {
-    let record = budget.assigned(entry)?;
-    let member: MemberRecord = serde_json::from_slice(&record.profile).map_err(|error| {
-        Error::new(ErrorKind::Corrupt, "inspect partitions")
-            .on(entry.key())
-            .because("the profile in this record is unreadable, so its node is unknown")
-            .with_source(error)
-    })?;
-    let is_member = members.binary_search_by(|other| other.node.as_str().cmp(member.node())).is_ok();
-    let live = is_member && ack.is_some();
-    let stopped = ack.and_then(|ack| budget.ack(ack)).map_or(0, |ack| count_stopped(&record, &ack));
-    let mut assigned: Vec<_> =
-        record.grants().map(|(partition, token)| (partition, reading.token(token))).collect();
-    let mut revoking: Vec<u32> = record.revoked.into_iter().flat_map(|revoked| revoked.set).collect();
-    assigned.sort_unstable();
-    revoking.sort_unstable();
-    Ok(Assignment { node: member.node().into(), assigned, revoking, standby: record.standby, live, stopped })
+    holders.sort_by(|one, other| one.node.cmp(&other.node));
+    Ok(holders)
 }
 
 impl Assignment {
+    fn of(holder: &troubles::Member, paged: &BTreeMap<u32, u64>, reading: &Reading) -> Self {
+        let record = &holder.record;
+        let mut tokens = BTreeMap::from_iter(record.grants());
+        tokens.extend(tokens::paged_in(record).iter().filter_map(|at| Some((*at, *paged.get(at)?))));
+        let mut revoking = Vec::from_iter(record.revoked.iter().flat_map(|revoked| &revoked.set).copied());
+        revoking.sort_unstable();
+        Self {
+            node: holder.node.clone(),
+            assigned: tokens
+                .into_iter()
+                .map(|(partition, token)| (partition, reading.token(token)))
+                .collect(),
+            revoking,
+            standby: record.standby.clone(),
+            live: holder.is_live,
+        }
+    }
+
     /// The partitions that the node is granted, and those that it has yet to stop.
     fn partitions(&self) -> impl Iterator<Item = u32> {
         let granted = self.assigned.iter().map(|(partition, _)| partition);
@@ -215,17 +239,36 @@ impl PartitionsInfo {
             names,
             unassigned: unassigned.into_iter().map(Name::to_string).collect(),
             version: version.map(|it| it.version),
-            is_partial: version.is_some_and(|it| !it.is_complete),
         });
+        self.troubles.lack = match version {
+            Some(ListVersion { version, is_complete: false, .. }) => {
+                Some(Lack::RestOfList { version, names: self.count })
+            }
+            // The store may have lost the list.
+            None if self.count == 0 => Some(Lack::Names),
+            _ => None,
+        };
         Ok(())
     }
-}
 
-/// How many partitions of `record` the member has released or refused.
-fn count_stopped(record: &Assigned, ack: &Ack) -> usize {
-    let mut stopped = record.grants().filter(|(partition, token)| ack.refuses(*partition, *token)).count();
-    for revoked in &record.revoked {
-        stopped += revoked.set.iter().filter(|partition| ack.covers(**partition, revoked.step)).count();
+    fn add_troubles(&mut self, plan: Option<&PlanRecord>, holders: &[troubles::Member], reading: &Reading) {
+        let Self { count, named, unassigned, troubles, .. } = self;
+        let named = named.as_ref();
+        troubles.seq = plan.map_or(0, |plan| plan.seq);
+        let name_of = |partition: u32| match named {
+            Some(named) => named.names.get(&partition).cloned(),
+            None => (partition < *count).then(|| partition.to_string()),
+        };
+        for holder in holders {
+            troubles.add_member(holder, name_of, reading.began());
+        }
+        let unassigned = match named {
+            Some(named) => named.unassigned.clone(),
+            None => unassigned.iter().map(u32::to_string).collect(),
+        };
+        troubles.idle.extend(unassigned.into_iter().map(|name| (name, Idle::Unassigned)));
+        if named.is_none() && *count == 0 {
+            troubles.lack = Some(Lack::Assignment);
+        }
     }
-    stopped
 }

@@ -213,8 +213,8 @@ struct Supervisor<'a> {
     after_return: Option<Duration>,
     /// The same for an error or a panic.
     after_failure: Option<Duration>,
-    /// The back-off of each partition that waits for its new grant.
-    pauses: Mutex<BTreeMap<u32, Backoff>>,
+    /// The back-off of each partition that waits for its new grant. A later name may get its number.
+    pauses: Mutex<BTreeMap<u32, (Partition, Backoff)>>,
 }
 
 impl Supervisor<'_> {
@@ -223,7 +223,8 @@ impl Supervisor<'_> {
         let Attempt { work, owned } = attempt;
         let runtime = self.shared.runtime();
         let began = runtime.now();
-        let backoff = lock(&self.pauses).remove(&owned.id());
+        let paused = lock(&self.pauses).remove(&owned.id());
+        let backoff = paused.filter(|(it, _)| it.name() == owned.partition().name()).map(|(_, it)| it);
         let end = match work {
             Ok(work) => self.guarded(&owned, work).await,
             Err(panic) => End::Panicked(panic),
@@ -252,7 +253,7 @@ impl Supervisor<'_> {
             () = until_revoked_or_lost(&owned) => return,
             () = pause => {}
         }
-        lock(&self.pauses).insert(owned.id(), backoff);
+        lock(&self.pauses).insert(owned.id(), (owned.partition(), backoff));
         owned.restart();
     }
 
@@ -297,6 +298,11 @@ impl Supervisor<'_> {
                  wait for `revoked()` in the work, or set `restart_work`"
             }
         };
+        match end {
+            End::Returned => {}
+            End::Failed(failure) => owned.report_failure(failure.reason()),
+            End::Panicked(panic) => owned.report_failure(&format!("panicked: {panic}")),
+        }
         let handle = owned.partition();
         let partitions = Visible(name);
         let called = Visible(handle.name());

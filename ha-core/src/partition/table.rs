@@ -10,6 +10,7 @@ use super::numbering::{Comparison, Numbering};
 use super::record::{
     Assigned, Budget, Granted, Keys, MAX_PARTITIONS, PlanRecord, Revoked, Scheme, decode_plan, encode_plan,
 };
+use super::tokens::{self, PAGE, PAGED, Pages};
 use crate::defects::{Bug, planted};
 use crate::engine::{SAMPLE, invariant};
 use crate::error::{Error, ErrorKind};
@@ -25,6 +26,8 @@ pub(super) struct Placement {
     /// The token of the grant. A record does not store that of a revoked partition, which loads as
     /// 0.
     pub(super) token: u64,
+    /// Whether that token is in a [page](super::tokens) instead of the record.
+    pub(super) is_paged: bool,
     /// The step that has revoked the partition.
     pub(super) revoked_in: Option<u64>,
 }
@@ -48,6 +51,12 @@ pub(super) struct Holder {
     /// The names that its member has yet to acknowledge, and an upper bound of their size.
     names: BTreeMap<u32, Name>,
     pub(super) name_bytes: usize,
+    /// Its revoked partitions whose names were removed.
+    removed: BTreeSet<u32>,
+    /// When each step that its record mentions has revoked partitions.
+    revoked_at_ms: BTreeMap<u64, u64>,
+    /// The size of its stored record, without the names.
+    bytes: usize,
 }
 
 /// The plan entry and all records, as they are once the latest step is committed.
@@ -61,6 +70,8 @@ pub(super) struct Table {
     pub(super) holders: Vec<Holder>,
     by_member: BTreeMap<Name, usize>,
     pub(super) numbering: Numbering,
+    /// `None` if the set is too small to need pages, so that the assignor has not read them.
+    pub(super) pages: Option<Pages>,
     /// The placement of each partition; `None` for one without a holder.
     placements: Vec<Option<Placement>>,
     /// The holders whose records the next step writes.
@@ -82,6 +93,7 @@ impl Table {
             holders: Vec::new(),
             by_member: BTreeMap::new(),
             numbering: Numbering::default(),
+            pages: None,
             touched: BTreeSet::new(),
             plan_changed: false,
         };
@@ -93,16 +105,29 @@ impl Table {
                 table.resize(record.count().max(table.plan.count));
             }
             let holder = table.holder(entry.key().name());
-            table.holders[holder].load(&record, entry.stamp().clone());
+            table.holders[holder].load(&record, entry);
             for (partition, token) in record.grants() {
-                table.put(entry, partition, Placement { holder, token, revoked_in: None })?;
+                let placement = Placement { holder, token, is_paged: token == PAGED, revoked_in: None };
+                table.put(entry, partition, placement)?;
             }
-            for Revoked { step, set } in &record.revoked {
-                let placement = Placement { holder, token: 0, revoked_in: Some(*step) };
+            for Revoked { step, set, .. } in &record.revoked {
+                let placement = Placement { holder, token: 0, is_paged: false, revoked_in: Some(*step) };
                 set.iter().try_for_each(|at| table.put(entry, *at, placement))?;
             }
         }
         Ok(table)
+    }
+
+    /// Takes the tokens of the paged grants from the `entries` of all pages.
+    pub(super) fn load_pages(&mut self, entries: &[Entry]) {
+        for (partition, token) in tokens::in_pages(entries) {
+            if let Some(Some(placement)) = self.placements.get_mut(partition as usize)
+                && placement.is_paged
+            {
+                placement.token = token;
+            }
+        }
+        self.pages = Some(Pages::load(entries));
     }
 
     fn put(&mut self, entry: &Entry, partition: u32, placement: Placement) -> Result<(), Error> {
@@ -138,6 +163,9 @@ impl Table {
                 partitions: BTreeSet::new(),
                 names: BTreeMap::new(),
                 name_bytes: 0,
+                removed: BTreeSet::new(),
+                revoked_at_ms: BTreeMap::new(),
+                bytes: 0,
             });
         }
         holder
@@ -202,6 +230,11 @@ impl Table {
         &self.touched
     }
 
+    /// How many records and pages the step writes.
+    pub(super) fn entries(&self) -> usize {
+        self.touched.len() + self.pages.as_ref().map_or(0, Pages::changes)
+    }
+
     /// How many more records the step writes if it touches `holder`. `None` stands for a new one.
     pub(super) fn added_by(&self, holder: Option<usize>) -> usize {
         usize::from(holder.is_none_or(|holder| !self.touched.contains(&holder)))
@@ -209,11 +242,11 @@ impl Table {
 
     /// The size of the record of `holder`, if the step ended now.
     pub(super) fn record_bytes(&self, holder: usize) -> usize {
-        self.encode(&self.holders[holder], self.next_seq()).len()
+        self.record(&self.holders[holder], self.next_seq()).encode().len()
     }
 
     pub(super) fn is_changed(&self) -> bool {
-        self.plan_changed || !self.touched.is_empty()
+        self.plan_changed || self.entries() > 0
     }
 
     /// Sets the number of partitions. It does not shrink below a partition that still has a holder.
@@ -273,7 +306,7 @@ impl Table {
             self.holders[holder].name_bytes += stored_size(name);
         }
         self.placements[partition as usize] =
-            Some(Placement { holder, token: self.next_seq(), revoked_in: None });
+            Some(Placement { holder, token: self.next_seq(), is_paged: false, revoked_in: None });
     }
 
     /// Takes `partition` out of the record that has it.
@@ -281,31 +314,67 @@ impl Table {
         if let Some(placement) = self.placements[partition as usize].take() {
             self.holders[placement.holder].partitions.remove(&partition);
             self.holders[placement.holder].names.remove(&partition);
+            self.holders[placement.holder].removed.remove(&partition);
             self.touch(placement.holder);
         }
     }
 
-    /// Asks the holder of `partition` to stop it.
-    pub(super) fn revoke(&mut self, partition: u32) {
+    /// Asks the holder of `partition` to stop it. `wall_ms` is the time of the step.
+    pub(super) fn revoke(&mut self, partition: u32, wall_ms: u64) {
         let seq = self.next_seq();
         if let Some(placement) = &mut self.placements[partition as usize] {
             placement.revoked_in = Some(seq);
+            placement.is_paged = false;
             let holder = placement.holder;
+            self.holders[holder].revoked_at_ms.insert(seq, wall_ms);
             self.touch(holder);
         }
     }
 
+    /// Tells `holder` that the name of `partition`, which is revoked, was removed.
+    pub(super) fn mark_removed(&mut self, partition: u32, holder: usize) {
+        self.holders[holder].removed.insert(partition);
+        self.touch(holder);
+    }
+
     /// Revokes all partitions of `holder`, and makes it end their grants at once.
-    pub(super) fn evict(&mut self, holder: usize) {
+    pub(super) fn evict(&mut self, holder: usize, wall_ms: u64) {
         for partition in self.holders[holder].partitions.clone() {
-            self.revoke(partition);
+            self.revoke(partition, wall_ms);
         }
         self.holders[holder].evicted = true;
     }
 
+    /// The small sets of `holder` beyond the newest `kept` ones, by their tokens.
+    pub(super) fn surplus_sets(&self, holder: usize, kept: usize) -> Vec<Granted> {
+        let holder = &self.holders[holder];
+        if holder.partitions.len() <= kept || self.pages.is_none() {
+            return Vec::new();
+        }
+        let mut sets = self.record(holder, 0).granted;
+        sets.retain(|granted| granted.token != PAGED && granted.set.len() <= PAGE as usize);
+        sets.truncate(sets.len().saturating_sub(kept));
+        sets
+    }
+
+    /// Moves the token of `partition` from its record into its page.
+    pub(super) fn page_out(&mut self, partition: u32) {
+        let Some(pages) = &mut self.pages else { return };
+        let Some(placement) = &mut self.placements[partition as usize] else { return };
+        placement.is_paged = true;
+        pages.change(partition / PAGE);
+        self.touched.insert(placement.holder);
+    }
+
     /// Ends the step, and returns its transaction. That guards `leader`, compares and writes the
     /// plan entry, and writes the touched records. It deletes the empty records of dead holders.
-    pub(super) fn write(&mut self, leader: Guard, keys: &Keys, is_dead: impl Fn(&Holder) -> bool) -> Write {
+    pub(super) fn write(
+        &mut self,
+        leader: Guard,
+        keys: &Keys,
+        value_max: usize,
+        is_dead: impl Fn(&Holder) -> bool,
+    ) -> Write {
         let seq = self.next_seq();
         self.plan.seq = seq;
         self.plan_changed = false;
@@ -316,12 +385,22 @@ impl Table {
             if holder.partitions.is_empty() && is_dead(holder) {
                 if let Some(stamp) = &holder.stamp {
                     txn = txn.delete(stamp.clone());
-                    records.push(WrittenRecord { holder: index, bytes: 0 });
+                    records.push(index);
                 }
                 continue;
             }
-            let value = self.encode(holder, seq);
-            records.push(WrittenRecord { holder: index, bytes: value.len() });
+            let mut record = self.record(holder, seq);
+            let mut value = record.encode();
+            if value.len() > value_max && is_dead(holder) {
+                // Partitions can leave a record that has no byte to spare. Its tokens are of no use.
+                let mut set = Vec::from_iter(record.grants().map(|(partition, _)| partition));
+                set.sort_unstable();
+                record.granted = vec![Granted { token: PAGED, set }];
+                value = record.encode();
+            }
+            let holder = &mut self.holders[index];
+            holder.note_record(&record, value.len());
+            records.push(index);
             txn = match &holder.stamp {
                 Some(stamp) => txn.update(stamp.clone(), value),
                 None => {
@@ -329,7 +408,10 @@ impl Table {
                 }
             };
         }
-        Write { txn: self.numbering.write(txn, keys), records }
+        if let Some(pages) = &mut self.pages {
+            txn = pages.write(txn, keys, &self.placements);
+        }
+        Write { txn: self.numbering.write(txn, keys), holders: records }
     }
 
     fn write_plan(&self, leader: Guard, keys: &Keys) -> Txn {
@@ -344,16 +426,18 @@ impl Table {
         }
     }
 
-    fn encode(&self, holder: &Holder, seq: u64) -> bytes::Bytes {
+    fn record(&self, holder: &Holder, seq: u64) -> Assigned {
         let mut granted: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
         let mut revoked: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
         for partition in &holder.partitions {
             let Some(placement) = self.placements[*partition as usize] else { continue };
             match placement.revoked_in {
+                None if placement.is_paged => granted.entry(PAGED).or_default().push(*partition),
                 None => granted.entry(placement.token).or_default().push(*partition),
                 Some(step) => revoked.entry(step).or_default().push(*partition),
             }
         }
+        let at_ms = |step: u64| holder.revoked_at_ms.get(&step).copied().unwrap_or(0);
         Assigned {
             seq,
             profile: holder.profile.clone(),
@@ -361,11 +445,14 @@ impl Table {
             drain_ms: holder.drain_ms,
             evicted: holder.evicted,
             granted: granted.into_iter().map(|(token, set)| Granted { token, set }).collect(),
-            revoked: revoked.into_iter().map(|(step, set)| Revoked { step, set }).collect(),
+            revoked: revoked
+                .into_iter()
+                .map(|(step, set)| Revoked { step, set, at_ms: at_ms(step) })
+                .collect(),
             standby: holder.standby.clone(),
             names: holder.names.clone(),
+            removed: holder.removed.iter().copied().collect(),
         }
-        .encode()
     }
 
     /// Takes the new stamps of the plan entry and of the records of `holders`.
@@ -383,19 +470,44 @@ impl Table {
             }
             self.holders[*holder].stamp = stamp;
         }
+        if let Some(pages) = &mut self.pages {
+            pages.on_committed(&mut stamps);
+        }
         self.numbering.on_committed(stamps);
     }
 }
 
 impl Holder {
-    fn load(&mut self, record: &Assigned, stamp: Stamp) {
-        self.stamp = Some(stamp);
+    fn load(&mut self, record: &Assigned, entry: &Entry) {
+        self.stamp = Some(entry.stamp().clone());
+        self.note_record(record, entry.value().len());
+        self.removed = record.removed.iter().copied().collect();
         self.set_profile(&record.profile);
         self.keep_ms = record.keep_ms;
         self.drain_ms = record.drain_ms;
         self.evicted = record.evicted;
         self.standby.clone_from(&record.standby);
         self.names.clone_from(&record.names);
+    }
+
+    /// Takes note of its `record`, which has this many `bytes`.
+    fn note_record(&mut self, record: &Assigned, bytes: usize) {
+        self.revoked_at_ms = record.revoked.iter().map(|revoked| (revoked.step, revoked.at_ms)).collect();
+        self.bytes = bytes.saturating_sub(record.names.values().map(|name| name.as_str().len() + 1).sum());
+    }
+
+    /// The size that its record has at most with this `profile`, once the member has acknowledged all names.
+    pub(super) fn lasting_bytes(&self, profile: &[u8]) -> usize {
+        self.bytes + self.growth_by(profile)
+    }
+
+    /// By how much the record grows if a grant stores this `profile`.
+    pub(super) fn growth_by(&self, profile: &[u8]) -> usize {
+        profile.len().saturating_sub(self.profile.len())
+    }
+
+    pub(super) fn knows_of_removal(&self, partition: u32) -> bool {
+        self.removed.contains(&partition)
     }
 
     /// Sets the profile to the value of the member entry.
@@ -422,15 +534,8 @@ impl Holder {
 #[derive(Debug)]
 pub(super) struct Write {
     pub(super) txn: Txn,
-    /// The records that `txn` writes or deletes after the plan entry, in that order.
-    pub(super) records: Vec<WrittenRecord>,
-}
-
-#[derive(Debug)]
-pub(super) struct WrittenRecord {
-    pub(super) holder: usize,
-    /// The length of the value; 0 for a deletion.
-    pub(super) bytes: usize,
+    /// The holders whose records `txn` writes or deletes after the plan entry, in that order.
+    pub(super) holders: Vec<usize>,
 }
 
 /// The most bytes that `name` takes in a record, with its length and its number.
@@ -469,7 +574,7 @@ mod tests {
         let record = Assigned {
             seq: 5,
             granted: vec![Granted { token: 5, set: granted.to_vec() }],
-            revoked: vec![Revoked { step: 5, set: revoked.to_vec() }],
+            revoked: vec![Revoked { step: 5, set: revoked.to_vec(), at_ms: 0 }],
             ..Assigned::default()
         };
         let key = keys().assigned.key(Name::internal(member));
@@ -500,7 +605,7 @@ mod tests {
         assert_eq!(table.next_seq(), 101);
         let target = table.holder(&Name::internal("b-1"));
         table.grant(1, target);
-        let step = table.write(Guard::Held(leader.clone()), &keys(), |_| false);
+        let step = table.write(Guard::Held(leader.clone()), &keys(), usize::MAX, |_| false);
         assert_eq!(step.txn.guards(), [Guard::Held(leader)]);
         assert!(step.txn.is_granting());
         let kinds: Vec<bool> = step
@@ -514,8 +619,11 @@ mod tests {
             [true, true, false],
             "it updates the plan entry and the old holder's record, and creates that of the new holder"
         );
-        let written: Vec<usize> = step.records.iter().map(|record| record.holder).collect();
-        table.on_committed(&written, Revision::new(500), vec![Some(stamp(keys().plan, 500)), None, None]);
+        table.on_committed(
+            &step.holders,
+            Revision::new(500),
+            vec![Some(stamp(keys().plan, 500)), None, None],
+        );
         assert_eq!(table.next_seq(), 501, "the number is above the revision of the commit");
         assert_eq!(table.plan.moves, 1);
     }

@@ -34,7 +34,7 @@ pub struct Report<T> {
     /// The operator commands that concern the thing. The field is named after its key in JSON.
     pub wishes: Vec<Command>,
     /// What is wrong with the thing. Only the reports on an election, a lock, a group, partitions, a
-    /// job, a node, a process or the store have it, and
+    /// job, a node, a process, the store or all problems have it, and
     /// [`backlog_with_problems`](crate::inspect::Inspector::backlog_with_problems).
     pub problems: Vec<Problem>,
 }

@@ -130,7 +130,7 @@ causes! {
     NoWorker = "no-worker", Critical;
     /// An item has been ready for five minutes.
     Behind = "behind", Warning;
-    /// An item has failed three times, and waits for its next attempt.
+    /// An item or the work of a partition has failed three times, and waits for its next attempt.
     Retrying = "retrying", Warning;
     /// A work-set has dead letters.
     DeadLetters = "dead-letters", Warning;
@@ -150,7 +150,8 @@ causes! {
     Restarted = "restarted", Warning;
     /// A task reports [`Unfit`](super::TaskState::Unfit).
     Unfit = "unfit", Warning;
-    /// A task reports [`HeldBack`](super::TaskState::HeldBack).
+    /// A worker or a member gets little work, because all of it fails there. Or a task reports
+    /// [`HeldBack`](super::TaskState::HeldBack).
     HeldBack = "held-back", Warning;
     /// A task reports [`Stalled`](super::TaskState::Stalled).
     Stalled = "stalled", Warning;
@@ -176,6 +177,12 @@ causes! {
     Unclaimed = "unclaimed", Warning;
     /// A work-set has more batches of items than its store reads quickly.
     Crowded = "crowded", Warning;
+    /// A node has not stopped a revoked partition within its drain time.
+    NotStopping = "not-stopping", Warning;
+    /// Partitions have members, but each of them is idle or keeps failing.
+    NoneRunning = "none-running", Critical;
+    /// The store refuses all writes, although it has room.
+    ReadOnly = "read-only", Critical;
 }
 
 impl Serialize for Cause {

@@ -19,6 +19,9 @@ pub struct StoreCondition {
     /// The nodes that are still listed, but have not renewed their sessions for twice their ttl. This
     /// compares wall clocks, so it is only a hint.
     pub silent_nodes: Vec<String>,
+    /// Why the store refuses all writes, apart from its size, and what to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<&'static str>,
     /// How an operator makes room, besides deleting items. It is empty if nothing else helps.
     #[serde(skip)]
     pub advice: &'static str,
@@ -42,10 +45,17 @@ impl StoreCondition {
             is_throttled: false,
             is_missing: false,
             silent_nodes: Vec::new(),
+            refusal: None,
             advice: "",
             entry_overhead: 0,
             page_bytes: 0,
         }
+    }
+
+    /// Sets the [`refusal`](Self::refusal).
+    #[must_use]
+    pub fn with_refusal(self, refusal: &'static str) -> Self {
+        Self { refusal: Some(refusal), ..self }
     }
 
     /// Sets the [`advice`](Self::advice).

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::headers::{self, Headers};
 use super::lists::{Bundle, Cancellations, List, Part};
 use super::queues::{InQueue, Parked, Place, Tail, Turn};
-use super::record::{IdleWorker, Keeping, Record, Stage, Tally, Worker};
+use super::record::{Condition, IdleWorker, Keeping, Record, Stage, Tally, Worker};
 use crate::fuzz::{self, Random};
 use crate::names::Name;
 
@@ -73,7 +73,11 @@ fn lists_are_read_back_also_after_a_mutation() {
         round_trip(random, list, List::encode, List::decode);
         let parts = random.list(3, |random| Part { list: name(random), ids: random.list(4, name) });
         round_trip(random, Bundle { parts }, Bundle::encode, Bundle::decode);
-        let cancellations = Cancellations { count: random.number(), ids: random.list(3, name) };
+        let cancellations = Cancellations {
+            count: random.number(),
+            ids: random.list(3, name),
+            earlier: random.list(2, |random| random.list(3, name)),
+        };
         round_trip(random, cancellations, Cancellations::encode, Cancellations::decode);
     });
 }
@@ -108,8 +112,14 @@ fn workers_and_tallies_are_read_back_also_after_a_mutation() {
         let dispatches_keys = is_dispatcher && random.flag();
         let [most, items] = [random.number(), random.number()].map(|it| u32::try_from(it).unwrap_or(0));
         let keeping = Keeping { most, items, is_busy: random.flag() };
-        let worker =
-            Worker { claims: random.flag(), due: random.number(), is_dispatcher, dispatches_keys, keeping };
+        let worker = Worker {
+            claims: random.flag(),
+            due: random.number(),
+            is_dispatcher,
+            dispatches_keys,
+            keeping,
+            condition: random.pick(&[Condition::Unstated, Condition::Failing, Condition::Serving]),
+        };
         round_trip(random, worker, |worker| worker.encode(), Worker::decode);
         let idle = IdleWorker { wanted: random.number() as usize };
         round_trip(random, idle, |idle| idle.encode(), IdleWorker::decode);

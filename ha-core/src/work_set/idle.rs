@@ -10,7 +10,7 @@ use super::Settings;
 use super::backlog::Backlog;
 use super::layout::Layout;
 use super::lists::worker_of;
-use super::record::Worker;
+use super::record::{Condition, Worker};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;
@@ -39,7 +39,7 @@ pub(super) async fn workers(reading: &Reading, layout: &Layout) -> Result<Vec<St
     let busy: BTreeSet<Name> = claims.iter().filter_map(|list| worker_of(list.key().name())).collect();
     let mut idle = Vec::new();
     for worker in reading.all(&layout.workers).await? {
-        if Worker::decode(worker.value()).is_some_and(|it| it.claims)
+        if Worker::decode(worker.value()).is_some_and(|it| it.claims && it.condition != Condition::Failing)
             && !busy.contains(worker.key().name())
             && let Some(session) = worker.owner()
             && let Some(process) = reading.process_of(session.as_str()).await?

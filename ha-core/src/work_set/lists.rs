@@ -132,21 +132,39 @@ pub(super) struct Cancellations {
     /// How many commits have written the entry.
     pub(super) count: u64,
     pub(super) ids: Vec<Name>,
+    /// The ids of some commits before it, the latest first. Earlier releases do not read that far.
+    pub(super) earlier: Vec<Vec<Name>>,
 }
 
 impl Cancellations {
+    /// The entry for the next commit, which names `ids`. It keeps earlier ones while it has at most `bytes`.
+    pub(super) fn followed_by(self, ids: Vec<Name>, bytes: usize) -> Self {
+        let size = |ids: &[Name]| ids.iter().map(|id| id.as_str().len() + 2).sum::<usize>() + 2;
+        let mut used = size(&ids);
+        let fits = |ids: &Vec<Name>| {
+            used += size(ids);
+            used <= bytes
+        };
+        let before = (self.count > 0).then_some(self.ids).into_iter().chain(self.earlier);
+        let earlier = before.take_while(fits).collect();
+        Self { count: self.count.wrapping_add(1), ids, earlier }
+    }
+
     pub(super) fn encode(&self) -> Bytes {
         let mut writer = Writer::default();
         writer.number(u64::from(FORMAT));
         writer.number(self.count);
         write_ids(&mut writer, &self.ids);
+        self.earlier.iter().for_each(|ids| write_ids(&mut writer, ids));
         writer.finish().into()
     }
 
     pub(super) fn decode(value: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(value);
         let is_known = reader.number()? == u64::from(FORMAT);
-        is_known.then_some(Self { count: reader.number()?, ids: read_ids(&mut reader)? })
+        let count = reader.number()?;
+        let ids = read_ids(&mut reader)?;
+        is_known.then(|| Self { count, ids, earlier: std::iter::from_fn(|| read_ids(&mut reader)).collect() })
     }
 }
 

@@ -373,6 +373,19 @@ pub(super) struct Worker {
     /// release cannot see.
     pub(super) dispatches_keys: bool,
     pub(super) keeping: Keeping,
+    pub(super) condition: Condition,
+}
+
+/// What a worker announces about the outcomes of its attempts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Condition {
+    /// Nothing, as in a work-set where no worker has ever failed everything.
+    #[default]
+    Unstated = 0,
+    /// All of its latest attempts have failed.
+    Failing = 1,
+    /// Most of its attempts succeed, and it takes what a failing worker leaves.
+    Serving = 2,
 }
 
 /// What a worker announces about the items that it keeps between polls.
@@ -391,7 +404,14 @@ impl Worker {
     pub(super) fn encode(self) -> Bytes {
         let Keeping { most, items, is_busy } = self.keeping;
         let dispatches_keys = self.is_dispatcher && self.dispatches_keys;
-        let optional = [self.is_dispatcher.into(), dispatches_keys.into(), most, items, is_busy.into()];
+        let optional = [
+            self.is_dispatcher.into(),
+            dispatches_keys.into(),
+            most,
+            items,
+            is_busy.into(),
+            self.condition as u32,
+        ];
         let written = optional.iter().rposition(|number| *number != 0).map_or(0, |last| last + 1);
         let mut writer = Writer::default();
         [u64::from(FORMAT), u64::from(self.claims), self.due]
@@ -410,7 +430,12 @@ impl Worker {
         let is_dispatcher = optional() == 1;
         let dispatches_keys = optional() == 1 && is_dispatcher;
         let keeping = Keeping { most: optional(), items: optional(), is_busy: optional() == 1 };
-        is_known.then_some(Self { claims, due, is_dispatcher, dispatches_keys, keeping })
+        let condition = match optional() {
+            1 => Condition::Failing,
+            2 => Condition::Serving,
+            _ => Condition::Unstated,
+        };
+        is_known.then_some(Self { claims, due, is_dispatcher, dispatches_keys, keeping, condition })
     }
 }
 

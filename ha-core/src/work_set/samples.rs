@@ -3,9 +3,10 @@
 use super::backlog::Backlog;
 use super::layout::Layout;
 use super::lists::List;
-use super::record::{Letter, Record, Stage};
+use super::record::{Condition, Letter, Record, Stage, Worker};
 use super::report::{BlockedKey, InterruptedKey, blocked_keys, by_id, interrupted_keys};
 use super::{Settings, idle, settings};
+use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;
@@ -28,6 +29,8 @@ pub(crate) struct Samples {
     pub(crate) has_unreadable_settings: bool,
     /// The nodes of the workers that should claim an item, and do not.
     pub(crate) idle_workers: Vec<String>,
+    /// The nodes of the workers that fail everything beside one that does not.
+    pub(crate) failing_workers: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -44,14 +47,17 @@ pub(crate) struct Crowd {
     pub(crate) advice: &'static str,
 }
 
-/// It takes one request, up to two more for dead letters, and up to five more for delayed items.
-/// Items that have waited long cause a [search for idle workers](idle).
+/// It takes one request, one more for several workers, up to two for dead letters, and up to five for
+/// delayed items. Items that have waited long cause a [search for idle workers](idle).
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
     let (stored, layout) = settings::read(reading, name).await?;
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
     let mut samples = Samples { has_unreadable_settings: settings.is_none(), ..Samples::default() };
     if settings.is_some_and(|settings| idle::should_claim(backlog, settings, reading.began())) {
         samples.idle_workers = Box::pin(idle::workers(reading, &layout)).await?;
+    }
+    if backlog.workers > 1 && !planted(Bug::FailingWorkIsWell) {
+        samples.failing_workers = Box::pin(failing_workers(reading, &layout)).await?;
     }
     if backlog.queued + backlog.uncounted > 0 {
         samples.interrupted_keys = interrupted_keys(reading, &layout).await?;
@@ -76,6 +82,23 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
             .map(|(id, record)| (Sample { id: id.clone(), reason: record.reason }, record.failures));
     }
     Ok(samples)
+}
+
+async fn failing_workers(reading: &Reading, layout: &Layout) -> Result<Vec<String>, Error> {
+    let workers = reading.all(&layout.workers).await?;
+    let with = |condition| {
+        workers
+            .iter()
+            .filter(move |entry| Worker::decode(entry.value()).is_some_and(|it| it.condition == condition))
+    };
+    let mut nodes = Vec::new();
+    if with(Condition::Serving).next().is_some() {
+        for session in with(Condition::Failing).filter_map(|entry| entry.owner()) {
+            let process = reading.process_of(session.as_str()).await?;
+            nodes.push(process.map_or_else(|| session.to_string(), |process| process.node.clone()));
+        }
+    }
+    Ok(nodes)
 }
 
 /// Estimates the number of lists from the first ones. It reads none while the items are few.

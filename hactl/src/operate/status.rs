@@ -478,25 +478,47 @@ impl Rows for GroupInfo {
 impl Rows for PartitionsInfo {
     const KIND: Kind = Kind::Partitions;
     const KEY: &'static str = "partitions";
-    const HEADINGS: &'static [&'static str] = &["PARTITIONS", "NODE", "ASSIGNED", "REVOKING", "ROLE"];
+    const HEADINGS: &'static [&'static str] =
+        &["PARTITIONS", "NODE", "ASSIGNED", "REVOKING", "ROLE", "LIMITS"];
 
     fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
-        for owner in &self.owners {
-            let assigns = self.assignor.as_ref().is_some_and(|assignor| assignor.node == owner.node);
-            let assigned = format!("{} of {}", owner.assigned.len(), self.count);
-            table.row(&[
-                &name,
-                &owner.node,
-                &assigned,
-                &owner.revoking.len(),
-                &if assigns { "assigns" } else { NONE },
-            ]);
+        let owners = self.owners.iter().map(|it| (&it.node, it.assigned.len(), it.revoking.len()));
+        let idle = self.members.iter().filter(|member| self.owners.iter().all(|it| it.node != member.node));
+        for (node, assigned, revoking) in owners.chain(idle.map(|member| (&member.node, 0, 0))) {
+            let assigns = self.assignor.as_ref().is_some_and(|assignor| assignor.node == *node);
+            let role = if assigns { "assigns" } else { NONE };
+            let limits = self.members.iter().find(|member| member.node == *node).and_then(limits_of);
+            let assigned = format!("{assigned} of {}", self.count);
+            table.row(&[&name, node, &assigned, &revoking, &role, &or_none(limits.as_ref())]);
         }
         let unassigned = self.named.as_ref().map_or(self.unassigned.len(), |named| named.unassigned.len());
         if unassigned > 0 || self.owners.is_empty() {
-            table.row(&[&name, &NONE, &format_args!("{unassigned} of {}", self.count), &0, &"unassigned"]);
+            table.row(&[
+                &name,
+                &NONE,
+                &format_args!("{unassigned} of {}", self.count),
+                &0,
+                &"unassigned",
+                &NONE,
+            ]);
         }
     }
+}
+
+/// Which partitions `member` runs, if it has a limit.
+fn limits_of(member: &ha::group::Member) -> Option<String> {
+    const SHOWN: usize = 3;
+    let names = member.can_run.as_ref().map(|names| {
+        let first = Vec::from_iter(names.iter().take(SHOWN).map(String::as_str)).join(" ");
+        match names.len() {
+            0 => "can run none".to_owned(),
+            1..=SHOWN => format!("can run {first}"),
+            count => format!("can run {first} and {} more", count - SHOWN),
+        }
+    });
+    let limits =
+        Vec::from_iter(member.at_most.map(|most| format!("at most {most}")).into_iter().chain(names));
+    (!limits.is_empty()).then(|| limits.join(", "))
 }
 
 /// Both reports on a work-set.

@@ -94,8 +94,8 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Trackers};
-            return ![Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load].contains(&subject);
+            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Sick, Trackers};
+            return ![Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load, Sick].contains(&subject);
         };
         if let Some(workload) = only_workload(bug) {
             return subject == workload;
@@ -269,11 +269,38 @@ fn only_workload(bug: Bug) -> Option<Subject> {
         | Bug::NumberKept
         | Bug::OldListApplied
         | Bug::LimitExceededInMove => Some(Subject::Names),
-        _ if OF_LOAD.contains(&bug) => Some(Subject::Load),
         _ if is_of_cas(bug) => Some(Subject::Cas),
-        _ => OF_MOVES.contains(&bug).then_some(Subject::Move),
+        _ => LISTED.iter().find(|(_, bugs)| bugs.contains(&bug)).map(|(workload, _)| *workload),
     }
 }
+
+const LISTED: [(Subject, &[Bug]); 3] =
+    [(Subject::Load, OF_LOAD), (Subject::Sick, OF_SICK), (Subject::Move, OF_MOVES)];
+
+const OF_SICK: &[Bug] = &[
+    Bug::SickWorkerTakesAll,
+    Bug::AllWorkersHeldBack,
+    Bug::WorkerNeverTried,
+    Bug::SickWorkerWinsRetries,
+    Bug::FailingLeadersAreWell,
+    Bug::SickTrackerLacksItems,
+    Bug::SickMemberKeepsShare,
+    Bug::AllMembersHeldBack,
+    Bug::MemberNeverTried,
+    Bug::SickNodeKeepsItsRuns,
+    Bug::HungWorkBarsItsNumber,
+    Bug::HungWorkHasRoom,
+    Bug::EvictedNodeStaysOut,
+    Bug::RemovalUntold,
+    Bug::TokensPileUp,
+    Bug::PagedTokenForgotten,
+    Bug::FullRecordStopsAll,
+    Bug::OneLookSuffices,
+    Bug::OverdueRevocationIsWell,
+    Bug::FailingWorkIsWell,
+    Bug::PartitionsWaitForBudget,
+    Bug::NewcomersStarveOthers,
+];
 
 const OF_LOAD: &[Bug] = &[
     Bug::PlaceLostWithItsCaller,

@@ -56,6 +56,8 @@ pub(super) struct Plan {
     pub(super) has_tiny_transactions: bool,
     /// Whether values and pages are tiny too.
     pub(super) has_tiny_entries: bool,
+    /// Whether the capabilities say so, which the contract forbids. Partitions then adapt their records.
+    pub(super) declares_tiny_values: bool,
     /// The race that the run aims at.
     pub(super) focus: Option<Focus>,
 }
@@ -161,6 +163,7 @@ impl Plan {
             only_crashes: false,
             has_tiny_transactions: false,
             has_tiny_entries: false,
+            declares_tiny_values: false,
             focus: None,
         };
         plan.faults.extend(choose(random, FaultKind::LATER));

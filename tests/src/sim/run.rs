@@ -13,7 +13,7 @@ use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
     cas, crashes, election, fleet, group, keys, load, moving, mutex, names, partitions, service, shared,
-    slots, steering, store, trackers, work, workers,
+    sick, slots, steering, store, trackers, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -59,6 +59,8 @@ pub enum Subject {
     Move,
     /// The nodes use a lock or an election with backlogs, timeouts, polling and heartbeats.
     Load,
+    /// One node fails, hangs, is slow or flaps, while another compares the reported problems with the truth.
+    Sick,
 }
 
 impl Subject {
@@ -82,6 +84,7 @@ impl Subject {
         Self::Names,
         Self::Move,
         Self::Load,
+        Self::Sick,
     ];
 
     /// The events that must occur in a large batch of this workload.
@@ -96,7 +99,7 @@ impl Subject {
             Self::Partitions => &[Counter::OF_PARTITIONS],
             Self::Work => &[Counter::OF_RECIPES, Counter::OF_WORK],
             Self::Workers => &[Counter::OF_WORKERS],
-            Self::Store | Self::Load => &[],
+            Self::Store | Self::Load | Self::Sick => &[],
             Self::Steering => &[Counter::OF_STEERING],
             Self::Service => &[Counter::OF_SERVICE],
             Self::Keys => &[Counter::OF_KEYS],
@@ -107,7 +110,7 @@ impl Subject {
             Self::Names => &[&[Counter::LastAct, Counter::Revoked, Counter::ShutDown]],
             Self::Fleet => &[&[Counter::Crashed, Counter::Restarted, Counter::StallReported]],
         };
-        let is_ordinary = ![Self::Cas, Self::Fleet, Self::Move, Self::Load].contains(&self);
+        let is_ordinary = ![Self::Cas, Self::Fleet, Self::Move, Self::Load, Self::Sick].contains(&self);
         let common = is_ordinary.then_some(&Counter::COMMON);
         let drops = (is_ordinary && self != Self::Service).then_some(&Counter::OF_DROPS);
         common.into_iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
@@ -149,6 +152,7 @@ impl Subject {
         fleet: &Arc<fleet::Fleet>,
         stores: &Arc<moving::Stores>,
         load: &Arc<load::Load>,
+        sick: &Arc<sick::Sick>,
     ) -> Program {
         match self {
             Self::Mutex => mutex::program(),
@@ -169,6 +173,7 @@ impl Subject {
             Self::Names => names::program(),
             Self::Move => stores.program(),
             Self::Load => load.program(),
+            Self::Sick => sick.program(),
         }
     }
 
@@ -198,7 +203,8 @@ impl Subject {
             | Self::Fleet
             | Self::Trackers
             | Self::Names
-            | Self::Move => &[],
+            | Self::Move
+            | Self::Sick => &[],
             Self::Store => &[store::OWNED],
             Self::Load => {
                 &[&["lock", load::NAME], &["lock", load::NAME, "record"], &["election", load::NAME, "record"]]
@@ -233,6 +239,7 @@ impl Subject {
             Self::Names => "names",
             Self::Move => "move",
             Self::Load => "load",
+            Self::Sick => "sick",
         }
     }
 }
@@ -305,6 +312,7 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Names => names::shape(&mut plan),
         Subject::Move => moving::shape(&mut plan),
         Subject::Load => load::Load::new(seed).shape(&mut plan),
+        Subject::Sick => sick::Sick::new(seed).shape(&mut plan),
         _ => {}
     }
     // These seeds include none that the tests keep for a defect.
@@ -322,13 +330,14 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     let (plan, scene) = (plan(subject, seed, settings), cas::Scene::new(cas::Trouble::of(seed)));
     let (fleet, stores) = (fleet::Fleet::new(seed), Arc::<moving::Stores>::default());
     let load = load::Load::new(seed);
+    let sick = sick::Sick::new(seed);
     let _planted = Planted::new(settings.defect);
     ha_core::defects::begin_run();
     let cluster = Cluster::new(
         seed,
         plan,
         settings.defect,
-        subject.program(&scene, &fleet, &stores, &load),
+        subject.program(&scene, &fleet, &stores, &load, &sick),
         subject.collections(),
     );
     if subject == Subject::Store {
@@ -346,6 +355,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         Subject::Fleet => fleet.run(&cluster),
         Subject::Move => stores.run(&cluster, seed),
         Subject::Load => load.run(&cluster),
+        Subject::Sick => sick.run(&cluster),
         _ => cluster.run(),
     }
     if subject == Subject::Work {

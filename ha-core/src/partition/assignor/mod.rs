@@ -27,7 +27,7 @@
 //! | [`members`] | the members, as the watches show them |
 //! | [`naming`] | what a named set needs before partitions can move |
 //! | [`plan`] | the question to the planner, and its answer |
-//! | [`step`], [`room`] | which partitions move now; how many fit into a transaction |
+//! | [`step`], [`room`] | which partitions move now; how many fit into a transaction and a record |
 //! | [`waits`] | the time that members get for a restart or a drain |
 
 mod defects;
@@ -44,8 +44,9 @@ use std::time::Duration;
 use super::DrainPolicy;
 use super::numbering::Wanted;
 use super::planner::{Plan, Problem};
-use super::record::{Keys, Scheme};
+use super::record::{Keys, Scheme, millis};
 use super::table::{Holder, Write};
+use super::tokens::sets_kept;
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant};
 use crate::error::Error;
@@ -61,7 +62,7 @@ use room::Room;
 use step::{Effects, Step};
 use waits::Waits;
 
-/// The back-off after a failed request, or after a record has turned out to be full.
+/// The back-off after a failed request.
 const BACK_OFF: Duration = Duration::from_millis(50);
 /// The back-off after a step that had a conflict.
 const CONFLICT_BACK_OFF: Duration = Duration::from_millis(10);
@@ -127,8 +128,6 @@ pub(super) struct Assignor {
     questions: u64,
     naming: Naming,
     waits: Waits,
-    /// The members whose record has no room for more partitions.
-    full: Vec<Name>,
     /// When a decision changes by the passing of time alone.
     wake_at: Option<Instant>,
 }
@@ -170,7 +169,7 @@ impl Machine for Assignor {
             Input::SessionDown => self.on_session_down(),
             Input::SessionUp { .. } | Input::Tick => {}
         }
-        self.advance(now, out);
+        self.advance(context, out);
     }
 
     fn check_invariants(&self) {
@@ -222,7 +221,6 @@ impl Assignor {
             questions: 0,
             naming: Naming::default(),
             waits: Waits::default(),
-            full: Vec::new(),
             wake_at: None,
         }
     }
@@ -233,7 +231,8 @@ impl Assignor {
 
     // Decisions, after each input -----------------------------------------------------------------
 
-    fn advance(&mut self, now: Instant, out: &mut Outputs) {
+    fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        let now = context.now;
         self.session.expire_timers(now);
         self.wake_at = None;
         self.watches.run(self.is_leading(), out);
@@ -256,13 +255,14 @@ impl Assignor {
                 let (collection, page) = loader.next_page(&self.watches.keys);
                 self.pending.list(Purpose::Read, collection, page, out);
             }
-            Records::Loaded(_) if self.watches.are_known() => self.take_step(now, out),
+            Records::Loaded(_) if self.watches.are_known() => self.take_step(context, out),
             Records::Unread | Records::Loaded(_) => {}
         }
     }
 
     /// Applies the next step to the table and sends it, or asks for a plan if that is due.
-    fn take_step(&mut self, now: Instant, out: &mut Outputs) {
+    fn take_step(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        let now = context.now;
         let Some(term) = &self.term else { return };
         let Records::Loaded(table) = &mut self.records else { return };
         let watches = &self.watches;
@@ -272,30 +272,31 @@ impl Assignor {
         }
         if watches.scheme == Scheme::Numbered {
             watches.follow_counts(table);
-            return self.follow_plan(None, now, out);
+            return self.follow_plan(None, context, out);
         }
         match self.naming.next(table, watches, self.planning.is_fresh(), self.operations_max) {
             Next::Convert => {}
             Next::Number => {
-                let write = table.write(term.leader.clone(), &watches.keys, |_| false);
+                let write = table.write(term.leader.clone(), &watches.keys, self.value_max, |_| false);
                 self.send_step(write, Effects::default(), now, out);
             }
-            Next::Move(names) => self.follow_plan(Some(names), now, out),
+            Next::Move(names) => self.follow_plan(Some(names), context, out),
             Next::MoveAndResume(names) => {
-                self.follow_plan(Some(names), now, out);
+                self.follow_plan(Some(names), context, out);
                 self.wake_at = Some(now);
             }
         }
     }
 
     /// Takes a step that moves partitions. `names` is `None` in a numbered set.
-    fn follow_plan(&mut self, names: Option<Wanted>, now: Instant, out: &mut Outputs) {
+    fn follow_plan(&mut self, names: Option<Wanted>, context: &Context<'_>, out: &mut Outputs) {
+        let now = context.now;
         let Some(term) = &self.term else { return };
         let Records::Loaded(table) = &mut self.records else { return };
         let policy = &term.policy;
         let watches = &self.watches;
         let inputs = Inputs {
-            candidates: Candidate::all(table, watches, &self.waits, now),
+            candidates: Candidate::all(table, watches, &self.waits, self.value_max, now),
             count: table.plan.count,
             names,
         };
@@ -320,45 +321,34 @@ impl Assignor {
             awaits_members: members > 0 && members < policy.min_members && !watches.has_started(table),
             holders: watches.holder_states(table),
             is_wanted: inputs.wanted_numbers(),
-            name_bytes_max: self.value_max / 4,
+            value_max: self.value_max,
             table,
             policy,
             target,
             watches,
             waits: &self.waits,
-            full: &self.full,
-            room: Room::new(self.operations_max),
+            room: Room::new(self.operations_max, self.value_max),
             now,
+            wall_ms: millis(context.wall),
             wake_at,
             effects: Effects::default(),
         };
         step.move_partitions();
         step.update_records();
+        step.update_pages();
         self.wake_at = step.wake_at;
         if step.table.is_changed() {
             let is_dead = |holder: &Holder| watches.presence(&holder.member) == Presence::Gone;
-            let write = step.table.write(term.leader.clone(), &watches.keys, is_dead);
+            let write = step.table.write(term.leader.clone(), &watches.keys, self.value_max, is_dead);
             let effects = step.effects;
             self.send_step(write, effects, now, out);
         }
     }
 
     fn send_step(&mut self, write: Write, effects: Effects, now: Instant, out: &mut Outputs) {
-        let Records::Loaded(table) = &self.records else { return };
-        let too_large = write.records.iter().filter(|record| record.bytes > self.value_max);
-        let full: Vec<Name> = too_large.map(|record| table.holders[record.holder].member.clone()).collect();
-        if !full.is_empty() {
-            log::warn!(members = ?full, "members with full records get no more partitions");
-            self.full.extend(full);
-            self.session.back_off_until(now + BACK_OFF);
-            // The table contains the step, but the store will not.
-            self.records = Records::Unread;
-            return;
-        }
         let txn = effects.add_to(write.txn, &self.watches.keys);
         out.extend(effects.warnings.into_iter().map(Output::Deliver));
-        let holders = write.records.iter().map(|record| record.holder).collect();
-        self.pending.commit(Purpose::Step { holders, sent_at: now }, txn, out);
+        self.pending.commit(Purpose::Step { holders: write.holders, sent_at: now }, txn, out);
     }
 
     // Answers of the store ------------------------------------------------------------------------
@@ -378,7 +368,7 @@ impl Assignor {
         };
         let Records::Loading(loader) = &mut self.records else { return };
         let revision = listing.revision();
-        if !loader.on_page(listing, &self.watches.keys, self.watches.scheme) {
+        if !loader.on_page(listing, &self.watches.keys, self.watches.scheme, sets_kept(self.value_max)) {
             return;
         }
         // A listing may name any older revision. If the partitions were deleted, only the election
@@ -410,7 +400,9 @@ impl Assignor {
                     unplaced: unplaced.len(),
                     reason: unplaced.first().map(|first| first.reason),
                 }));
-                if table.is_cluttered() {
+                let needs_pages =
+                    table.pages.is_none() && table.plan.count as usize > sets_kept(self.value_max);
+                if table.is_cluttered() || needs_pages {
                     self.records = Records::Unread;
                 }
             }
@@ -451,7 +443,6 @@ impl Assignor {
             return;
         }
         self.forget();
-        self.full.clear();
         self.waits = Waits::default();
     }
 

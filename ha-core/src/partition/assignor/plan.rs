@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Policy;
 use super::members::Watches;
+use super::room;
 use super::waits::Waits;
 use crate::defects::{Bug, planted};
 use crate::group::MemberRecord;
@@ -148,16 +149,34 @@ pub(super) struct Candidate {
     pub(super) member: Option<Name>,
     /// Its encoded [`MemberRecord`]. Any change of it causes a new plan.
     pub(super) profile: Vec<u8>,
+    /// Its limit counts only the partitions that it can get now.
     pub(super) seat: Seat,
+    /// The limit in its profile.
+    pub(super) at_most: Option<u32>,
+    /// Whether its record has no room for another grant.
+    pub(super) is_full: bool,
     /// The node that it replaces, or the empty string.
     replaces: String,
 }
 
 impl Candidate {
     /// The members that may get partitions and the nodes that are expected back, ordered by node.
-    pub(super) fn all(table: &Table, watches: &Watches, waits: &Waits, now: Instant) -> Vec<Self> {
-        let mut all: Vec<Self> =
-            watches.members.entries().filter_map(|entry| Self::of_member(entry, table, watches)).collect();
+    pub(super) fn all(
+        table: &Table,
+        watches: &Watches,
+        waits: &Waits,
+        value_max: usize,
+        now: Instant,
+    ) -> Vec<Self> {
+        let of_member = |entry: &Entry| {
+            let ack = Ack::decode(watches.ack(entry.key().name())?)?;
+            let candidate = Self::of_member(entry, &ack, table, watches)?;
+            let Some(holder) = table.index_of(entry.key().name()).map(|at| &table.holders[at]) else {
+                return Some(candidate);
+            };
+            Some(candidate.within_record(holder, value_max).without(overdue(holder, &ack, table, waits, now)))
+        };
+        let mut all: Vec<Self> = watches.members.entries().filter_map(of_member).collect();
         let replaced: BTreeSet<String> = all.iter().map(|candidate| candidate.replaces.clone()).collect();
         all.retain(|candidate| !replaced.contains(candidate.seat.node()));
         let mut seated: BTreeSet<String> =
@@ -169,6 +188,8 @@ impl Candidate {
                     member: None,
                     profile: holder.profile.clone(),
                     seat: seat.away(),
+                    at_most: None,
+                    is_full: false,
                     replaces: String::new(),
                 });
             }
@@ -182,19 +203,53 @@ impl Candidate {
         (self.member.as_ref(), self.seat.node(), self.seat.count())
     }
 
-    /// The member of `entry`, if it has an acknowledgement, is ready and is not drained.
-    fn of_member(entry: &Entry, table: &Table, watches: &Watches) -> Option<Self> {
-        let member = entry.key().name();
-        let ack = Ack::decode(watches.ack(member)?)?;
+    /// The member of `entry`, if it is ready and is not drained.
+    fn of_member(entry: &Entry, ack: &Ack, table: &Table, watches: &Watches) -> Option<Self> {
         let record: MemberRecord = serde_json::from_slice(entry.value()).ok()?;
         let takes_part = ack.scheme == watches.scheme && ack.stage != Stage::Leaving;
-        (takes_part && record.is_ready() && !watches.is_drained(record.node())).then(|| Self {
-            member: Some(member.clone()),
+        if !takes_part || !record.is_ready() || watches.is_drained(record.node()) {
+            return None;
+        }
+        let seat = Seat::of(&record).partitions(ack.knows(&table.plan)).newcomer(ack.stage == Stage::New);
+        Some(Self {
+            member: Some(entry.key().name().clone()),
             profile: entry.value().to_vec(),
-            seat: Seat::of(&record).partitions(ack.knows(&table.plan)).newcomer(ack.stage == Stage::New),
-            replaces: ack.replaces,
+            seat: seat.fitness(ack.health.fitness, ack.health.probe).avoiding(&ack.health.blocked),
+            at_most: record.at_most,
+            is_full: false,
+            replaces: ack.replaces.clone(),
         })
     }
+
+    /// A member whose record is full keeps what it has, and the planner gives the rest to others.
+    fn within_record(mut self, holder: &Holder, value_max: usize) -> Self {
+        if room::is_full(holder, &self.profile, value_max) && !planted(Bug::FullRecordStopsAll) {
+            let held = u32::try_from(holder.partitions.len()).unwrap_or(u32::MAX);
+            self.seat = self.seat.at_most(held.min(self.at_most.unwrap_or(held)));
+            self.is_full = true;
+        }
+        self
+    }
+
+    /// Plans without the places that these `overdue` partitions take up, perhaps for good.
+    fn without(mut self, overdue: Vec<u32>) -> Self {
+        if !planted(Bug::HungWorkHasRoom) {
+            self.seat = self.seat.occupied_by(overdue.len()).avoiding(&overdue);
+        }
+        self
+    }
+}
+
+/// The partitions that `holder` has not stopped within its drain time.
+fn overdue(holder: &Holder, ack: &Ack, table: &Table, waits: &Waits, now: Instant) -> Vec<u32> {
+    if !waits.has_drains() {
+        return Vec::new();
+    }
+    let is_overdue = |partition: &u32| {
+        let step = table.placement(*partition).and_then(|placement| placement.revoked_in);
+        step.is_some_and(|step| !ack.covers(*partition, step) && waits.overdue_at(holder, step, now) <= now)
+    };
+    holder.partitions.iter().copied().filter(is_overdue).collect()
 }
 
 fn seat_of(holder: &Holder) -> Option<Seat> {

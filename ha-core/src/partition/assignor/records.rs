@@ -1,4 +1,4 @@
-//! Loads the table: the plan entry, then the records page by page, and then any numbers of names.
+//! Loads the table: the plan entry, then the records, and then any pages of tokens and numbers of names.
 //!
 //! The plan entry comes first. If another assignor writes a step during the later reads, the first step of
 //! this one therefore has a conflict.
@@ -6,7 +6,7 @@
 use crate::error::Error;
 use crate::names::Collection;
 use crate::partition::numbering::Numbering;
-use crate::partition::record::{Keys, Scheme, has_names};
+use crate::partition::record::{Keys, Scheme, decode_plan, has_names};
 use crate::partition::table::Table;
 use crate::spi::{Entry, Listing, Page, Revision};
 
@@ -32,6 +32,8 @@ pub(super) struct Loader {
     phase: Phase,
     plan: Option<Entry>,
     records: Vec<Entry>,
+    /// `None` if the set is too small to need pages.
+    pages: Option<Vec<Entry>>,
     numbers: Vec<Entry>,
 }
 
@@ -41,6 +43,7 @@ enum Phase {
     #[default]
     Plan,
     Records,
+    Pages,
     /// Only the assignor of named members gets here.
     Numbers,
 }
@@ -50,38 +53,50 @@ impl Loader {
         match self.phase {
             Phase::Plan => (keys.plan.collection(), Page::only(keys.plan.name().clone())),
             Phase::Records => (&keys.assigned, page_behind(&self.records)),
+            Phase::Pages => (&keys.tokens, page_behind(self.pages.as_deref().unwrap_or_default())),
             Phase::Numbers => (&keys.numbers, page_behind(&self.numbers)),
         }
     }
 
     /// Takes the answer to [`next_page`](Self::next_page). Returns whether it was the last one.
-    pub(super) fn on_page(&mut self, listing: Listing, keys: &Keys, scheme: Scheme) -> bool {
-        let is_last = !listing.has_more();
+    pub(super) fn on_page(
+        &mut self,
+        listing: Listing,
+        keys: &Keys,
+        scheme: Scheme,
+        sets_kept: usize,
+    ) -> bool {
+        let has_more = listing.has_more();
         let entries = listing.into_entries();
         match self.phase {
             Phase::Plan => {
                 self.plan = entries.into_iter().find(|entry| *entry.key() == keys.plan);
+                let plan = self.plan.as_ref().and_then(|entry| decode_plan(entry).ok());
+                self.pages = plan.is_some_and(|plan| plan.count as usize > sets_kept).then(Vec::new);
                 self.phase = Phase::Records;
-                false
+                return false;
             }
-            Phase::Records => {
-                self.records.extend(entries);
-                if is_last && scheme == Scheme::Named {
-                    self.phase = Phase::Numbers;
-                    return false;
-                }
-                is_last
-            }
-            Phase::Numbers => {
-                self.numbers.extend(entries);
-                is_last
-            }
+            Phase::Records => self.records.extend(entries),
+            Phase::Pages => self.pages.get_or_insert_default().extend(entries),
+            Phase::Numbers => self.numbers.extend(entries),
         }
+        if has_more {
+            return false;
+        }
+        self.phase = match self.phase {
+            Phase::Records if self.pages.is_some() => Phase::Pages,
+            Phase::Records | Phase::Pages if scheme == Scheme::Named => Phase::Numbers,
+            _ => return true,
+        };
+        false
     }
 
     /// Builds the table. The store has `reached` this revision.
     pub(super) fn table(&self, reached: Revision) -> Result<Table, Error> {
         let mut table = Table::load(self.plan.as_ref(), &self.records, reached)?;
+        if let Some(pages) = &self.pages {
+            table.load_pages(pages);
+        }
         if self.phase == Phase::Numbers {
             table.numbering = Numbering::load(&self.numbers)?;
         } else if let Some(plan) = &self.plan

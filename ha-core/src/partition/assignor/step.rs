@@ -1,11 +1,10 @@
 //! Decides which partitions move in one step, and applies that to the table.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use super::members::{HolderState, Presence, Watches};
 use super::plan::{Candidate, Target};
-use super::room::Room;
+use super::room::{Room, growth_limit};
 use super::waits::Waits;
 use super::{Delivery, Policy, earliest};
 use crate::defects::{Bug, planted};
@@ -13,11 +12,9 @@ use crate::names::Name;
 use crate::partition::DrainPolicy;
 use crate::partition::record::{Keys, millis};
 use crate::partition::table::{Placement, Table};
+use crate::partition::tokens::{PAGE, sets_kept};
 use crate::spi::{Stamp, Txn};
 use crate::time::Instant;
-
-/// How long the assignor waits beyond the drain time, so that an acknowledgement can arrive.
-const DRAIN_GRACE: Duration = Duration::from_millis(50);
 
 /// The next step, while the assignor applies it to the table.
 pub(super) struct Step<'a> {
@@ -26,15 +23,16 @@ pub(super) struct Step<'a> {
     pub(super) target: &'a Target,
     pub(super) watches: &'a Watches,
     pub(super) waits: &'a Waits,
-    pub(super) full: &'a [Name],
     pub(super) room: Room,
     /// False for each number whose name is removed, or that has none.
     pub(super) is_wanted: Vec<bool>,
-    /// A member gets no further names while its record has this many bytes of them.
-    pub(super) name_bytes_max: usize,
+    /// The most bytes of a record.
+    pub(super) value_max: usize,
     /// The group starts cold, and has fewer members than its minimum.
     pub(super) awaits_members: bool,
     pub(super) now: Instant,
+    /// The same time on the wall clock.
+    pub(super) wall_ms: u64,
     /// The state of each holder that the table had before this step.
     pub(super) holders: Vec<HolderState>,
     pub(super) wake_at: Option<Instant>,
@@ -49,6 +47,8 @@ enum Action {
     Free,
     /// Asks its holder to stop it.
     Revoke,
+    /// Tells the holder at this index, which drains it, that its name was removed meanwhile.
+    MarkRemoved(usize),
     /// Ends all grants of the holder at this index, which has not stopped the partition in time.
     Evict(usize),
 }
@@ -64,11 +64,26 @@ impl Step<'_> {
             let Some(action) = self.decide(partition).and_then(|it| self.pace(partition, it)) else {
                 continue;
             };
-            if self.room.has_space(self.effects.entries() + self.added_by(partition, &action), self.table) {
+            let entries = self.effects.entries() + self.added_by(partition, &action);
+            if self.room.has_space(entries, self.table) && self.fits(partition, &action) {
                 self.apply(partition, action);
-                self.room.count_action(partition, self.table);
             }
         }
+    }
+
+    /// Whether the records that `action` changes have room for it.
+    fn fits(&mut self, partition: u32, action: &Action) -> bool {
+        if let Action::Grant(member) = action
+            && let Some(receiver) = self.table.index_of(member)
+            && !planted(Bug::FullRecordStopsAll)
+        {
+            let profile = self.watches.member(member).map_or(&[][..], |entry| entry.value());
+            if !self.room.takes_grant(receiver, profile, self.table) {
+                return false;
+            }
+        }
+        let Some(Placement { holder, .. }) = self.table.placement(partition) else { return true };
+        self.holders[holder].presence == Presence::Gone || self.room.takes_change(holder, self.table)
     }
 
     /// Holds a grant back until its receiver has acknowledged earlier names, and is below its limit.
@@ -77,15 +92,21 @@ impl Step<'_> {
         let Some(receiver) = self.table.index_of(member).map(|at| &self.table.holders[at]) else {
             return Some(action);
         };
-        if receiver.name_bytes >= self.name_bytes_max {
+        if receiver.name_bytes >= self.value_max / 4 {
             return None;
         }
-        let has_room = self.target.owner_of(partition)?.seat.has_room(receiver.partitions.len());
-        if has_room || receiver.partitions.contains(&partition) || planted(Bug::LimitExceededInMove) {
+        let candidate = self.target.owner_of(partition)?;
+        let is_held = receiver.partitions.contains(&partition);
+        let has_room = candidate.at_most.is_none_or(|most| receiver.partitions.len() < most as usize);
+        if !candidate.is_full && (has_room || is_held || planted(Bug::LimitExceededInMove)) {
             return Some(action);
         }
-        // Two full members that swap partitions would otherwise wait for each other.
         let Placement { holder, revoked_in, .. } = self.table.placement(partition)?;
+        if is_held && revoked_in.is_none() {
+            // The record has no room for the new grant, so the partition restarts on another member.
+            return Some(Action::Revoke);
+        }
+        // Two full members that swap partitions would otherwise wait for each other.
         self.holders[holder].has_stopped(partition, revoked_in?).then_some(Action::Free)
     }
 
@@ -102,7 +123,7 @@ impl Step<'_> {
                 self.table.added_by(self.table.index_of(member)) + guard
             }
             Action::Evict(_) => 2,
-            Action::Free | Action::Revoke => 0,
+            Action::Free | Action::Revoke | Action::MarkRemoved(_) => 0,
         };
         of_holder + of_action
     }
@@ -134,9 +155,12 @@ impl Step<'_> {
             (_, None) if goal == Goal::Wait => None,
             (_, None) => Some(Action::Revoke),
 
-            // The partition is revoked. A new grant follows once it stops or the plan changes back.
-            (Presence::Here, Some(_)) if stays && !holder.evicted => goal.into_move(),
+            // The partition is revoked. Even its holder gets it only after it has stopped, or a grant
+            // would hide work that hangs.
             (_, Some(step)) if state.has_stopped(partition, step) => goal.into_move(),
+            (_, Some(_)) if goal == Goal::Removed && !holder.knows_of_removal(partition) => {
+                Some(Action::MarkRemoved(placement.holder))
+            }
             (_, Some(step)) => self.decide_unstopped(placement.holder, step, goal),
         }
     }
@@ -144,8 +168,7 @@ impl Step<'_> {
     /// Decides for a partition that `step` has revoked and that its holder has not stopped.
     fn decide_unstopped(&mut self, index: usize, step: u64, goal: Goal) -> Option<Action> {
         let holder = &self.table.holders[index];
-        let since = self.waits.draining_since(holder, step).unwrap_or(self.now);
-        let overdue_at = since + Duration::from_millis(holder.drain_ms) + DRAIN_GRACE;
+        let overdue_at = self.waits.overdue_at(holder, step, self.now);
         if self.now < overdue_at {
             self.wake_at = earliest(self.wake_at, Some(overdue_at));
             return None;
@@ -158,7 +181,9 @@ impl Step<'_> {
             (DrainPolicy::Evict, _) => {
                 (self.holders[index].presence == Presence::Here).then_some(Action::Evict(index))
             }
-            (DrainPolicy::Force, Goal::Member(member)) => Some(Action::Grant(member)),
+            (DrainPolicy::Force, Goal::Member(member)) if member != holder.member => {
+                Some(Action::Grant(member))
+            }
             (DrainPolicy::Force | DrainPolicy::Wait, _) => None,
         }
     }
@@ -172,39 +197,54 @@ impl Step<'_> {
         let holder =
             self.table.placement(partition).map(|placement| &self.table.holders[placement.holder].member);
         match &candidate.member {
-            Some(member) if holder == Some(member) || !self.full.contains(member) => {
-                Goal::Member(member.clone())
-            }
+            Some(member) if holder == Some(member) || !candidate.is_full => Goal::Member(member.clone()),
             _ => Goal::Wait,
         }
     }
 
     fn apply(&mut self, partition: u32, action: Action) {
+        let before = self.table.placement(partition).map(|placement| placement.holder);
         match action {
-            Action::Grant(member) => {
-                self.note_departure(partition, Some(&member));
-                let index = self.table.holder(&member);
-                let holder = &mut self.table.holders[index];
-                if let Some(entry) = self.watches.member(&member) {
-                    holder.set_profile(entry.value());
-                }
-                holder.drain_ms = millis(self.policy.drain);
-                holder.keep_ms = holder.keep_ms.max(millis(self.policy.keep_for));
-                self.table.grant(partition, index);
-                self.effects.receivers.insert(member);
-            }
+            Action::Grant(member) => self.grant(partition, member),
             Action::Free => {
                 self.note_departure(partition, None);
                 self.table.free(partition);
             }
-            Action::Revoke => self.table.revoke(partition),
+            Action::Revoke => {
+                self.table.revoke(partition, self.wall_ms);
+                if let Some(holder) = before
+                    && !self.is_wanted[partition as usize]
+                {
+                    self.table.mark_removed(partition, holder);
+                }
+            }
+            Action::MarkRemoved(holder) => self.table.mark_removed(partition, holder),
             Action::Evict(index) => {
-                self.table.evict(index);
+                self.table.evict(index, self.wall_ms);
                 let member = self.table.holders[index].member.clone();
                 self.effects.evicted.extend(self.watches.member(&member).map(|entry| entry.stamp().clone()));
                 self.effects.warnings.push(Delivery::Forced { member, evicted: true });
             }
         }
+        if let Some(holder) = before {
+            self.room.count_change(holder, self.table);
+        }
+    }
+
+    fn grant(&mut self, partition: u32, member: Name) {
+        self.note_departure(partition, Some(&member));
+        let index = self.table.holder(&member);
+        let holder = &mut self.table.holders[index];
+        let mut by_profile = 0;
+        if let Some(entry) = self.watches.member(&member) {
+            by_profile = holder.growth_by(entry.value());
+            holder.set_profile(entry.value());
+        }
+        holder.drain_ms = millis(self.policy.drain);
+        holder.keep_ms = holder.keep_ms.max(millis(self.policy.keep_for));
+        self.table.grant(partition, index);
+        self.room.count_grant(index, partition, by_profile, self.table);
+        self.effects.receivers.insert(member);
     }
 
     /// Records that the step takes `partition` from a dead holder, or by force from a live one.
@@ -237,9 +277,9 @@ impl Step<'_> {
                         Some(ack) if holder.is_stored() => ack.restart_ms.max(millis(self.policy.keep_for)),
                         _ => holder.keep_ms,
                     };
-                    if holder.standby != standby || holder.keep_ms != keep_ms {
-                        holder.standby = standby;
-                        holder.keep_ms = keep_ms;
+                    let is_changed = holder.keep_ms != keep_ms;
+                    holder.keep_ms = keep_ms;
+                    if self.set_standby(index, standby) || is_changed {
                         self.table.touch(index);
                         self.room.count_record(index, self.table);
                     }
@@ -251,6 +291,53 @@ impl Step<'_> {
             }
         }
         self.add_idle_members(standbys);
+    }
+
+    /// Returns whether the record has changed. A member stands by for nothing if the list does not fit.
+    fn set_standby(&mut self, index: usize, standby: Vec<u32>) -> bool {
+        if self.table.holders[index].standby == standby {
+            return false;
+        }
+        let before = std::mem::replace(&mut self.table.holders[index].standby, standby);
+        if self.table.record_bytes(index) > growth_limit(self.value_max) {
+            self.table.holders[index].standby.clear();
+        }
+        self.table.holders[index].standby != before
+    }
+
+    /// Moves old tokens from the records into [pages](crate::partition::tokens), and deletes unused pages.
+    pub(super) fn update_pages(&mut self) {
+        let kept = sets_kept(self.value_max);
+        for index in 0..self.holders.len() {
+            let Some(ack) = self.holders[index].ack.as_ref().filter(|ack| ack.remembers_tokens) else {
+                continue;
+            };
+            let seen = ack.seq;
+            let surplus = self.table.surplus_sets(index, kept);
+            // A small surplus can wait for a step that writes the record anyway.
+            let is_due = self.table.touched().contains(&index) || surplus.len() > kept;
+            if is_due && !planted(Bug::TokensPileUp) {
+                let acknowledged = surplus.into_iter().filter(|granted| granted.token <= seen);
+                acknowledged.flat_map(|granted| granted.set).for_each(|at| self.page_out(at, index));
+            }
+        }
+        let unused = self.table.pages.as_ref().map(|pages| pages.unused(self.table.placements()));
+        for page in unused.unwrap_or_default() {
+            if self.room.has_space(self.effects.entries() + 1, self.table)
+                && let Some(pages) = &mut self.table.pages
+            {
+                pages.change(page);
+            }
+        }
+    }
+
+    fn page_out(&mut self, partition: u32, holder: usize) {
+        let is_written = self.table.pages.as_ref().is_some_and(|pages| pages.is_changed(partition / PAGE));
+        let entries = self.effects.entries() + self.table.added_by(Some(holder)) + usize::from(!is_written);
+        if self.room.has_space(entries, self.table) && self.room.takes_change(holder, self.table) {
+            self.table.page_out(partition);
+            self.room.count_change(holder, self.table);
+        }
     }
 
     /// Creates the records of members without partitions. They need one to stand by, or to show
@@ -265,7 +352,7 @@ impl Step<'_> {
             if is_needed && !self.awaits_members && self.has_space_for(None) {
                 let index = self.table.holder(member);
                 self.table.holders[index].set_profile(profile);
-                self.table.holders[index].standby = standby;
+                self.set_standby(index, standby);
                 self.table.touch(index);
                 self.room.count_record(index, self.table);
             }
@@ -290,7 +377,6 @@ impl Step<'_> {
         for (member, partition) in planned.chain(stored.filter(|(_, partition)| !has_arrived(*partition))) {
             by_member.entry(member.clone()).or_default().push(partition);
         }
-        by_member.retain(|member, _| !self.full.contains(member));
         by_member.values_mut().for_each(|partitions| partitions.sort_unstable());
         by_member
     }

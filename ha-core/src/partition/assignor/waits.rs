@@ -8,7 +8,10 @@ use crate::names::Name;
 use crate::partition::table::{Holder, Table};
 use crate::time::Instant;
 
-/// Since when the assignor waits for restarts and for drains. The store holds no times, so each
+/// How long the assignor waits beyond the drain time, so that an acknowledgement can arrive.
+const DRAIN_GRACE: Duration = Duration::from_millis(50);
+
+/// Since when the assignor waits for restarts and for drains. Wall clocks decide nothing, so each
 /// assignor counts from the moment at which it first sees a wait.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Waits {
@@ -35,8 +38,15 @@ impl Waits {
         }
     }
 
-    pub(super) fn draining_since(&self, holder: &Holder, step: u64) -> Option<Instant> {
-        self.draining.get(&(holder.member.clone(), step)).copied()
+    /// When `holder` should have stopped the partitions that `step` has revoked.
+    pub(super) fn overdue_at(&self, holder: &Holder, step: u64, now: Instant) -> Instant {
+        let since = self.draining.get(&(holder.member.clone(), step)).copied().unwrap_or(now);
+        since + Duration::from_millis(holder.drain_ms) + DRAIN_GRACE
+    }
+
+    /// Whether a member may have missed its drain time.
+    pub(super) fn has_drains(&self) -> bool {
+        !self.draining.is_empty()
     }
 
     /// Until when the partitions of a dead holder are kept for the restart of its node.

@@ -60,6 +60,7 @@ impl Service {
             owner::Delivery::Ceased(_) => self.has_ceased = true,
             owner::Delivery::Corrupt(error) => panic!("{error}"),
             owner::Delivery::Standby(_)
+            | owner::Delivery::Removed { .. }
             | owner::Delivery::Announced { .. }
             | owner::Delivery::Left { .. } => {}
         }

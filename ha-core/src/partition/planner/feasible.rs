@@ -1,10 +1,15 @@
 //! Corrects the plan of any planner, so that the members can carry it out.
 
 use super::absent::plan_around_absent;
+use super::unfit::plan_around_unfit;
 use super::{Plan, Planner, Problem};
 
 /// Returns the plan of `planner`, with all corrections.
 pub(crate) fn feasible_plan(planner: &dyn Planner, problem: &Problem) -> Plan {
+    plan_around_unfit(problem, |problem| corrected_plan(planner, problem))
+}
+
+fn corrected_plan(planner: &dyn Planner, problem: &Problem) -> Plan {
     let mut plan = plan_around_absent(planner, problem);
     cut_to_limits(problem, &mut plan);
     while undo_early_moves(problem, &mut plan) {}

@@ -23,6 +23,7 @@ mod problem;
 mod rendezvous;
 mod standby;
 mod sticky;
+mod unfit;
 
 pub(crate) use feasible::feasible_plan;
 pub use fixed::{HashRanges, StaticMap};

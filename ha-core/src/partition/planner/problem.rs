@@ -7,6 +7,7 @@ use std::sync::Arc;
 use crate::error::{Error, ErrorKind};
 use crate::group::MemberRecord;
 use crate::names::Name;
+use crate::partition::health::Fitness;
 
 /// A member that can run partitions, as a planner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +26,13 @@ pub struct Seat {
     /// The positions of those names in the problem: ascending ranges that do not overlap.
     known: Option<Vec<Range<usize>>>,
     at_most: Option<u32>,
+    pub(super) fitness: Fitness,
+    /// The partition that it should get for a trial.
+    pub(super) probe: Option<u32>,
+    /// The partitions that it should get only if no other member can, in ascending order.
+    pub(super) avoids: Vec<u32>,
+    /// Whether it counts as unable to run those.
+    pub(super) refuses_avoided: bool,
 }
 
 impl Seat {
@@ -54,6 +62,10 @@ impl Seat {
             can_run: None,
             known: None,
             at_most: None,
+            fitness: Fitness::Fit,
+            probe: None,
+            avoids: Vec::new(),
+            refuses_avoided: false,
         }
     }
 
@@ -64,6 +76,22 @@ impl Seat {
 
     pub(crate) fn newcomer(self, is_newcomer: bool) -> Self {
         Self { is_newcomer, ..self }
+    }
+
+    pub(crate) fn fitness(self, fitness: Fitness, probe: u32) -> Self {
+        Self { fitness, probe: (fitness == Fitness::OnTrial).then_some(probe), ..self }
+    }
+
+    pub(crate) fn avoiding(mut self, partitions: &[u32]) -> Self {
+        self.avoids.extend(partitions);
+        self.avoids.sort_unstable();
+        self
+    }
+
+    /// Lowers its limit by so many `partitions`.
+    pub(crate) fn occupied_by(self, partitions: usize) -> Self {
+        let partitions = u32::try_from(partitions).unwrap_or(u32::MAX);
+        Self { at_most: self.at_most.map(|most| most.saturating_sub(partitions)), ..self }
     }
 
     /// Sets the size of its share, relative to the other seats. With 0 it gets no partition, and
@@ -121,7 +149,8 @@ impl Seat {
         let has = |ranges: &Vec<Range<usize>>| {
             ranges.get(ranges.partition_point(|range| range.end <= at)).is_some_and(|range| range.start <= at)
         };
-        partition < self.partitions && self.known.as_ref().is_none_or(has)
+        let is_refused = self.refuses_avoided && self.avoids.binary_search(&partition).is_ok();
+        partition < self.partitions && self.known.as_ref().is_none_or(has) && !is_refused
     }
 
     /// Whether its member may get another partition if it already has `held`.
@@ -132,7 +161,18 @@ impl Seat {
 
     /// Whether its member cannot run all of this many partitions, apart from its count.
     pub(super) fn is_limited(&self, partitions: usize) -> bool {
-        self.known.is_some() || !self.has_room(partitions.saturating_sub(1))
+        self.known.is_some() || self.refuses_avoided || !self.has_room(partitions.saturating_sub(1))
+    }
+
+    /// Replaces the numbers of partitions by their positions in `names`.
+    fn renumber(&mut self, names: &[(Name, u32)]) {
+        if self.avoids.is_empty() && self.probe.is_none() {
+            return;
+        }
+        let positions = || (0..).zip(names).map(|(at, (_, number))| (at, *number));
+        self.probe = positions().find(|(_, number)| Some(*number) == self.probe).map(|(at, _)| at);
+        let avoided = positions().filter(|(_, number)| self.avoids.binary_search(number).is_ok());
+        self.avoids = avoided.map(|(at, _)| at).collect();
     }
 
     /// Finds the names that it can run in `names`. Those are sorted, so a prefix is one range.
@@ -176,8 +216,8 @@ impl Seat {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "a problem does nothing until a planner is asked"]
 pub struct Problem {
-    seats: Vec<Seat>,
-    owners: Vec<Option<u32>>,
+    pub(super) seats: Vec<Seat>,
+    pub(super) owners: Vec<Option<u32>>,
     standbys: Vec<Vec<u32>>,
     /// It is empty in a numbered set.
     names: Arc<[Name]>,
@@ -214,7 +254,10 @@ impl Problem {
         self.owners = numbers().map(|number| self.owners.get(number).copied().flatten()).collect();
         self.standbys = numbers().map(|number| self.standbys_of(number).to_vec()).collect();
         self.names = names.iter().map(|(name, _)| name.clone()).collect();
-        self.seats.iter_mut().for_each(|seat| seat.look_up(&self.names));
+        for seat in &mut self.seats {
+            seat.look_up(&self.names);
+            seat.renumber(names);
+        }
         self
     }
 

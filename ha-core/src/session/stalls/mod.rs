@@ -6,7 +6,8 @@
 //!
 //! A node without a session sends no requests. Its health and `Event::OpenFailed` report that.
 //!
-//! A missed heartbeat also keeps work from running without an error, so it is reported here too.
+//! A missed heartbeat and work that does not stop also hold things up without an error, so they are
+//! reported here too.
 
 mod progress;
 mod retries;
@@ -38,8 +39,8 @@ const WARN_EVERY: Duration = Duration::from_secs(60);
 ///
 /// Usually its requests do not get through: either a retry cannot help until an operator acts, or
 /// they have failed for a ttl. The recipe keeps trying. A node that withholds its candidacy or its
-/// session for a missed [`Heartbeat`](crate::Heartbeat) has a stall too. Stalls appear in
-/// [`Health`](crate::Health) and as [`Event::Stalled`].
+/// session for a missed [`Heartbeat`](crate::Heartbeat) has a stall too. So has one whose
+/// revoked partition does not stop. Stalls appear in [`Health`](crate::Health) and as [`Event::Stalled`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Stall {
@@ -49,7 +50,7 @@ pub struct Stall {
     /// The name of the election, lock, …
     pub name: String,
     /// The cause, for programs: `full`, `too-large`, `denied`, `refused`, `unavailable`,
-    /// `no-answer` or `heartbeat`.
+    /// `no-answer`, `heartbeat` or `not-stopping`.
     pub cause: &'static str,
     /// The cause, for people. It is the latest error of the store, if there is one.
     pub message: String,
@@ -61,6 +62,16 @@ impl Stall {
     /// The stall of a missed heartbeat.
     pub(crate) fn of_heartbeat(recipe: &'static str, name: &str, message: String, shared: &Shared) -> Self {
         Self { recipe, name: name.to_owned(), cause: "heartbeat", message, since: shared.timestamp() }
+    }
+
+    /// The stall of work that has not ended in time.
+    pub(crate) fn of_overdue_work(
+        recipe: &'static str,
+        name: &str,
+        message: String,
+        shared: &Shared,
+    ) -> Self {
+        Self { recipe, name: name.to_owned(), cause: "not-stopping", message, since: shared.timestamp() }
     }
 }
 

@@ -1,9 +1,9 @@
 use std::time::Duration;
 
 use super::{
-    Bundle, List, Part, Retention, Terms, behind, behind_time, claims_name, done_name, due_name,
-    has_suspects, is_prefetched, max_abandons_of, priority_of, ready_name, ready_since, retention_of,
-    suspects_name, time_of, worker_of,
+    Bundle, Cancellations, List, Part, Retention, Terms, behind, behind_time, claims_name, done_name,
+    due_name, has_suspects, is_prefetched, max_abandons_of, priority_of, ready_name, ready_since,
+    retention_of, suspects_name, time_of, worker_of,
 };
 use crate::names::Name;
 
@@ -98,4 +98,14 @@ fn names_carry_options_behind_all_that_earlier_releases_read() {
     assert_eq!((priority_of(&suspects, false), ready_since(&suspects)), (Some(5), Some(31)));
     let earlier = name("00000000001f-a.b-1.00000007");
     assert_eq!((max_abandons_of(&earlier), retention_of(&earlier)), (None, None));
+}
+
+#[test]
+fn cancellations_keep_the_latest_commits_that_fit() {
+    let next = |entry: Cancellations, id: &str| entry.followed_by(vec![name(id)], 15);
+    let entry = ["a", "b", "c", "d"].into_iter().fold(Cancellations::default(), next);
+    assert_eq!(
+        entry,
+        Cancellations { count: 4, ids: vec![name("d")], earlier: vec![vec![name("c")], vec![name("b")]] }
+    );
 }

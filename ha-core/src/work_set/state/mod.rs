@@ -253,7 +253,7 @@ impl State {
                 finishing.settler.flush(caller);
             }
         }
-        finishing.settler.expire_overdue(&mut core.held, now, out);
+        finishing.settler.expire_overdue(core, now, out);
     }
 
     fn on_committed(

@@ -20,6 +20,7 @@ crate::case::cases! {
     "job";
     a_failure_is_recorded_and_the_job_goes_on { guarantee: "G245" }
     a_handler_gets_its_state_and_its_run_and_can_fail { guarantee: "G245" }
+    a_node_whose_run_has_failed_leaves_the_next_ones_to_the_others { guarantee: "G400" }
     a_panic_is_recorded_as_a_failure_and_the_job_goes_on { guarantee: "G275" }
     work_is_dropped_at_its_deadline_and_the_job_goes_on { guarantee: "G275" }
     a_report_has_the_next_time_ten_runs_and_a_success_before_them { guarantee: "G279" }
@@ -160,4 +161,29 @@ async fn a_handler_gets_its_state_and_its_run_and_can_fail(cx: Context) {
     );
     assert!(second.due() > first.due() && second.token() > first.token());
     running.abort();
+}
+
+async fn a_node_whose_run_has_failed_leaves_the_next_ones_to_the_others(cx: Context) {
+    let (sender, mut runs) = mpsc::unbounded_channel();
+    let mut tasks = tokio::task::JoinSet::new();
+    let nodes = [cx.node("sick").await, cx.node("healthy").await];
+    for node in &nodes {
+        let job = job(node, Duration::from_millis(700));
+        let is_sick = node.node() == "sick";
+        let sender = sender.clone();
+        let run = move |_: &Run| {
+            sender.send(is_sick).unwrap();
+            std::future::ready(if is_sick { Err("connection refused") } else { Ok(()) })
+        };
+        tasks.spawn(async move { job.try_run(run).await });
+    }
+    // The nodes would otherwise take turns. A late node may still find a time that is due.
+    let mut healthy_in_a_row = None;
+    let rest = async {
+        while healthy_in_a_row != Some(3) {
+            healthy_in_a_row =
+                if runs.recv().await.unwrap() { Some(0) } else { healthy_in_a_row.map(|it| it + 1) };
+        }
+    };
+    cx.within("three runs in a row are left to the healthy node", 100, rest).await;
 }

@@ -15,6 +15,7 @@
 //! | [`endings`] | `partitions_ending::` | work that returns or panics; deleting partitions |
 //! | [`names`] | `partitions_named::` | the list of names, limits of members, converting a set |
 //! | [`deployments`] | `partitions_deploying::` | checkpoints at a shutdown, roll-outs |
+//! | [`sick`] | `partitions_sick::` | work that fails, hangs or keeps restarting; its problems |
 
 pub(super) mod assignment;
 pub(super) mod counts;
@@ -25,6 +26,7 @@ pub(super) mod moves;
 pub(super) mod names;
 pub(super) mod planners;
 pub(super) mod recovery;
+pub(super) mod sick;
 
 use std::sync::Arc;
 use std::time::Duration;

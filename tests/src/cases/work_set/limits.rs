@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ha_core::ErrorKind;
 use ha_core::rate::Rate;
-use ha_core::spi::Txn;
+use ha_core::spi::{Naming, Txn};
 use ha_core::work_set::{Failure, Retry, Settings};
 
 use super::handlers::Handlers;
@@ -15,13 +15,14 @@ use crate::cases::common::{
     CLOCK, COMMITS, RECONCILIATION, assert_rate_kept, counted_node, outlast, script_commits,
 };
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, DAY, HOUR, Stopwatch, WallClock};
+use crate::fixtures::{Context, DAY, HOUR, Stopwatch, WallClock, name};
 use crate::verbs::{Verbs, refused};
 
 crate::case::cases! {
     "work_set_limits";
     all_workers_together_run_no_more_items_than_the_limit { guarantee: "G251" }
     room_comes_back_with_a_cancellation_and_with_the_items_of_a_dead_worker { guarantee: "G251" }
+    the_limit_holds_beside_more_than_a_thousand_producers { guarantee: "G251" }
     the_limit_holds_after_a_rollback_of_a_cancellation { guarantee: "G251", needs: [RECONCILIATION] }
     attempts_keep_the_rate_though_wall_clocks_jump { guarantee: "G252" }
     late_and_lost_answers_keep_both_limits { guarantee: "G252", needs: [COMMITS] }
@@ -234,4 +235,30 @@ async fn a_limit_of_zero_is_refused_and_unreadable_limits_stop_the_workers(cx: C
     assert_eq!(worker.settings().await.unwrap(), Settings::default());
     let claims = cx.within("the worker gets the item", 20, worker.next(1)).await.unwrap();
     assert_eq!(claims[0].attempt(), 1);
+}
+
+async fn the_limit_holds_beside_more_than_a_thousand_producers(cx: Context) {
+    let node = cx.node("a").await;
+    work(&node).set_max_running(Some(2)).await.unwrap();
+    add(&work(&node), 3).await;
+    let worker = part(&cx, "workers").await.remove(0);
+    let tally = part(&cx, "tally").await.remove(0);
+    // The entries of processes that have added an item, which has been removed since.
+    let producers = cx.session().await;
+    for batch in 0..21 {
+        let mut txn = Txn::new();
+        for number in 0..50 {
+            let producer = name(&format!("{}-{batch:x}{number:02x}", producers.id()));
+            let entry = worker.key().collection().key(producer.clone());
+            txn = txn.create_owned(entry, worker.value().clone(), Naming::Unique);
+            txn = txn.create(tally.key().collection().key(producer), vec![tally.value()[0], 0, 0, 0, 0]);
+        }
+        producers.apply(txn).await;
+    }
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node), 3);
+    let running = handlers.take(2).await;
+    handlers.assert_none_begins("a third item").await;
+    running.into_iter().for_each(|handler| handler.finish());
+    handlers.next().await.finish();
 }

@@ -20,6 +20,7 @@
 //! | [`runner`] | `work_set_runner::` | how handlers begin and end |
 //! | [`batching`] | `work_set_batching::` | the requests of a busy runner, and prefetching |
 //! | [`keeping`] | `work_set_keeping::` | items that a worker keeps between polls |
+//! | [`sick`] | `work_set_sick::` | a worker on which every attempt fails |
 //! | [`scale`] | `work_set_scale::` | many items with due times of their own |
 //! | [`changes`] | `work_set_changes::` | replacing, postponing, cancelling and awaiting an item |
 //! | [`successors`] | `work_set_successors::` | completions that add the next items |
@@ -48,6 +49,7 @@ pub(super) mod rollback;
 pub(super) mod runner;
 pub(super) mod scale;
 pub(super) mod settling;
+pub(super) mod sick;
 pub(super) mod slots;
 pub(super) mod successors;
 pub(super) mod takes;

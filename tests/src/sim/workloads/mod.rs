@@ -23,6 +23,7 @@ pub(super) mod names;
 pub(super) mod partitions;
 pub(super) mod service;
 pub(super) mod shared;
+pub(super) mod sick;
 pub(super) mod slots;
 pub(super) mod steering;
 pub(super) mod store;

@@ -135,7 +135,8 @@ impl Bench {
     fn see(&mut self, seq: u64, granted: &[(u64, &[u32])], revoked: &[(u64, &[u32])]) {
         let granted =
             granted.iter().map(|(token, set)| Granted { token: *token, set: set.to_vec() }).collect();
-        let revoked = revoked.iter().map(|(step, set)| Revoked { step: *step, set: set.to_vec() }).collect();
+        let revoked =
+            revoked.iter().map(|(step, set)| Revoked { step: *step, set: set.to_vec(), at_ms: 0 }).collect();
         self.show(&Assigned { seq, granted, revoked, ..Assigned::default() });
     }
 

@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn a_long_list_is_left_whole_if_little_is_missing() {
-        let limits = Limits { steps: 1_000, items: 100, batch: 100, bytes: 1_000 };
+        let limits = Limits { steps: 1_000, items: 100, batch: 100, bytes: 1_000, value_bytes: 1_024 };
         let taken = |wanted, lists: &[usize]| {
             let mut lists = lists.iter().map(|items| list(0, true, *items)).collect();
             choose(&mut lists, wanted, limits).iter().map(|chosen| chosen.items).collect::<Vec<_>>()

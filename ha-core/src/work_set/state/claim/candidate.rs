@@ -168,7 +168,7 @@ mod tests {
     fn a_stored_list_that_tells_of_endless_payloads_is_taken_alone() {
         let list = List { bytes: u64::MAX, ids: vec![Name::internal("item")] };
         let candidate = Candidate::ready(&crate::fuzz::entry(list.encode()));
-        let limits = Limits { steps: 100, items: 100, batch: 100, bytes: 1_000 };
+        let limits = Limits { steps: 100, items: 100, batch: 100, bytes: 1_000, value_bytes: 1_024 };
         assert_eq!(choose(&mut [candidate.clone(), candidate].into(), 2, limits).len(), 1);
     }
 }

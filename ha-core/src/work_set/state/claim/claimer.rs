@@ -224,6 +224,11 @@ impl Claimer {
         self.wants.iter().any(|want| !want.waits)
     }
 
+    /// Whether a caller is non-blocking, and does not just refill.
+    pub(crate) fn has_caller_that_polls(&self) -> bool {
+        self.wants.iter().any(|want| !want.waits && !want.is_refill())
+    }
+
     /// What the first callers want. They share a claim if they agree on its [`Terms`].
     pub(crate) fn demand(&self, core: &Core) -> Demand {
         let may_prefetch = self.may_prefetch(core);
@@ -235,6 +240,8 @@ impl Claimer {
         let sharing = self.wants.iter().take_while(|want| terms_of(want) == terms);
         let items = sharing.map(|want| want.most(terms.is_prefetched)).fold(0_usize, usize::saturating_add);
         let most = if terms.is_prefetched { core.limits.batch } else { core.limits.items };
+        let is_held_back = core.fitness.is_held_back() && self.wants.front().is_some_and(|want| want.waits);
+        let most = if is_held_back { 1 } else { most };
         // A suspect must not wait for a handler.
         let is_refill = self.wants.front().is_some_and(Want::is_refill);
         Demand { items: items.min(most), terms, takes_suspect: core.held.admits_suspect() && !is_refill }
@@ -242,7 +249,7 @@ impl Claimer {
 
     fn may_prefetch(&self, core: &Core) -> bool {
         // A limit counts claims, so an item that waits for a handler would distort it.
-        !core.control.settings().has_limit() && !self.has_survivors
+        !core.control.settings().has_limit() && !self.has_survivors && !core.fitness.is_held_back()
     }
 
     /// Answers the non-blocking callers while this process may claim nothing.
@@ -334,7 +341,9 @@ impl Claimer {
         let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
         let has_joined = core.workers.has_joined() && core.workers.is_known() && core.control.is_known();
         let has_nothing = self.search.supply == Supply::Exhausted || self.throttle.is_waiting();
-        !self.is_empty() && !has_nothing && may_claim && has_joined
+        // A caller that does not wait must not get the idea that nothing is ready.
+        let is_paused = core.fitness.is_paused() && !self.has_non_blocking();
+        !self.is_empty() && !has_nothing && !is_paused && may_claim && has_joined
     }
 
     fn begin_search(&mut self) {
@@ -511,6 +520,7 @@ impl Claimer {
         let Some(list) = committed.stamps.get_mut(at).and_then(Option::take) else { return };
         let mut items = claimed_items(&plan.bundle, committed.reads);
         self.has_survivors = items.iter().any(|(_, record)| record.is_survivor());
+        core.fitness.on_claimed(&core.name, now);
         let mut usable = items.len();
         if is_prefetched(&name) {
             // A death counts against a suspect in any case, so it must not wait for a handler. It would

@@ -89,7 +89,7 @@ impl Sleep {
 
 #[derive(Debug)]
 pub(crate) enum Step {
-    /// Writes this worker entry, to volunteer, to resign, or to say what the process claims and keeps.
+    /// Writes this worker entry, to volunteer, to resign, or to say what the process claims and keeps, and how it fares.
     Announce(Worker),
     /// Resigns in this entry, which has an earlier name of this process.
     ResignEarlierName(Stamp),
@@ -117,6 +117,7 @@ impl Dispatch {
             // Dispatchers would wake it again and again for suspects that it may not take.
             && core.held.admits_suspect()
             && !core.workers.lacks_items()
+            && !core.fitness.is_held_back()
             && !self.refused.is_running()
             && !claimer.is_empty()
             && !claimer.has_non_blocking()
@@ -234,7 +235,8 @@ impl Dispatch {
         } else {
             self.resign = Timer::Off;
         }
-        let may_claim = core.restraint == Restraint::Free && self.has_idle_workers();
+        let may_claim =
+            core.restraint == Restraint::Free && self.has_idle_workers() && !core.fitness.is_paused();
         let own_demand = if may_claim { claimer.demand(core).items } else { 0 };
         let rota = self.rota(core);
         let duty = self.duty.get_or_insert_with(|| {
@@ -365,8 +367,14 @@ impl Dispatch {
         let claims = is_worker.unwrap_or(me.record.claims);
         let is_dispatcher = is_dispatcher && is_open && claims;
         let dispatches_keys = is_dispatcher && core.layout.has_keys();
-        let record =
-            Worker { claims, is_dispatcher, dispatches_keys, keeping: core.workers.keeping(), ..me.record };
+        let record = Worker {
+            claims,
+            is_dispatcher,
+            dispatches_keys,
+            keeping: core.workers.keeping(),
+            condition: core.fitness.condition(),
+            ..me.record
+        };
         (record != me.record)
             .then(|| (Step::Announce(record), Txn::new().update(me.stamp.clone(), record.encode())))
     }
@@ -378,7 +386,7 @@ impl Dispatch {
         let claimers = (!core.workers.is_claimer()).then(|| core.workers.claimers()).into_iter().flatten();
         let keepers = (core.keeps_most > 0).then(|| core.workers.keepers()).into_iter().flatten();
         let names = self.dispatchers.iter().chain(claimers).chain(keepers.map(|(name, _)| name));
-        let names = names.filter(is_earlier);
+        let names = names.chain(core.fitness.own_names()).filter(is_earlier);
         let entry =
             names.filter_map(|name| core.workers.get(name)).find(|it| !self.resigned.contains(it.stamp()))?;
         let record = Worker { due: Worker::decode(entry.value())?.due, ..Worker::default() };

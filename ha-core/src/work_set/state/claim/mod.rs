@@ -26,9 +26,11 @@ use super::finish::settle;
 use super::{Core, IDLE_WATCH, OWN_IDLE_WATCH, Outputs, Part, READY_WATCH, Reply, Reset, TALLY_WATCH, wrap};
 use crate::engine::Context;
 use crate::session::closed;
+use crate::session::commands::Restraint;
 use crate::spi::{Capabilities, ClockReading, Txn, WatchEvent};
 use crate::time::Instant;
 use crate::work_set::layout::Layout;
+use crate::work_set::record::Condition;
 
 #[derive(Debug)]
 pub(super) struct Claiming {
@@ -67,6 +69,9 @@ impl Claiming {
 
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
         self.claimer.tick(&mut core.held, now);
+        let is_working = !self.claimer.is_empty() || !core.held.is_empty();
+        let may_claim = core.restraint != Restraint::Stopped && !core.is_shutting_down();
+        core.fitness.tick(is_working, may_claim, now);
     }
 
     /// Begins or ends the role of a dispatcher. Call it only while there is a session.
@@ -94,7 +99,10 @@ impl Claiming {
     ) -> Option<(Step, Txn)> {
         match task {
             Task::Claim if !self.may_claim(core, finishing) || !finishing.settler.keeps_up() => None,
-            Task::Claim => wrap(self.claimer.next_request(core, context, out), Step::Claim),
+            Task::Claim => {
+                let context = self.for_claimer(core, context);
+                wrap(self.claimer.next_request(core, &context, out), Step::Claim)
+            }
             Task::Dispatch => wrap(self.dispatch.next_request(core, &self.claimer, context), Step::Dispatch),
         }
     }
@@ -106,10 +114,20 @@ impl Claiming {
         finishing: &mut Finishing,
         context: &Context<'_>,
     ) -> Option<(settle::Step, Txn)> {
-        if !self.may_claim(core, finishing) {
+        // The settlements need the true time.
+        if !self.may_claim(core, finishing) || self.for_claimer(core, context).wall != context.wall {
             return None;
         }
         self.claimer.take_with_settlements(&mut finishing.settler, core, context)
+    }
+
+    /// A worker that gives the others a head start on delayed items acts as if its wall clock were behind.
+    fn for_claimer<'a>(&self, core: &Core, context: &Context<'a>) -> Context<'a> {
+        let head_start = core.fitness.head_start(&core.workers, context.now);
+        if head_start.is_zero() || self.claimer.has_caller_that_polls() {
+            return *context;
+        }
+        Context { wall: context.wall.saturating_sub(head_start), ..*context }
     }
 
     fn may_claim(&self, core: &Core, finishing: &Finishing) -> bool {
@@ -127,7 +145,8 @@ impl Claiming {
     ) -> Option<(Step, Txn)> {
         match step {
             Step::Claim(step) => {
-                wrap(self.claimer.on_reply(step, reply, core, peers, context, out), Step::Claim)
+                let context = self.for_claimer(core, context);
+                wrap(self.claimer.on_reply(step, reply, core, peers, &context, out), Step::Claim)
             }
             Step::Dispatch(step) => {
                 self.dispatch.on_reply(step, reply, core, &mut self.claimer, context, out);
@@ -178,7 +197,7 @@ impl Claiming {
             self.claimer.search_again();
         }
         self.dispatch.note_dispatchers(&event, core);
-        core.workers.apply(event);
+        core.on_workers_changed(event);
         self.dispatch.on_fleet_changed(announces_delay, core, now);
     }
 }
@@ -190,7 +209,8 @@ impl Part for Claiming {
 
     fn is_idle(&self, core: &Core) -> bool {
         // Other workers rely on a role. It ends with the session, so a shutdown does not wait for it.
-        self.claimer.is_empty() && (!self.dispatch.has_role() || core.session.is_closing())
+        let has_condition = core.fitness.condition() != Condition::Unstated && !core.is_shutting_down();
+        self.claimer.is_empty() && !has_condition && (!self.dispatch.has_role() || core.session.is_closing())
     }
 
     fn has_to_write(&self, _: &Core) -> bool {

@@ -7,6 +7,10 @@
 //! the state of the ledger that its claim requires. Only a claim raises the sum, and any claim
 //! changes the ledger. So at the commit the sum is no larger than the worker has read.
 //!
+//! Each process that has written has a tally, and one read shows at most a thousand. Beyond that a
+//! worker counts the ids in the claim lists instead. They include every claimed item, and some that
+//! have ended.
+//!
 //! A worker that finds items but no room does not poll. It watches the tallies, or waits for the
 //! time that the ledger names. During a long wait it saves the ledger's ages. Before it
 //! claims or waits, it reads the store's clock if the ledger asks for that.
@@ -23,12 +27,15 @@ use crate::spi::{ClockReading, Committed, Listing, Page, Txn, WatchEvent, WatchT
 use crate::time::Instant;
 use crate::view::View;
 use crate::visible::Visible;
+use crate::work_set::lists::Bundle;
 use crate::work_set::record::Tally;
 use crate::work_set::state::{Core, Delivery, Outputs, Reset, TALLY_WATCH};
 
 /// The least time for the answer to a claim under a rate limit. A later one gives the items back.
 /// The worker that claims knows when its items have begun, so the length costs no throughput.
 const GRACE: Duration = Duration::from_millis(250);
+/// A claim list can vanish without a change of any tally, so a worker that counts those looks again.
+const RECOUNT_AFTER: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(crate) struct Throttle {
@@ -43,6 +50,8 @@ pub(crate) struct Throttle {
     has_news: bool,
     /// Whether the next request saves the ages of the ledger.
     must_save: bool,
+    /// Whether there are too many tallies for one read.
+    counts_lists: bool,
 }
 
 /// Why the worker claims nothing, although there are items.
@@ -73,6 +82,7 @@ impl Throttle {
             tallies: None,
             has_news: false,
             must_save: false,
+            counts_lists: false,
         }
     }
 
@@ -85,7 +95,7 @@ impl Throttle {
 
     pub(crate) fn reset(&mut self, cause: Reset, out: &mut Outputs) {
         // `restart` resets three of the others, and each search resets `has_news`.
-        let Self { ledger, tallies, claimed: _, wait: _, must_save: _, has_news: _ } = self;
+        let Self { ledger, tallies, counts_lists, claimed: _, wait: _, must_save: _, has_news: _ } = self;
         match cause {
             // Both layouts share the ledger and the tallies.
             Reset::Layout => return,
@@ -93,7 +103,10 @@ impl Throttle {
                 ledger.forget();
                 self.unwatch(out);
             }
-            Reset::SessionDown => *tallies = None,
+            Reset::SessionDown => {
+                *tallies = None;
+                *counts_lists = false;
+            }
         }
         self.restart();
     }
@@ -115,24 +128,29 @@ impl Throttle {
     pub(crate) fn read(&mut self, txn: Txn, core: &Core) -> Txn {
         let ledger = self.ledger.key();
         self.has_news = false;
+        let counted = if self.counts_lists { &core.layout.claims } else { &core.layout.tallies };
         txn.read_back(ledger.collection().clone(), Ledger::page())
-            .read_back(core.layout.tallies.clone(), Page::by_name(Page::MAX_LIMIT))
+            .read_back(counted.clone(), Page::by_name(Page::MAX_LIMIT))
     }
 
-    pub(crate) fn on_read(&mut self, ledger: &Listing, tallies: &Listing, core: &Core, now: Instant) {
+    pub(crate) fn on_read(&mut self, ledger: &Listing, counted: &Listing, core: &Core, now: Instant) {
         let before = self.ledger.stamp().cloned();
         self.ledger.observe(ledger.entries(), now);
         // The two reads are not one instant. The tallies count only for a ledger that was known
         // before, so a changed one takes another search.
         let is_sound =
             self.ledger.stamp() == before.as_ref() || core.control.settings().max_running.is_none();
-        let claimed = usize::try_from(Tally::sum(tallies.entries()).claimed).unwrap_or(0);
-        if tallies.has_more() && core.control.settings().max_running.is_some() {
-            log::warn!("a work-set with a limit on running items has over 1,000 processes, and stands still");
-            self.claimed = Some(usize::MAX);
+        let claimed = if self.counts_lists {
+            let lists = counted.entries().iter().filter_map(|list| Bundle::decode(list.value()));
+            if counted.has_more() { usize::MAX } else { lists.map(|bundle| bundle.len()).sum() }
+        } else if counted.has_more() && core.control.settings().max_running.is_some() {
+            self.counts_lists = true;
+            self.claimed = None;
+            return;
         } else {
-            self.claimed = is_sound.then_some(claimed);
-        }
+            usize::try_from(Tally::sum(counted.entries()).claimed).unwrap_or(0)
+        };
+        self.claimed = is_sound.then_some(claimed);
     }
 
     /// Begins to wait if the last search has shown that there is no room. Returns whether it has.
@@ -259,8 +277,14 @@ impl Throttle {
         let Some(tallies) = &self.tallies else { return };
         let most = core.control.settings().max_running.map_or(i64::MAX, i64::from);
         let has_room = self.has_news && Tally::sum(tallies.entries()).claimed < most;
-        *search_at = has_room
-            .then(|| search_at.unwrap_or_else(|| now + Affinity::among_claimers(&core.workers).delay()));
+        if self.counts_lists && !has_room {
+            search_at.get_or_insert(now + RECOUNT_AFTER);
+            return;
+        }
+        *search_at = has_room.then(|| {
+            let soon = now + Affinity::among_claimers(&core.workers).delay();
+            search_at.map_or(soon, |at| at.min(soon))
+        });
     }
 
     /// Stops the watch on the tallies, because no item waits for room.

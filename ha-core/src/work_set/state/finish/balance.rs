@@ -5,6 +5,9 @@
 //! its share, those above theirs give the surplus back, each item shortly before its next poll. They
 //! also give those far below theirs a head start on each claim.
 //!
+//! A worker whose polls fail keeps nothing, so it would always lack its share. It calls itself busy
+//! instead. Now and then it asks for a share of about three items, to see whether it has recovered.
+//!
 //! Nothing here decides which worker gets an item. If the other worker does not claim, the former
 //! one takes its items again.
 
@@ -28,6 +31,12 @@ const ANNOUNCE: Duration = Duration::from_secs(10);
 const BUSY_FOR: Duration = Duration::from_secs(5);
 /// How long a worker that has its share leaves new items to one that does not.
 const HEAD_START: Duration = Duration::from_millis(500);
+/// A worker is offered no items after this many polls have failed in a row.
+const FAILURES: u32 = 3;
+/// It asks for a trial this long after the last of them.
+const TRIAL_AFTER: Duration = Duration::from_secs(15);
+/// The share for a trial. A lack of one item moves nothing, and shares are rounded down.
+const TRIAL_ITEMS: u64 = 3;
 
 #[derive(Debug, Default)]
 pub(crate) struct Balance {
@@ -102,6 +111,7 @@ impl Balance {
 
     /// Announces `own` if that is due. Returns the resting claims that this worker gives back now.
     pub(crate) fn review(&mut self, own: Keeping, core: &mut Core, now: Instant) -> Vec<u64> {
+        let own = if planted(Bug::SickTrackerLacksItems) { own } else { after_failures(own, core, now) };
         self.announce(own, &mut core.workers, now);
         let others = core.workers.keepers().filter(|(name, it)| !core.is_own_name(name) && !it.is_busy);
         let mut all = BTreeMap::from_iter(others);
@@ -157,6 +167,22 @@ impl Balance {
             self.announced_at = Some(now);
         }
     }
+}
+
+/// What a worker asks for in place of `own`, if its latest polls have failed.
+fn after_failures(own: Keeping, core: &Core, now: Instant) -> Keeping {
+    let Some(failed_at) = core.fitness.failed_in_a_row(FAILURES) else { return own };
+    if now < failed_at + TRIAL_AFTER {
+        return Keeping { is_busy: true, ..own };
+    }
+    let mut most = 0;
+    let mut items = u64::from(own.items);
+    for (_, other) in core.workers.keepers().filter(|(name, it)| !core.is_own_name(name) && !it.is_busy) {
+        most += u64::from(other.most);
+        items += u64::from(other.items);
+    }
+    let for_trial = (TRIAL_ITEMS + u64::from(own.items)).saturating_mul(most).div_ceil(items.max(1)).max(1);
+    Keeping { most: u32::try_from(for_trial).unwrap_or(u32::MAX).min(own.most), ..own }
 }
 
 /// The role of the worker at index `own`, if the shares are uneven.

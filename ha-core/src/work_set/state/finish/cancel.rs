@@ -4,8 +4,8 @@
 //! item in the entry `control/cancelled`, which all workers watch. A worker that holds a
 //! named item reads it, and ends the grant. Other workers send no request.
 //!
-//! The entry names only the items of the latest commit, and counts the commits. A worker that has
-//! missed one reads all items that it holds.
+//! The entry counts the commits, and names the items of the latest ones, because a watch may skip
+//! states. A worker that has missed more commits than that reads all items that it holds.
 //!
 //! A [kept](super::keep) item that is named but unchanged is *recalled*: an editor waits for it.
 //! Earlier releases remove an item without naming it. The polls of a kept item would never notice
@@ -17,7 +17,7 @@ use std::time::Duration;
 use crate::defects::{Bug, planted};
 use crate::names::Name;
 use crate::session::LossReason;
-use crate::spi::{Stamp, Txn};
+use crate::spi::{Entry, Stamp, Txn};
 use crate::time::Instant;
 use crate::work_set::lists::Cancellations;
 use crate::work_set::state::shared::txn::{found_items, read_items};
@@ -51,13 +51,23 @@ impl Canceller {
         if planted(Bug::CancellationUntold) {
             return;
         }
-        let Some(entry) = core.control.get(&core.layout.cancellations) else { return };
+        if let Some(entry) = core.control.get(&core.layout.cancellations) {
+            self.on_entry(entry);
+        }
+    }
+
+    fn on_entry(&mut self, entry: &Entry) {
         if self.seen.as_ref().is_some_and(|(stamp, _)| stamp == entry.stamp()) {
             return;
         }
-        let Cancellations { count, ids } = Cancellations::decode(entry.value()).unwrap_or_default();
+        let Cancellations { count, ids, earlier } = Cancellations::decode(entry.value()).unwrap_or_default();
         let before = self.seen.take().filter(|(stamp, _)| stamp.is_same_incarnation(entry.stamp()));
-        self.has_missed |= before.map(|(_, before)| before.wrapping_add(1)) != Some(count);
+        let skipped =
+            before.and_then(|(_, before)| usize::try_from(count.checked_sub(before)?.checked_sub(1)?).ok());
+        match skipped.and_then(|skipped| earlier.get(..skipped)) {
+            Some(skipped) => self.named.extend(skipped.iter().flatten().cloned()),
+            None => self.has_missed = true,
+        }
         self.named.extend(ids);
         self.seen = Some((entry.stamp().clone(), count));
     }
@@ -123,5 +133,32 @@ impl Canceller {
             };
             core.held.lose(claim, reason, out);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+    use crate::spi::Revision;
+    use crate::testing::model_test::key;
+
+    /// The entry after `count` commits, each of which has named its own number.
+    fn after(count: u64) -> Entry {
+        let commit =
+            |entry: Cancellations, id: u64| entry.followed_by(vec![Name::internal(id.to_string())], 30);
+        let stamp = Stamp::new(key("cancelled"), Revision::new(1), Revision::new(count), Bytes::new());
+        Entry::new(stamp, (1..=count).fold(Cancellations::default(), commit).encode(), None)
+    }
+
+    #[test]
+    fn a_watch_that_skips_a_few_commits_causes_no_read_of_all_items() {
+        let mut canceller = Canceller { seen: Some((after(1).stamp().clone(), 1)), ..Canceller::default() };
+        canceller.on_entry(&after(4));
+        assert_eq!(Vec::from_iter(canceller.named.iter().map(Name::as_str)), ["2", "3", "4"]);
+        assert!(!canceller.has_missed);
+        canceller.on_entry(&after(40));
+        assert!(canceller.has_missed);
     }
 }

@@ -64,6 +64,12 @@ impl Finishing {
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
+        for Ending { claim, id, verdict } in &endings {
+            // The end of a claim that was lost, or has missed its deadline, says nothing new.
+            if core.held.contains(*claim) {
+                verdict.note_outcome(id, core, context.now);
+            }
+        }
         let count = endings.len();
         endings.retain_mut(|ending| !keep::rest(ending, &mut core.held, context));
         // A caller postpones one claim at a time.
@@ -112,7 +118,7 @@ impl Finishing {
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        self.settler.expire_overdue(&mut core.held, context.now, out);
+        self.settler.expire_overdue(core, context.now, out);
         self.keeper.tick(core, &claiming.claimer, &mut self.settler, context, out);
         self.keeper.balance.tick(&claiming.claimer, || claiming.is_asleep(core), context.now);
     }

@@ -136,6 +136,20 @@ impl Verdict {
         }
     }
 
+    /// Counts the attempt on `id` for or against the fitness of this process.
+    pub(super) fn note_outcome(&self, id: &Name, core: &mut Core, now: Instant) {
+        match self {
+            Self::Complete(..) | Self::Postpone { .. } => core.fitness.on_success(&core.name),
+            Self::Fail(_) | Self::Bury(_) => core.fitness.on_failure(id, now),
+            Self::Excuse(_)
+            | Self::GiveBack { .. }
+            | Self::Merge { .. }
+            | Self::Release
+            | Self::Return
+            | Self::Overdue => {}
+        }
+    }
+
     fn for_history(&self) -> Option<(AttemptEnd, &str)> {
         match self {
             Self::Fail(reason) | Self::Bury(reason) => Some((AttemptEnd::Failed, reason)),
@@ -282,9 +296,10 @@ impl Settler {
     }
 
     /// Ends the claims whose deadline has passed. Each grant ends before its item is given back.
-    pub(crate) fn expire_overdue(&mut self, holdings: &mut Holdings, now: Instant, out: &mut Outputs) {
-        for claim in holdings.take_overdue(now) {
-            let Some(held) = holdings.get(claim) else { continue };
+    pub(crate) fn expire_overdue(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {
+        for claim in core.held.take_overdue(now) {
+            let Some(held) = core.held.get(claim) else { continue };
+            core.fitness.on_failure(&held.id, now);
             let ending = Ending { claim, id: held.id.clone(), verdict: Verdict::at_deadline(&held.policy) };
             self.queue.push_back(Settlement::new(ending, held.policy, None));
             if planted(Bug::OverdueUntold) {

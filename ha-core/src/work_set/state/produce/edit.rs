@@ -476,8 +476,8 @@ impl Batch {
             return;
         }
         let before = self.cancellations.as_ref();
-        let count = before.and_then(|entry| Cancellations::decode(entry.value())).map_or(0, |it| it.count);
-        let value = Cancellations { count: count.wrapping_add(1), ids }.encode();
+        let known = before.and_then(|entry| Cancellations::decode(entry.value())).unwrap_or_default();
+        let value = known.followed_by(ids, draft.limits.value_bytes / 16).encode();
         draft.put(&layout.cancellations, before.map(Entry::stamp), value);
     }
 }

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | [`workers`] | the workers of the work-set, and this process among them |
 //! | [`held`] | the claims of this process |
+//! | [`fitness`] | whether this process fails so much that the others should go first |
 //! | [`control`] | the stored settings |
 //! | [`txn`] | builds a transaction from the changes of items |
 //! | [`known`], [`successors`] | finds ids that are taken; the items that a completion adds |
 
 pub(super) mod control;
+mod fitness;
 pub(super) mod held;
 pub(super) mod known;
 pub(super) mod successors;
@@ -18,6 +20,7 @@ pub(super) mod workers;
 use std::time::Duration;
 
 use control::Control;
+use fitness::Fitness;
 use held::Holdings;
 use txn::{Draft, Limits, read_settings};
 use workers::{Joining, OwnWrites, Workers};
@@ -31,7 +34,7 @@ use crate::log;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::session::commands::Restraint;
-use crate::spi::{Capabilities, Committed, Conflict, Entry, Listing, Txn};
+use crate::spi::{Capabilities, Committed, Conflict, Entry, Listing, Txn, WatchEvent};
 use crate::time::Instant;
 use crate::visible::Visible;
 use crate::work_set::layout::Layout;
@@ -61,6 +64,7 @@ pub(crate) struct Core {
     pub(super) workers: Workers,
     pub(super) control: Control,
     pub(super) held: Holdings,
+    pub(super) fitness: Fitness,
     /// How many items the runners of this process may keep together.
     pub(super) keeps_most: u64,
     pub(super) turns: Turns,
@@ -85,6 +89,7 @@ impl Core {
             pending: Pending::default(),
             policy: Policy::default(),
             held: Holdings::default(),
+            fitness: Fitness::default(),
             keeps_most: 0,
             turns: Turns::default(),
             reserver: Reserver::default(),
@@ -112,6 +117,7 @@ impl Core {
             limits: _,
             policy: _,
             keeps_most: _,
+            fitness: _,
             // It only causes a further read.
             has_undated: _,
         } = self;
@@ -149,7 +155,7 @@ impl Core {
     }
 
     pub(super) fn next_wake(&self) -> Option<Instant> {
-        [self.held.next_wake(), self.session.retry_at(), self.session.hold_until()]
+        [self.held.next_wake(), self.fitness.next_wake(), self.session.retry_at(), self.session.hold_until()]
             .into_iter()
             .flatten()
             .min()
@@ -276,6 +282,13 @@ impl Core {
     /// Whether `worker` is a name that this process has, or had, in its present session.
     pub(super) fn is_own_name(&self, worker: &Name) -> bool {
         workers::session_of(worker) == self.session.id().map(|session| session.as_str())
+    }
+
+    /// Applies an event of the watch on the workers.
+    pub(super) fn on_workers_changed(&mut self, event: WatchEvent) {
+        self.workers.apply(event);
+        let session = self.session.id().map(|session| session.as_str());
+        self.fitness.on_workers_changed(&self.workers, |worker| workers::session_of(worker) == session);
     }
 
     /// Notices that an operator has deleted a worker entry of this process. The claims under that

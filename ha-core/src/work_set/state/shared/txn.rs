@@ -37,6 +37,8 @@ pub(crate) struct Limits {
     pub(crate) batch: usize,
     /// The bytes of all payloads.
     pub(crate) bytes: usize,
+    /// The bytes of one value.
+    pub(crate) value_bytes: usize,
 }
 
 impl Limits {
@@ -53,7 +55,13 @@ impl Limits {
         let items = steps.saturating_sub(Self::LISTS).clamp(1, 100);
         let batch = if steps >= Self::LARGE_BATCH + 2 * Self::LISTS { Self::LARGE_BATCH } else { items };
         // Half a megabyte is well below the limits of the servers.
-        Self { steps, items, batch, bytes: 512 * 1024 }
+        Self {
+            steps,
+            items,
+            batch,
+            bytes: 512 * 1024,
+            value_bytes: capabilities.value_bytes_max.min(Capabilities::VALUE_BYTES),
+        }
     }
 
     /// How many new items fit beside one completed item, if each needs a list of its own.
@@ -125,7 +133,7 @@ impl Group {
 pub(crate) struct Draft<'a> {
     layout: &'a Layout,
     me: &'a Me,
-    limits: Limits,
+    pub(crate) limits: Limits,
     moment: Moment<'a>,
     txn: Txn,
     steps: usize,

@@ -13,7 +13,7 @@ use crate::spi::{
 };
 use crate::view::View;
 use crate::work_set::queues::Turn;
-use crate::work_set::record::{Keeping, Tally, Worker};
+use crate::work_set::record::{Condition, Keeping, Tally, Worker};
 use crate::work_set::state::{Outputs, WORKERS_WATCH};
 
 #[derive(Debug)]
@@ -246,6 +246,13 @@ impl Workers {
         let workers =
             self.view.entries().filter_map(|it| Some((it.key().name(), Worker::decode(it.value())?)));
         workers.map(|(name, worker)| (name, worker.keeping)).filter(|(_, keeping)| keeping.most > 0)
+    }
+
+    /// The workers that announce a condition.
+    pub(crate) fn conditions(&self) -> impl Iterator<Item = (&Name, Condition)> {
+        let workers =
+            self.view.entries().filter_map(|it| Some((it.key().name(), Worker::decode(it.value())?)));
+        workers.map(|(name, worker)| (name, worker.condition)).filter(|(_, it)| *it != Condition::Unstated)
     }
 
     /// The first time after `now` that a worker has announced, in milliseconds.

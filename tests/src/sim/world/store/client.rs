@@ -18,7 +18,7 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
-use super::limits::{Service, TINY_OPERATIONS};
+use super::limits::{Service, TINY_OPERATIONS, TINY_VALUE};
 use super::server::{Reply, Server, ServerSession};
 use super::{clock, watch};
 use crate::sim::counters::Counter;
@@ -82,6 +82,9 @@ impl SimBackend {
         capabilities.watches_keep_order = plan.watches_keep_order();
         if plan.has_tiny_transactions {
             capabilities.operations_max = TINY_OPERATIONS;
+        }
+        if plan.declares_tiny_values {
+            capabilities.value_bytes_max = TINY_VALUE;
         }
         let wire = Wire { server: Arc::clone(server), network: Arc::clone(network), link: Arc::clone(link) };
         Self { wire, capabilities: Arc::new(capabilities), opened, ending: None }

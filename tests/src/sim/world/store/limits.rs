@@ -7,7 +7,7 @@ use ha_core::{Error, ErrorKind};
 
 /// With these limits, five nodes meet what fifty or a thousand meet on a real store.
 pub(crate) const TINY_OPERATIONS: usize = 12;
-const TINY_VALUE: usize = 1_024;
+pub(super) const TINY_VALUE: usize = 1_024;
 const TINY_PAGE: usize = 3;
 
 /// Which writes the store has space for.

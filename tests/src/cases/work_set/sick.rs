@@ -1,0 +1,101 @@
+//! A worker on which every attempt fails.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::time::Duration;
+
+use ha_core::Coordinator;
+use ha_core::inspect::Cause;
+use ha_core::steer::Answer;
+use ha_core::work_set::{Failure, Retry};
+
+use super::handlers::{Handlers, Runner};
+use super::{NAME, add, counts, drained, work};
+use crate::InTime;
+use crate::cases::common::COLLECTIONS;
+use crate::fixtures::{Context, HOUR};
+
+crate::case::cases! {
+    "work_set_sick";
+    a_worker_that_fails_everything_gets_few_items_until_it_recovers { guarantee: "G399", needs: [COLLECTIONS] }
+    workers_that_fail_alike_are_not_held_back { guarantee: "G399" }
+    a_drained_worker_holds_no_other_back { guarantee: "G399", needs: [COLLECTIONS] }
+}
+
+const ITEMS: u32 = 150;
+
+#[derive(Default)]
+struct Patient {
+    attempts: AtomicU32,
+    is_cured: AtomicBool,
+}
+
+/// Spawns a runner whose attempts fail until it is cured. Those items are not retried during a case.
+fn spawn_sick(node: &Coordinator) -> (Arc<Patient>, Runner) {
+    let work = work(node).retry(Retry::default().backoff(HOUR).backoff_max(HOUR));
+    let patient = Arc::<Patient>::default();
+    let handle = async |patient: Arc<Patient>, _| {
+        patient.attempts.fetch_add(1, Ordering::Relaxed);
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        if patient.is_cured.load(Ordering::Relaxed) {
+            Ok(())
+        } else {
+            Err(Failure::from("connection refused"))
+        }
+    };
+    (Arc::clone(&patient), tokio::spawn(async move { work.run_with(2, patient, handle).await }))
+}
+
+async fn is_held_back(node: &Coordinator) -> bool {
+    let problems = node.inspect().backlog_with_problems(NAME).await.in_time().problems;
+    problems.iter().any(|it| it.cause == Cause::HeldBack && it.message.contains("offers few items to sick"))
+}
+
+async fn a_worker_that_fails_everything_gets_few_items_until_it_recovers(cx: Context) {
+    let healthy = cx.node("healthy").await;
+    add(&work(&healthy), ITEMS).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&healthy), 1);
+    let long_job = handlers.next().await;
+    let sick = cx.node("sick").await;
+    let (patient, _runner) = spawn_sick(&sick);
+    cx.until("it is held back", 30, async || is_held_back(&healthy).await).await;
+    let attempts = || patient.attempts.load(Ordering::Relaxed);
+    let before = attempts();
+    cx.until("it still gets some", 60, async || attempts() >= before + 3).await;
+    assert!(attempts() < ITEMS / 2, "it has failed {} items", attempts());
+
+    patient.is_cured.store(true, Ordering::Relaxed);
+    let is_done = async || counts(&work(&healthy)).await[2] >= u64::from(ITEMS / 3);
+    cx.until("it takes its share", 60, is_done).await;
+    assert!(!is_held_back(&healthy).await);
+    long_job.finish();
+}
+
+async fn workers_that_fail_alike_are_not_held_back(cx: Context) {
+    let nodes = [cx.node("a").await, cx.node("b").await];
+    let _runners = nodes.each_ref().map(|node| {
+        let work = work(node).retry(Retry::default().max_failures(1));
+        tokio::spawn(async move { work.run(4, async |_| Err::<(), _>(Failure::from("down"))).await })
+    });
+    add(&work(&nodes[0]), ITEMS).await;
+    assert_eq!(drained(&cx, &work(&nodes[0])).await, [0, 0, 0, ITEMS.into()]);
+}
+
+async fn a_drained_worker_holds_no_other_back(cx: Context) {
+    let healthy = cx.node("healthy").await;
+    add(&work(&healthy), ITEMS).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&healthy), 1);
+    let long_job = handlers.next().await;
+    let sick = cx.node("sick").await;
+    let (patient, _runner) = spawn_sick(&sick);
+    cx.until("it is held back", 30, async || is_held_back(&healthy).await).await;
+    let steering = sick.steer();
+    let (answer, ()) = tokio::join!(steering.drain("healthy"), async {
+        let has_tried_all = async || patient.attempts.load(Ordering::Relaxed) == ITEMS - 1;
+        cx.until("it tries all other items", 30, has_tried_all).await;
+        long_job.finish();
+    });
+    assert!(!matches!(answer.in_time(), Answer::Refused(_)));
+}
