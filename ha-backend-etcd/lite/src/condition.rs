@@ -20,6 +20,8 @@ const COMPACT: &str = "set --auto-compaction-mode=periodic --auto-compaction-ret
 
 const IF_FILLING: &str = "old revisions count too, so compact more often, or raise `--quota-backend-bytes`";
 const IF_FULL: &str = "etcd has raised its NOSPACE alarm, so first compact, defragment and disarm the alarm";
+const IF_CORRUPT: &str =
+    "etcd has raised its CORRUPT alarm; replace the damaged member, then disarm the alarm";
 
 impl SessionInner {
     /// Asks one member. Returns `None` if it shows neither an alarm nor its quota.
@@ -33,18 +35,38 @@ impl SessionInner {
             Ok((asking.await?, member))
         });
         let (status, member) = match asked.await {
-            // With authentication on, some releases tell their status only to root.
-            Err(failure) if !failure.is_transient() => return Ok(None),
-            asked => asked?,
+            Ok((status, member)) => (Some(status), member),
+            // With authentication on, some releases tell their status only to root. Their pages are open.
+            Err(failure) if !failure.is_transient() => (None, client.endpoints.pick(client.now())),
+            Err(failure) => return Err(failure),
         };
-        let quota = quota(&read_page(client, member.endpoint(), "/metrics").await);
-        if status.errors.iter().any(|error| error.contains("NOSPACE")) {
-            // The alarm refuses all writes, even after a compaction has made room.
-            let limit = quota.unwrap_or(status.bytes).min(status.bytes);
-            return Ok(Some(condition(status.bytes, limit, IF_FULL)));
-        }
-        Ok(quota.map(|quota| condition(status.bytes, quota, IF_FILLING)))
+        let metrics = read_page(client, member.endpoint(), "/metrics").await;
+        let (bytes, alarms) = match status {
+            Some(status) => (Some(status.bytes), status.errors.join(" ")),
+            None => {
+                let bytes = pages::metric(&metrics, "etcd_mvcc_db_total_size_in_use_in_bytes");
+                (bytes.map(|bytes| bytes as u64), read_page(client, member.endpoint(), "/health").await)
+            }
+        };
+        Ok(condition_of(bytes, quota(&metrics), &alarms))
     }
+}
+
+/// `alarms` is a text that names the alarms of the cluster.
+fn condition_of(bytes: Option<u64>, quota: Option<u64>, alarms: &str) -> Option<StoreCondition> {
+    let used = bytes.unwrap_or(0);
+    let by_size = if alarms.contains("NOSPACE") {
+        // The alarm refuses all writes, even after a compaction has made room.
+        Some(condition(used, quota.unwrap_or(used).min(used), IF_FULL))
+    } else {
+        bytes.zip(quota).map(|(bytes, quota)| condition(bytes, quota, IF_FILLING))
+    };
+    if alarms.contains("CORRUPT") {
+        return Some(
+            by_size.unwrap_or_else(|| condition(used, QUOTA_MIN.max(used * 4), "")).with_refusal(IF_CORRUPT),
+        );
+    }
+    by_size
 }
 
 /// Asks one member for the settings that let the store fill up.
@@ -106,7 +128,16 @@ fn condition(bytes: u64, bytes_max: u64, advice: &'static str) -> StoreCondition
 
 #[cfg(test)]
 mod tests {
-    use super::judge;
+    use super::{condition_of, judge};
+
+    #[test]
+    fn each_alarm_shows_even_if_the_quota_does_not() {
+        assert!(condition_of(Some(7), None, "").is_none());
+        let full = condition_of(None, None, r#"{"health":"false","reason":"ALARM NOSPACE"}"#).unwrap();
+        assert!(full.bytes >= full.bytes_max && full.refusal.is_none());
+        let corrupt = condition_of(Some(7), None, "memberID:1 alarm:CORRUPT").unwrap();
+        assert!(corrupt.bytes < corrupt.bytes_max / 2 && corrupt.refusal.is_some());
+    }
 
     #[test]
     fn a_long_retention_a_missing_one_and_a_small_quota_get_warnings() {

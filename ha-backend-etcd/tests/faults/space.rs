@@ -132,6 +132,8 @@ fn corrupt() {
             refused.unwrap_or_else(|_| timed_out("it is not answered")).expect_err("the servers refuse it");
         assert_eq!((refused.kind(), refused.effect()), (ErrorKind::Corrupt, Effect::NotApplied));
         assert!(refused.to_string().contains("CORRUPT alarm"), "{refused}");
+        let problem = node.inspect().store_condition().await.in_time().problems.remove(0);
+        assert!(problem.cause == Cause::ReadOnly && problem.message.contains("CORRUPT"), "{problem}");
         tokio::time::sleep(site::TTL * 2).await;
         assert!(held.is_valid(), "renewals are taken");
         Operator::new(&etcd).does("alarm disarm");
