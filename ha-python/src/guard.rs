@@ -216,6 +216,18 @@ impl Guard {
         Ok(matches!(&*lock(self.held.get()?), Some(Held::Partition(owned)) if owned.partition().is_revoked()))
     }
 
+    fn is_removed(&self) -> Result<bool> {
+        Ok(matches!(&*lock(self.held.get()?), Some(Held::Partition(owned)) if owned.partition().is_removed()))
+    }
+
+    /// Reports that the work of a partition has failed.
+    fn report_failure(&self, reason: &str) -> Result<()> {
+        if let Some(Held::Partition(owned)) = &*lock(self.held.get()?) {
+            owned.report_failure(reason);
+        }
+        Ok(())
+    }
+
     /// Lets go. It does nothing the second time, and in a fork.
     fn release(&self) -> Operation {
         let held = self.take().ok().flatten();

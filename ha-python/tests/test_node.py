@@ -148,6 +148,25 @@ def test_records_reach_logging_at_the_level_of_the_logger(local, caplog):
     assert (record.name, record.levelname) == ("hatk", "INFO")
 
 
+def test_the_log_outlasts_a_moment_without_file_descriptors():
+    script = """
+import logging, queue, resource, time, hatk
+records = queue.SimpleQueue()
+logger = logging.getLogger("hatk")
+logger.setLevel(logging.INFO)
+logger.addFilter(lambda record: records.put(record.getMessage()))
+node = hatk.connect("memory:").open()
+limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+resource.setrlimit(resource.RLIMIT_NOFILE, (3, limits[1]))
+time.sleep(2.5)  # The thread begins a new wait each second.
+resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+with node.election("logged"):
+    while "elected" not in records.get(timeout=20):
+        pass
+"""
+    assert output_of("-c", script) == ""
+
+
 def test_a_process_exits_cleanly_with_open_nodes_and_waiting_threads():
     script = """
 import threading, hatk

@@ -220,6 +220,41 @@ def test_names_come_and_go_and_follow_what_a_running_member_can_run(cluster):
     run.result(PATIENCE)
 
 
+def test_work_learns_whether_its_name_was_removed(local):
+    node, ends = local.open("a"), {}
+
+    def work(partition):
+        ends[partition.name] = None
+        partition.wait_revoked()
+        ends[partition.name] = partition.is_removed
+
+    sensors = node.named_partitions("sensors")
+    sensors.add(["gone", "moves"])
+    run = in_thread(sensors.run, work)
+    until(lambda: len(ends) == 2)
+    sensors.remove(["gone"])
+    until(lambda: ends["gone"] is not None)
+    sensors.update(ready=False)
+    until(lambda: ends["moves"] is not None)
+    assert ends == {"gone": True, "moves": False}
+    node.stop(PATIENCE)
+    run.result(PATIENCE)
+
+
+def test_a_name_that_keeps_failing_is_a_problem(local):
+    def work(partition):
+        raise ConnectionRefusedError("no route to the sensor")
+
+    node = local.open("a")
+    sensors = node.named_partitions("sensors", restart_work=0.05)
+    sensors.add(["typo"])
+    run = in_thread(sensors.run, work)
+    message = "keep failing on a, at typo: ConnectionRefusedError: no route to the sensor"
+    until(lambda: any(message in str(problem) for problem in node.inspect.problems()))
+    node.stop(PATIENCE)
+    run.result(PATIENCE)
+
+
 def test_a_running_member_grows_the_count_and_is_replaced(local):
     owners, a, b = Owners(), local.open("a"), local.open("b")
     first = a.partitions("sensors", 1)

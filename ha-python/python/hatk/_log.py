@@ -50,27 +50,26 @@ class _Pump:
         threading.Thread(target=self._run, name=THREAD, daemon=True).start()
 
     def flush(self) -> None:
-        while self._deliver(0):
-            pass
+        while self._records and (polled := BLOCKING.run(BLOCKING.poll(self._records, 0))):
+            _deliver(*polled[0])
 
     def _run(self) -> None:
         # A green thread lives on in a fork.
         with contextlib.suppress(Forked):
-            while True:
-                self._deliver(_LEVEL_CHECK)
+            while self._records:
+                if polled := BLOCKING.poll_in_background(self._records, _LEVEL_CHECK):
+                    _deliver(*polled[0])
                 _set_level()
 
-    def _deliver(self, timeout: float) -> bool:
-        polled = self._records and BLOCKING.run(BLOCKING.poll(self._records, timeout))
-        if polled:
-            level, module, message = polled[0]
-            try:
-                if module != _RUNNER:
-                    _logger.log(level, "%s", message, extra={"rust_module": module})
-            except Exception:
-                # A filter or a handler of the service must not end this thread.
-                traceback.print_exc()
-        return bool(polled)
+
+def _deliver(level: int, module: str, message: str) -> None:
+    try:
+        if module != _RUNNER:
+            _logger.log(level, "%s", message, extra={"rust_module": module})
+    except Exception:
+        # A filter or a handler of the service must not end the thread.
+        with contextlib.suppress(OSError):
+            traceback.print_exc()
 
 
 # A grandchild can get the process id of a process that has ended.

@@ -15,7 +15,7 @@ from ._errors import Closed, InvalidInput, Timeout
 from ._grant import Grant
 from ._group import Group, Member, Profile, to_member
 from ._handle import Handle, M, Stream, waits
-from ._values import Duration, list_of, seconds, span, whole
+from ._values import Duration, describe, list_of, seconds, span, whole
 from ._waiting import Blocking
 
 _log = logging.getLogger("hatk")
@@ -65,6 +65,14 @@ class NamedPartition(Partition[M]):
     def name(self) -> str:
         """The name of this partition."""
         return str(self._guard.facts()[1])
+
+    @property
+    def is_removed(self) -> bool:
+        """Whether it is revoked because its name was removed from the list. If not, it moves.
+
+        Ask after `wait_revoked`. Work that has lost its grant never learns of a removal.
+        """
+        return self._guard.is_removed()
 
 
 class _Shared(Handle[M]):
@@ -296,11 +304,15 @@ class _Supervisor:
 
     def __init__(self, work: _handlers.Handler, restart_after: float | None) -> None:
         self._work, self._restart_after = work, restart_after
-        # The last pause of each partition that waits for its new grant.
-        self._pauses: dict[int, float] = {}
+        # The last pause of each partition that waits for its new grant. A later name may get its
+        # number.
+        self._pauses: dict[int, tuple[str, float]] = {}
 
     async def own(self, partition: Partition[Any]) -> None:
-        began, last_pause = time.monotonic(), self._pauses.pop(partition.id, 0.0)
+        began = time.monotonic()
+        subject, last_pause = self._pauses.pop(partition.id, ("", 0.0))
+        if subject != partition._subject:
+            last_pause = 0.0
         try:
             await self._call(partition)
             if self._restart_after is None:
@@ -308,7 +320,7 @@ class _Supervisor:
                 return
             pause = _holding.next_pause(self._restart_after, last_pause, time.monotonic() - began)
             if not await partition._wait_revoked(pause):
-                self._pauses[partition.id] = pause
+                self._pauses[partition.id] = (partition._subject, pause)
                 partition._guard.restart()
         finally:
             await partition._release()
@@ -325,6 +337,7 @@ class _Supervisor:
             _log.exception(
                 "the work of %s has failed; it restarts after a pause", partition._subject
             )
+            partition._guard.report_failure(describe(error))
             return
         if not partition.is_revoked:
             advice = "wait for `wait_revoked` in it, or set `restart_work`"

@@ -37,7 +37,7 @@ class Supplier:
     def _serve(self, requests: _native.Operation) -> None:
         # A green thread lives on in a fork.
         with contextlib.suppress(Forked):
-            while polled := BLOCKING.run(BLOCKING.poll(requests, None)):
+            while polled := BLOCKING.poll_in_background(requests, None):
                 call = threading.Thread(target=self._answer, args=polled, name=THREAD, daemon=True)
                 try:
                     call.start()

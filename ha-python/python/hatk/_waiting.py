@@ -14,6 +14,7 @@ import weakref
 from collections.abc import Coroutine
 from typing import Any, Callable, Optional
 
+from ._errors import Error
 from ._green import until_readable
 from ._native import Bell, Operation
 
@@ -22,6 +23,7 @@ Polled = Optional[tuple[Any, ...]]
 
 # The hubs of green threads pass milliseconds on as a C int.
 _LONGEST_POLL = 86_400.0
+_RETRY_AFTER = 0.1
 
 
 class Blocking:
@@ -45,6 +47,21 @@ class Blocking:
             until_readable(bell.fileno(), min(left, _LONGEST_POLL))
             bell.take()
         return polled
+
+    def poll_in_background(self, operation: Operation, timeout: float | None) -> Polled:
+        """Like `poll`, for a thread of this package, which has no caller that could try again.
+
+        A wait needs a file descriptor, and the process may be at its limit for a while.
+        """
+        while True:
+            try:
+                polled: Polled = self.run(self.poll(operation, timeout))
+            except OSError as error:
+                if isinstance(error, Error):
+                    raise
+                time.sleep(_RETRY_AFTER)
+            else:
+                return polled
 
 
 class Async:
