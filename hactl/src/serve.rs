@@ -2,7 +2,7 @@
 //!
 //! Each table is converted to command-line arguments, so fields and flags cannot diverge.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
@@ -301,7 +301,26 @@ fn read(path: &Path, ttl: Duration, per_mille: u32) -> Result<Vec<Task>> {
             task.location
         )));
     }
+    refuse_shared_sets(path, &tasks)?;
     Ok(tasks)
+}
+
+/// All tasks share one node, which can be a member of a set of partitions only once.
+fn refuse_shared_sets(path: &Path, tasks: &[Task]) -> Result<()> {
+    let mut first_tasks = BTreeMap::new();
+    for Task { location, work, .. } in tasks {
+        if let Work::Run(options) = work
+            && let Some(set) = options.set_of_partitions()
+            && let Some(first) = first_tasks.insert(set, location)
+        {
+            return Err(Failure::usage(format_args!(
+                "{}, {location}: {first} already runs the partitions {set:?}, and a node joins them only \
+                 once; use one table whose command reads HA_PARTITION_NAME, or a second `serve --name`",
+                path.display()
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// The `[[render]]` tables of a file, for `hactl render` without templates.

@@ -3,7 +3,8 @@
 
 use std::io::Read;
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Child, Command, ExitCode, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use ha_conformance::released::{Connect, judge_journey};
@@ -21,6 +22,7 @@ fn main() -> ExitCode {
         doctor_names_the_missing_rule_and_then_a_command_leads,
         short_programs_run_on_a_new_store_and_after_a_kill,
         short_programs_leave_nothing_even_if_killed,
+        partitions_fail_over_beside_short_programs_that_use_up_the_budget,
         a_dependency_is_not_met_by_a_dead_member,
         a_missing_store_and_a_wrong_address_are_reported_briefly,
         every_recipe_travels_through_all_six_stores_and_back,
@@ -121,6 +123,78 @@ fn short_programs_leave_nothing_even_if_killed() {
         leases() <= before.0 && bytes() <= before.1 + 100
     };
     assert!((0..5).any(is_clean), "{before:?}, then {:?}", (leases(), bytes()));
+}
+
+/// A process that is killed when it is dropped.
+struct Killed(Child);
+
+impl Drop for Killed {
+    fn drop(&mut self) {
+        drop(self.0.kill().and_then(|()| self.0.wait()));
+    }
+}
+
+/// Waits for at most two minutes. Returns about how long that took, or `None` if it was not enough.
+fn time_until(mut has_happened: impl FnMut() -> bool) -> Option<Duration> {
+    let pause = Duration::from_millis(100);
+    let has_happened = |_: &u32| {
+        std::thread::sleep(pause);
+        has_happened()
+    };
+    (1..1_200).find(has_happened).map(|pauses| pause * pauses)
+}
+
+fn partitions_fail_over_beside_short_programs_that_use_up_the_budget() {
+    let cluster = need(Kubernetes::start());
+    let kubeconfig = cluster.administrator();
+    let folder = Folder::new("budget");
+    let lines =
+        |file: &str| std::fs::read_to_string(folder.path().join(file)).unwrap_or_default().lines().count();
+    let start = |line: &str, script: &str| {
+        let mut hactl = command(kubeconfig, &format!("{line} -- /bin/sh -c"));
+        Killed(hactl.arg(script).current_dir(folder.path()).stderr(Stdio::null()).spawn().unwrap())
+    };
+    // Each commit rewrites the whole state.
+    assert!(hactl(kubeconfig, &format!("store put padding value {}", "x".repeat(40_000))).0);
+    let mut add = command(kubeconfig, "work-set add w").stdin(Stdio::piped()).spawn().unwrap();
+    let items = String::from_iter((0..200).map(|id| format!("{{\"id\":\"{id}\"}}\n")));
+    std::io::Write::write_all(&mut add.stdin.take().unwrap(), items.as_bytes()).unwrap();
+    assert!(add.wait().unwrap().success());
+    let member = |node: &str| {
+        start(&format!("--node {node} run --partitions p/4"), &format!("echo >>{node}; exec /bin/sleep 600"))
+    };
+    let doomed = member("a");
+    time_until(|| lines("a") == 4).unwrap();
+    let _survivor = member("b");
+    time_until(|| lines("b") == 2).unwrap();
+    let _worker = start("--node c work-set run w", "echo >>items; /bin/sleep 1");
+
+    let is_over = AtomicBool::new(false);
+    let run_in_loop = |number: u32| {
+        while !is_over.load(Ordering::Relaxed) {
+            hactl(kubeconfig, &format!("--node n{number} run --lock n{number} -- /bin/sleep 0.5"));
+        }
+    };
+    let (failover, items) = std::thread::scope(|scope| {
+        for number in 0..3 {
+            scope.spawn(move || run_in_loop(number));
+        }
+        let is_throttled = || hactl(kubeconfig, "status").1.contains("write budget");
+        let failover = time_until(is_throttled).and_then(|_| {
+            // The debt goes on rising for a while.
+            std::thread::sleep(Duration::from_secs(20));
+            drop(doomed);
+            time_until(|| lines("b") == 4)
+        });
+        let before = lines("items");
+        let items = failover.and_then(|_| time_until(|| lines("items") >= before + 5));
+        is_over.store(true, Ordering::Relaxed);
+        (failover, items)
+    });
+    eprintln!(
+        "with a ttl of 4 s, the partitions ran again after {failover:?}, and five items took {items:?}"
+    );
+    assert!(failover.is_some() && items.is_some());
 }
 
 fn a_dependency_is_not_met_by_a_dead_member() {

@@ -6,6 +6,7 @@ mod doctor;
 mod job;
 mod json_text;
 mod moving;
+mod name_file;
 mod partitions;
 #[cfg(feature = "postgres")]
 mod postgres_schema;

@@ -1,21 +1,20 @@
 //! `hactl partitions`: edits the list of names, and deletes partitions that no service uses any more.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::Read;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use ha::partition::{Names, SetOutcome};
+use ha::partition::{Names, Preview, SetOutcome};
 use serde_json::json;
 
+use super::name_file::NameFile;
 use super::{Operator, steer};
 use crate::failure::{Cause, Failure, Result};
 use crate::output::Table;
 use crate::settings::{Settings, duration, name};
 
-/// More than the longest list takes.
-const FILE_BYTES: u64 = 16 << 20;
+/// How many added or removed names the text shows, unless it is a dry run.
+const SHOWN: usize = 20;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -24,16 +23,7 @@ pub(crate) enum Command {
     /// Removes names; their owners stop them
     Remove(List),
     /// Replaces all names, unless this version of the list or a later one was set before
-    Set {
-        #[command(flatten)]
-        list: List,
-        /// A number that grows with each change of the list, such as the time of its commit
-        #[arg(long, value_name = "NUMBER")]
-        version: u64,
-        /// Accepts a list without names, which stops all work
-        #[arg(long)]
-        allow_empty: bool,
-    },
+    Set(Set),
     /// Lists the names, each with its owner
     List {
         #[arg(value_parser = name)]
@@ -62,27 +52,36 @@ pub(crate) struct List {
     from: Option<PathBuf>,
 }
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct Set {
+    #[command(flatten)]
+    list: List,
+    /// A number that grows with each change of the list, such as the time of its commit
+    #[arg(long, value_name = "NUMBER")]
+    version: u64,
+    /// Accepts a list without names, which stops all work
+    #[arg(long)]
+    allow_empty: bool,
+    /// Accepts a file that looks like JSON, YAML, CSV or HTML, although it removes every name
+    #[arg(long)]
+    allow_any_form: bool,
+    /// Only shows which names it would add and remove
+    #[arg(long)]
+    dry_run: bool,
+}
+
 impl Command {
     pub(super) async fn run(self, settings: Settings) -> Result<()> {
-        let applied = |added, removed| SetOutcome::Applied { added, removed };
         match self {
             Self::Add(list) => {
-                let texts = list.read()?;
-                list.edit(settings, async |names| Ok(applied(names.add(texts).await?, 0))).await
+                let texts = list.read()?.names;
+                list.edit(settings, async |names| Ok((names.add(texts).await?, 0))).await
             }
             Self::Remove(list) => {
-                let texts = list.read()?;
-                list.edit(settings, async |names| Ok(applied(0, names.remove(texts).await?))).await
+                let texts = list.read()?.names;
+                list.edit(settings, async |names| Ok((0, names.remove(texts).await?))).await
             }
-            Self::Set { list, version, allow_empty } => {
-                let texts = list.read()?;
-                if texts.is_empty() && !allow_empty {
-                    return Err(Failure::usage(
-                        "the list has no name; to remove all names, add --allow-empty",
-                    ));
-                }
-                list.edit(settings, async |names| names.set(version, texts).await).await
-            }
+            Self::Set(set) => set.run(settings).await,
             Self::List { set } => Operator::look(settings, async |it| show(it, &set).await).await,
             Self::Delete { name, wait } => {
                 let delete = async |it: &Operator| {
@@ -96,56 +95,105 @@ impl Command {
 }
 
 impl List {
-    fn read(&self) -> Result<Vec<String>> {
-        let mut names = self.names.clone();
-        let Some(path) = &self.from else { return Ok(names) };
-        let refuse = |why: String| Failure::usage(format_args!("cannot read names from {path:?}: {why}"));
-        let text = read_text(path).map_err(refuse)?.replace("\r\n", "\n");
-        for (line, number) in text.split(['\n', '\r']).zip(1..) {
-            let line = line.trim_start_matches('\u{feff}').trim();
-            if !line.is_empty() {
-                names.push(name(line).map_err(|why| refuse(format!("line {number}: {why}")))?);
-            }
-        }
-        Ok(names)
-    }
-
-    async fn edit(
-        &self,
-        settings: Settings,
-        call: impl AsyncFnOnce(Names) -> std::result::Result<SetOutcome, ha::Error>,
-    ) -> Result<()> {
+    /// The names of the file and of the command line.
+    fn read(&self) -> Result<NameFile> {
         if let Some((set, _)) = self.set.rsplit_once('/').filter(|(_, count)| count.parse::<u32>().is_ok()) {
             tracing::warn!("a set with names has no count, so {:?} is another set than {set:?}", self.set);
         }
+        let mut file = self.from.as_deref().map(NameFile::read).transpose()?.unwrap_or_default();
+        file.names.extend(self.names.iter().cloned());
+        Ok(file)
+    }
+
+    /// `call` returns how many names it has added and removed.
+    async fn edit(
+        &self,
+        settings: Settings,
+        call: impl AsyncFnOnce(Names) -> std::result::Result<(usize, usize), ha::Error>,
+    ) -> Result<()> {
         Operator::write(settings, async |it| {
-            match it.at_length(call(it.node.named_partitions(&self.set)?.names()), Cause::Unknown).await? {
-                SetOutcome::Applied { added, removed } => it.show(
-                    json!({ "added": added, "removed": removed }),
-                    format_args!("{added} added, {removed} removed"),
-                ),
-                SetOutcome::Outdated { latest } => it.show(
-                    json!({ "added": 0, "removed": 0, "newer_version": latest }),
-                    format_args!("the list is already at version {latest}, and stays as it is"),
-                ),
-            }
+            let names = it.node.named_partitions(&self.set)?.names();
+            let (added, removed) = it.at_length(call(names), Cause::Unknown).await?;
+            it.show(
+                json!({ "added": added, "removed": removed }),
+                format_args!("{added} added, {removed} removed"),
+            )
         })
         .await
     }
 }
 
-fn read_text(path: &Path) -> std::result::Result<String, String> {
-    let input: Box<dyn Read> = match path.to_str() {
-        Some("-") => Box::new(std::io::stdin()),
-        _ => Box::new(File::open(path).map_err(|error| error.to_string())?),
-    };
-    let mut bytes = Vec::new();
-    if input.take(FILE_BYTES).read_to_end(&mut bytes).map_err(|error| error.to_string())? as u64 == FILE_BYTES
-    {
-        return Err(format!("it is too long; a list has at most {} names", Names::MAX));
+impl Set {
+    async fn run(self, settings: Settings) -> Result<()> {
+        let file = self.list.read()?;
+        if file.names.is_empty() && !self.allow_empty {
+            return Err(Failure::usage("the list has no name; to remove all names, add --allow-empty"));
+        }
+        let set = async |it: &Operator| {
+            let names = it.node.named_partitions(&self.list.set)?.names();
+            let preview = it.settings.read(Box::pin(names.preview(self.version, &file.names))).await?;
+            self.check_form(&file, &preview)?;
+            let outcome = match preview.newer_version {
+                Some(latest) => SetOutcome::Outdated { latest },
+                None if self.dry_run => {
+                    SetOutcome::Applied { added: preview.added.len(), removed: preview.removed.len() }
+                }
+                None => it.at_length(names.set(self.version, &file.names), Cause::Unknown).await?,
+            };
+            self.report(it, outcome, preview)
+        };
+        if self.dry_run { Operator::look(settings, set).await } else { Operator::write(settings, set).await }
     }
-    let text = String::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    text.ok_or_else(|| "it is not UTF-8 text; save it in that encoding".to_owned())
+
+    fn check_form(&self, file: &NameFile, preview: &Preview) -> Result<()> {
+        let Some(form) = file.form else { return Ok(()) };
+        if self.allow_any_form {
+            return Ok(());
+        }
+        if preview.kept == 0 && !preview.removed.is_empty() {
+            return Err(Failure::usage(format_args!(
+                "the file looks like {form}, and would remove all {} names of {:?}; write one name on each \
+                 line, or add --allow-any-form if its lines are the names",
+                preview.removed.len(),
+                self.list.set
+            )));
+        }
+        if !preview.added.is_empty() {
+            tracing::warn!("the file looks like {form}, but each of its lines counts as one name");
+        }
+        Ok(())
+    }
+
+    fn report(&self, operator: &Operator, outcome: SetOutcome, preview: Preview) -> Result<()> {
+        let (added, removed) = match outcome {
+            SetOutcome::Applied { added, removed } => (added, removed),
+            SetOutcome::Outdated { latest } => {
+                return operator.show(
+                    json!({ "added": 0, "removed": 0, "newer_version": latest }),
+                    format_args!("the list is already at version {latest}, and stays as it is"),
+                );
+            }
+        };
+        // Another process may have set the same version meanwhile.
+        let Preview { added: new, removed: old, .. } =
+            if added + removed > 0 { preview } else { Preview::default() };
+        let mut lines = vec![if self.dry_run {
+            format!("dry run: {added} to add, {removed} to remove")
+        } else {
+            format!("{added} added, {removed} removed")
+        }];
+        let shown = if self.dry_run { usize::MAX } else { SHOWN };
+        for (sign, names) in [('+', &new), ('-', &old)] {
+            lines.extend(names.iter().take(shown).map(|name| format!("{sign} {name}")));
+            if names.len() > shown {
+                lines.push(format!("  and {} more; --json shows all", names.len() - shown));
+            }
+        }
+        let json = json!({
+            "added": added, "removed": removed, "added_names": new, "removed_names": old, "dry_run": self.dry_run,
+        });
+        operator.show(json, lines.join("\n"))
+    }
 }
 
 async fn show(operator: &Operator, set: &str) -> Result<()> {

@@ -222,7 +222,7 @@ async fn resign(
         End::Unfit(_) | End::Failed(_) | End::Overdue(_) | End::Lost(LossReason::Expired) => {
             held.fail(reason).await
         }
-        End::Stopped | End::Revoked => held.resign_because(reason).await,
+        End::Stopped | End::Revoked | End::Removed => held.resign_because(reason).await,
         // The library already knows why it ended the grant.
         End::Lost(_) => held.resign().await,
     }

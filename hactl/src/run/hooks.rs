@@ -73,6 +73,9 @@ impl<'a> Hooks<'a> {
         let mut supervision = self.supervision.clone();
         supervision.set_env("HA_EVENT", event);
         supervision.set_env("HA_REASON", reason);
+        if let Some(partition) = self.partition {
+            supervision.set_env("HA_PARTITION_REMOVED", u8::from(partition.is_removed()));
+        }
         supervision.set_env(
             "HA_REMAINING_MS",
             supervision.grants.iter().map(Grant::remaining).min().unwrap_or_default().as_millis(),

@@ -207,7 +207,7 @@ impl Unit<'_> {
                 tracing::warn!("{message}");
                 Ok(None)
             }
-            End::Revoked => Ok(None),
+            End::Revoked | End::Removed => Ok(None),
             End::Lost(_) | End::Unfit(_) if options.is_service() && !options.exit_on_loss => Ok(None),
             End::Lost(_) | End::Unfit(_) => {
                 Err(Failure::new(Cause::Lost, format_args!("gave up {:?}: {end}", self.name())))

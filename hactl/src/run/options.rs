@@ -308,7 +308,7 @@ impl Options {
         lasting.map(String::as_str).or(self.job_name()).or(self.join.first().map(String::as_str))
     }
 
-    pub(super) fn set_of_partitions(&self) -> Option<&String> {
+    pub(crate) fn set_of_partitions(&self) -> Option<&String> {
         self.partitions.as_ref().map(|(name, _)| name).or(self.named_partitions.as_ref())
     }
 

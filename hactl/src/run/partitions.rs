@@ -16,7 +16,7 @@ use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use ha::Token;
 use ha::group::{Group, Member, Membership, Profile, View};
-use ha::partition::{DrainPolicy, OwnedPartition, Ownership};
+use ha::partition::{DrainPolicy, OwnedPartition, Ownership, Partitions};
 use tokio::sync::Notify;
 
 use super::failures::Failures;
@@ -42,8 +42,10 @@ struct Owner<'a> {
     count: Option<u32>,
     /// This node's history of each partition, kept even while another node owns it.
     histories: RefCell<BTreeMap<String, Rc<History>>>,
-    /// Notified when a command may have reached its failure limit.
-    term_has_ended: Notify,
+    /// Notified when a command may have reached its failure limit, or a history was dropped.
+    histories_changed: Notify,
+    /// Notified while this node refuses some partition.
+    has_refusals: Notify,
 }
 
 #[derive(Default)]
@@ -72,17 +74,22 @@ pub(super) async fn run(unit: &Unit<'_>, name: &str) -> Result<Exit> {
         group: partitions.group(),
         count,
         histories: RefCell::default(),
-        term_has_ended: Notify::new(),
+        histories_changed: Notify::new(),
+        has_refusals: Notify::new(),
     };
     unit.explain();
     for name in options.can_run.iter().filter(|name| name.trim_end_matches('*').contains('*')) {
         tracing::warn!("--can-run {name:?} has a literal `*`; only a final one stands for any ending");
     }
+    for name in options.can_run.iter().filter(|name| name.contains(',') && !name.contains('=')) {
+        tracing::warn!("--can-run {name:?} is one name with a comma; for several names, repeat the flag");
+    }
     let partitions = partitions.clone().profile(owner.profile());
     let Some(mut ownership) = unit.control.unless_stopped(partitions.join()).await.transpose()? else {
         return Ok(Exit::SUCCESS);
     };
-    let exit = beside(owner.own(&mut ownership), owner.follow_counts()).await;
+    let following = async { tokio::join!(owner.follow_counts(), owner.forget_removed_names(&partitions)) };
+    let exit = beside(owner.own(&mut ownership), following).await;
     // Leave only now, because the commands' fences depend on the membership.
     drop(tokio::time::timeout(LEAVING, ownership.leave()).await);
     exit
@@ -97,6 +104,7 @@ impl Owner<'_> {
         while !*ending.borrow() || !terms.is_empty() {
             // Read the time first, so a refusal that expires in between is not published forever.
             let (next_change, profile) = (self.next_end_of_holding_back(), self.profile());
+            self.report_refusals();
             let is_open = !*ending.borrow();
             // A member that is not ready loses its partitions, also those that should wait for it.
             let may_publish = is_open || self.unit.options.keep_for.is_none_or(|span| span.is_zero());
@@ -125,7 +133,7 @@ impl Owner<'_> {
                 },
                 _ = healthy.changed() => {}
                 _ = serving.changed() => {}
-                () = self.term_has_ended.notified() => {}
+                () = self.histories_changed.notified() => {}
                 () = first(next_change.map(clock::sleep_until)) => {}
             }
         }
@@ -158,7 +166,7 @@ impl Owner<'_> {
         let began = clock::now();
         let end =
             Box::pin(term::serve(self.unit, &supervision, Some(&partition), &history.failures)).await.end;
-        self.term_has_ended.notify_one();
+        self.histories_changed.notify_one();
         if clock::now() > began + Backoff::LONGEST {
             history.backoff.borrow_mut().reset();
         }
@@ -175,11 +183,49 @@ impl Owner<'_> {
         entry.update(|task| _ = task.troubles.resting.insert(owned.id()));
         let has_rested = self.while_owned(&owned, tokio::time::sleep(pause)).await.is_some();
         entry.update(|task| _ = task.troubles.resting.remove(&owned.id()));
+        if partition.is_removed() {
+            self.forget(partition.name());
+        }
         // If the partition were only dropped, it would stay on this node without running.
         if has_rested {
             owned.restart();
         }
         Ok(())
+    }
+
+    /// Shows the task as held back for as long as it refuses some partition.
+    fn report_refusals(&self) {
+        let until = self.histories.borrow().values().filter_map(|it| it.failures.held_back_until()).max();
+        self.unit.record.entry.update(|task| task.held_back_until = until);
+        if until.is_some() {
+            self.has_refusals.notify_one();
+        }
+    }
+
+    /// Stops refusing a name once it is removed. By then another node may have it, so this follows the layout.
+    async fn forget_removed_names(&self, partitions: &Partitions) {
+        while self.count.is_none() {
+            self.has_refusals.notified().await;
+            let mut layouts = partitions.layouts();
+            while self.next_end_of_holding_back().is_some()
+                && let Some(layout) = layouts.next().await
+            {
+                let histories = self.histories.borrow();
+                let refused = histories.iter().filter(|(_, it)| it.failures.held_back_until().is_some());
+                let is_removed = |name: &&String| layout.is_current() && layout.names().all(|it| it != *name);
+                let removed = Vec::from_iter(refused.map(|(name, _)| name).filter(is_removed).cloned());
+                drop(histories);
+                removed.iter().for_each(|name| self.forget(name));
+            }
+        }
+    }
+
+    /// Drops the failures of a name that was removed.
+    fn forget(&self, name: &str) {
+        self.histories.borrow_mut().remove(name);
+        let is_of_name = |reason: &str| reason.starts_with(&term::prefix_of(name));
+        self.unit.record.entry.update(|task| _ = task.troubles.command.take_if(|(_, it)| is_of_name(it)));
+        self.histories_changed.notify_one();
     }
 
     /// Names come and go, so a node with many histories forgets those that it does not need now.

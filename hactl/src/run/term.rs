@@ -36,6 +36,8 @@ pub(super) enum End {
     Overdue(Duration),
     /// The partition is moving to another node.
     Revoked,
+    /// The name of the partition is no longer in the list.
+    Removed,
     Lost(LossReason),
     /// A check, a probe, a link or a hook has failed, or the command keeps failing.
     Unfit(String),
@@ -49,6 +51,7 @@ impl fmt::Display for End {
             Self::Stopped => f.write_str("hactl was asked to stop"),
             Self::Overdue(limit) => write!(f, "timeout after {limit:?}"),
             Self::Revoked => f.write_str("it moves to another node"),
+            Self::Removed => f.write_str("its name was removed"),
             Self::Lost(reason) => reason.fmt(f),
             Self::Unfit(reason) => f.write_str(reason),
             Self::Failed(failure) => failure.fmt(f),
@@ -126,6 +129,11 @@ pub(super) async fn serve(
     Outcome { end, ended, reason }
 }
 
+/// How the failure of this `partition` begins in the report of its task.
+pub(super) fn prefix_of(partition: &str) -> String {
+    format!("partition {partition}: ")
+}
+
 impl Term<'_> {
     fn end(&self, end: End) {
         self.set_serving(false);
@@ -142,7 +150,7 @@ impl Term<'_> {
     }
 
     fn report_failure(&self, reason: &str) {
-        let part = self.partition.map(|it| format!("partition {it}: ")).unwrap_or_default();
+        let part = self.partition.map(|it| prefix_of(it.name())).unwrap_or_default();
         self.unit.record.entry.update(|task| task.troubles.command = Some((clock::now(), part + reason)));
     }
 
@@ -192,7 +200,9 @@ impl Term<'_> {
             reason = self.supervision.lost() => End::Lost(reason),
             () = self.unit.control.stopped_after(options.finish) => End::Stopped,
             () = until(&self.unit.is_ending, |is_ending| *is_ending) => End::Stopped,
-            () = first(self.partition.map(Partition::revoked)) => End::Revoked,
+            () = first(self.partition.map(Partition::revoked)) => {
+                if self.partition.is_some_and(Partition::is_removed) { End::Removed } else { End::Revoked }
+            }
             () = self.supervision.late() => End::Lost(LossReason::Expired),
             () = tokio::time::sleep(limit), if options.timeout.is_some() => End::Overdue(limit),
             () = until(&self.unit.is_healthy, |healthy| !healthy), if options.holds_something() => {

@@ -25,6 +25,7 @@ mod keys;
 mod listen;
 mod metrics;
 mod moving;
+mod names;
 mod old_worker;
 mod operator;
 mod parent;
@@ -128,6 +129,7 @@ fn main() -> ExitCode {
         ("moving", moving::SCENARIOS),
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
+        ("names", names::SCENARIOS),
         ("partitions", partitions::SCENARIOS),
         ("permits", permits::SCENARIOS),
         ("problems", problems::SCENARIOS),
