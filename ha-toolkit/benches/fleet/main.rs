@@ -2,7 +2,7 @@
 //!
 //! The parts `joins`, `items`, `names` and `permits` have a file each, and `recovery.rs` has `partitions` and
 //! `recipes`. The part `idle` measures what idle nodes cost one worker, the store and themselves.
-//! The long part [`trackers`] runs only if it is named.
+//! The long parts [`restarts`] and [`trackers`] run only if they are named.
 //!
 //! A third of the idle nodes observe an election, a third are members of a group, and a third wait
 //! for a lock. The worker takes another lock, in turn on their store and on an empty one. So a ratio
@@ -15,6 +15,7 @@ mod joins;
 mod names;
 mod permits;
 mod recovery;
+mod restarts;
 mod stores;
 mod tracker;
 mod trackers;
@@ -31,7 +32,8 @@ use idle::Fleet;
 use stores::Store;
 
 const BACKENDS: [&str; 6] = ["local", "etcd", "etcd-3.5", "zk", "redis", "postgres"];
-const PARTS: [&str; 8] = ["idle", "joins", "items", "names", "permits", "partitions", "recipes", "trackers"];
+const PARTS: [&str; 9] =
+    ["idle", "joins", "items", "names", "permits", "partitions", "recipes", "restarts", "trackers"];
 const SIZES: [usize; 4] = [1, 50, 200, 1_000];
 /// On a file each node is a process.
 const SIZES_ON_A_FILE: [usize; 3] = [1, 50, 100];
@@ -102,6 +104,9 @@ fn main() -> Result<(), Failure> {
         }
         if has_server && parts.contains(&"recipes") {
             runtime.block_on(recovery::recipes(backend, fleet.handle()))?;
+        }
+        if named.iter().any(|word| word == "restarts") {
+            runtime.block_on(restarts::measure(backend))?;
         }
         if named.iter().any(|word| word == "trackers") {
             runtime.block_on(trackers::soak(backend))?;
