@@ -33,7 +33,7 @@ const WINDOW_MAX: Duration = Duration::from_secs(15);
 /// The pauses end once a session has lost no race for this time and one window.
 const CALM: Duration = Duration::from_secs(1);
 
-/// Sessions that end at so many different times within [`TURNOVER_TIME`] are short programs in a loop.
+/// Short programs run in a loop, if so many sessions have begun and ended within [`TURNOVER_TIME`].
 const TURNOVER: usize = 3;
 const TURNOVER_TIME: Duration = Duration::from_secs(60);
 
@@ -51,8 +51,10 @@ pub(super) struct Contention {
     writers: BTreeMap<SessionId, Instant>,
     /// The sessions that have a lease, and are not in the state yet.
     joining: Vec<SessionId>,
-    /// The latest times at which sessions were seen to end.
-    ends: VecDeque<Instant>,
+    /// When each young session was seen to begin.
+    arrivals: BTreeMap<SessionId, Instant>,
+    /// The same for the latest of them that have ended.
+    short_lives: VecDeque<Instant>,
     /// The latest revision, and when it was seen.
     latest: Option<(u64, Instant)>,
     /// How many races this session has lost in a row.
@@ -74,16 +76,23 @@ impl Contention {
         let changed = after.sessions.iter().filter(|(id, row)| before.sessions.get(*id) != Some(row));
         self.writers.extend(changed.map(|(id, _)| (id.clone(), now)));
         self.joining.retain(|id| !after.sessions.contains_key(id));
+        self.note_turnover(before, after, now);
         self.latest = Some((after.revision, now));
-        if before.sessions.keys().any(|id| !after.sessions.contains_key(id)) {
-            self.ends.push_front(now);
-            self.ends.truncate(TURNOVER);
+    }
+
+    fn note_turnover(&mut self, before: &State, after: &State, now: Instant) {
+        let new = after.sessions.keys().filter(|id| !before.sessions.contains_key(*id));
+        self.arrivals.extend(new.map(|id| (id.clone(), now)));
+        for (_, began) in self.arrivals.iter().filter(|(id, _)| !after.sessions.contains_key(*id)) {
+            self.short_lives.push_front(*began);
         }
+        self.short_lives.truncate(TURNOVER);
+        self.arrivals.retain(|id, began| after.sessions.contains_key(id) && now < *began + TURNOVER_TIME);
     }
 
     /// Whether sessions keep coming and going.
     pub(super) fn has_turnover(&self, now: Instant) -> bool {
-        self.ends.get(TURNOVER - 1).is_some_and(|ended| now < *ended + TURNOVER_TIME)
+        self.short_lives.iter().filter(|began| now < **began + TURNOVER_TIME).count() == TURNOVER
     }
 
     pub(super) fn set_joining(&mut self, sessions: Vec<SessionId>) {

@@ -34,8 +34,8 @@ const BATCH_MAX: usize = 256;
 /// could win a race against it.
 const STREAK_MAX: u32 = 8;
 
-/// After so many writes in a row have needed their rank, the next one has a lower rank. Otherwise a node
-/// that keeps taking names could use the whole write rate.
+/// After so many writes in a row have overdrawn the budget, the next one waits like any commit. Otherwise a
+/// node that keeps taking names could use the whole write rate.
 const OVERDRAFTS_MAX: u32 = 8;
 
 /// So many first writes of a session are [preferred](Rank::Preferred), unless they add data.
@@ -78,7 +78,7 @@ impl Queue {
             next: None,
             jobs: Vec::new(),
             streak: 0,
-            overdrafts: Overdrafts::default(),
+            overdrafts: 0,
             waiting_since: None,
             full: Warning::default(),
             throttled: Warning::default(),
@@ -153,18 +153,12 @@ struct Writer {
     jobs: Vec<Job>,
     /// How many races it has won in a row, each just after the one before.
     streak: u32,
-    overdrafts: Overdrafts,
+    /// How many of its writes in a row have overdrawn the budget by their privilege.
+    overdrafts: u32,
     /// Since when it has had to wait for the budget without a write.
     waiting_since: Option<Instant>,
     full: Warning,
     throttled: Warning,
-}
-
-/// How many writes of a session in a row have needed at least each rank.
-#[derive(Default)]
-struct Overdrafts {
-    preferred: u32,
-    failover: u32,
 }
 
 /// When a warning was last logged.
@@ -234,6 +228,7 @@ impl Writer {
         if !(self.wait_for_budget(&plan).await && self.wait_for_turn(&plan).await) {
             return Ok(());
         }
+        let privilege = self.privilege(&plan);
         let sent = replica.context.now();
         plan.next.debt = replica.settings.debt_after_commit(&plan.base, plan.bytes, sent);
         let fate = self.send(&plan.base, &mut plan.next).await;
@@ -241,10 +236,9 @@ impl Writer {
         match fate {
             Fate::Applied => {
                 self.answer(plan.answers);
-                let exceeds = |rank| !replica.settings.wait(rank, &plan.base, sent).is_zero();
-                let Overdrafts { preferred, failover } = &mut self.overdrafts;
-                *preferred = if exceeds(Rank::Ordinary) { preferred.saturating_add(1) } else { 0 };
-                *failover = if exceeds(Rank::Preferred) { *failover + 1 } else { 0 };
+                let is_overdraft = !replica.settings.wait(Rank::Ordinary, &plan.base, sent).is_zero();
+                self.overdrafts =
+                    if is_overdraft && privilege > Rank::Ordinary { self.overdrafts + 1 } else { 0 };
                 self.waiting_since = None;
                 let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
                 self.streak = if is_back_to_back { self.streak + 1 } else { 0 };
@@ -301,22 +295,26 @@ impl Writer {
         Ok(plan)
     }
 
-    fn rank(&self, plan: &Plan) -> Rank {
-        let context = &self.replica.context;
-        let state = &plan.base.state;
-        let is_new = state.writes_of(context.id()).is_some_and(|it| it < FIRST_WRITES);
-        let goes_first = plan.has_take_over || is_new && !plan.has_addition;
-        let now = context.now();
-        let is_overtaken = self.waiting_since.is_some_and(|since| since + PATIENCE <= now)
-            && self.replica.contention().has_turnover(now)
-            && !planted(Bug::NewcomersStarveOthers);
-        if plan.has_failover && self.overdrafts.failover < OVERDRAFTS_MAX {
+    /// The rank that `plan` has by what it writes.
+    fn privilege(&self, plan: &Plan) -> Rank {
+        let is_new = plan.base.state.writes_of(self.replica.context.id()).is_some_and(|it| it < FIRST_WRITES);
+        if self.overdrafts >= OVERDRAFTS_MAX {
+            Rank::Ordinary
+        } else if plan.has_failover {
             Rank::Failover
-        } else if is_overtaken || goes_first && self.overdrafts.preferred < OVERDRAFTS_MAX {
+        } else if plan.has_take_over || is_new && !plan.has_addition {
             Rank::Preferred
         } else {
             Rank::Ordinary
         }
+    }
+
+    fn rank(&self, plan: &Plan) -> Rank {
+        let now = self.replica.context.now();
+        let is_starving = self.waiting_since.is_some_and(|since| since + PATIENCE <= now)
+            && self.replica.contention().has_turnover(now)
+            && !planted(Bug::NewcomersStarveOthers);
+        self.privilege(plan).max(if is_starving { Rank::Preferred } else { Rank::Ordinary })
     }
 
     /// Returns whether the plan may be sent. If not, it has waited for a while, and the plan is stale.

@@ -330,8 +330,8 @@ impl Edit<'_> {
             if latest.version >= LEAST_TIME && latest.version / 100 > version {
                 log::warn!(
                     partitions = %Visible(&self.list.name),
-                    version,
-                    latest = latest.version,
+                    given = version,
+                    stored = latest.version,
                     "the list is not set, because the stored version is far larger; \
                      if that is a time in a finer unit, such as milliseconds, use that unit from now on"
                 );

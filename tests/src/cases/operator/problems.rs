@@ -159,7 +159,7 @@ async fn of_a_lock_a_group_and_partitions(cx: Context) {
     ledger.until(&cx, ["b"], [2]).await;
     shows(&cx, &a, &[]).await;
     assert_eq!(a.steer().drain("b").await.unwrap(), Answer::Done);
-    shows(&cx, &a, &[(Cause::Incomplete, "2 of 2")]).await;
+    shows(&cx, &a, &[(Cause::NoneRunning, "none of them runs"), (Cause::Incomplete, "2 of 2")]).await;
     worker.stop().await;
     shows(&cx, &a, &[(Cause::NoMember, "none of them runs")]).await;
 }

@@ -160,6 +160,7 @@ async fn partitions_of_an_earlier_process_are_a_problem(cx: Context) {
     a.stop().await;
     let a = cx.node("a").await;
     let _unready = partitions(&a, 2).profile(Profile::new().ready(false)).join().await.unwrap();
-    let problem = a.inspect().partitions(NAME).await.in_time().problems.remove(0);
+    let [critical, problem] = &a.inspect().partitions(NAME).await.in_time().problems[..] else { panic!() };
+    assert_eq!(critical.cause, Cause::NoneRunning);
     assert!(problem.cause == Cause::Incomplete && problem.message.contains("a has restarted"), "{problem}");
 }

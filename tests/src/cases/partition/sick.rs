@@ -92,7 +92,7 @@ async fn work_that_outlives_its_session_bars_only_its_own_name(cx: Context) {
     named(&node).names().add(["hangs"]).await.in_time();
     let mut ownership = named(&node).join().await.unwrap();
     let hangs = next(&cx, &mut ownership).await;
-    let operator = cx.operator().await;
+    let operator = cx.node("operator").await;
     let names = named(&operator).names();
     names.remove(["hangs"]).await.in_time();
     let members = Collection::parse(&["partition", NAME, "members"]).unwrap();

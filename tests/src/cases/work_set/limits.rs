@@ -241,7 +241,7 @@ async fn the_limit_holds_beside_more_than_a_thousand_producers(cx: Context) {
     let node = cx.node("a").await;
     work(&node).set_max_running(Some(2)).await.unwrap();
     add(&work(&node), 3).await;
-    let worker = part(&cx, "workers").await.remove(0);
+    let worker = part(&cx, "worker").await.remove(0);
     let tally = part(&cx, "tally").await.remove(0);
     // The entries of processes that have added an item, which has been removed since.
     let producers = cx.session().await;

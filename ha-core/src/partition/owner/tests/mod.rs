@@ -391,7 +391,7 @@ fn the_deletion_of_a_restored_acknowledgement_is_retried() {
         let mut bench = Bench::member();
         let earlier = stamp(bench.keys.acks.key(Name::internal("s1-0")), 3);
         let orphan = Entry::new(earlier, Ack::default().encode(), SessionId::parse("s1").ok());
-        let acks = [orphan, bench.own_ack(&Ack { count: 4, ..Ack::default() })];
+        let acks = [orphan, bench.own_ack(&Ack { count: 4, remembers_tokens: true, ..Ack::default() })];
         bench.feed(Input::Rollback { hold_until: None });
         bench.answer_lists(&acks);
         let [(tag, deletion)] = <[_; 1]>::try_from(std::mem::take(&mut bench.commits)).unwrap();
