@@ -410,8 +410,6 @@ defects! {
     WorkerNeverTried,
     /// A worker that has failed an item races the others for its retry.
     SickWorkerWinsRetries,
-    /// A tracker whose polls fail keeps asking for its share of the kept items.
-    SickTrackerLacksItems,
     /// A member on which all work fails keeps its share of the partitions.
     SickMemberKeepsShare,
     /// Such a member loses its partitions even if no other member can run them.

@@ -207,7 +207,7 @@ pub(super) fn is_take_over(txn: &Txn) -> bool {
 pub(super) fn is_failover(txn: &Txn) -> bool {
     txn.operations().iter().any(|operation| match operation {
         Operation::Create { owned: true, naming: Naming::Reusable, key, .. } => !is_of_node(key),
-        other => is_plan(other.key()) && !planted(Bug::PartitionsWaitForBudget),
+        other => is_plan(other.key()),
     })
 }
 

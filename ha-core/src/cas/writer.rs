@@ -310,6 +310,9 @@ impl Writer {
     }
 
     fn rank(&self, plan: &Plan) -> Rank {
+        if planted(Bug::PartitionsWaitForBudget) && plan.has_failover && !plan.has_take_over {
+            return Rank::Ordinary;
+        }
         let now = self.replica.context.now();
         let is_starving = self.waiting_since.is_some_and(|since| since + PATIENCE <= now)
             && self.replica.contention().has_turnover(now)

@@ -61,6 +61,11 @@ impl PartitionsInfo {
                 format!("are kept from {node} for a while, because all of them failed there: {reason}");
             found.add(Cause::HeldBack, None, message);
         }
+        for node in &troubles.barred {
+            let message =
+                format!("are partly kept from {node}, where work has outlived its grant; restart that node");
+            found.add(Cause::HeldBack, None, message);
+        }
         // A partition that is about to restart is in both lists.
         let failing = troubles.failing.iter().chain(&troubles.overdue).flat_map(|it| &it.partitions);
         let mut down = Vec::from_iter(troubles.idle.iter().map(|(name, _)| name).chain(failing));

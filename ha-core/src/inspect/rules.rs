@@ -180,6 +180,8 @@ impl Judged for (Backlog, Samples) {
         {
             let message = format!("has an item that has failed {failures} times, {}: {reason}", id.as_str());
             found.add(Cause::Retrying, None, message);
+        } else if samples.all_workers_fail && ready + claimed + self.0.delayed > 0 {
+            found.add(Cause::Retrying, None, "fails on all of its workers; see their logs".to_owned());
         }
         if let Some(BlockedKey { key, id }) = samples.blocked_keys.first() {
             let count = samples.blocked_keys.len();

@@ -27,6 +27,8 @@ pub(crate) struct Troubles {
     pub(crate) failing: Vec<OfNode>,
     /// The nodes that have given up their partitions, because all of them kept failing.
     pub(crate) held_back: Vec<OfNode>,
+    /// The nodes on which work has outlived its grant, so that they cannot take its partition.
+    pub(crate) barred: Vec<String>,
     /// The largest `min_members` of a member.
     pub(crate) min_members: u32,
     /// The number of the latest step.
@@ -141,6 +143,9 @@ impl Troubles {
             return;
         }
         let granted = BTreeSet::from_iter(member.record.grants().map(|(partition, _)| partition));
+        if health.blocked.iter().any(|partition| !granted.contains(partition)) {
+            self.barred.push(member.node.clone());
+        }
         let failing = health.failing.iter().copied().filter(|partition| granted.contains(partition));
         let found = OfNode {
             node: member.node.clone(),

@@ -31,6 +31,8 @@ pub(crate) struct Samples {
     pub(crate) idle_workers: Vec<String>,
     /// The nodes of the workers that fail everything beside one that does not.
     pub(crate) failing_workers: Vec<String>,
+    /// Whether there are several workers, and each fails everything.
+    pub(crate) all_workers_fail: bool,
 }
 
 #[derive(Debug)]
@@ -57,7 +59,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
         samples.idle_workers = Box::pin(idle::workers(reading, &layout)).await?;
     }
     if backlog.workers > 1 && !planted(Bug::FailingWorkIsWell) {
-        samples.failing_workers = Box::pin(failing_workers(reading, &layout)).await?;
+        Box::pin(read_conditions(reading, &layout, backlog, &mut samples)).await?;
     }
     if backlog.queued + backlog.uncounted > 0 {
         samples.interrupted_keys = interrupted_keys(reading, &layout).await?;
@@ -84,21 +86,27 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
     Ok(samples)
 }
 
-async fn failing_workers(reading: &Reading, layout: &Layout) -> Result<Vec<String>, Error> {
+async fn read_conditions(
+    reading: &Reading,
+    layout: &Layout,
+    backlog: &Backlog,
+    samples: &mut Samples,
+) -> Result<(), Error> {
     let workers = reading.all(&layout.workers).await?;
     let with = |condition| {
         workers
             .iter()
             .filter(move |entry| Worker::decode(entry.value()).is_some_and(|it| it.condition == condition))
     };
-    let mut nodes = Vec::new();
+    samples.all_workers_fail = with(Condition::Failing).count() as u64 >= backlog.workers;
     if with(Condition::Serving).next().is_some() {
         for session in with(Condition::Failing).filter_map(|entry| entry.owner()) {
             let process = reading.process_of(session.as_str()).await?;
-            nodes.push(process.map_or_else(|| session.to_string(), |process| process.node.clone()));
+            let node = process.map_or_else(|| session.to_string(), |process| process.node.clone());
+            samples.failing_workers.push(node);
         }
     }
-    Ok(nodes)
+    Ok(())
 }
 
 /// Estimates the number of lists from the first ones. It reads none while the items are few.

@@ -150,9 +150,10 @@ impl Set {
         if self.allow_any_form {
             return Ok(());
         }
-        if preview.kept == 0 && !preview.removed.is_empty() {
+        // The last line of a JSON array has no comma, so it passes for a name in quotes.
+        if preview.kept <= usize::from(form == "JSON") && !preview.removed.is_empty() {
             return Err(Failure::usage(format_args!(
-                "the file looks like {form}, and would remove all {} names of {:?}; write one name on each \
+                "the file looks like {form}, and would remove {} names of {:?}; write one name on each \
                  line, or add --allow-any-form if its lines are the names",
                 preview.removed.len(),
                 self.list.set

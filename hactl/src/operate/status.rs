@@ -552,7 +552,7 @@ impl Rows for WorkSet {
             &backlog.claimed,
             &info.counts.done,
             &backlog.dead,
-            &info.workers.len(),
+            &backlog.workers,
             &if backlog.paused { "paused" } else { "open" },
             &format_args!("{}{or_more}", backlog.delayed),
             &or_none(backlog.since.map(|since| age(Some(since), now))),

@@ -40,6 +40,7 @@ fn a_file_of_another_form_does_not_replace_the_list(site: &Site) {
     for (text, form) in [
         ("[\"disk\", \"load\"]\n", "JSON"),
         (&one_long_line, "JSON"),
+        ("[\n  \"disk\",\n  \"load\"\n]\n", "JSON"),
         ("\u{feff}- disk\r\n- load\r\n", "YAML"),
         ("disk,\nload,\n", "CSV"),
         ("<html>\n<h1>502 Bad Gateway</h1>\n</html>\n", "HTML"),

@@ -283,7 +283,6 @@ const OF_SICK: &[Bug] = &[
     Bug::WorkerNeverTried,
     Bug::SickWorkerWinsRetries,
     Bug::FailingLeadersAreWell,
-    Bug::SickTrackerLacksItems,
     Bug::SickMemberKeepsShare,
     Bug::AllMembersHeldBack,
     Bug::MemberNeverTried,

@@ -9,6 +9,7 @@ use super::waits::Waits;
 use crate::defects::{Bug, planted};
 use crate::group::MemberRecord;
 use crate::names::Name;
+use crate::partition::health::Fitness;
 use crate::partition::numbering::Wanted;
 use crate::partition::planner::{Plan, Problem, Seat};
 use crate::partition::record::{Ack, Stage};
@@ -170,7 +171,10 @@ impl Candidate {
     ) -> Vec<Self> {
         let of_member = |entry: &Entry| {
             let ack = Ack::decode(watches.ack(entry.key().name())?)?;
-            let candidate = Self::of_member(entry, &ack, table, watches)?;
+            let mut candidate = Self::of_member(entry, &ack, table, watches)?;
+            if ack.health.fitness == Fitness::OnTrial && fails_on_fit_member(ack.health.probe, watches) {
+                candidate.seat = candidate.seat.avoiding(&[ack.health.probe]);
+            }
             let Some(holder) = table.index_of(entry.key().name()).map(|at| &table.holders[at]) else {
                 return Some(candidate);
             };
@@ -238,6 +242,13 @@ impl Candidate {
         }
         self
     }
+}
+
+/// Whether `partition` keeps failing where other work runs well. A trial with it would show nothing.
+fn fails_on_fit_member(partition: u32, watches: &Watches) -> bool {
+    let mut acks =
+        watches.members.entries().filter_map(|entry| Ack::decode(watches.ack(entry.key().name())?));
+    acks.any(|ack| ack.health.fitness == Fitness::Fit && ack.health.failing.contains(&partition))
 }
 
 /// The partitions that `holder` has not stopped within its drain time.

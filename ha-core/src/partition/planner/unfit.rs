@@ -56,11 +56,14 @@ pub(super) fn plan_around_unfit(problem: &Problem, plan: impl Fn(&Problem) -> Pl
 }
 
 /// Shows each seat on trial as the owner of its probe, so that a sticky planner offers it that partition.
+/// A seat that avoids its probe is offered another one.
 fn with_probes(problem: &Problem, on_trial: &[u32]) -> Problem {
     let mut biased = problem.clone();
     for &seat in on_trial.iter().filter(|seat| !problem.owners.contains(&Some(**seat))) {
-        let probe = problem.seats[seat as usize].probe;
-        if let Some(owner) = probe.and_then(|probe| biased.owners.get_mut(probe as usize))
+        let Seat { probe: Some(probe), avoids, .. } = &problem.seats[seat as usize] else { continue };
+        if avoids.contains(probe) {
+            biased.seats[seat as usize].refuses_avoided = true;
+        } else if let Some(owner) = biased.owners.get_mut(*probe as usize)
             && owner.is_none_or(|owner| !on_trial.contains(&owner))
         {
             *owner = Some(seat);
@@ -108,6 +111,13 @@ mod tests {
         for before in [[1, 1, 1, 1], [1, 0, 1, 1]] {
             assert_eq!(owners([seat("a", Fitness::OnTrial), Seat::new("b")], before), [1, 0, 1, 1]);
         }
+    }
+
+    #[test]
+    fn a_trial_takes_another_partition_if_its_own_fails_everywhere() {
+        let on_trial = seat("a", Fitness::OnTrial).avoiding(&[1]);
+        let owners = owners([on_trial, Seat::new("b")], [1, 1, 1, 1]);
+        assert_eq!((owners[1], owners.iter().sum::<u32>()), (1, 3));
     }
 
     #[test]

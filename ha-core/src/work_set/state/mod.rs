@@ -145,6 +145,7 @@ impl Machine for State {
 
     fn obey(&mut self, commands: &Commands) {
         self.core.restraint = commands.of_work_set(&self.core.name);
+        self.core.is_drained = commands.is_drained;
     }
 
     const SERVES_WORK: bool = true;

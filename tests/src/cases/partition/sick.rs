@@ -111,6 +111,7 @@ async fn work_that_outlives_its_session_bars_only_its_own_name(cx: Context) {
     let mut of_other = named(&other).join().await.unwrap();
     assert_eq!(next(&cx, &mut of_other).await.partition().name(), "hangs");
     assert!(new.is_valid());
+    until_problem(&cx, &operator, Cause::HeldBack, "kept from a, where work has outlived its grant").await;
 }
 
 async fn a_revocation_that_never_ends_is_a_problem_and_holds_up_no_new_name(cx: Context) {

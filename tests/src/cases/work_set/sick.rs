@@ -19,6 +19,8 @@ crate::case::cases! {
     "work_set_sick";
     a_worker_that_fails_everything_gets_few_items_until_it_recovers { guarantee: "G399", needs: [COLLECTIONS] }
     workers_that_fail_alike_are_not_held_back { guarantee: "G399" }
+    workers_that_all_fail_are_a_problem { guarantee: "G399", needs: [COLLECTIONS] }
+    a_worker_stays_held_back_through_a_pause { guarantee: "G399", needs: [COLLECTIONS] }
     a_drained_worker_holds_no_other_back { guarantee: "G399", needs: [COLLECTIONS] }
 }
 
@@ -80,6 +82,33 @@ async fn workers_that_fail_alike_are_not_held_back(cx: Context) {
     });
     add(&work(&nodes[0]), ITEMS).await;
     assert_eq!(drained(&cx, &work(&nodes[0])).await, [0, 0, 0, ITEMS.into()]);
+}
+
+async fn workers_that_all_fail_are_a_problem(cx: Context) {
+    let nodes = [cx.node("a").await, cx.node("b").await];
+    let _runners = nodes.each_ref().map(spawn_sick);
+    let report = async || nodes[0].inspect().backlog_with_problems(NAME).await.in_time();
+    cx.until("both work", 30, async || report().await.found.is_some_and(|it| it.workers == 2)).await;
+    add(&work(&nodes[0]), ITEMS).await;
+    let is_reported = async || {
+        let problems = report().await.problems;
+        problems.iter().any(|it| it.cause == Cause::Retrying && it.message.contains("all of its workers"))
+    };
+    cx.until("it is a problem", 30, is_reported).await;
+}
+
+async fn a_worker_stays_held_back_through_a_pause(cx: Context) {
+    let healthy = cx.node("healthy").await;
+    add(&work(&healthy), ITEMS).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&healthy), 1);
+    let _long_job = handlers.next().await;
+    let sick = cx.node("sick").await;
+    let _runner = spawn_sick(&sick);
+    cx.until("it is held back", 30, async || is_held_back(&healthy).await).await;
+    drop(sick.steer().pause(NAME).await.in_time());
+    tokio::time::sleep(Duration::from_millis(500)).await;
+    assert!(is_held_back(&healthy).await);
 }
 
 async fn a_drained_worker_holds_no_other_back(cx: Context) {

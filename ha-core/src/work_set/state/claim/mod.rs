@@ -26,7 +26,6 @@ use super::finish::settle;
 use super::{Core, IDLE_WATCH, OWN_IDLE_WATCH, Outputs, Part, READY_WATCH, Reply, Reset, TALLY_WATCH, wrap};
 use crate::engine::Context;
 use crate::session::closed;
-use crate::session::commands::Restraint;
 use crate::spi::{Capabilities, ClockReading, Txn, WatchEvent};
 use crate::time::Instant;
 use crate::work_set::layout::Layout;
@@ -70,8 +69,8 @@ impl Claiming {
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
         self.claimer.tick(&mut core.held, now);
         let is_working = !self.claimer.is_empty() || !core.held.is_empty();
-        let may_claim = core.restraint != Restraint::Stopped && !core.is_shutting_down();
-        core.fitness.tick(is_working, may_claim, now);
+        let takes_part = !core.is_drained && !core.is_shutting_down();
+        core.fitness.tick(is_working, takes_part, now);
     }
 
     /// Begins or ends the role of a dispatcher. Call it only while there is a session.

@@ -19,6 +19,7 @@ use crate::time::Instant;
 use crate::work_set::record::Keeping;
 use crate::work_set::state::Core;
 use crate::work_set::state::claim::claimer::Claimer;
+use crate::work_set::state::shared::fitness::TRIAL_AFTER;
 use crate::work_set::state::shared::workers::Workers;
 
 /// How often a worker compares itself with the others. That sends no request.
@@ -33,8 +34,6 @@ const BUSY_FOR: Duration = Duration::from_secs(5);
 const HEAD_START: Duration = Duration::from_millis(500);
 /// A worker is offered no items after this many polls have failed in a row.
 const FAILURES: u32 = 3;
-/// It asks for a trial this long after the last of them.
-const TRIAL_AFTER: Duration = Duration::from_secs(15);
 /// The share for a trial. A lack of one item moves nothing, and shares are rounded down.
 const TRIAL_ITEMS: u64 = 3;
 
@@ -111,7 +110,7 @@ impl Balance {
 
     /// Announces `own` if that is due. Returns the resting claims that this worker gives back now.
     pub(crate) fn review(&mut self, own: Keeping, core: &mut Core, now: Instant) -> Vec<u64> {
-        let own = if planted(Bug::SickTrackerLacksItems) { own } else { after_failures(own, core, now) };
+        let own = after_failures(own, core, now);
         self.announce(own, &mut core.workers, now);
         let others = core.workers.keepers().filter(|(name, it)| !core.is_own_name(name) && !it.is_busy);
         let mut all = BTreeMap::from_iter(others);

@@ -140,7 +140,7 @@ impl Verdict {
     pub(super) fn note_outcome(&self, id: &Name, core: &mut Core, now: Instant) {
         match self {
             Self::Complete(..) | Self::Postpone { .. } => core.fitness.on_success(&core.name),
-            Self::Fail(_) | Self::Bury(_) => core.fitness.on_failure(id, now),
+            Self::Fail(_) | Self::Bury(_) => core.fitness.on_failure(id, core.keeps_most > 0, now),
             Self::Excuse(_)
             | Self::GiveBack { .. }
             | Self::Merge { .. }
@@ -299,7 +299,7 @@ impl Settler {
     pub(crate) fn expire_overdue(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {
         for claim in core.held.take_overdue(now) {
             let Some(held) = core.held.get(claim) else { continue };
-            core.fitness.on_failure(&held.id, now);
+            core.fitness.on_failure(&held.id, core.keeps_most > 0, now);
             let ending = Ending { claim, id: held.id.clone(), verdict: Verdict::at_deadline(&held.policy) };
             self.queue.push_back(Settlement::new(ending, held.policy, None));
             if planted(Bug::OverdueUntold) {

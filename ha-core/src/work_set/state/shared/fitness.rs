@@ -28,6 +28,8 @@ const STREAK: u32 = 10;
 const ITEMS: usize = 3;
 /// How much later than the others a worker with failures claims a delayed item.
 const HEAD_START: Duration = Duration::from_secs(1);
+/// It does that for so long after a failure. Then a tracker asks for a trial, which it has to win.
+pub(crate) const TRIAL_AFTER: Duration = Duration::from_secs(15);
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 /// A worker says that it is failing for this long after a failure. It may get no further item.
@@ -81,7 +83,12 @@ impl Fitness {
         self.paused_until = None;
     }
 
-    pub(crate) fn on_failure(&mut self, id: &Name, now: Instant) {
+    pub(crate) fn on_failure(&mut self, id: &Name, is_tracker: bool, now: Instant) {
+        // A tracker gets too few trials for a streak, so the first that fails completes it.
+        let is_trial = self.failed.len() == ITEMS && self.failed_at.is_some_and(|at| at + TRIAL_AFTER <= now);
+        if is_tracker && is_trial {
+            self.failures = self.failures.max(STREAK);
+        }
         self.failed_share += (WHOLE - self.failed_share) / WINDOW;
         self.failures = self.failures.saturating_add(1);
         self.failed_at = Some(now);
@@ -119,20 +126,22 @@ impl Fitness {
         self.paused_until = Some(now + self.pause);
     }
 
-    /// `is_working` says whether the process wants or holds items, and `may_claim` whether it may get any.
-    pub(crate) fn tick(&mut self, is_working: bool, may_claim: bool, now: Instant) {
+    /// `is_working` says whether the process wants or holds items. It `takes_part` during a pause too, so
+    /// that a failing worker is still held back when the work-set resumes.
+    pub(crate) fn tick(&mut self, is_working: bool, takes_part: bool, now: Instant) {
         if !planted(Bug::WorkerNeverTried) {
             self.paused_until.take_if(|until| *until <= now);
         }
         self.idle_since = if is_working { None } else { self.idle_since.or(Some(now)) };
-        let is_present = may_claim && self.idle_since.is_none_or(|since| now < since + IDLE_FOR);
+        let is_present = takes_part && self.idle_since.is_none_or(|since| now < since + IDLE_FOR);
         // Each change is an event for all workers, so a worker does not stop serving at the first errors.
         let serves = if self.condition == Condition::Serving {
             self.failed_share < WHOLE / 2
         } else {
             self.others.fail && is_working && self.failed_share < WHOLE / 4
         };
-        self.condition = if self.has_streak() && self.failed_at.is_some_and(|at| now < at + FAILING_FOR) {
+        let fails = self.has_streak() && self.failed_at.is_some_and(|at| now < at + FAILING_FOR);
+        self.condition = if fails && takes_part {
             Condition::Failing
         } else if serves && is_present && !self.has_streak() {
             Condition::Serving
@@ -177,7 +186,7 @@ impl Fitness {
 
     /// For how long it leaves a delayed item that is due to the other `workers`.
     pub(crate) fn head_start(&self, workers: &Workers, now: Instant) -> Duration {
-        let has_failures = self.failed_in_a_row(2).is_some_and(|at| now < at + FAILING_FOR);
+        let has_failures = self.failed_in_a_row(2).is_some_and(|at| now < at + TRIAL_AFTER);
         let all_fail = self.has_streak() && !self.others.serve;
         if has_failures
             && !all_fail

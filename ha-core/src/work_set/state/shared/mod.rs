@@ -10,7 +10,7 @@
 //! | [`known`], [`successors`] | finds ids that are taken; the items that a completion adds |
 
 pub(super) mod control;
-mod fitness;
+pub(super) mod fitness;
 pub(super) mod held;
 pub(super) mod known;
 pub(super) mod successors;
@@ -57,6 +57,8 @@ pub(crate) struct Core {
     /// Whether a shutdown has begun. The process claims nothing more, but can still add and edit.
     is_finishing: bool,
     pub(super) restraint: Restraint,
+    /// Whether the restraint applies to this node alone, unlike a pause.
+    pub(super) is_drained: bool,
     pub(super) pending: Pending<Purpose>,
     /// The options of the handle that was used last. They apply to work that no claim of this
     /// process has options for.
@@ -86,6 +88,7 @@ impl Core {
             session: SessionState::default(),
             is_finishing: false,
             restraint: Restraint::Free,
+            is_drained: false,
             pending: Pending::default(),
             policy: Policy::default(),
             held: Holdings::default(),
@@ -110,6 +113,7 @@ impl Core {
             session: _,
             pending: _,
             restraint: _,
+            is_drained: _,
             is_finishing: _,
             // These describe the process and its handles.
             name: _,

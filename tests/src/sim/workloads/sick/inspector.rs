@@ -19,7 +19,7 @@ impl Node {
         let mut names_sick_node = Vec::new();
         while self.now() < scene.recovers_at() {
             let problems = self.inspect(node).await?;
-            // A tracker with a small share needs some trials for its ten failures.
+            // A tracker with a small share is named after its first trial.
             if self.now() > Scene::NOTICED_AT * 2 {
                 names_sick_node.push(problems.iter().any(|problem| problem.message.contains(SICK_NODE)));
             }

@@ -36,8 +36,11 @@ impl Node {
     pub(super) async fn add_items(&self, node: &Coordinator) -> Result<(), Error> {
         let work = self.work_set(node)?;
         let is_tracking = self.scene().recipe == Recipe::Trackers;
-        // With few executions, a sick tracker fails the same ones again and again.
-        let executions = if self.scene().sickness == Sickness::Fails { 18 + self.below(30) } else { 30 };
+        let executions = match self.scene().sickness {
+            Sickness::Fails => 18 + self.below(30),
+            Sickness::FailsFew => 6,
+            _ => 30,
+        };
         // Items without a worker would be a problem.
         self.sleep(Duration::from_secs(2)).await;
         for number in 0.. {

@@ -88,7 +88,7 @@ impl Sick {
         cluster.start_nemesis();
         let start = cluster.recorder.start();
         let mut now = Duration::ZERO;
-        while now < self.scene.ends_at() {
+        while now < self.scene.ends_at() && !self.truth().has_violation() {
             now += SAMPLE_EVERY;
             cluster.world.run_until(start + nanos(now));
             self.truth().sample(cluster, now);
@@ -185,7 +185,7 @@ impl Node {
         self.cluster.world.note(self.cluster.world.now());
         let sickness = if self.is_sick() { self.scene().sickness } else { Sickness::None };
         match sickness {
-            Sickness::Fails => self.sleep(span / 100).await,
+            Sickness::Fails | Sickness::FailsFew => self.sleep(span / 100).await,
             Sickness::Slow => self.sleep(span * 100).await,
             Sickness::Hangs(_) => self.sleep_until(self.scene().recovers_at()).await,
             _ => self.sleep(span).await,

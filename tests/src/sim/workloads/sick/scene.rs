@@ -25,6 +25,8 @@ pub(super) enum Sickness {
     None,
     /// Its work fails at once.
     Fails,
+    /// The same, and it has too few items to be held back.
+    FailsFew,
     /// The work fails on all nodes.
     AllFail,
     /// Its work does not return.
@@ -87,7 +89,7 @@ impl Recipe {
 
 impl Sickness {
     pub(super) fn fails(self) -> bool {
-        matches!(self, Self::Fails | Self::AllFail)
+        matches!(self, Self::Fails | Self::FailsFew | Self::AllFail)
     }
 }
 
@@ -99,7 +101,7 @@ impl Scene {
     pub(super) fn of(seed: u64) -> Self {
         use Recipe::{Election, Items, Job, Lock, Names, Numbers, Slot, Trackers};
         use Sickness::{
-            AllFail, Fails, Flaps, Hangs, LongProfile, OtherSettings, Restarts, Slow, UsesUpBudget,
+            AllFail, Fails, FailsFew, Flaps, Hangs, LongProfile, OtherSettings, Restarts, Slow, UsesUpBudget,
         };
         let common = [Fails, AllFail, Sickness::None, Flaps, OtherSettings];
         let mut scenes = Vec::new();
@@ -114,6 +116,7 @@ impl Scene {
         add(&[Names, Numbers], &[Restarts { with_faults: false }, Restarts { with_faults: true }]);
         add(&[Lock], &[Sickness::None, Flaps]);
         add(&[Numbers], &[UsesUpBudget]);
+        add(&[Trackers], &[FailsFew]);
         scenes[(seed % scenes.len() as u64) as usize]
     }
 

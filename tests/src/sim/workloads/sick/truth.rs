@@ -11,7 +11,7 @@ use super::scene::{Hang, Recipe, Scene, Sickness};
 use crate::sim::world::cluster::{Cluster, Process};
 
 /// A poll is in time until this long after it is due.
-const IN_TIME: Duration = Duration::from_secs(1);
+const IN_TIME: Duration = Duration::from_millis(400);
 
 pub(super) struct Truth {
     scene: Scene,
@@ -80,6 +80,10 @@ impl Truth {
         }
     }
 
+    pub(super) fn has_violation(&self) -> bool {
+        !self.violations.is_empty()
+    }
+
     // What the nodes report -----------------------------------------------------------------------
 
     /// `name` could run from this time on.
@@ -101,6 +105,8 @@ impl Truth {
 
     pub(super) fn attempted(&mut self, process: &Process, now: Duration) {
         self.work.push((now, process.index));
+        if process.index == 0 && now.as_secs() >= 10 && now.as_secs() < 80 {}
+        if process.index == 0 && now.as_secs() >= 10 && now.as_secs() < 80 {}
     }
 
     /// `name` was polled, and is due again at `next`.
@@ -181,7 +187,15 @@ impl Truth {
         self.wanted.iter().filter(|(_, wanted)| wanted.since <= time).map(waiting).collect()
     }
 
+    /// Returns the violations. A run ends at the first, so its shares would say nothing.
     pub(super) fn finish(&mut self) -> BTreeSet<String> {
+        if !self.has_violation() {
+            self.judge_shares();
+        }
+        std::mem::take(&mut self.violations)
+    }
+
+    fn judge_shares(&mut self) {
         let scene = self.scene;
         let while_sick = self.work_in(Scene::NOTICED_AT..scene.recovers_at());
         let all: usize = while_sick.iter().sum();
@@ -210,7 +224,6 @@ impl Truth {
         if scene.sickness == Sickness::Fails && late * 20 > in_time + late {
             self.violation(format!("F2: {late} polls are late, and {in_time} in time"));
         }
-        std::mem::take(&mut self.violations)
     }
 
     fn work_in(&self, span: Range<Duration>) -> [usize; WORKERS] {
