@@ -202,6 +202,16 @@ impl Defect {
             | Bug::CancellationUntold => Some((Subject::Workers, 0)),
             Bug::DeletedBesideItems | Bug::LateUseHandedOut => Some((Subject::Workers, 1)),
             Bug::NewLimitMissed => Some((Subject::Workers, 9)),
+            Bug::OneLookSuffices => Some((Subject::Sick, 16)),
+            Bug::RemovalUntold | Bug::OverdueRevocationIsWell => Some((Subject::Sick, 37)),
+            Bug::HungWorkHasRoom => Some((Subject::Sick, 45)),
+            Bug::EvictedNodeStaysOut => Some((Subject::Sick, 46)),
+            Bug::TokensPileUp | Bug::PagedTokenForgotten => Some((Subject::Sick, 49)),
+            Bug::PartitionsWaitForBudget | Bug::NewcomersStarveOthers => Some((Subject::Sick, 55)),
+            Bug::SickWorkerWinsRetries => Some((Subject::Sick, 56)),
+            Bug::HungWorkBarsItsNumber => Some((Subject::Sick, 104)),
+            Bug::FullRecordStopsAll => Some((Subject::Sick, 105)),
+            Bug::FailingLeadersAreWell => Some((Subject::Sick, 525)),
             _ => None,
         }
     }

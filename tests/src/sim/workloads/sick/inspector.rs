@@ -39,7 +39,9 @@ impl Node {
     /// Reads the problems after a pause, and checks them in both directions.
     async fn inspect(&self, node: &Coordinator) -> Result<Vec<Problem>, Error> {
         let scene = self.scene();
-        self.sleep(self.between(100, 2_000)).await;
+        // Failing leaders follow each other within milliseconds, which only frequent looks meet.
+        let is_fleeting = (scene.recipe, scene.sickness) == (Recipe::Election, Sickness::AllFail);
+        self.sleep(if is_fleeting { self.between(1, 30) } else { self.between(100, 2_000) }).await;
         let began = self.now();
         let cutoff = scene.recipe.stated_time().and_then(|stated| began.checked_sub(stated));
         let waiting = || cutoff.map(|cutoff| self.truth().waiting_since(cutoff)).unwrap_or_default();
