@@ -246,14 +246,14 @@ async fn the_limit_holds_beside_more_than_a_thousand_producers(cx: Context) {
     // The entries of processes that have added an item, which has been removed since.
     let producers = cx.session().await;
     for batch in 0..21 {
-        let mut txn = Txn::new();
-        for number in 0..50 {
+        let create = |number: u32| {
             let producer = name(&format!("{}-{batch:x}{number:02x}", producers.id()));
             let entry = worker.key().collection().key(producer.clone());
-            txn = txn.create_owned(entry, worker.value().clone(), Naming::Unique);
-            txn = txn.create(tally.key().collection().key(producer), vec![tally.value()[0], 0, 0, 0, 0]);
-        }
-        producers.apply(txn).await;
+            let txn = Txn::new().create_owned(entry, worker.value().clone(), Naming::Unique);
+            let zeros = vec![tally.value()[0], 0, 0, 0, 0];
+            producers.apply(txn.create(tally.key().collection().key(producer), zeros))
+        };
+        futures_util::future::join_all((0..50).map(create)).await;
     }
     let mut handlers = Handlers::new(&cx);
     handlers.spawn(work(&node), 3);

@@ -105,8 +105,6 @@ impl Truth {
 
     pub(super) fn attempted(&mut self, process: &Process, now: Duration) {
         self.work.push((now, process.index));
-        if process.index == 0 && now.as_secs() >= 10 && now.as_secs() < 80 {}
-        if process.index == 0 && now.as_secs() >= 10 && now.as_secs() < 80 {}
     }
 
     /// `name` was polled, and is due again at `next`.
