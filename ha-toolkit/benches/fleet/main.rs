@@ -59,13 +59,7 @@ fn main() -> Result<(), Failure> {
     if named.first().is_some_and(|word| word == tracker::ROLE) {
         return tracker::serve(&named[1..]);
     }
-    let is_known = |name: &&String| BACKENDS.contains(&name.as_str()) || PARTS.contains(&name.as_str());
-    if let Some(unknown) = named.iter().find(|name| !is_known(name)) {
-        let (backends, parts) = (BACKENDS.join(", "), PARTS.join(", "));
-        return Err(
-            format!("unknown word {unknown:?}; the backends are {backends}, the parts {parts}").into()
-        );
-    }
+    check_words(&named)?;
     // Real nodes have machines of their own. Here their threads, which inherit this priority, leave
     // the processors to the server.
     let mut fleet = tokio::runtime::Builder::new_multi_thread();
@@ -111,6 +105,17 @@ fn main() -> Result<(), Failure> {
         if named.iter().any(|word| word == "trackers") {
             runtime.block_on(trackers::soak(backend))?;
         }
+    }
+    Ok(())
+}
+
+fn check_words(named: &[String]) -> Result<(), Failure> {
+    let is_known = |name: &&String| BACKENDS.contains(&name.as_str()) || PARTS.contains(&name.as_str());
+    if let Some(unknown) = named.iter().find(|name| !is_known(name)) {
+        let (backends, parts) = (BACKENDS.join(", "), PARTS.join(", "));
+        return Err(
+            format!("unknown word {unknown:?}; the backends are {backends}, the parts {parts}").into()
+        );
     }
     Ok(())
 }
