@@ -12,6 +12,7 @@
 //! | a place where the store notes which commit it applied | [`OpSlots`] |
 //! | to send the transactions of many locks in one request | [`Batcher`] |
 //! | to try again | [`Retry`], [`SessionContext::persist`] |
+//! | the addresses of a host, also while the name server is slow or down | [`Resolver`] |
 //! | watches that cost bounded memory | [`WatchBuffer`], [`watch_channel`] |
 //! | to notice a restored backup or a lossy failover | [`RollbackState`] |
 //! | the password for each login | [`PasswordSource`](crate::PasswordSource) |
@@ -22,8 +23,10 @@ mod commit;
 mod context;
 mod end;
 mod options;
+mod quiet;
 mod quorum;
 mod registry;
+mod resolver;
 mod retry;
 mod rollback;
 mod session;
@@ -35,8 +38,10 @@ pub use commit::{Attempt, CommitProtocol, commit, fence_off, find_commit};
 pub use context::{SessionContext, node_of_session_record, session_record};
 pub use end::{EndReason, SessionEnd};
 pub use options::UrlOptions;
+pub use quiet::quiet_time;
 pub use quorum::fragile_quorum;
 pub use registry::{open_registered, register};
+pub use resolver::{LookUpMark, Resolver};
 pub use retry::Retry;
 pub use rollback::RollbackState;
 pub use session::{CheckedSession, SessionProtocol, check_ttl};

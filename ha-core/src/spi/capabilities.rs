@@ -29,7 +29,7 @@ pub enum Scope {
 /// **Failure behaviour** describes what happens when a process or a server fails:
 /// [`validity_per_mille`](Self::validity_per_mille), [`expiry_slack`](Self::expiry_slack),
 /// [`renewal_timeout`](Self::renewal_timeout), [`expiry_needs_session`](Self::expiry_needs_session),
-/// [`linearizable_reads`](Self::linearizable_reads),
+/// [`uses_connections`](Self::uses_connections), [`linearizable_reads`](Self::linearizable_reads),
 /// [`survives_failover`](Self::survives_failover),
 /// [`exclusive_in_failover`](Self::exclusive_in_failover),
 /// [`sessions_outlive_discontinuity`](Self::sessions_outlive_discontinuity) and
@@ -67,6 +67,9 @@ pub struct Capabilities {
     /// Whether sessions expire only while another session is open. An observer then sees the entries of
     /// dead processes until a process with a session has run for one ttl.
     pub expiry_needs_session: bool,
+    /// Whether each attempt to open a session makes new connections, which a firewall may limit. In a long
+    /// outage the core then [pauses](crate::backend::quiet_time) now and then.
+    pub uses_connections: bool,
     /// The most distinct entries that the guards and operations of one transaction may name.
     pub operations_max: usize,
     /// The longest value, in bytes. At least [`Capabilities::VALUE_BYTES`].
@@ -168,6 +171,7 @@ impl Capabilities {
             renewal_timeout: Self::RENEWAL_TIMEOUT,
             expiry_slack: Duration::from_secs(1),
             expiry_needs_session: false,
+            uses_connections: false,
             // A batch of a hundred entries, plus the records that go with it.
             operations_max: 120,
             value_bytes_max: Self::VALUE_BYTES,

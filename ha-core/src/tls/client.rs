@@ -21,6 +21,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::revocation::{self, Revocation};
+use super::system::system_roots;
 use super::{TlsFiles, TlsOptions, TlsVersion, Verification};
 use crate::error::{Error, ErrorKind};
 
@@ -246,15 +247,14 @@ struct Reader {
 
 impl Reader {
     fn roots(&self, ca: Option<&Path>) -> Result<RootCertStore, Error> {
-        let mut roots = RootCertStore::empty();
         if let Some(ca) = ca {
+            let mut roots = RootCertStore::empty();
             for certificate in self.certificates(ca)? {
                 roots.add(certificate).map_err(|error| self.unusable(ca, error))?;
             }
             return Ok(roots);
         }
-        // Skip system certificates of a kind that is no longer supported.
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        let roots = system_roots();
         if roots.is_empty() {
             return Err(Error::new(ErrorKind::InvalidInput, self.operation)
                 .because("the system trusts no certificate authority; name one with ca"));

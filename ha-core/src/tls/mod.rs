@@ -18,6 +18,8 @@ mod client;
 mod client;
 #[cfg(feature = "tls-own-provider")]
 mod revocation;
+#[cfg(feature = "tls-own-provider")]
+mod system;
 
 use std::path::PathBuf;
 
